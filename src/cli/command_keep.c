@@ -27,6 +27,7 @@
 #include "config/state_folder.h"
 #include "connect/operator.h"
 #include "failover/run/watchdogs.h"
+#include "farshore/actions/domain_keeper.h"
 #include "farshore/actions/journal_state.h"
 #include "farshore/actions/keeper.h"
 #include "farshore/actions/lock.h"
@@ -53,10 +54,11 @@ struct keep_args {
 struct keep {
     const struct options *options;
     struct config config;
-    struct journal_state *logged;
-    struct journal_state *later; /* a reread journal with more fences, now in use; or NULL */
-    struct journal_state *next;  /* a reread journal with more fences, not in use yet; or NULL */
-    struct plan_step *fences;    /* their texts point into `later` or `logged` */
+    struct journal_head head;     /* the run's, or one that is made up for a region */
+    struct journal_state *logged; /* NULL if a region is watched without a run */
+    struct journal_state *later;  /* a reread journal with more fences, now in use; or NULL */
+    struct journal_state *next;   /* a reread journal with more fences, not in use yet; or NULL */
+    struct plan_step *fences;     /* their texts point into `later` or `logged` */
     size_t fence_count;
     struct evt_stream_end *ends; /* of streams that accepted writes; texts point into `fences` */
     size_t end_count;
@@ -162,11 +164,50 @@ static size_t copy_fences(const struct journal_state *logged, enum step_state le
     return count;
 }
 
+/* Across domains, the operand may be the old region. Naming it is the confirmation. */
+static bool take_region(struct keep *keep)
+{
+    const char *name = keep->options->operands[0];
+    const struct config_region *regions = keep->config.regions.rows;
+    for (size_t i = 0; i < keep->config.regions.count; i++) {
+        const struct config_region *region = &regions[i];
+        if (region->domain != NULL) {
+            *(strcmp(region->name, name) == 0 ? &keep->head.from : &keep->head.to) = region->name;
+        }
+    }
+    keep->head.run = keep->head.sentence = keep->head.from;
+    keep->head.operator_ = "-";
+    keep->head.reason = "the fence watchdog was started for the region";
+    return keep->head.from != NULL && keep->head.to != NULL;
+}
+
 static enum fs_status read_run(struct keep *keep, struct err *err)
 {
-    enum fs_status status = read_run_journal(keep, &keep->logged, err);
+    static const struct plan_step only = {
+        .kind = DO_KEEP, .id = DOMAIN_KEEPER_STEP, .title = "fence the replaced origins"};
+    bool has_domains = config_has_domains(&keep->config);
+    enum fs_status status =
+        has_domains && take_region(keep) ? ST_OK : read_run_journal(keep, &keep->logged, err);
+    if (status == ST_NOT_FOUND && has_domains) {
+        return err_set(
+            err, status,
+            "there is no run or region %s; without the run's journal, name the old region",
+            keep->options->operands[0]);
+    }
     if (status != ST_OK) {
         return status;
+    }
+    keep->head = keep->logged != NULL ? keep->logged->head : keep->head;
+    if (has_domains && keep->head.from != NULL && keep->head.to != NULL) {
+        keep->fences = malloc(sizeof(only));
+        if (keep->fences == NULL) {
+            return err_set(err, ST_NO_MEMORY, "out of memory");
+        }
+        keep->fences[keep->fence_count++] = only;
+        return ST_OK;
+    }
+    if (keep->logged == NULL) {
+        return err_set(err, ST_NOT_FOUND, "there is no run %s", keep->options->operands[0]);
     }
     keep->fences = calloc(keep->logged->step_count + 1, sizeof(*keep->fences));
     keep->fence_count =
@@ -212,7 +253,9 @@ static bool is_over(void *context)
     if (is_ended == 0 && keep->next == NULL && clock_mono_ns() - keep->seen_ns > NS_PER_S) {
         is_ended = !keep->is_in_lab || is_lab_there(&keep->config) ? 0 : 1;
         keep->seen_ns = clock_mono_ns();
-        check_for_new_fences(keep);
+        if (!config_has_domains(&keep->config)) {
+            check_for_new_fences(keep);
+        }
     }
     return is_ended != 0 || keep->next != NULL;
 }
@@ -223,7 +266,7 @@ static enum fs_status open_journal(struct keep *keep, struct err *err)
 {
     char folder[PLACE_BYTES];
     char path[2 * PLACE_BYTES];
-    struct journal_head head = keep->logged->head;
+    struct journal_head head = keep->head;
     if (!make_path("keepers", head.run, ".jsonl", folder, path)) {
         return err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
     }
@@ -236,7 +279,7 @@ static enum fs_status open_journal(struct keep *keep, struct err *err)
 /* The run's confirmation phrase also authorises its watchdog. */
 static enum fs_status open_servers(struct keep *keep, struct err *err)
 {
-    const struct journal_head *head = &keep->logged->head;
+    const struct journal_head *head = &keep->head;
     const struct config_region *region = session_lock_region(&keep->config);
     const struct permit_grounds grounds = {
         .sentence = head->sentence, .typed = head->sentence, .reason = head->reason};
@@ -254,9 +297,11 @@ static enum fs_status open_servers(struct keep *keep, struct err *err)
     }
     /* A run that deletes origins also removes their fences. Its watchdog therefore treats that run
      * as a foreign lock holder, and waits for it. */
-    bool is_retiring = is_deleted(keep->logged, NULL, STEP_NOT_STARTED);
+    bool is_retiring = keep->logged == NULL || is_deleted(keep->logged, NULL, STEP_NOT_STARTED);
     const struct lock_options lock = {.api = operator_api(keep->link),
-                                      .region = region != NULL ? region->name : NULL,
+                                      .region = config_has_domains(&keep->config) ? head->to
+                                                : region != NULL                  ? region->name
+                                                                                  : NULL,
                                       .operator_ = head->operator_,
                                       .host = head->host,
                                       .run = is_retiring ? "keeper" : head->run};
@@ -327,7 +372,7 @@ static pid_t detach(const struct keep *keep)
         (void)!chdir("/");
     }
     int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
-    int log = make_path("keepers", keep->logged->head.run, ".log", folder, path)
+    int log = make_path("keepers", keep->head.run, ".log", folder, path)
                   ? file_create(path, O_WRONLY | O_APPEND)
                   : -1;
     (void)dup2(nowhere, STDIN_FILENO);
@@ -340,6 +385,28 @@ static pid_t detach(const struct keep *keep)
 
 /* ---- the command ---- */
 
+static void print_line(void *context, const char *line)
+{
+    char time[DURATION_TEXT_BYTES];
+    (void)context;
+    (void)time_print_iso(time, clock_wall_ns());
+    (void)printf("%s %s\n", time, line);
+    (void)fflush(stdout);
+}
+
+static enum keeper_end watch_domain(struct keep *keep, const struct api_right *right, char *text)
+{
+    const struct domain_keeper_options options = {.api = operator_api(keep->link),
+                                                  .right = right,
+                                                  .from = keep->head.from,
+                                                  .to = keep->head.to,
+                                                  .run = keep->logged,
+                                                  .is_over = is_over,
+                                                  .report = print_line,
+                                                  .context = keep};
+    return domain_keeper_work(&options, text);
+}
+
 static int work(struct keep *keep)
 {
     struct err err = {0};
@@ -350,9 +417,11 @@ static int work(struct keep *keep)
     (void)sigaction(SIGINT, &action, NULL);
     (void)signal(SIGHUP, SIG_IGN);
     enum fs_status status = open_servers(keep, &err);
-    if (status == ST_OK) {
-        const struct api_right right = {
-            .permit = keep->permit, .lock = keep->lock, .journal = keep->journal};
+    const struct api_right right = {
+        .permit = keep->permit, .lock = keep->lock, .journal = keep->journal};
+    if (status == ST_OK && config_has_domains(&keep->config)) {
+        end = watch_domain(keep, &right, text);
+    } else if (status == ST_OK && keep->logged != NULL) {
         struct keeper_options options = {.api = operator_api(keep->link),
                                          .right = &right,
                                          .region = keep->logged->head.from,
@@ -369,7 +438,7 @@ static int work(struct keep *keep)
         } while (is_ended == 0 && keep->next != NULL && take_new_fences(keep));
     }
     const char *why = status == ST_OK ? text : err.text;
-    if (end != KEEPER_ENDED) { /* otherwise it may be restarted */
+    if (end != KEEPER_ENDED && keep->logged != NULL) { /* otherwise it may be restarted */
         (void)journal_end(keep->journal, end == KEEPER_DONE, why, NULL);
     }
     (void)printf("%s\n", why);
@@ -380,7 +449,7 @@ static int work(struct keep *keep)
 static pid_t find_other(const struct keep *keep)
 {
     struct watchdogs found;
-    (void)watchdogs_find(keep->logged->head.run, &found, NULL);
+    (void)watchdogs_find(keep->head.run, &found, NULL);
     pid_t pid = found.count > 0 ? found.rows[0].pid : 0;
     watchdogs_free(&found);
     return pid;
@@ -393,14 +462,14 @@ static int begin(struct keep *keep)
     keep->is_in_lab = lab_of(&keep->config, lab_dir, sizeof(lab_dir)) != NULL;
     enum fs_status status = read_run(keep, &err);
     status = status == ST_OK ? open_journal(keep, &err) : status;
-    pid_t other = status == ST_REFUSED && keep->logged != NULL ? find_other(keep) : 0;
+    pid_t other = status == ST_REFUSED && keep->head.run != NULL ? find_other(keep) : 0;
     if (other > 0 && keep->options->detach) { /* a resumed run starts it again */
         (void)printf("%ld\n", (long)other);
         return 0;
     }
     if (other > 0) {
         return command_fail(EXIT_REFUSED, "run %s already has a fence watchdog: process %ld",
-                            keep->logged->head.run, (long)other);
+                            keep->head.run, (long)other);
     }
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
@@ -529,6 +598,11 @@ const struct command cmd_keep = {
                "  0  every server shows the fence\n"
                "  2  the watchdog stopped early, and printed the reason\n"
                "  3  the watchdog could not start\n"
+               "Across JetStream domains it fences the old origins itself, and again whenever a "
+               "fence is undone.\n"
+               "It exits with 0 once they are mirrors. On a machine without the run's journal, "
+               "give the old\n"
+               "region's name as RUN.\n"
                "`farshore status` lists the watchdogs on this machine. Exit codes with --stop:\n"
                "  0  the watchdog was stopped\n"
                "  1  the run has no running watchdog\n"

@@ -180,6 +180,14 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
         strbuf_put(line, "\nNext: restore the old region; the sources then catch up by themselves");
         return;
     }
+    if (end->is_across_domains && verb == verb_of(VERB_FAILOVER)) {
+        strbuf_put(line,
+                   end->result == RESULT_DONE
+                       ? "\nNext: when the old region returns, keep clients away from it until "
+                         "`farshore status` shows it fenced; then run `farshore plan failback`"
+                       : "");
+        return;
+    }
     const char *next =
         end->has_gates && verb->when_done_gated != NULL ? verb->when_done_gated : verb->when_done;
     if (end->result == RESULT_DONE && next != NULL) {

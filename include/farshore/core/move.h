@@ -26,6 +26,7 @@ enum move_kind {
     MOVE_RELOCATE, /* the servers move the stream and its mirror */
     MOVE_SWAP,     /* the stream and its mirror change roles, under their own names */
     MOVE_EMPTY,    /* a failover creates the stream empty; its `mirror` is the home marker */
+    MOVE_TAKEOVER, /* a failover across JetStream domains; its `successor` is in `to` */
 };
 extern const struct name_table names_move_kind;
 

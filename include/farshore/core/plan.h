@@ -176,6 +176,9 @@ bool plan_is_only_dns(const struct plan *plan);
 /* True if the plan gives the stream's promoted mirror the original name. */
 bool plan_reclaims(const struct plan_stream *stream);
 
+/* Does keep_names make a difference? Across domains, not if each mirror has its origin's name. */
+bool plan_has_other_names(const struct plan *plan);
+
 /* Is the stream planned from the record of an earlier run? */
 bool plan_continues(const struct plan_stream *stream);
 /* True if an earlier run deleted the origin, so that no remaining step needs the old region. */
@@ -210,6 +213,9 @@ int plan_compare_regions(const char *region, const char *other);
  * Returns NULL if out of memory. Free it with plan_destroy(). */
 struct plan *plan_make_leads(const struct plan_record *records, size_t count, const char *to,
                              const struct fs_alloc *alloc);
+
+/* The region whose servers are asked which streams have the subjects. */
+const char *plan_gives_subjects_in(const struct plan *plan);
 
 /* The region that the plan points DNS records to. */
 const char *plan_dns_points_to(const struct plan *plan);

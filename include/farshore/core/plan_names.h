@@ -96,7 +96,9 @@
     STEP_KIND(DO_FILL, fill, "FILL")                                                               \
     STEP_KIND(DO_RELINK, relink, "RELINK")                                                         \
     STEP_KIND(DO_ATTACH, attach, "ATTACH")                                                         \
-    STEP_KIND(DO_REPAIR, repair, "REPAIR")
+    STEP_KIND(DO_REPAIR, repair, "REPAIR")                                                         \
+    STEP_KIND(DO_UNMIRROR, unmirror, "UNMIRROR")                                                   \
+    STEP_KIND(DO_PURGE, purge, "PURGE")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

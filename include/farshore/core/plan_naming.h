@@ -34,6 +34,11 @@ struct plan_naming {
     bool is_left;              /* a bucket that is neither fenced nor promoted */
     const char *obstacle;      /* why the name cannot be kept as requested, or NULL */
 
+    /* Set only across domains, where no origin is deleted. */
+    bool has_name;    /* the stream that takes over has the origin's name */
+    bool is_copied;   /* for that, its mirror is first copied; it needs `replicas` and `bytes` */
+    bool is_unopened; /* an earlier run ended the mirroring, and may not have set the subjects */
+
     /* Set only if the name is not reclaimed; each may be NULL. */
     const char *stays_down; /* the clients that do not work after the run */
     /* retention and limits that differ from the origin's */

@@ -49,6 +49,8 @@
  *   REMOVE_PEER  the meta leader does not list the peer id `expect`. Sent only while it is silent
  *   REPAIR     `stream` and its tail mirror lack what `expect` has removed, and `stream` has the
  *              settings in `body`
+ *   UNMIRROR   STREAM.INFO: `stream` is not a mirror, and has a leader
+ *   PURGE      `stream` has no message before the `seq` of `body` that matches its `filter`
  *   FLIP       the provider `expect` and all its name servers return the records' `after` values
  *
  * Named values: outside JSON strings, {name} in a body is a placeholder for one JSON value, as in
@@ -114,6 +116,11 @@ struct plan_value {
 #define PLAN_SAMPLED_NS "sampled_ns" /* SESSIONS: read the sessions stored since this UTC time */
 #define PLAN_PRESETS "presets" /* CLONE: the recorded consumers that are created with the stream */
 #define PLAN_START "start" /* ADOPT: the clues to where a consumer with an ack floor of 0 started */
+
+/* Across domains. */
+#define PLAN_PROMOTED_FROM "promoted_from"     /* a promotion: the region and the name of the */
+#define PLAN_PROMOTED_ORIGIN "promoted_origin" /* origin, for its record (promoted.h) */
+#define PLAN_WRITER "writer" /* FENCE: the other region's stream, which has the writes */
 
 /* Streams with sources, and the other copies of an origin. */
 #define PLAN_COPIES "copies"           /* FILL, and a move record: those copies */

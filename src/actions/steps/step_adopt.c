@@ -28,6 +28,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/move.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
 #include "step_snapshot.h"
@@ -56,6 +57,7 @@ struct adoption {
     uint64_t floor;            /* the consumer's ack floor */
     struct stream_state state; /* of the new stream */
     bool is_queue, is_in_memory;
+    bool is_parked; /* the stream has no subjects yet, so no message arrives meanwhile */
     bool replaces;  /* the stream has max_msgs_per_subject */
     bool may_reuse; /* sequences may be reused: the newest messages may have expired uncopied */
     struct api_reply *reply;
@@ -332,6 +334,10 @@ static enum fs_status recreate_by_sequence(const struct adoption *adoption)
 static enum fs_status create(const struct adoption *adoption, bool is_begun)
 {
     enum fs_status status = is_begun ? send_request(adoption, "DELETE", NULL) : ST_OK;
+    if (status == ST_OK && adoption->is_parked && adoption->floor >= adoption->state.last_seq &&
+        json_is_text(adoption->config, "deliver_policy", "new")) {
+        return put(adoption, NULL, 0);
+    }
     if (status != ST_OK || !has_fixed_start(adoption)) {
         return status == ST_OK ? put_by_sequence(adoption) : status;
     }
@@ -445,6 +451,7 @@ static enum fs_status read_stream(struct adoption *adoption)
     bool is_known =
         checked == STEP_CHECK_YES && stream_state_read(json_get(info, "state"), &adoption->state);
     adoption->is_queue = json_is_text(info, "config.retention", "workqueue");
+    adoption->is_parked = move_is_half_restored(json_get(info, "config"));
     adoption->is_in_memory = json_is_text(info, "config.storage", "memory");
     adoption->replaces = json_u64(info, "config.max_msgs_per_subject") > 0;
     adoption->may_reuse = json_is_true(info, "config.allow_msg_ttl");

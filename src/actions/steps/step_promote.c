@@ -6,11 +6,15 @@
  *        fence or unfence of an origin that is up.
  * See:   core/plan_step.h
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/move.h"
+#include "farshore/core/promoted.h"
 #include "farshore/core/stream_ref.h"
 #include "step.h"
 
@@ -177,9 +181,45 @@ static void free_info(struct step_ctx *ctx)
     api_reply_end(info_of(ctx));
 }
 
+/* Send the promotion with its record (promoted.h). The last sequence is the boundary only while the
+ * stream has accepted no writes of its own. */
+static enum fs_status send_recorded(struct step_ctx *ctx, struct json_span info,
+                                    struct api_reply *reply, struct err *err)
+{
+    struct json_span config = json_get(info, "config");
+    struct promoted record = {.seq = json_u64(info, "state.last_seq"), .at_ns = clock_wall_ns()};
+    struct strbuf value, marked;
+    if (!json_has(config, "mirror") && !move_is_half_restored(config)) {
+        return step_send_renewed(ctx, plan_renew, config, reply, err);
+    }
+    (void)json_get_text(json_span_text(plan_step_value(ctx->step, PLAN_PROMOTED_FROM)), "",
+                        record.from, sizeof(record.from));
+    (void)json_get_text(json_span_text(plan_step_value(ctx->step, PLAN_PROMOTED_ORIGIN)), "",
+                        record.origin, sizeof(record.origin));
+    strbuf_init(&value, alloc_heap());
+    strbuf_init(&marked, alloc_heap());
+    promoted_put_value(&record, &value);
+    const struct edit edit = {PROMOTED_KEY, value.text};
+    enum fs_status status = value.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : edit_metadata(config.text, config.length, &edit, 1, &marked, err);
+    status = status == ST_OK
+                 ? step_send_renewed(ctx, plan_renew, json_span_buf(&marked), reply, err)
+                 : status;
+    strbuf_destroy(&marked);
+    strbuf_destroy(&value);
+    return status;
+}
+
 static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span config = json_get(json_span_buf(&info_of(ctx)->body), "config");
+    if (plan_step_value(ctx->step, PLAN_PROMOTED_FROM) != NULL) {
+        return config.length > 0
+                   ? send_recorded(ctx, json_span_buf(&info_of(ctx)->body), reply, err)
+                   : err_set(err, ST_REFUSED, "cannot read the config of %.100s: %.300s",
+                             ctx->step->stream, ctx->text);
+    }
     /* A reclaimed stream gets the whole planned config, with what it lacked as a copy. */
     return plan_step_value(ctx->step, PLAN_INTERIM) != NULL
                ? step_send_fitted(ctx, json_span_buf(&info_of(ctx)->body), reply, err)
@@ -218,6 +258,26 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
 const struct step_ops step_ops_promote = PROMOTION_OPS;
 const struct step_ops step_ops_give = PROMOTION_OPS;
 const struct step_ops step_ops_open = PROMOTION_OPS;
+
+/* Any subjects will do: a stream that has its real ones must not lose them again. */
+static enum step_check check_unmirrored(struct step_ctx *ctx)
+{
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, info_of(ctx));
+    struct json_span info = json_span_buf(&info_of(ctx)->body);
+    if (checked != STEP_CHECK_YES || json_has(info, "config.mirror")) {
+        return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, info) : checked;
+    }
+    (void)snprintf(ctx->text, sizeof(ctx->text),
+                   "the stream is no longer a mirror, and ends at message %" PRIu64,
+                   json_u64(info, "state.last_seq"));
+    return has_leader(info) ? STEP_CHECK_YES : STEP_CHECK_NO_RESPONSE;
+}
+
+const struct step_ops step_ops_unmirror = {.check = check_unmirrored,
+                                           .execute = promote,
+                                           .cleanup = free_info,
+                                           .timeout_ns = 20 * NS_PER_S,
+                                           .state_bytes = sizeof(struct api_reply)};
 
 enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err)
 {

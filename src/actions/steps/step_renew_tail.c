@@ -134,7 +134,7 @@ static enum fs_status execute_detach(struct step_ctx *ctx, struct api_reply *rep
 {
     enum fs_status status = delete_old(ctx, reply, err);
     if (status == ST_OK && reply->outcome != OUTCOME_REFUSED &&
-        !coverage_is_own(ctx->step->stream)) {
+        !coverage_is_own(ctx->step->stream) && !api_has_domains(ctx->api)) {
         struct timespec left = {LINGER_S, 0};
         while (nanosleep(&left, &left) != 0) {
         }

@@ -147,7 +147,7 @@ static void describe_stream(const struct plan *plan, const struct plan_stream *s
         describe_promoted(plan, stream, text, bytes);
     } else if (stream->is_relocated) {
         describe_relocated(plan, stream, text, bytes);
-    } else if (has_loss && stream->naming.is_reclaimed) {
+    } else if (has_loss && (stream->naming.is_reclaimed || stream->naming.has_name)) {
         (void)snprintf(text, bytes, "%s; continues in %.60s", loss, plan->to);
     } else if (has_loss) {
         (void)snprintf(text, bytes, "%s; %.60s takes over (%s)", loss, mirror,

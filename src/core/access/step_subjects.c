@@ -160,6 +160,9 @@ DECLARE(adopt,
              CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.{consumer}"), APP(SOMETIMES, "$JS.ACK.>"),
              FETCHES("{interim}")),
         .reclaim = ORIGIN);
+DECLARE(unmirror, LIST(UPDATES));
+DECLARE(purge, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "MSG.GET.{stream}"),
+                    STREAM(REQUIRED, "PURGE.{stream}")));
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
 DECLARE(create, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "CREATE.{stream}")));
 DECLARE(activate, LIST(UPDATES));

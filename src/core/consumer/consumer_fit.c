@@ -191,13 +191,22 @@ static bool is_filtered(struct fit_ctx *ctx, const struct consumer_fit *row)
 
 /* ---- positions ---- */
 
+bool consumer_keeps_jobs(const struct consumer_target *target)
+{
+    struct json_span config =
+        json_span_text(target->keeps_name ? target->origin_config : target->mirror_config);
+    return json_is_text(config, "retention", "workqueue") &&
+           (json_is_true(config, "deny_purge") || target->has_other_history);
+}
+
 static void fit_messages(struct fit_ctx *ctx, struct consumer_fit *row)
 {
     const struct consumer_target *target = ctx->target;
     note(row, CONSUMER_FILTERED, ctx->scope.skips && is_filtered(ctx, row));
     note(row, CONSUMER_RENAMED, ctx->scope.renames);
     note(row, CONSUMER_MISSES_SOME, ctx->keeps_fewer_per_subject);
-    note(row, CONSUMER_STARTS_OVER, ctx->is_queue);
+    note(row, CONSUMER_STARTS_OVER,
+         target->is_adopted ? consumer_keeps_jobs(target) : ctx->is_queue);
     if (!row->has_position) {
         return;
     }
@@ -209,7 +218,7 @@ static void fit_messages(struct fit_ctx *ctx, struct consumer_fit *row)
     /* The search for the start reads the mirror, which must not drop what is read. */
     struct json_span mirror = json_span_text(target->mirror_config);
     bool can_search =
-        target->keeps_name && row->created_ns > 0 &&
+        (target->keeps_name || target->is_adopted) && row->created_ns > 0 &&
         (!json_has(mirror, "retention") || json_is_text(mirror, "retention", "limits"));
     note(row, CONSUMER_REPLAYS_HISTORY, consumer_hides_start(row) && !ctx->is_queue && !can_search);
     note(row, CONSUMER_REPLACED_VALUES,
@@ -287,6 +296,14 @@ static const char *keep_policy(struct fit_ctx *ctx, struct consumer_fit *row)
     if (is_fixed && (target->can_reset || target->is_origin_queue)) {
         return NULL;
     }
+    if (target->is_adopted) { /* no consumer is preset in a stream that exists */
+        bool is_kept = is_fixed ? skip_obstacle(target, config, below) == NULL
+                                : has_policy(row, "new") && row->has_position &&
+                                      row->done_seq >= target->last_seq;
+        return is_kept    ? NULL
+               : is_fixed ? "moving it to its ack floor needs nats-server 2.14"
+                          : "its own policy would skip messages that it has not processed";
+    }
     if (is_fixed && is_in_memory) {
         return skip_obstacle(target, config, below);
     }
@@ -304,7 +321,7 @@ static const char *keep_policy(struct fit_ctx *ctx, struct consumer_fit *row)
 
 static void fit_policy(struct fit_ctx *ctx, struct consumer_fit *row)
 {
-    row->policy_reason = ctx->target->keeps_name ? keep_policy(ctx, row)
+    row->policy_reason = ctx->target->keeps_name || ctx->target->is_adopted ? keep_policy(ctx, row)
                          : ctx->is_queue || !row->has_position
                              ? NULL
                              : "its stream does not keep its name";

@@ -54,8 +54,9 @@ struct consumer_target {
     const char *origin_config; /* raw JSON; NULL if unknown */
     const char *mirror_config; /* likewise, of the mirror or the promoted stream */
     bool keeps_name;           /* the target is a new stream with the origin's name and config */
-    bool is_empty;             /* it has no messages, so positions do not matter */
-    int64_t replicas;          /* of the target stream; 0 if unknown */
+    bool is_adopted;  /* across domains: it exists, and gets its consumers before its subjects */
+    bool is_empty;    /* it has no messages, so positions do not matter */
+    int64_t replicas; /* of the target stream; 0 if unknown */
     /* the origin was recreated or rolled back */
     bool is_origin_queue, has_other_history;
     uint64_t origin_first_seq;
@@ -87,6 +88,9 @@ struct consumer_fit {
  * false if out of memory. */
 bool consumer_fit(const struct consumer_target *target, struct consumer_fit *rows, uint32_t count,
                   const struct fs_alloc *alloc);
+
+/* True if the target is a work queue from which the finished jobs cannot be purged. */
+bool consumer_keeps_jobs(const struct consumer_target *target);
 
 bool consumer_has(const struct consumer_fit *row, enum consumer_issue issue);
 bool consumer_is_left_out(const struct consumer_fit *row);

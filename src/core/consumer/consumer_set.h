@@ -21,6 +21,8 @@ struct consumer_pair {
     const char *mirror_config;                 /* raw JSON; NULL to use the model's */
     bool is_promoted;
     bool keeps_name;
+    bool is_adopted; /* as in consumer_target */
+    bool is_empty;   /* the target has no messages, although `mirror` is no home marker */
 };
 
 struct text_chunk;

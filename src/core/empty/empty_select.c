@@ -20,7 +20,8 @@
 static const struct stream_row *row_of(const struct plan_ctx *ctx, const char *account,
                                        const char *name)
 {
-    uint32_t row = name != NULL ? model_find_stream(ctx->model, account, name) : ROW_NONE;
+    uint32_t row =
+        name != NULL ? model_find_stream_in(ctx->model, ctx->from, account, name) : ROW_NONE;
     return row != ROW_NONE ? &ctx->model->streams[row] : NULL;
 }
 
@@ -72,8 +73,13 @@ static void record_stream(struct plan_ctx *ctx, struct plan_stream *stream,
     const char *tail_config = NULL;
     struct strbuf text;
     ctx->raws = &(struct plan_raws){.now = raws->now, .own = raws->own, .copy = "{}"};
-    struct json_out out = plan_begin_record(ctx, stream, MOVE_EMPTY, &text);
+    struct json_out out = plan_begin_record(
+        ctx, stream, ctx->plan->is_across_domains ? MOVE_TAKEOVER : MOVE_EMPTY, &text);
     ctx->raws = NULL;
+    if (ctx->plan->is_across_domains) {
+        json_text(&out, "successor", stream->origin);
+        json_bool(&out, "is_empty", true);
+    }
     json_uint(&out, "first_seq", first_unused_seq(origin, &stream->loss));
     json_int(&out, "lost_at_most", stream->loss.is_known ? stream->loss.high : -1);
     json_int(&out, "lost_at_least", can_reconcile(stream, raws->own) ? stream->loss.low : 0);
@@ -102,7 +108,14 @@ static const char *find_lack(struct plan_ctx *ctx, const struct plan_stream *str
     if (!stream_name_is_intact(stream->origin)) {
         return "its name contains control or invisible characters, which farshore does not send";
     }
-    if (!text_equal(home_marker_origin(stream->mirror), stream->origin)) {
+    if (ctx->plan->is_across_domains && ctx->plan->verb == VERB_FAILOVER) {
+        uint32_t rival = plan_mirror_row(ctx->model, stream);
+        if (rival != ROW_NONE && ctx->model->streams[rival].gone_mono_ns == NEVER) {
+            return JOIN(ctx->plan, "another stream in ", ctx->plan->to, " has its name");
+        }
+    }
+    if (!ctx->plan->is_across_domains &&
+        !text_equal(home_marker_origin(stream->mirror), stream->origin)) {
         return "its name is too long for the prefix " HOME_MARKER_PREFIX;
     }
     if (raws->now == NULL) {
@@ -117,7 +130,8 @@ static const char *find_lack(struct plan_ctx *ctx, const struct plan_stream *str
     if (versions_all_from(ctx->model, ctx->from, 2, 10, 0) != TRI_YES) {
         return "creating it empty needs nats-server 2.10 or later on every server";
     }
-    return stream->unseen.is_unseen && stream->unseen.consumers == NULL
+    return stream->unseen.is_unseen && stream->unseen.consumers == NULL &&
+                   !ctx->plan->is_across_domains
                ? "its consumers are not listed yet, and would be deleted with it: plan again"
                : plan_obstacle_of_unseen(ctx, stream);
 }
@@ -136,7 +150,7 @@ static struct plan_stream *add_stream(struct plan_ctx *ctx, const struct stream_
     stream->account = plan_keep(plan, fate->account);
     stream->account_key = plan_keep(plan, view_account_key(ctx->model, fate->account));
     stream->origin = stream->successor = plan_keep(plan, fate->stream);
-    stream->mirror = plan_keep(plan, marker);
+    stream->mirror = plan->is_across_domains ? stream->origin : plan_keep(plan, marker);
     stream->loss = fate->loss;
     stream->naming.emptied = fate->emptied;
     *raws = plan_raws_of(ctx, stream);
@@ -160,12 +174,15 @@ static void add_emptied(struct plan_ctx *ctx, const struct stream_fate *fate)
     }
     struct plan_naming *naming = &stream->naming;
     int64_t servers = plan_count_servers(ctx->model, ctx->to);
-    naming->is_reclaimed = true;
+    naming->has_name = ctx->plan->is_across_domains;
+    naming->is_reclaimed = !naming->has_name;
     naming->is_in_memory = json_is_text(json_span_text(raws.own), "storage", "memory");
     naming->max_bytes = wide_count(plan_read_number(raws.own, "max_bytes"));
     naming->replicas =
         wide_clamp(plan_read_number(raws.own, "num_replicas"), 1, servers > 0 ? servers : 1);
-    take_recovery(ctx, stream, raws.own);
+    if (naming->is_reclaimed) {
+        take_recovery(ctx, stream, raws.own);
+    }
     record_stream(ctx, stream, &raws);
 }
 

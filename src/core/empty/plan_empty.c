@@ -8,6 +8,7 @@
  * Rules: no message arrives before the consumers exist, so each keeps its deliver policy, and retention
  *        by interest drops nothing. first_seq is read only at creation, so the final config can be
  *        the origin's. All steps are built from the move record, and each can be repeated.
+ *        Across JetStream domains the origin stays, so there is no trial, deletion or marker.
  * See:   empty_select.c; docs/OPERATIONS.md "Streams without a mirror";
  *        tests/unit/core/empty/test_plan_empty.c
  */
@@ -18,6 +19,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/mqtt.h"
+#include "farshore/core/promoted.h"
 #include "farshore/core/step_kind.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
@@ -53,6 +55,19 @@ static struct plan_step *add_request(struct plan_ctx *ctx, const struct plan_str
 
 /* ---- configs ---- */
 
+/* No message came from the origin. The record has no time, which would change the plan's hash. */
+static const char *with_promotion(struct plan *plan, const struct plan_stream *stream,
+                                  const char *config)
+{
+    struct promoted record = {0};
+    struct strbuf text;
+    text_copy(record.from, sizeof(record.from), plan->from);
+    text_copy(record.origin, sizeof(record.origin), stream->origin);
+    strbuf_init(&text, plan->alloc);
+    promoted_put_value(&record, &text);
+    return plan_edit_metadata(plan, config, PROMOTED_KEY, plan_keep_end(plan, &text));
+}
+
 /* The origin's config, with the standby's placement and replicas. */
 static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
@@ -60,9 +75,12 @@ static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *
     char replicas[NUMBER_TEXT_BYTES];
     number_print_i64(replicas, stream->naming.replicas);
     const struct edit edits[] = {
-        {"placement", JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}")},
+        {"placement", plan->is_across_domains
+                          ? NULL
+                          : JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}")},
         {"num_replicas", replicas}};
-    return plan_edit(plan, plan_raws_of(ctx, stream).own, edits, ARRAY_COUNT(edits));
+    const char *config = plan_edit(plan, plan_raws_of(ctx, stream).own, edits, ARRAY_COUNT(edits));
+    return plan->is_across_domains ? with_promotion(plan, stream, config) : config;
 }
 
 static const char *closed_config(struct plan *plan, const struct plan_stream *stream,
@@ -135,7 +153,7 @@ static void add_replacement(struct plan_ctx *ctx, const struct plan_stream *stre
     struct plan *plan = ctx->plan;
     enum move_stage stage = stream->earlier.stage;
     const char *final = final_config(ctx, stream);
-    if (stage < MOVE_ERASED) {
+    if (stage < MOVE_ERASED && !plan->is_across_domains) {
         add_deletion(ctx, stream, final);
     }
     if (stage < MOVE_SWAPPED) {
@@ -146,9 +164,10 @@ static void add_replacement(struct plan_ctx *ctx, const struct plan_stream *stre
         add_consumer(ctx, stream, rows.item);
     }
     if (stage < MOVE_SWAPPED) {
-        add_request(ctx, stream, DO_ACTIVATE, "empty-open", "UPDATE",
-                    JOIN(plan, "give ", stream->origin, " its subjects"))
-            ->body = final;
+        struct plan_step *step = add_request(ctx, stream, DO_ACTIVATE, "empty-open", "UPDATE",
+                                             JOIN(plan, "give ", stream->origin, " its subjects"));
+        step->body = final;
+        plan_mark_promotion(plan, step, stream);
     }
     plan_add_check(ctx, stream);
 }
@@ -231,7 +250,8 @@ static void add_sessions(struct plan_ctx *ctx, const struct plan_stream *session
 {
     struct plan *plan = ctx->plan;
     const struct plan_stream *messages = plan_find_stream(plan, sessions->account, MQTT_MESSAGES);
-    if (messages == NULL || messages->lack != NULL || !messages->naming.is_reclaimed) {
+    if (messages == NULL || messages->lack != NULL ||
+        !(messages->naming.is_reclaimed || messages->naming.has_name)) {
         return;
     }
     struct plan_step *step = plan_add_step(
@@ -248,13 +268,14 @@ static void add_last_steps(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (is_planned(&plan->streams[i])) {
+        if (is_planned(&plan->streams[i]) && !plan->is_across_domains) {
             add_marker(ctx, &plan->streams[i]);
         }
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan_reclaims(&plan->streams[i]) &&
-            text_equal(plan->streams[i].origin, MQTT_SESSIONS)) {
+        const struct plan_stream *stream = &plan->streams[i];
+        bool is_promoted = stream->naming.has_name && stream->naming.emptied == EMPTY_NOT_CHOSEN;
+        if ((plan_reclaims(stream) || is_promoted) && text_equal(stream->origin, MQTT_SESSIONS)) {
             add_sessions(ctx, &plan->streams[i]);
         }
     }

@@ -20,12 +20,12 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
         SET_REMEDY(ctx, ctx->plan->from,
                    " is up, but has not reported the config yet: ", "try again with --for 15s.",
                    or_else);
-    } else if (is_missing) {
+    } else if (is_missing && !ctx->plan->is_across_domains) {
         SET_REMEDY(ctx, "Wait: the meta leader lists a dead stream's config within 4 minutes of ",
                    "the crash, and farshore waits for it unless --for is given. Or add ",
                    "--stream-config FILE, the saved output of `nats stream info STREAM --json`.",
                    or_else);
-    } else if (stream->subjects == NULL || stream->unseen.is_from_file) {
+    } else if (is_missing || stream->subjects == NULL || stream->unseen.is_from_file) {
         SET_REMEDY(ctx, "Add --stream-config FILE with the stream's last config from before the ",
                    "outage, or name only the other streams with --streams.", or_else);
     }
@@ -86,7 +86,9 @@ static void check_configs(struct guard_ctx *ctx)
              plan->stream_count == 1 ? " stream has a known config"
                                      : " streams have a known config",
              from_files > 0 ? "; " : "", from_files > 0 ? ready_print(&files, from_files) : "",
-             from_files > 0 ? " from --stream-config, which the fence writes to the origin" : "");
+             from_files > 0 ? " from --stream-config" : "",
+             from_files > 0 && !plan->is_across_domains ? ", which the fence writes to the origin"
+                                                        : "");
     }
 }
 

@@ -8,7 +8,8 @@
 
 static const char *recovery_of(const struct plan_naming *naming)
 {
-    return naming->tail == PLAN_TAIL_GATE    ? "; the gates set them aside for `reconcile --import`"
+    return naming->has_name                  ? " until `reconcile` copies them from the old origin"
+           : naming->tail == PLAN_TAIL_GATE  ? "; the gates set them aside for `reconcile --import`"
            : naming->tail == PLAN_TAIL_SMALL ? "; only those in its tail mirror can be recovered"
                                              : ", and cannot be recovered";
 }
@@ -67,7 +68,8 @@ const struct guard guard_emptied = {
 static bool keeps_name(const struct plan *plan, const struct stream_fate *fate)
 {
     const struct plan_stream *stream = plan_find_stream(plan, fate->account, fate->stream);
-    return stream != NULL && (stream->naming.is_reclaimed || stream->lack != NULL);
+    return stream != NULL &&
+           (stream->naming.is_reclaimed || stream->naming.has_name || stream->lack != NULL);
 }
 
 static void check_mqtt(struct guard_ctx *ctx)

@@ -106,7 +106,9 @@ struct guard {
     GUARD(mqtt)                                                                                    \
     GUARD(features)                                                                                \
     GUARD(repairable)                                                                              \
-    GUARD(calm)                                                                                    \
+    GUARD(calm) \
+    GUARD(other_side)                                                                              \
+    GUARD(in_place)                                                                                \
     GUARD(both_locks)
 
 #define GUARD(name) extern const struct guard guard_##name;

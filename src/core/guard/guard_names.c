@@ -19,11 +19,17 @@ static bool needs_tail_check(const struct guard_ctx *ctx, const struct plan_stre
     return plan_reclaims(stream) && !plan_is_past_origin(stream) && guard_is_about(ctx, stream);
 }
 
+/* True if the plan creates a second copy of the stream in the standby. */
+static bool needs_space(const struct plan_naming *naming)
+{
+    return naming->is_reclaimed || naming->is_copied;
+}
+
 static int64_t count_reclaimed(const struct plan *plan)
 {
     int64_t count = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        count += plan->streams[i].naming.is_reclaimed ? 1 : 0;
+        count += needs_space(&plan->streams[i].naming) ? 1 : 0;
     }
     return count;
 }
@@ -157,7 +163,7 @@ static struct need space_needed(const struct plan *plan, bool is_in_memory, cons
     struct need need = {0};
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_naming *naming = &plan->streams[i].naming;
-        if (naming->is_reclaimed && naming->is_in_memory == is_in_memory &&
+        if (needs_space(naming) && naming->is_in_memory == is_in_memory &&
             (account == NULL || text_equal(account, plan->streams[i].account)) &&
             (replicas == 0 || replicas == naming->replicas)) {
             int64_t one = wide_later(naming->bytes, naming->max_bytes);
@@ -250,7 +256,7 @@ static void find_unplaceable(struct guard_ctx *ctx, int64_t servers)
     struct ready_number replicas, count;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->naming.is_reclaimed && stream->earlier.stage <= MOVE_ERASED &&
+        if (needs_space(&stream->naming) && stream->earlier.stage <= MOVE_ERASED &&
             stream->naming.replicas > servers) {
             FIND_REASON(ctx, "few-servers", stream->account, stream->origin, GUARD_STOP, 0,
                         stream->origin, " needs ", ready_print(&replicas, stream->naming.replicas),
@@ -279,7 +285,7 @@ static bool has_usage(const struct plan_room *room, const char *account)
 static bool is_first_of_account(const struct plan *plan, uint32_t index)
 {
     for (uint32_t i = index; i-- > 0;) {
-        if (plan->streams[i].naming.is_reclaimed &&
+        if (needs_space(&plan->streams[i].naming) &&
             text_equal(plan->streams[i].account, plan->streams[index].account)) {
             return false;
         }
@@ -291,7 +297,7 @@ static void find_unknown_limits(struct guard_ctx *ctx)
 {
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
-        if (stream->naming.is_reclaimed && !has_usage(&ctx->facts->room, stream->account) &&
+        if (needs_space(&stream->naming) && !has_usage(&ctx->facts->room, stream->account) &&
             is_first_of_account(ctx->plan, i)) {
             FIND_REASON(ctx, "limits-unknown", NULL, stream->account, GUARD_WARN, -1,
                         "the limits of account ", stream->account,
@@ -364,7 +370,7 @@ static void check_ahead(struct guard_ctx *ctx)
             FIND_BY_STREAM(ctx, "ahead", stream, GUARD_STOP, stream->naming.ahead);
         }
     }
-    if (!guard_has_found(ctx) && count_reclaimed(plan) > 0) {
+    if (!guard_has_found(ctx) && count_reclaimed(plan) > 0 && !plan->is_across_domains) {
         FIND(ctx, GUARD_GO, 0,
              "other mirrors and sourcing streams, if any, will skip no new message");
     }
@@ -426,7 +432,7 @@ static void check_names(struct guard_ctx *ctx)
     find_renamed(ctx);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (plan_reclaims(stream) && stream->naming.older > 0) {
+        if ((plan_reclaims(stream) || stream->naming.is_copied) && stream->naming.older > 0) {
             FIND_REASON(
                 ctx, "older", stream->account, stream->origin, GUARD_GO, 0, stream->mirror,
                 " has up to ", ready_print(&count, stream->naming.older), " old messages that ",

@@ -35,7 +35,8 @@ static bool is_allowed(const struct guard_ctx *ctx, const struct plan_stream *st
         const char *successor = ctx->plan->steps[ctx->step].stream;
         return successor != NULL && strcmp(owner, successor) == 0;
     }
-    return strcmp(owner, stream->successor) == 0;
+    return strcmp(owner, plan_gives_subjects_in(ctx->plan) == ctx->plan->to ? stream->successor
+                                                                            : stream->origin) == 0;
 }
 
 static bool take_owner(const struct guard_ctx *ctx, const struct plan_stream *stream,
@@ -51,7 +52,7 @@ static bool take_owner(const struct guard_ctx *ctx, const struct plan_stream *st
         if (row->stream == NULL || is_allowed(ctx, stream, row->stream)) {
             continue;
         }
-        if (strcmp(row->stream, stream->origin) == 0) {
+        if (strcmp(row->stream, stream->origin) == 0 && !ctx->plan->is_across_domains) {
             out->is_origin = true;
         } else {
             out->other = row->stream;
@@ -177,6 +178,10 @@ static void check_fence(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     uint32_t count = 0;
+    if (plan->is_across_domains) { /* there is no fence window, and G60 checks the link instead */
+        NOT_APPLICABLE(ctx, "across JetStream domains, a dead region is not fenced");
+        return;
+    }
     if (guard_has_step(ctx, STEP_FENCES)) {
         check_fence_window(ctx);
         return;
@@ -255,7 +260,8 @@ static bool check_writer(struct guard_ctx *ctx, const struct plan_stream *stream
 {
     struct owners owners = owners_of(ctx, stream);
     const char *rival = owners.other == NULL ? find_overlap(ctx, stream) : NULL;
-    if (verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES) && stream->is_promoted) {
+    if (verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES) && stream->is_promoted &&
+        !ctx->plan->is_across_domains) { /* there, G61 */
         FIND_REASON(ctx, "promoted", stream->account, stream->origin, GUARD_STOP, 0, stream->mirror,
                     " has replaced ", stream->origin,
                     ": after an unfence, both would accept writes");
@@ -405,7 +411,9 @@ static void check_retention(struct guard_ctx *ctx)
         }
         if (stream->retention == NULL || strcmp(stream->retention, "limits") == 0) {
             unknown += stream->retention == NULL && stream->lack != NULL ? 1 : 0;
-        } else if (stream->naming.is_reclaimed) {
+        } else if (stream->naming.is_reclaimed ||
+                   (stream->record != NULL && plan->is_across_domains &&
+                    plan->verb == VERB_FAILOVER && !plan_keeps_finished_jobs(ctx->model, stream))) {
             find_redelivered(ctx, stream);
         } else {
             FIND_BY_STREAM(
@@ -516,8 +524,8 @@ static bool needs_no_probe(const struct plan *plan, const struct plan_step *step
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (plan_is_about(step, stream) &&
-            (stream->is_relocated ||
-             (stream->naming.is_reclaimed && stream_is_bucket(stream->origin)))) {
+            (stream->is_relocated || ((stream->naming.is_reclaimed || stream->naming.has_name) &&
+                                      stream_is_bucket(stream->origin)))) {
             return true;
         }
     }

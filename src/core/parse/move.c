@@ -15,7 +15,8 @@
 static const char *const kind_names[] = {[MOVE_RECLAIM] = "reclaim",
                                          [MOVE_RELOCATE] = "relocate",
                                          [MOVE_SWAP] = "swap",
-                                         [MOVE_EMPTY] = "empty"};
+                                         [MOVE_EMPTY] = "empty",
+                                         [MOVE_TAKEOVER] = "takeover"};
 const struct name_table names_move_kind = {kind_names, ARRAY_COUNT(kind_names)};
 
 void move_trial_name(const char *stream, char out[STREAM_NAME_BYTES])

@@ -180,9 +180,9 @@ static void refuse_if_already_failed_over(struct plan *plan)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         is_left = is_left ||
-                  (!stream->is_left_out &&
-                   ((!stream->is_promoted && !stream->naming.is_left) || stream->lack != NULL ||
-                    stream->naming.is_reclaimed || plan_continues(stream)));
+                  (!stream->is_left_out && ((!stream->is_promoted && !stream->naming.is_left) ||
+                                            stream->lack != NULL || stream->naming.is_reclaimed ||
+                                            stream->naming.is_unopened || plan_continues(stream)));
         is_any_moved = is_any_moved || stream->is_promoted;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
@@ -193,6 +193,19 @@ static void refuse_if_already_failed_over(struct plan *plan)
         plan->lack = "every stream that has a mirror is already failed over; to recreate missing "
                      "consumers, run "
                      "`farshore plan consumers`";
+    }
+}
+
+static void add_steps(struct plan_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    if (plan->is_virtual) {
+        plan_add_virtual(ctx);
+    } else if (plan->is_across_domains &&
+               verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS)) {
+        plan_part_takeover.add(ctx);
+    } else {
+        verb_of(plan->verb)->add_steps(ctx);
     }
 }
 
@@ -222,7 +235,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     loss_begin(&plan->loss);
     if (plan_take_regions(&ctx)) {
         plan->standby_servers = plan_count_servers(model, ctx.to);
-        plan->has_gates = view_has_gates(model, ctx.from);
+        plan->has_gates = !plan->is_across_domains && view_has_gates(model, ctx.from);
         if (request->verb == VERB_FAILOVER && sourcing_is_virtual(model)) {
             plan_take_virtual(&ctx);
         } else if (verb->select != NULL) {
@@ -238,7 +251,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     }
     if (plan->lack == NULL) {
         add_setup(&ctx);
-        (plan->is_virtual ? plan_add_virtual : verb->add_steps)(&ctx);
+        add_steps(&ctx);
     }
     if (plan->lack == NULL) {
         plan_part_custom.add(&ctx, CUSTOM_AFTER_DNS);

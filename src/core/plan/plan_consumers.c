@@ -159,17 +159,25 @@ static void add_lost_consumer(struct plan_ctx *ctx, const struct plan_stream *st
     plan_title_adapted(plan, set, row, step);
 }
 
+static struct consumer_pair pair_of(const struct plan_stream *stream)
+{
+    return (struct consumer_pair){.account = stream->account,
+                                  .origin = stream->origin,
+                                  .mirror = stream->mirror,
+                                  .origin_region = stream->origin_region,
+                                  .mirror_region = stream->mirror_region,
+                                  .mirror_config = stream->read_config,
+                                  .is_promoted = stream->is_promoted,
+                                  .keeps_name =
+                                      stream->naming.is_reclaimed || stream->naming.is_copied,
+                                  .is_adopted = stream->origin_region != NULL,
+                                  .is_empty = stream->naming.emptied != EMPTY_NOT_CHOSEN};
+}
+
 void plan_fit_consumers(const struct model *model, const struct plan_stream *stream,
                         const struct fs_alloc *alloc, struct consumer_set *out)
 {
-    const struct consumer_pair pair = {.account = stream->account,
-                                       .origin = stream->origin,
-                                       .mirror = stream->mirror,
-                                       .origin_region = stream->origin_region,
-                                       .mirror_region = stream->mirror_region,
-                                       .mirror_config = stream->read_config,
-                                       .is_promoted = stream->is_promoted,
-                                       .keeps_name = stream->naming.is_reclaimed};
+    const struct consumer_pair pair = pair_of(stream);
     consumer_set_begin(out, model, &pair, alloc);
     if (stream->unseen.consumers != NULL) {
         consumer_set_add_listed(out, stream->unseen.consumers);
@@ -177,6 +185,16 @@ void plan_fit_consumers(const struct model *model, const struct plan_stream *str
         consumer_set_add_sampled(out);
     }
     consumer_set_fit(out);
+}
+
+bool plan_keeps_finished_jobs(const struct model *model, const struct plan_stream *stream)
+{
+    struct consumer_set set;
+    const struct consumer_pair pair = pair_of(stream);
+    consumer_set_begin(&set, model, &pair, model->alloc);
+    bool keeps_jobs = consumer_keeps_jobs(&set.target);
+    consumer_set_end(&set);
+    return keeps_jobs;
 }
 
 void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream)

@@ -324,6 +324,10 @@ void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool
     step->undo = is_undo ? "fence the stream again" : "unfence restores the stream's subjects";
     step->undo_subject = step->subject;
     step->undo_body = is_undo ? fenced : own;
+    if (plan->is_across_domains && verb_has(plan->verb, VERB_ONLY_FENCES)) {
+        step->values[step->value_count++] =
+            (struct plan_value){PLAN_WRITER, plan_quote(plan, stream->mirror)};
+    }
     if (!is_undo && plan_from_responds(ctx)) {
         plan_add_number(plan, step, PLAN_AWAY, outage_time_of(ctx->model, stream));
     }
@@ -346,6 +350,18 @@ static void add_watchdog(struct plan_ctx *ctx)
              plan->from, " has applied it"));
     step->region = plan->to;
     step->undo = "the watchdog exits when it is done, or after an unfence";
+}
+
+void plan_add_domain_watchdog(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_step *step =
+        plan_add_step(ctx, DO_KEEP, "watchdog",
+                      JOIN(plan, "start the fence watchdog: it fences the replaced streams of ",
+                           plan->from, " whenever they have their subjects"));
+    step->region = plan->to;
+    step->undo =
+        "the watchdog exits when those streams are mirrors, or with `farshore keep --stop`";
 }
 
 /* In a `reclaim` or a continued run, a promoted stream's origin is already fenced. */
@@ -385,7 +401,9 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wav
         add_announcements(ctx, true);
     }
     /* One watchdog is enough: it picks up later fences from the journal. */
-    if (has_fenced && has_system && plan_find_step(plan, "keep") == SIZE_MAX) {
+    if (has_fenced && plan->is_across_domains) {
+        plan_add_domain_watchdog(ctx);
+    } else if (has_fenced && has_system && plan_find_step(plan, "keep") == SIZE_MAX) {
         add_watchdog(ctx);
     }
 }

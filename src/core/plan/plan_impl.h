@@ -265,6 +265,29 @@ extern const struct plan_recovery_part plan_part_recovery;
 /* Stop the origin's tail mirror, if it has one. The step's id starts with `id`. */
 void plan_add_hold(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id);
 
+/* Add an ADOPT step for a consumer of the stream's record. The caller sets PLAN_INTERIM. */
+struct plan_step *plan_add_adoption(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                    const char *target, struct json_span row, uint64_t ack_seq);
+/* If the stream is an object store, add a PRUNE step for it. */
+void plan_add_prune(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id);
+
+/* ---- a failover across JetStream domains ---- */
+
+struct plan_takeover_part {
+    /* Build the stream's move record; restore stream->naming from an earlier run's record. */
+    void (*record)(struct plan_ctx *ctx, struct plan_stream *stream);
+    void (*recall)(struct plan_stream *stream);
+    void (*add)(struct plan_ctx *ctx); /* the steps of failover, promote or consumers */
+};
+extern const struct plan_takeover_part plan_part_takeover;
+
+/* Across domains, let a step that promotes the stream write the record of that (promoted.h). */
+void plan_mark_promotion(struct plan *plan, struct plan_step *step,
+                         const struct plan_stream *stream);
+void plan_add_domain_watchdog(struct plan_ctx *ctx);
+/* True if the jobs that a work queue had finished cannot be purged from its mirror. */
+bool plan_keeps_finished_jobs(const struct model *model, const struct plan_stream *stream);
+
 /* ---- streams that are created empty ---- */
 
 struct plan_empty_part {

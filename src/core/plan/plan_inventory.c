@@ -47,15 +47,16 @@ static void apply_plan_config(const struct plan_ctx *ctx, const struct plan_stre
     }
     const char *config = plan_raws_of(ctx, stream).now;
     struct json_span source = json_get(json_span_text(config), "mirror.name");
+    bool is_recreated =
+        ctx->plan->keeps_names && stream->naming.obstacle == NULL && !ctx->plan->is_across_domains;
     stream_traits_read(config, &traits);
     /* After its region's death, only its config shows that an origin is itself a mirror. */
     if (verb_has(ctx->plan->verb, VERB_NEEDS_DEATH) && source.length > 0 &&
         !json_is_text(source, "", stream->mirror)) {
         fate_leave_out(fate, FATE_CHAINED);
-    } else if (traits.is_sealed && (!ctx->plan->keeps_names || stream->naming.obstacle != NULL)) {
+    } else if (traits.is_sealed && !is_recreated) {
         fate_leave_out(fate, FATE_SEALED);
-    } else if (traits.is_aggregate &&
-               (!ctx->plan->keeps_names || stream->naming.obstacle != NULL)) {
+    } else if (traits.is_aggregate && !is_recreated) {
         fate_leave_out(fate, FATE_AGGREGATE);
     }
 }

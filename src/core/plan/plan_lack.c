@@ -99,10 +99,15 @@ const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct pla
     }
     if (verb_has(ctx->request->verb,
                  VERB_PROMOTES | VERB_AFTER_FAILOVER | VERB_RECREATES_CONSUMERS) &&
-        copy != ROW_NONE && ctx->model->streams[copy].is_restored) {
+        copy != ROW_NONE && ctx->model->streams[copy].is_restored &&
+        !ctx->plan->is_across_domains) {
         return JOIN(ctx->plan, stream->mirror,
                     " was restored but has no subjects yet, and may be empty: finish that run with "
                     "`farshore run --resume RUN`");
+    }
+    if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) && copy != ROW_NONE &&
+        ctx->model->streams[copy].is_restored) {
+        return "its failover is unfinished: run `farshore run failover` first";
     }
     if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) &&
         (json_is_text(json_span_text(raws->now), "retention", "workqueue") ||
@@ -125,6 +130,10 @@ const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct pla
     }
     if (stream->subjects == NULL) {
         return "it has no subjects and only sources other streams, so farshore cannot move it";
+    }
+    if (ctx->plan->is_across_domains && ctx->request->verb == VERB_CONSUMERS &&
+        !stream->is_promoted) {
+        return "its mirror is not promoted yet";
     }
     if (verb_has(ctx->request->verb, VERB_PROMOTES) && !stream->is_promoted) {
         const char *lack = lack_of_mirror(ctx, stream, raws);

@@ -60,6 +60,15 @@ bool plan_reclaims(const struct plan_stream *stream)
            stream->naming.emptied == EMPTY_NOT_CHOSEN;
 }
 
+bool plan_has_other_names(const struct plan *plan)
+{
+    bool has_other = !plan->is_across_domains;
+    for (uint32_t i = 0; i < plan->stream_count && !has_other; i++) {
+        has_other = !text_equal(plan->streams[i].origin, plan->streams[i].mirror);
+    }
+    return has_other;
+}
+
 void plan_lend_subject(struct plan *plan, struct plan_stream *stream, const char *config)
 {
     if (stream->subjects == NULL && plan_read_set(plan, config, "sources") != NULL) {
@@ -377,6 +386,64 @@ static void take_size(struct plan_ctx *ctx, struct plan_stream *stream, const ch
     }
 }
 
+/* Why a mirror cannot be copied to one with its origin's name, or NULL if it can. */
+static const char *find_copy_obstacle(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                      const struct plan_raws *raws)
+{
+    const struct stream_row *rival =
+        existing(ctx, plan_find_row(ctx->model, ctx->plan->to, stream->account, stream->origin));
+    if (rival != NULL &&
+        !json_is_text(json_span_text(rival->raw_config), "mirror.name", stream->mirror)) {
+        return JOIN(ctx->plan, "another stream in ", ctx->plan->to, " has that name");
+    }
+    if (stream->is_partial) {
+        return "its mirror is filtered, so the origin has the only copy of the other messages";
+    }
+    return plan_is_set(raws->own, strlen(raws->own), "allow_msg_schedules") &&
+                   versions_all_from(ctx->model, ctx->from, 2, 15, 0) != TRI_YES
+               ? "it allows message schedules, at which a mirror stalls before nats-server 2.15"
+               : NULL;
+}
+
+static void take_lost_name(struct plan_ctx *ctx, struct plan_stream *stream,
+                           const struct plan_raws *raws)
+{
+    struct plan_naming *naming = &stream->naming;
+    bool is_named = ctx->request->stream_count > 0 && !ctx->plan->keeps_names;
+    naming->is_left = stream_is_bucket(stream->origin) && !stream->is_promoted && !is_named;
+    naming->stays_down = describe_broken_clients(ctx, stream, raws);
+    naming->differences = naming->is_left ? NULL : find_differences(ctx->plan, raws);
+}
+
+/* Across domains the name is free in the standby, and usually the mirror has it already. */
+static void take_naming_across(struct plan_ctx *ctx, struct plan_stream *stream,
+                               const struct plan_raws *raws)
+{
+    struct plan_naming *naming = &stream->naming;
+    bool is_same = text_equal(stream->origin, stream->mirror);
+    bool wants_copy = !is_same && !stream->is_promoted && ctx->plan->keeps_names;
+    if (raws->copy == NULL) {
+        stream->is_unread = true;
+        stream->lack = "the promoted stream's config is not known yet";
+        return;
+    }
+    naming->obstacle = wants_copy ? find_copy_obstacle(ctx, stream, raws) : NULL;
+    naming->is_copied = wants_copy && naming->obstacle == NULL;
+    naming->has_name = is_same || naming->is_copied;
+    naming->is_unopened = move_is_half_restored(json_span_text(raws->copy));
+    stream->successor = naming->has_name ? stream->origin : stream->mirror;
+    if (naming->is_copied) {
+        take_size(ctx, stream, raws->own);
+    } else if (is_same) {
+        naming->differences = find_differences(ctx->plan, raws);
+    } else if (verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)) {
+        take_lost_name(ctx, stream, raws);
+    }
+    if (!naming->is_left && verb_has(ctx->plan->verb, VERB_RECREATES_CONSUMERS)) {
+        plan_part_takeover.record(ctx, stream);
+    }
+}
+
 void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
                       const struct plan_raws *raws)
 {
@@ -384,6 +451,11 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
     struct plan_naming *naming = &stream->naming;
     if (plan->verb == VERB_CONSUMERS) { /* skip buckets whose mirror was not promoted */
         naming->is_left = stream_is_bucket(stream->origin) && !stream->is_promoted;
+    }
+    if (plan->is_across_domains && stream->lack == NULL &&
+        verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS)) {
+        take_naming_across(ctx, stream, raws);
+        return;
     }
     if (!verb_has(plan->verb, VERB_LOSES_MESSAGES) || stream->lack != NULL) {
         return;
@@ -403,11 +475,7 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
     /* e.g. a sealed stream with an obstacle */
     stream->lack = plan_why_left_out(ctx, stream);
     stream->is_left_out = stream->lack != NULL;
-    if (stream->is_left_out) {
-        return;
+    if (!stream->is_left_out) {
+        take_lost_name(ctx, stream, raws);
     }
-    bool is_named = ctx->request->stream_count > 0 && !plan->keeps_names;
-    naming->is_left = stream_is_bucket(stream->origin) && !stream->is_promoted && !is_named;
-    naming->stays_down = describe_broken_clients(ctx, stream, raws);
-    naming->differences = naming->is_left ? NULL : find_differences(plan, raws);
 }

@@ -120,6 +120,17 @@ DEFINE_STEP_KIND(promote, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES,
                  .recipe = RECIPE_IN_PLACE);
 
+void plan_mark_promotion(struct plan *plan, struct plan_step *step,
+                         const struct plan_stream *stream)
+{
+    if (plan->is_across_domains) {
+        step->values[step->value_count++] =
+            (struct plan_value){PLAN_PROMOTED_FROM, plan_quote(plan, stream->origin_region)};
+        step->values[step->value_count++] =
+            (struct plan_value){PLAN_PROMOTED_ORIGIN, plan_quote(plan, stream->origin)};
+    }
+}
+
 static void add_in_place(struct plan_ctx *ctx, const struct plan_stream *stream, const char *config)
 {
     struct plan *plan = ctx->plan;
@@ -129,6 +140,7 @@ static void add_in_place(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
     step->body = config;
     step->expect = stream->mirror;
+    plan_mark_promotion(plan, step, stream);
 }
 
 /* An update that changes nothing: its acknowledgement proves that there is a quorum. */

@@ -412,14 +412,14 @@ static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, 
 DEFINE_STEP_KIND(prune, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_KEEPS_NAMES);
 
-static void add_prune(struct plan_ctx *ctx, const struct plan_stream *stream)
+void plan_add_prune(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id)
 {
     struct plan *plan = ctx->plan;
     if (!stream_is_bucket(stream->origin) || stream_is_kv(stream->origin)) {
         return;
     }
     struct plan_step *step = plan_add_step_of(
-        ctx, stream, DO_PRUNE, "prune",
+        ctx, stream, DO_PRUNE, id,
         JOIN(plan, "purge the chunks of replaced and deleted objects from ", stream->origin));
     step->stream = stream->origin;
     step->expect = stream->mirror;
@@ -480,26 +480,28 @@ static struct plan_step *add_adoption(struct plan_ctx *ctx, const struct plan_st
     return step;
 }
 
-static void add_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
-                         struct json_span row)
+struct plan_step *plan_add_adoption(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                    const char *target, struct json_span row, uint64_t ack_seq)
 {
     struct plan *plan = ctx->plan;
     const char *name = plan_read_name(plan, row, "name");
     const char *config = plan_read_object(plan, row, "config");
     struct plan_step *step =
         add_adoption(ctx, stream, "consumer",
-                     JOIN(plan, "create consumer ", name, " on ", stream->origin,
-                          ", at its ack floor", plan_read_name(plan, row, "note")));
+                     JOIN(plan, "create consumer ", name, " on ", target, ", at its ack floor",
+                          plan_read_name(plan, row, "note")));
     step->id = JOIN(plan, step->id, ".", name);
+    step->stream = target;
     step->consumer = name;
-    step->subject = plan_consumer_subject(plan, stream->origin, name, config);
-    step->body = JOIN(plan, "{\"stream_name\":", plan_quote(plan, stream->origin),
-                      ",\"config\":", config, "}");
-    step->undo_subject = JOIN(plan, "$JS.API.CONSUMER.DELETE.", stream->origin, ".", name);
-    plan_add_number(plan, step, "ack_seq", json_u64(row, "ack_seq"));
+    step->subject = plan_consumer_subject(plan, target, name, config);
+    step->body =
+        JOIN(plan, "{\"stream_name\":", plan_quote(plan, target), ",\"config\":", config, "}");
+    step->undo_subject = JOIN(plan, "$JS.API.CONSUMER.DELETE.", target, ".", name);
+    plan_add_number(plan, step, "ack_seq", ack_seq);
     if (json_has(row, PLAN_START)) {
         add_value(step, PLAN_START, plan_read_object(plan, row, PLAN_START));
     }
+    return step;
 }
 
 /* STREAM.UPDATE that applies the settings which would have blocked the earlier steps. */
@@ -554,13 +556,14 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     uint32_t first = plan->step_count;
     if (stage < MOVE_SWAPPED) {
         add_copying(ctx, stream, configs.copying);
-        add_prune(ctx, stream);
+        plan_add_prune(ctx, stream, "prune");
         add_swap(ctx, stream, &configs);
     }
     if (stage < MOVE_REMOVED) {
         for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
              json_list_object(&rows);) {
-            add_consumer(ctx, stream, rows.item);
+            (void)plan_add_adoption(ctx, stream, stream->origin, rows.item,
+                                    json_u64(rows.item, "ack_seq"));
         }
         (void)add_adoption(ctx, stream, "consumers",
                            JOIN(plan, "move consumers that were meanwhile created on ",

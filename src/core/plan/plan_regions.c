@@ -101,11 +101,32 @@ bool plan_from_responds(const struct plan_ctx *ctx)
     return !ctx->plan->assumes_death && judge_answers(ctx->model, ctx->from);
 }
 
+static const char *refusal_across_domains(const struct plan_request *request)
+{
+    static const char *const refusals[VERBS] = {
+        [VERB_RESCUE] = "across JetStream domains there is nothing to rescue: each region has its "
+                        "own meta quorum",
+        [VERB_REOPEN] = "across JetStream domains there is no fence window to reopen: a failover "
+                        "fences nothing",
+        [VERB_RECLAIM] =
+            "across JetStream domains there is no name to reclaim: a failover deletes no origin",
+        [VERB_RETIRE] = "across JetStream domains there is nothing to retire: no meta group counts "
+                        "the dead region's servers",
+        [VERB_LEADER] =
+            "across JetStream domains there is no meta leader to move: each region has its own"};
+    if (request->recipe != RECIPE_BY_VERSION && request->recipe != RECIPE_IN_PLACE) {
+        return "across JetStream domains a mirror is only promoted in place: leave out --recipe";
+    }
+    return refusals[request->verb];
+}
+
 bool plan_take_regions(struct plan_ctx *ctx)
 {
     const struct plan_request *request = ctx->request;
     struct plan *plan = ctx->plan;
     const char *refusal = view_topology_refusal(ctx->model);
+    refusal =
+        refusal == NULL && plan->is_across_domains ? refusal_across_domains(request) : refusal;
     if (refusal != NULL && !verb_has(request->verb, VERB_ONLY_DNS | VERB_ONLY_KUBERNETES)) {
         plan->lack = refusal;
         return false;
@@ -191,4 +212,11 @@ struct plan_stream plan_reverse_pair(struct plan *plan, const struct plan_stream
     back.is_reversed = !stream->is_reversed;
     back.is_promoted = false;
     return back;
+}
+
+const char *plan_gives_subjects_in(const struct plan *plan)
+{
+    return plan->is_across_domains && verb_has(plan->verb, VERB_RETURNS_HOME | VERB_ONLY_UNFENCES)
+               ? plan->from
+               : plan->to;
 }

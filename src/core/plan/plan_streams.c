@@ -70,6 +70,15 @@ static const char *find_journaled(const struct plan_original *rows, size_t count
     return NULL;
 }
 
+/* A fenced stream's config with the subjects of the one that replaced it; NULL if that has none. */
+static const char *with_subjects_of(struct plan *plan, const char *fenced, const char *writer)
+{
+    const struct edit edit = {"subjects", plan_read_subjects(plan, writer)};
+    return edit.value != NULL && !move_is_half_restored(json_span_text(writer))
+               ? plan_edit(plan, fenced, &edit, 1)
+               : NULL;
+}
+
 struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct plan_facts *facts = ctx->facts;
@@ -106,6 +115,10 @@ struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stre
         raws.copy = now != NULL ? now : copy.raw;
         copy.age_ns = now != NULL ? 0 : copy.age_ns;
     }
+    if (raws.own == NULL && raws.now != NULL && ctx->plan->is_across_domains) {
+        raws.own = with_subjects_of(ctx->plan, raws.now,
+                                    config_is_parked(raws.copy) ? copy.before : raws.copy);
+    }
     bool is_known = raws.now != NULL && (raws.copy != NULL || stream->is_promoted);
     raws.age_ns = !is_known ? -1 : origin.age_ns > copy.age_ns ? origin.age_ns : copy.age_ns;
     return raws;
@@ -132,6 +145,9 @@ const char *plan_read_subjects(struct plan *plan, const char *raw)
 
 enum plan_recipe plan_recipe_of(const struct plan_ctx *ctx)
 {
+    if (ctx->plan->is_across_domains) {
+        return RECIPE_IN_PLACE; /* G62 checks the versions */
+    }
     if (ctx->request->recipe != RECIPE_BY_VERSION) {
         return ctx->request->recipe;
     }
@@ -198,7 +214,8 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     }
     struct plan_raws raws = plan_raws_of(ctx, stream);
     stream->subjects = plan_read_subjects(plan, is_after_failover ? raws.copy : raws.own);
-    if (plan->keeps_names && verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+    if (plan->keeps_names && !plan->is_across_domains &&
+        verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
         plan_lend_subject(plan, stream, raws.own);
     }
     stream->retention = read_text(plan, raws.own, "retention");
@@ -231,8 +248,26 @@ static uint32_t sourced_of(const struct plan_ctx *ctx, uint32_t mirror)
     const struct model *model = ctx->model;
     const struct stream_row *row = &model->streams[mirror];
     uint32_t successor =
-        model_find_stream(model, row->account, JOIN(ctx->plan, row->stream, SOURCED));
+        model_find_stream_in(model, ctx->to, row->account, JOIN(ctx->plan, row->stream, SOURCED));
     return successor != ROW_NONE && model->streams[successor].sources != NULL ? successor : mirror;
+}
+
+/* Across domains, the operator may fence either of two writers by name. The other one, or ROW_NONE. */
+static uint32_t rival_of(const struct plan_ctx *ctx, const struct stream_row *row)
+{
+    const struct model *model = ctx->model;
+    if (!ctx->plan->is_across_domains || ctx->request->stream_count == 0 || row->mirror != ROW_NONE ||
+        !verb_has(ctx->plan->verb, VERB_ONLY_FENCES | VERB_ONLY_UNFENCES) || !plan_is_asked(ctx, row)) {
+        return ROW_NONE;
+    }
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *other = &model->streams[i];
+        if (other->region == ctx->to && text_equal(other->account, row->account) && other->gone_mono_ns == NEVER &&
+            text_equal(other->successor != NULL ? other->successor : other->stream, row->stream)) {
+            return i;
+        }
+    }
+    return ROW_NONE;
 }
 
 /* The origin's counterpart in `to`: its promoted stream if there is one, else the best mirror. */
@@ -245,6 +280,7 @@ static uint32_t copy_of(const struct plan_ctx *ctx, const struct stream_row *ori
     }
     const struct fate_options options = plan_fate_options(ctx, origin->stream);
     uint32_t copy = fate_choose_mirror(model, origin, ctx->to, &options).best;
+    copy = copy != ROW_NONE ? copy : rival_of(ctx, origin);
     return copy != ROW_NONE && verb_has(ctx->request->verb, VERB_AFTER_FAILOVER)
                ? sourced_of(ctx, copy)
                : copy;
@@ -252,6 +288,10 @@ static uint32_t copy_of(const struct plan_ctx *ctx, const struct stream_row *ori
 
 static bool is_of_region(const struct plan_ctx *ctx, const struct stream_row *row)
 {
+    if (ctx->plan->is_across_domains) {
+        return row->account != NULL && stream_home(ctx->model, row) == ctx->from &&
+               (row->region != ROW_NONE || row->first_mirror != ROW_NONE || row->successor != NULL);
+    }
     /* An origin that no server has reported may be in any region, so include it, unless it is in
      * another domain. */
     bool is_unseen = row->region == ROW_NONE && row->first_mirror != ROW_NONE &&

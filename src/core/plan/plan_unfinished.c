@@ -110,9 +110,23 @@ static enum move_stage stage_of_emptying(const struct plan_move *move)
                                                                    : MOVE_SWAPPED;
 }
 
+/* Both sides are streams of `to`. No stage is past the origin, which is never deleted. */
+static enum move_stage stage_of_takeover(const struct plan_move *move)
+{
+    bool has_name = json_is_text(json_span_text(move->record), "successor", move->head.stream);
+    const struct move_side *side = has_name ? &move->stream : &move->mirror;
+    if (side->presence != MOVE_PRESENT) {
+        return side->presence == MOVE_SILENT ? MOVE_UNKNOWN : MOVE_NEW;
+    }
+    return json_has(json_span_text(side->config), "mirror") ? MOVE_NOT_BEGUN : MOVE_PROMOTED;
+}
+
 static enum move_stage stage_of(const struct plan_move *move)
 {
     const struct move_head *head = &move->head;
+    if (head->kind == MOVE_TAKEOVER) {
+        return stage_of_takeover(move);
+    }
     if (head->kind == MOVE_EMPTY) {
         return stage_of_emptying(move);
     }
@@ -133,7 +147,8 @@ static enum move_stage stage_of(const struct plan_move *move)
 /* Both streams were deleted by hand. A plan then has no step for them, and its run drops the record. */
 static bool is_abandoned(const struct plan_move *move)
 {
-    return move->head.kind != MOVE_EMPTY && move->stream.presence == MOVE_ABSENT &&
+    return move->head.kind != MOVE_EMPTY && move->head.kind != MOVE_TAKEOVER &&
+           move->stream.presence == MOVE_ABSENT &&
            (move->mirror.presence == MOVE_ABSENT ||
             json_has(json_span_text(move->mirror.config), "mirror"));
 }
@@ -209,6 +224,10 @@ static bool continues(const struct plan_ctx *ctx, const struct plan_move *move)
     enum move_stage stage = stage_of(move);
     if (!is_asked(ctx, move)) {
         return false;
+    }
+    if (move->head.kind == MOVE_TAKEOVER) {
+        return ctx->request->verb == VERB_FAILOVER && stage != MOVE_NEW &&
+               (stage != MOVE_NOT_BEGUN || !knows_origin(ctx, move));
     }
     if (move->head.kind == MOVE_RECLAIM) {
         return continues_reclaim(ctx, move);
@@ -301,7 +320,8 @@ static void take_configs(struct plan *plan, struct plan_stream *stream,
 /* True if the move is part of a failover, and not of a planned move between live regions. */
 static bool is_of_failover(const struct plan_move *move)
 {
-    return move->head.kind == MOVE_RECLAIM || move->head.kind == MOVE_EMPTY;
+    return move->head.kind == MOVE_RECLAIM || move->head.kind == MOVE_EMPTY ||
+           move->head.kind == MOVE_TAKEOVER;
 }
 
 static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
@@ -331,7 +351,9 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
     if (stream->lack != NULL || stream->earlier.stage == MOVE_FOREIGN) {
         return;
     }
-    if (is_of_failover(move)) {
+    if (move->head.kind == MOVE_TAKEOVER) {
+        plan_part_takeover.recall(stream);
+    } else if (is_of_failover(move)) {
         plan_recall_naming(stream);
         stream->naming.emptied = is_emptied ? EMPTY_BY_RECORD : EMPTY_NOT_CHOSEN;
     } else {

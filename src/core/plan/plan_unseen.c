@@ -65,7 +65,8 @@ static const char *check_file(struct plan_ctx *ctx, const struct plan_config_fil
     if (find_file(ctx, origin->account, origin->stream) != file) {
         return JOIN(plan, "another file describes ", file->stream, " too: give only one");
     }
-    if (file->cluster != NULL && strcmp(file->cluster, plan->from) != 0) {
+    if (file->cluster != NULL && !plan->is_across_domains &&
+        strcmp(file->cluster, plan->from) != 0) {
         return JOIN(plan, "the file places ", file->stream, " in ", file->cluster, ", not in ",
                     plan->from, ": give the config of the stream in ", plan->from);
     }

@@ -22,7 +22,7 @@ static bool is_silent(enum verdict verdict)
 static bool is_unlisted(const struct plan *plan, const struct plan_stream *stream)
 {
     const struct plan_unseen *unseen = &stream->unseen;
-    if (!unseen->is_unseen || unseen->is_assigned == TRI_NO ||
+    if (!unseen->is_unseen || plan->is_across_domains || unseen->is_assigned == TRI_NO ||
         verb_has(plan->verb, VERB_ONLY_RESCUES)) {
         return false;
     }

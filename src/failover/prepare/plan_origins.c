@@ -337,7 +337,8 @@ static bool is_first_unseen(const struct plan *plan, uint32_t at)
 void plan_fetch_origins(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     struct rows rows = {.received = received};
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
+    /* Across domains, the standby's meta leader knows nothing about the origins. */
+    for (uint32_t i = 0; i < plan->stream_count && !plan->is_across_domains; i++) {
         if (is_first_unseen(plan, i) && plan_live_facts_has_login(received, &plan->streams[i])) {
             query_account(api, plan, i, &rows);
         }

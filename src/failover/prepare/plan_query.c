@@ -65,7 +65,7 @@ bool plan_query_owners(struct api *api, const struct plan *plan, const char *sub
     struct json_out out = json_out_object(&body);
     json_text(&out, "subject", subject);
     json_close(&out, '}');
-    const struct api_request request = {.region = plan->to,
+    const struct api_request request = {.region = plan_gives_subjects_in(plan),
                                         .subject = "$JS.API.STREAM.NAMES",
                                         .body = body.text,
                                         .wait_ns = WAIT_NS};

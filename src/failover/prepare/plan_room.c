@@ -22,7 +22,7 @@ static int64_t gather(struct api *api, const char *region, int64_t wait_ns, stru
     int64_t count = 0;
     strbuf_init(&body, alloc_heap());
     struct json_out filter = json_out_object(&body);
-    json_text(&filter, "cluster", region);
+    json_text_if_any(&filter, "cluster", api_has_domains(api) ? NULL : region);
     json_close(&filter, '}');
     const struct api_request request = {.region = region,
                                         .is_system = true,
@@ -35,7 +35,8 @@ static int64_t gather(struct api *api, const char *region, int64_t wait_ns, stru
     bool is_read = !body.has_failed && api_read(api, &request, &reply, NULL) == ST_OK;
     for (const char *line = is_read ? reply.body.text : NULL; line != NULL && *line != '\0';) {
         struct json_span answer = json_span(line, strcspn(line, "\n"));
-        if (json_is_text(answer, "server.cluster", region) && json_has(answer, "data.config")) {
+        if ((api_has_domains(api) || json_is_text(answer, "server.cluster", region)) &&
+            json_has(answer, "data.config")) {
             json_raw_span(&list, NULL, json_get(answer, "data"));
             count++;
         }

@@ -12,6 +12,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "config/config.h"
 #include "config/state_folder.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -56,7 +57,8 @@ static void name_run(struct live_run *live)
          * then forget the fences that it removed (lock.h).
          */
         const struct plan_request *request = &live->order.asked->request;
-        bool is_reclaiming = request->verb == VERB_FAILOVER && request->keeps_names;
+        bool is_reclaiming = request->verb == VERB_FAILOVER && request->keeps_names &&
+                             !config_has_domains(live->order.config);
         journal_make_run(live->run, clock_wall_ns(),
                          is_reclaiming ? "failover_reclaim" : names_plan_verb.words[request->verb],
                          random);

@@ -18,6 +18,11 @@ void plan_naming_words(const struct plan_stream *stream, struct strbuf *out)
 {
     const struct plan_naming *naming = &stream->naming;
     bool is_emptied = naming->emptied != EMPTY_NOT_CHOSEN;
+    if (naming->has_name && is_emptied) {
+        strbuf_put(
+            out, "starts EMPTY, with its name and consumers; its messages stay in the old origin");
+        return;
+    }
     if (naming->is_reclaimed && naming->tail == PLAN_TAIL_GATE && !is_emptied) {
         strbuf_put(out, "keeps its name; the gates will set its unreplicated messages aside (");
         put_count(out, naming->recoverable);
@@ -62,6 +67,9 @@ const char *plan_naming_advice(const struct plan *plan)
         return "Before nats-server 2.12, each stream rejects writes a second time, for as long as "
                "its snapshot and restore take.";
     }
+    if (is_any_down && !plan->keeps_names && plan->is_across_domains) {
+        return "A failover with --keep-names brings those clients back.";
+    }
     return is_any_down && !plan->keeps_names ? "A failover with --keep-names, or `reclaim` after "
                                                "this one, brings those clients back."
                                              : NULL;
@@ -93,7 +101,7 @@ void plan_naming_text(const struct plan *plan, bool is_verbose, struct strbuf *o
 void plan_naming_json(const struct plan_stream *stream, struct json_out *out)
 {
     const struct plan_naming *naming = &stream->naming;
-    json_bool(out, "keeps_name", naming->is_reclaimed || stream->is_relocated);
+    json_bool(out, "keeps_name", naming->is_reclaimed || naming->has_name || stream->is_relocated);
     json_text(out, "name_obstacle", naming->obstacle);
     json_bool(out, "left_alone", naming->is_left);
     json_text(out, "stays_down", naming->stays_down);

@@ -331,7 +331,17 @@ static void add_frozen(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
     if (!plan->is_virtual && plan->from != NULL && verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
-        !verb_has(plan->verb, VERB_RECLAIMS)) {
+        plan->is_across_domains) {
+        strbuf_put(
+            &summary->text,
+            "nothing is fenced or deleted; the unreplicated messages stay in the old origins");
+        end_row(summary, SUMMARY_FACT, SEV_INFO, "Origins");
+        strbuf_printf(&summary->text,
+                      "keep clients away from %s when it returns, until the watchdog has fenced it",
+                      plan->from);
+        end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
+    } else if (!plan->is_virtual && plan->from != NULL &&
+               verb_has(plan->verb, VERB_LOSES_MESSAGES) && !verb_has(plan->verb, VERB_RECLAIMS)) {
         strbuf_printf(&summary->text, "stop frozen or cut-off servers of %s before they wake%s",
                       plan->from, plan->has_gates ? ": they pass no gate" : "");
         end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
@@ -356,9 +366,10 @@ static void add_names(struct summary *summary)
         if (stream->naming.stays_down != NULL && down++ == 0) {
             first_down = stream->origin;
         }
-        renamed += !stream->naming.is_reclaimed && !stream->is_relocated && stream->lack == NULL;
+        renamed += !stream->naming.is_reclaimed && !stream->is_relocated && stream->lack == NULL &&
+                   !(plan->is_across_domains && text_equal(stream->origin, stream->successor));
     }
-    if (!plan->keeps_names) {
+    if (!plan->keeps_names && (renamed > 0 || !plan->is_across_domains)) {
         strbuf_put(out, "off, so mirror names are used");
     } else if (renamed > 0) {
         phase_put_count(renamed, "stream", out);

@@ -100,7 +100,8 @@ static void print_summary_row(void *context, const struct summary_row *row)
     bool is_check = row->kind == SUMMARY_FINDING || row->kind == SUMMARY_PASSED;
     strbuf_printf(out, "%s%-12s ", is_check != summary->has_checks ? "\n" : "", row->label);
     summary->has_checks = is_check;
-    if (row->kind == SUMMARY_NAMES && plan_offers_names(summary->plan->verb)) {
+    if (row->kind == SUMMARY_NAMES && plan_offers_names(summary->plan->verb) &&
+        plan_has_other_names(summary->plan)) {
         strbuf_put(out, summary->plan->keeps_names ? "kept (--no-keep-names turns this off): "
                                                    : "not kept (--keep-names keeps them): ");
     } else if (row->kind == SUMMARY_FINDING) {

@@ -1,0 +1,364 @@
+/*
+ * domain_keeper.c - fence the old origins of a returned domain, and again whenever a fence is undone.
+ *
+ * How:   one STREAM.NAMES for each account lists the fenced streams. Any other origin is read, and so
+ *        is its successor; only these fresh replies decide.
+ * Rules: an origin is fenced only while its successor accepts writes, and never while a run that may
+ *        move the writes holds the lock. A pair is forgotten once its roles have changed.
+ * See:   include/farshore/actions/domain_keeper.h; tests/integration/domains/failover.py
+ */
+#include "farshore/actions/domain_keeper.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/steps/step.h"
+#include "farshore/actions/lock.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/listed.h"
+#include "farshore/core/move.h"
+#include "farshore/core/promoted.h"
+
+#define QUICK_NS (100 * NS_PER_MS) /* between polls, until every origin is fenced */
+#define QUIET_NS (500 * NS_PER_MS)
+#define ANSWER_NS NS_PER_S
+#define LIST_NS (10 * NS_PER_S)
+#define SKEW_NS (10 * NS_PER_S) /* between the clocks of the run and of the servers */
+
+struct pair {
+    char account_key[STREAM_NAME_BYTES], origin[STREAM_NAME_BYTES], successor[STREAM_NAME_BYTES];
+    int64_t replaced_ns; /* UTC */
+    bool is_forgotten;
+    char reported[ERR_TEXT_BYTES / 2]; /* the last obstacle, so that it is logged once */
+};
+
+struct watch {
+    const struct domain_keeper_options *options;
+    struct pair *pairs; /* those of an account are adjacent */
+    size_t count;
+    bool has_failed; /* out of memory */
+};
+
+/* ---- the pairs ---- */
+
+static struct pair *add_pair(struct watch *watch, const char *account_key, int64_t replaced_ns)
+{
+    struct pair *pairs = reallocarray(watch->pairs, watch->count + 1, sizeof(*pairs));
+    if (pairs == NULL) {
+        watch->has_failed = true;
+        return NULL;
+    }
+    watch->pairs = pairs;
+    struct pair *pair = &pairs[watch->count++];
+    *pair = (struct pair){.replaced_ns = replaced_ns};
+    text_copy(pair->account_key, sizeof(pair->account_key), account_key);
+    return pair;
+}
+
+static void take_journaled(struct watch *watch, const struct journal_state *run)
+{
+    for (size_t i = 0; i < run->step_count; i++) {
+        const struct plan_step *step = &run->steps[i].plan;
+        const char *origin = plan_step_value(step, PLAN_PROMOTED_ORIGIN);
+        const char *other = origin != NULL ? origin : plan_step_value(step, PLAN_WRITER);
+        bool is_pair = other != NULL && step->kind != DO_UNMIRROR && step->stream != NULL &&
+                       plan_step_key(step) != NULL;
+        struct pair *pair = is_pair ? add_pair(watch, plan_step_key(step), run->begun_at_ns) : NULL;
+        if (pair != NULL) {
+            text_copy(origin != NULL ? pair->successor : pair->origin, STREAM_NAME_BYTES,
+                      step->stream);
+            (void)json_get_text(json_span_text(other), "",
+                                origin != NULL ? pair->origin : pair->successor, STREAM_NAME_BYTES);
+        }
+    }
+}
+
+static bool query(struct api *api, const char *region, const char *subject, const char *body,
+                  int64_t wait_ns, struct api_reply *reply)
+{
+    const struct api_request request = {
+        .region = region, .subject = subject, .body = body, .wait_ns = wait_ns};
+    return api_read(api, &request, reply, NULL) == ST_OK && reply->outcome == OUTCOME_OK;
+}
+
+static void take_promoted(struct watch *watch, const char *account_key, struct json_span info)
+{
+    struct promoted record;
+    if (!promoted_read(json_get(info, "config"), &record) ||
+        strcmp(record.from, watch->options->from) != 0) {
+        return;
+    }
+    if (record.at_ns == 0) { /* a stream that was created empty */
+        (void)json_get_time(info, "created", &record.at_ns);
+    }
+    struct pair *pair = add_pair(watch, account_key, record.at_ns);
+    if (pair != NULL) {
+        text_copy(pair->origin, sizeof(pair->origin), record.origin);
+        (void)json_get_text(info, "config.name", pair->successor, sizeof(pair->successor));
+    }
+}
+
+static bool list_account(struct watch *watch, const char *account_key)
+{
+    struct api *api = api_in_account(watch->options->api, account_key);
+    struct api_reply reply = {0};
+    bool is_whole = true;
+    for (uint64_t offset = 0, total = 1; is_whole && offset < total;) {
+        char body[48];
+        (void)snprintf(body, sizeof(body), "{\"offset\":%llu}", (unsigned long long)offset);
+        is_whole = query(api, watch->options->to, "$JS.API.STREAM.LIST", body, LIST_NS, &reply);
+        struct json_span page = json_span_buf(&reply.body);
+        for (struct json_list rows = json_list(page, "streams"); json_list_object(&rows);) {
+            take_promoted(watch, account_key, rows.item);
+        }
+        is_whole = is_whole && json_u64(page, "limit") > 0 && !json_has(page, "missing");
+        total = json_u64(page, "total");
+        offset += json_u64(page, "limit");
+    }
+    api_reply_end(&reply);
+    return is_whole;
+}
+
+/* False, with no pair taken, unless every account has listed all of its streams. */
+static bool list_promoted(struct watch *watch)
+{
+    struct api_accounts accounts;
+    api_accounts(watch->options->api, watch->options->to, &accounts);
+    bool is_whole = accounts.count > 0 && accounts.unknown[0] == '\0';
+    const char *key = accounts.keys.text;
+    for (size_t i = 0; i < accounts.count && is_whole; i++, key += strlen(key) + 1) {
+        is_whole = list_account(watch, key);
+    }
+    strbuf_destroy(&accounts.keys);
+    watch->count = is_whole ? watch->count : 0;
+    return is_whole;
+}
+
+/* ---- one pair ---- */
+
+static void report(const struct watch *watch, const struct pair *pair, const char *what)
+{
+    char line[2 * ERR_TEXT_BYTES];
+    (void)snprintf(line, sizeof(line), "%s in %.64s %.500s", pair->origin, watch->options->from,
+                   what);
+    watch->options->report(watch->options->context, line);
+}
+
+static void report_obstacle(const struct watch *watch, struct pair *pair, const char *why)
+{
+    char text[sizeof(pair->reported)];
+    (void)snprintf(text, sizeof(text), "HAS ITS SUBJECTS, and is not fenced yet: %.200s", why);
+    if (strcmp(text, pair->reported) != 0) {
+        text_copy(pair->reported, sizeof(pair->reported), text);
+        report(watch, pair, text);
+    }
+}
+
+static void forget(const struct watch *watch, struct pair *pair, const char *why)
+{
+    char text[ERR_TEXT_BYTES];
+    (void)snprintf(text, sizeof(text), "is no longer watched: %s", why);
+    pair->is_forgotten = true;
+    report(watch, pair, text);
+}
+
+static bool query_stream(const struct watch *watch, const struct pair *pair, bool is_origin,
+                         struct api_reply *reply)
+{
+    const struct domain_keeper_options *options = watch->options;
+    char subject[NATS_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s",
+                   is_origin ? pair->origin : pair->successor);
+    return query(api_in_account(options->api, pair->account_key),
+                 is_origin ? options->from : options->to, subject, NULL, ANSWER_NS, reply);
+}
+
+/* True if this stream is not the origin that was replaced, but a later one of its name. */
+static bool is_newer(const struct pair *pair, struct json_span info)
+{
+    struct promoted record;
+    int64_t created_ns = 0;
+    (void)json_get_time(info, "created", &created_ns);
+    return created_ns - SKEW_NS > pair->replaced_ns ||
+           (promoted_read(json_get(info, "config"), &record) && record.at_ns > pair->replaced_ns);
+}
+
+static enum fs_status check_lock(struct lock *lock, struct err *err)
+{
+    enum fs_status status = lock_check(lock, err);
+    return status == ST_REFUSED ? lock_follow_on(lock, err) : status;
+}
+
+static enum fs_status put_fenced(const struct pair *pair, struct json_span config,
+                                 struct strbuf *out, struct err *err)
+{
+    char subject[NATS_SUBJECT_BYTES];
+    struct strbuf wanted;
+    (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", pair->origin);
+    strbuf_init(&wanted, alloc_heap());
+    struct json_out json = json_out_object(&wanted);
+    json_open(&json, "subjects", '[');
+    json_text(&json, NULL, subject);
+    json_close(&json, ']');
+    json_close(&json, '}');
+    enum fs_status status =
+        wanted.has_failed
+            ? err_set(err, ST_NO_MEMORY, "out of memory")
+            : plan_renew_subjects(config.text, config.length, wanted.text, wanted.length, out, err);
+    strbuf_destroy(&wanted);
+    return status;
+}
+
+static void fence(const struct watch *watch, struct pair *pair, struct json_span config)
+{
+    const struct domain_keeper_options *options = watch->options;
+    char subject[NATS_SUBJECT_BYTES];
+    struct api_right right = *options->right;
+    struct api_reply reply = {0};
+    struct err err = {0};
+    struct strbuf body;
+    right.step = DOMAIN_KEEPER_STEP;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", pair->origin);
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status = put_fenced(pair, config, &body, &err);
+    const struct api_request request = {
+        .region = options->from, .subject = subject, .body = body.text};
+    if (status == ST_OK) {
+        status = api_change(api_in_account(options->api, pair->account_key), &right, &request,
+                            &reply, &err);
+    }
+    if (status == ST_OK && reply.outcome == OUTCOME_OK) {
+        pair->reported[0] = '\0';
+        report(watch, pair, "had its subjects, and is fenced now");
+    } else {
+        report_obstacle(watch, pair, status != ST_OK ? err.text : reply.text);
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+}
+
+/* The lock is read first: a run that ends later makes the fence's own check of the lock fail. */
+static void fence_if_replaced(const struct watch *watch, struct pair *pair, struct json_span config)
+{
+    struct api_reply reply = {0};
+    struct err err = {0};
+    if (check_lock(watch->options->right->lock, &err) != ST_OK) {
+        report_obstacle(watch, pair, err.text[0] != '\0' ? err.text : "a run holds the lock");
+        return;
+    }
+    bool is_read = query_stream(watch, pair, false, &reply);
+    struct json_span other = json_get(json_span_buf(&reply.body), "config");
+    if (reply.code == API_NO_STREAM ||
+        (is_read && (json_has(other, "mirror") || config_is_fenced(other.text, other.length)))) {
+        forget(watch, pair, "the other region accepts none of its writes");
+    } else if (!is_read || other.length == 0) {
+        report_obstacle(watch, pair, "the stream that replaced it does not respond");
+    } else if (move_is_half_restored(other)) {
+        report_obstacle(watch, pair, "its failover is unfinished");
+    } else {
+        fence(watch, pair, config);
+    }
+    api_reply_end(&reply);
+}
+
+/* Returns true if the origin is known to be fenced. */
+static bool watch_pair(const struct watch *watch, struct pair *pair)
+{
+    struct api_reply reply = {0};
+    bool is_read = query_stream(watch, pair, true, &reply);
+    struct json_span info = json_span_buf(&reply.body), config = json_get(info, "config");
+    bool is_fenced = is_read && config_is_fenced(config.text, config.length);
+    if (is_read && json_has(config, "mirror")) {
+        forget(watch, pair, "it is a mirror");
+    } else if (is_read && is_newer(pair, info)) {
+        forget(watch, pair, "it was created or promoted after it had been replaced");
+    } else if (is_read && !is_fenced && config.length > 0) {
+        fence_if_replaced(watch, pair, config);
+    }
+    /* A server that is starting may not know the stream yet, so a missing one stays watched. */
+    bool is_quiet = is_fenced || reply.code == API_NO_STREAM;
+    api_reply_end(&reply);
+    return is_quiet;
+}
+
+/* ---- all pairs ---- */
+
+/* Returns true if no origin needs attention now. */
+static bool watch_all(const struct watch *watch)
+{
+    const struct domain_keeper_options *options = watch->options;
+    struct api_reply fenced = {0};
+    const char *account = NULL;
+    bool is_quiet = true, has_leader = false;
+    for (size_t i = 0; i < watch->count && !options->is_over(options->context); i++) {
+        struct pair *pair = &watch->pairs[i];
+        if (pair->is_forgotten) {
+            continue;
+        }
+        if (!text_equal(account, pair->account_key)) {
+            account = pair->account_key;
+            has_leader =
+                query(api_in_account(options->api, account), options->from, "$JS.API.STREAM.NAMES",
+                      "{\"subject\":\"_FENCED.>\"}", ANSWER_NS, &fenced);
+        }
+        bool is_listed = has_leader &&
+                         step_lists(json_get(json_span_buf(&fenced.body), "streams"), pair->origin);
+        is_quiet = has_leader && (is_listed || watch_pair(watch, pair)) && is_quiet;
+    }
+    api_reply_end(&fenced);
+    return is_quiet;
+}
+
+static bool is_any_left(const struct watch *watch)
+{
+    size_t at = 0;
+    while (at < watch->count && watch->pairs[at].is_forgotten) {
+        at++;
+    }
+    return at < watch->count;
+}
+
+static void take_pairs(struct watch *watch)
+{
+    const struct domain_keeper_options *options = watch->options;
+    if (options->run != NULL) {
+        take_journaled(watch, options->run);
+    }
+    for (bool is_first = true;
+         watch->count == 0 && !options->is_over(options->context) && !list_promoted(watch);
+         is_first = false) {
+        if (is_first) {
+            options->report(options->context, "waiting for the list of the promoted streams");
+        }
+        clock_sleep_ns(QUIET_NS);
+    }
+}
+
+enum keeper_end domain_keeper_work(const struct domain_keeper_options *options, char *text)
+{
+    struct watch watch = {.options = options};
+    const char *error = NULL;
+    take_pairs(&watch);
+    while (!watch.has_failed && error == NULL && is_any_left(&watch) &&
+           !options->is_over(options->context)) {
+        clock_sleep_ns(watch_all(&watch) ? QUIET_NS : QUICK_NS);
+        error = journal_error(options->right->journal); /* nothing can be sent without a journal */
+    }
+    error = watch.has_failed                     ? "out of memory"
+            : options->is_over(options->context) ? "the fence watchdog was stopped"
+                                                 : error;
+    (void)snprintf(text, ERR_TEXT_BYTES,
+                   watch.count == 0 ? "no stream of %.64s has a promoted stream in %.64s"
+                                    : "no stream of %.64s can accept writes beside one in %.64s",
+                   options->from, options->to);
+    if (error != NULL) {
+        text_copy(text, ERR_TEXT_BYTES, error);
+    }
+    free(watch.pairs);
+    return error != NULL ? KEEPER_ENDED : watch.count == 0 ? KEEPER_TAKEN : KEEPER_DONE;
+}
