@@ -106,7 +106,7 @@ struct guard {
     GUARD(mqtt)                                                                                    \
     GUARD(features)                                                                                \
     GUARD(repairable)                                                                              \
-    GUARD(calm) \
+    GUARD(calm)                                                                                    \
     GUARD(other_side)                                                                              \
     GUARD(in_place)                                                                                \
     GUARD(both_locks)

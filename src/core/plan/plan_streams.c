@@ -256,13 +256,16 @@ static uint32_t sourced_of(const struct plan_ctx *ctx, uint32_t mirror)
 static uint32_t rival_of(const struct plan_ctx *ctx, const struct stream_row *row)
 {
     const struct model *model = ctx->model;
-    if (!ctx->plan->is_across_domains || ctx->request->stream_count == 0 || row->mirror != ROW_NONE ||
-        !verb_has(ctx->plan->verb, VERB_ONLY_FENCES | VERB_ONLY_UNFENCES) || !plan_is_asked(ctx, row)) {
+    if (!ctx->plan->is_across_domains || ctx->request->stream_count == 0 ||
+        row->mirror != ROW_NONE ||
+        !verb_has(ctx->plan->verb, VERB_ONLY_FENCES | VERB_ONLY_UNFENCES) ||
+        !plan_is_asked(ctx, row)) {
         return ROW_NONE;
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *other = &model->streams[i];
-        if (other->region == ctx->to && text_equal(other->account, row->account) && other->gone_mono_ns == NEVER &&
+        if (other->region == ctx->to && text_equal(other->account, row->account) &&
+            other->gone_mono_ns == NEVER &&
             text_equal(other->successor != NULL ? other->successor : other->stream, row->stream)) {
             return i;
         }

@@ -1,0 +1,223 @@
+#!/usr/bin/env python3
+"""A failover across JetStream domains, the fence of the returned region, and its watchdog.
+
+Usage: failover.py FARSHORE STOP_AT
+"""
+import json
+import os
+import sys
+import time
+
+import parts
+from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, require_domains
+from operator_mode import retry, write_private
+
+ORDERS = {"ORDERS": ORIGINS["ORDERS"]}
+QUEUES = {"ORDERS": ORIGINS["ORDERS"], "MAIL": {"subjects": ["mail.>"], "retention": "workqueue"},
+          "NEWS": {"subjects": ["news.>"], "retention": "interest"}}
+CONSUMERS = {("MAIL", "red"): {"filter_subject": "mail.red"}, ("MAIL", "blue"): {"filter_subjects": ["mail.blue", "mail.navy"]},
+             ("MAIL", "idle"): {"filter_subject": "mail.idle"}, ("NEWS", "reader"): {}}
+
+
+def config_of(site, name, region="west"):
+    return site.info(name, region)["config"]
+
+
+def is_fenced(site, name, region="east"):
+    return config_of(site, name, region)["subjects"] == [f"_FENCED.{name}.>"]
+
+
+def record_of(site, name):
+    return json.loads(config_of(site, name)["metadata"]["farshore.promoted"])
+
+
+def set_subjects(site, name, region):
+    """As an application's CreateOrUpdateStream does."""
+    site.ask("STREAM.UPDATE." + name, {"name": name, "num_replicas": len(site.regions[region]), **site.origins[name]}, region)
+
+
+def stop_watchdogs(site):
+    for pid in site.keepers():
+        os.kill(pid, 9)
+
+
+def state_folder(site, name):
+    return {"XDG_STATE_HOME": os.path.join(site.dir, name)}
+
+
+def take(site, stream, consumer, count, region):
+    """Fetches and acknowledges so many messages. Returns their numbers."""
+    client, found = site.client(ACCOUNT, region), []
+    for _ in range(count):
+        body, ack = client.fetch(stream, consumer)
+        client.request(ack, "+ACK")
+        found.append(body)
+    client.close()
+    return found
+
+
+def fail_over_applications(farshore, _stop_at, **layout):
+    with Domains(farshore, **layout) as site:
+        apps = site.start_apps("a")
+        apps.wait_until_working()
+        site.wait_until_observed()
+        site.wait_for_ack_floors()
+        apps.stop()
+        site.wait_until_mirrored()
+        boundary = site.info("ORDERS", "east")["state"]["last_seq"]
+        site.lose("east")
+        plan = site.plan("failover")
+        kinds = {step["kind"] for step in plan["steps"]}
+        check("the plan fences and deletes no origin", not kinds & {"FENCE", "ERASE", "REMOVE"} and "delete-origins" not in plan["confirm"], plan)
+        site.finish("failover")
+        site.point_clients("west")
+        later = site.start_apps("b")
+        check("unchanged applications work", later.wait_until_working())
+        site.audit(apps, later)
+        check("each stream has its name and retention, and no mirror is left",
+              {name: config_of(site, name)["retention"] for name in site.names() if "FARSHORE" not in name}
+              == {name: config.get("retention", "limits") for name, config in site.origins.items()}, site.names())
+        check("the consumer keeps its deliver policy", site.ask("CONSUMER.INFO.ORDERS.worker")["config"]["deliver_policy"] == "all")
+        record = record_of(site, "ORDERS")
+        check("the promotion is recorded", (record["from"], record["origin"], record["seq"]) == ("east", "ORDERS", boundary), record)
+        check("a second failover is refused", retry("a refusal", lambda: "already failed over" in (site.json("plan", "failover").get("lack") or "")))
+        site.bring_back("east")
+        check("the watchdog fences the returned origins", retry("the fences", lambda: all(is_fenced(site, name) for name in site.origins), 20))
+        set_subjects(site, "ORDERS", "east")
+        check("it fences again what an application has unfenced", retry("the fence", lambda: is_fenced(site, "ORDERS"), 10))
+
+
+def prepare_queues(site):
+    """Of the jobs, red has finished 1 and 2, and blue 4. The reader has had the news up to 2."""
+    site.add_consumer("ORDERS", "late", deliver_policy="new")
+    for subject, bodies in (("mail.idle", [0]), ("mail.red", [1, 2, 3]), ("mail.blue", [4]), ("mail.navy", [5]), ("news.x", [1, 2, 3])):
+        site.publish(subject, bodies, "east")
+    retry("the mirrors", lambda: site.info("MAIL" + site.suffix)["state"]["last_seq"] == 6 and site.info("NEWS" + site.suffix)["state"]["last_seq"] == 3)
+    for stream, consumer, count in (("MAIL", "red", 2), ("MAIL", "blue", 1), ("NEWS", "reader", 2)):
+        take(site, stream, consumer, count, "east")
+    site.wait_until_observed("late", '"ack_seq":2', '"ack_seq":3', '"ack_seq":5')
+
+
+def check_queues(site):
+    check("the work queue has only its open jobs", site.payloads("MAIL") == ["0", "3", "5"], site.payloads("MAIL"))
+    check("the interest stream has its retention, and its unread message",
+          config_of(site, "NEWS")["retention"] == "interest" and take(site, "NEWS", "reader", 1, "west") == [3])
+    check("a consumer of new messages keeps its policy", site.ask("CONSUMER.INFO.ORDERS.late")["config"]["deliver_policy"] == "new")
+    check("each stream accepts writes", all(site.publish(subject, [9]) for subject in ("orders.x", "mail.red", "news.x")))
+
+
+def open_queues(farshore, **layout):
+    site = Domains(farshore, origins=QUEUES, consumers=CONSUMERS, **{**layout, "suffix": None})
+    site.suffix = layout.get("suffix", "")
+    for name, config in QUEUES.items():
+        site.add_mirror("west", name, name + site.suffix, {**config, **({"retention": "limits"} if name == "NEWS" else {})})
+    return site
+
+
+def kill_runs(farshore, stop_at, **layout):
+    """Each run is killed one step later than the one before, and the next has another state folder. The last is resumed."""
+    with open_queues(farshore, **layout) as site:
+        prepare_queues(site)
+        site.lose("east")
+        steps = ["rename.MAIL"] * bool(site.suffix) + ["unmirror.MAIL", "purge.MAIL.blue", "consumer.MAIL.red", "promote.MAIL", "interest.NEWS"]
+        for step in steps:
+            env = state_folder(site, step)
+            killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}"', "FS_STOP_WHERE": "before"}
+            result = site.act("failover", "--parallel", "1", env={**env, **killer})
+            check(f"a run is killed at {step}", result["returncode"] == -9, result)
+            site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
+        (journal,) = os.listdir(os.path.join(env["XDG_STATE_HOME"], "farshore", "runs"))
+        result = site.json("run", "--resume", journal.removesuffix(".jsonl"), "--confirm", site.last_phrase, "--reason", "a test", env=env)
+        check("the last run is resumed to its end", result.get("result") == "DONE", result)
+        check_queues(site)
+        check("no other mirror is left", {name for name in site.names() if "FARSHORE" not in name} == set(QUEUES), site.names())
+
+
+def promote_by_hand(farshore, _stop_at):
+    """promote and consumers, of mirrors with other names. Then the watchdog of a machine without the journal."""
+    with open_queues(farshore, suffix="_M") as site:
+        prepare_queues(site)
+        site.lose("east")
+        for verb in ("rescue", "reopen", "reclaim", "retire", "leader"):
+            check(f"{verb} is refused", "across JetStream domains" in site.json("plan", verb)["lack"])
+        check("a dead region cannot be fenced", site.json("plan", "fence")["returncode"] == 2)
+        site.finish("promote", "--streams", "ORDERS,MAIL", "--waive", "G23:MAIL")
+        site.finish("consumers", "--streams", "ORDERS,MAIL")
+        check("the work queue has only its open jobs", site.payloads("MAIL_M") == ["0", "3", "5"], site.payloads("MAIL_M"))
+        stop_watchdogs(site)
+        site.bring_back("east")
+        check("without a watchdog, the origin returns with its subjects", not is_fenced(site, "MAIL"))
+        env = state_folder(site, "elsewhere")
+        started = site.farshore("keep", "--detach", "east", env=env)
+        check("a watchdog starts without the journal", started.returncode == 0, started)
+        check("it fences the replaced origins", retry("the fences", lambda: is_fenced(site, "MAIL") and is_fenced(site, "ORDERS"), 20))
+        check("it leaves the stream that was not failed over", not is_fenced(site, "NEWS"))
+        check("it can be stopped", site.farshore("keep", "--stop", "east", env=env).returncode == 0)
+
+
+def stops_of(site, verb, *options):
+    return {guard["id"] for guard in site.json("plan", verb, *options).get("guards", ()) if guard["state"] == "STOP"}
+
+
+def fence_either(farshore, _stop_at):
+    with Domains(farshore, origins=ORDERS) as site:
+        site.publish("orders.x", [1, 2], "east")
+        site.wait_until_mirrored()
+        site.wait_until_observed()
+        west, east = (("--from", region, "--streams", "ORDERS") for region in ("west", "east"))
+        check("the only writer is not fenced", "G61" in stops_of(site, "fence", *east))
+        set_subjects(site, "ORDERS", "west")
+        site.finish("fence", *west)
+        check("an accidental promotion is fenced", is_fenced(site, "ORDERS", "west") and not is_fenced(site, "ORDERS"))
+        check("the remaining writer is not fenced, and gets no rival",
+              retry("two stops", lambda: "G61" in stops_of(site, "fence", *east) & stops_of(site, "unfence", *west)))
+        set_subjects(site, "ORDERS", "west")
+        check("the watchdog restores that fence", retry("the fence", lambda: is_fenced(site, "ORDERS", "west"), 10))
+        site.ask("STREAM.UPDATE.ORDERS", {**config_of(site, "ORDERS", "east"), "subjects": ["_FENCED.ORDERS.>"]}, "east")
+        site.finish("unfence", *west)
+        time.sleep(2)
+        check("once the other side is fenced, it is unfenced for good", config_of(site, "ORDERS")["subjects"] == ORDERS["ORDERS"]["subjects"])
+
+
+def fail_over_unobserved(farshore, _stop_at):
+    with Domains(farshore, origins=ORDERS, is_set_up=False) as site:
+        site.publish("orders.x", [1, 2], "east")
+        site.wait_until_mirrored()
+        saved = write_private(os.path.join(site.dir, "orders.json"), json.dumps(site.info("ORDERS", "east")))
+        site.lose("east")
+        check("without its config, the stream stops the plan", "G7" in stops_of(site, "failover"))
+        site.finish("failover", "--stream-config", saved)
+        check("the stream continues", site.publish("orders.x", [3])["seq"] == 3)
+
+
+def create_empty(farshore, _stop_at):
+    with Domains(farshore, origins=ORDERS) as site:
+        site.add_stream(ACCOUNT, "east", "BARE", subjects=["bare.>"])
+        site.add_consumer("BARE", "bare_reader")
+        site.publish("bare.x", [1, 2], "east")
+        site.wait_until_observed("bare.", "bare_reader")
+        site.lose("east")
+        site.finish("failover", "--create-empty", "BARE")
+        site.publish("bare.x", [3])
+        check("the empty stream has its consumer, and accepts writes", take(site, "BARE", "bare_reader", 1, "west") == [3])
+        site.bring_back("east")
+        check("its origin is fenced, with its messages", retry("the fence", lambda: is_fenced(site, "BARE"), 20) and site.payloads("BARE", "east") == ["1", "2"])
+
+
+PARTS = {
+    "single": (fail_over_applications, {}),
+    "cluster": (fail_over_applications, {"servers": 3, "hub": "west"}),
+    "renamed": (fail_over_applications, {"suffix": "_M", "hub": "third"}),
+    "killed": (kill_runs, {}),
+    "killed_renamed": (kill_runs, {"suffix": "_M"}),
+    "by_hand": (promote_by_hand, {}),
+    "fence": (fence_either, {}),
+    "unobserved": (fail_over_unobserved, {}),
+    "empty": (create_empty, {}),
+}
+
+if __name__ == "__main__":
+    chosen = parts.select(list(PARTS))
+    require_domains()
+    for part in chosen:
+        PARTS[part][0](*sys.argv[1:3], **PARTS[part][1])
