@@ -49,9 +49,9 @@ def take(site, stream, consumer, count, region):
     """Fetches and acknowledges so many messages. Returns their numbers."""
     client, found = site.client(ACCOUNT, region), []
     for _ in range(count):
-        body, ack = client.fetch(stream, consumer)
-        client.request(ack, "+ACK")
-        found.append(body)
+        found.append(client.request(f"$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}", {"batch": 1}))
+        at = site.ask(f"CONSUMER.INFO.{stream}.{consumer}", region=region)["delivered"]
+        client.publish(f"$JS.ACK.{stream}.{consumer}.1.{at['stream_seq']}.{at['consumer_seq']}.0.0", "unread", "+ACK")
     client.close()
     return found
 
@@ -90,7 +90,7 @@ def fail_over_applications(farshore, _stop_at, **layout):
 def prepare_queues(site):
     """Of the jobs, red has finished 1 and 2, and blue 4. The reader has had the news up to 2."""
     site.add_consumer("ORDERS", "late", deliver_policy="new")
-    for subject, bodies in (("mail.idle", [0]), ("mail.red", [1, 2, 3]), ("mail.blue", [4]), ("mail.navy", [5]), ("news.x", [1, 2, 3])):
+    for subject, bodies in (("mail.idle", [7]), ("mail.red", [1, 2, 3]), ("mail.blue", [4]), ("mail.navy", [5]), ("news.x", [1, 2, 3])):
         site.publish(subject, bodies, "east")
     retry("the mirrors", lambda: site.info("MAIL" + site.suffix)["state"]["last_seq"] == 6 and site.info("NEWS" + site.suffix)["state"]["last_seq"] == 3)
     for stream, consumer, count in (("MAIL", "red", 2), ("MAIL", "blue", 1), ("NEWS", "reader", 2)):
@@ -99,7 +99,7 @@ def prepare_queues(site):
 
 
 def check_queues(site):
-    check("the work queue has only its open jobs", site.payloads("MAIL") == ["0", "3", "5"], site.payloads("MAIL"))
+    check("the work queue has only its open jobs", site.payloads("MAIL") == ["7", "3", "5"], site.payloads("MAIL"))
     check("the interest stream has its retention, and its unread message",
           config_of(site, "NEWS")["retention"] == "interest" and take(site, "NEWS", "reader", 1, "west") == [3])
     check("a consumer of new messages keeps its policy", site.ask("CONSUMER.INFO.ORDERS.late")["config"]["deliver_policy"] == "new")
@@ -127,7 +127,7 @@ def kill_runs(farshore, stop_at, **layout):
             check(f"a run is killed at {step}", result["returncode"] == -9, result)
             site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
         (journal,) = os.listdir(os.path.join(env["XDG_STATE_HOME"], "farshore", "runs"))
-        result = site.json("run", "--resume", journal.removesuffix(".jsonl"), "--confirm", site.last_phrase, "--reason", "a test", env=env)
+        result = site.json("run", "--resume", journal.removesuffix(".jsonl"), "--reason", "a test", env=env)
         check("the last run is resumed to its end", result.get("result") == "DONE", result)
         check_queues(site)
         check("no other mirror is left", {name for name in site.names() if "FARSHORE" not in name} == set(QUEUES), site.names())
@@ -143,7 +143,7 @@ def promote_by_hand(farshore, _stop_at):
         check("a dead region cannot be fenced", site.json("plan", "fence")["returncode"] == 2)
         site.finish("promote", "--streams", "ORDERS,MAIL", "--waive", "G23:MAIL")
         site.finish("consumers", "--streams", "ORDERS,MAIL")
-        check("the work queue has only its open jobs", site.payloads("MAIL_M") == ["0", "3", "5"], site.payloads("MAIL_M"))
+        check("the work queue has only its open jobs", site.payloads("MAIL_M") == ["7", "3", "5"], site.payloads("MAIL_M"))
         stop_watchdogs(site)
         site.bring_back("east")
         check("without a watchdog, the origin returns with its subjects", not is_fenced(site, "MAIL"))
