@@ -11,7 +11,9 @@
 #include "core/health/hold_served.h"
 #include "core/health/witness_impl.h"
 #include "core/util/versions.h"
+#include "farshore/base/text.h"
 #include "farshore/core/view_account_api.h"
+#include "farshore/core/view_topology.h"
 #include "farshore/core/wide.h"
 #include "guard_impl.h"
 
@@ -448,11 +450,66 @@ static bool forecast_quorum(struct guard_ctx *ctx, const struct meta_view *meta)
     return true;
 }
 
+static bool changes_meta_in(const struct guard_ctx *ctx, const char *region)
+{
+    const struct plan *plan = ctx->plan;
+    size_t end = ctx->step == GUARD_ALL ? plan->step_count : ctx->step + 1;
+    for (size_t i = ctx->step == GUARD_ALL ? 0 : ctx->step; i < end; i++) {
+        if (step_kind_has(plan->steps[i].kind, STEP_CHANGES_META) &&
+            text_equal(plan->steps[i].region, region)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_domain_quorum(struct guard_ctx *ctx, uint32_t region)
+{
+    const char *name = ctx->model->regions[region].name;
+    struct domain_view domain = {0};
+    struct ready_number alive, size;
+    for (size_t i = 0; i < view_domains(ctx->model) && !text_equal(domain.region, name); i++) {
+        view_domain(ctx->model, i, &domain);
+    }
+    if (domain.is_standalone) {
+        FIND(ctx, GUARD_GO, 0, name, " is a single server, which needs no quorum");
+    } else if (domain.has_quorum == TRI_YES && !model_has_system_account(ctx->model)) {
+        NOT_CHECKED(ctx, "the meta leader of ", name,
+                    " responds, but its peers are " NO_SYSTEM_ACCOUNT_TEXT);
+    } else if (domain.has_quorum == TRI_YES && domain.leader != NULL) {
+        FIND(ctx, GUARD_GO, 0, "the meta leader of ", name, " is ", domain.leader, ", ",
+             ready_print(&alive, domain.alive), " of ", ready_print(&size, domain.size),
+             " peers are up");
+    } else {
+        FIND_REASON(ctx, NULL, NULL, name, GUARD_STOP, -1,
+                    "no meta leader with a quorum is known in ", name,
+                    "; a request sent now may be executed much later");
+        SET_REMEDY(ctx, "Start the JetStream servers of ", name,
+                   " until more than half of them are up. During an election, try again in 20 s.");
+        guard_day(ctx)->remedy = "start the standby's JetStream servers";
+    }
+}
+
+/* Each domain has its own meta group, which matters only if a step changes it. */
+static void check_domain_quorums(struct guard_ctx *ctx)
+{
+    if (changes_meta_in(ctx, ctx->plan->from)) {
+        check_domain_quorum(ctx, ctx->from);
+    }
+    if (changes_meta_in(ctx, ctx->plan->to) || !guard_has_found(ctx)) {
+        check_domain_quorum(ctx, ctx->to);
+    }
+}
+
 static void check_quorum(struct guard_ctx *ctx)
 {
     struct meta_view meta;
     struct ready_number alive;
     struct ready_number size;
+    if (ctx->plan->is_across_domains) {
+        check_domain_quorums(ctx);
+        return;
+    }
     if (!model_has_system_account(ctx->model)) {
         check_meta_leader(ctx);
         return;
@@ -496,7 +553,8 @@ const struct guard guard_quorum = {
     .remedy = "Start JetStream servers until more than half of the meta group is up. From "
               "nats-server 2.15 on, `farshore plan rescue` restores a quorum without them. During "
               "an election, try again in 20 s.",
-    .go = "A meta leader reports a quorum.",
+    .go = "A meta leader reports a quorum. Across JetStream domains: in each region that the plan "
+          "changes, unless it is a single server.",
     .not_checked =
         "The plan begins with a rescue; or there is no system account, and a meta leader responds.",
     .stop = "The quorum is lost or unknown: a request sent now could be executed much later.",

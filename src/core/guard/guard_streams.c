@@ -390,6 +390,11 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
             return;
         }
     }
+    if (count == 0 && ctx->plan->is_across_domains) {
+        FIND(ctx, GUARD_GO, 0, "the mirror of ", stream->origin,
+             " has no message to deliver again");
+        return;
+    }
     FIND_BY_STREAM(ctx, "after-floor", stream, GUARD_WARN, stream->origin, " keeps its retention ",
                    stream->retention, ": up to ", ready_print(&again, count),
                    count == 1 ? " message" : " messages",

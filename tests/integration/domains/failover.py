@@ -67,8 +67,8 @@ def fail_over_applications(farshore, _stop_at, **layout):
         boundary = site.info("ORDERS", "east")["state"]["last_seq"]
         site.lose("east")
         plan = site.plan("failover")
-        kinds = {step["kind"] for step in plan["steps"]}
-        check("the plan fences and deletes no origin", not kinds & {"FENCE", "ERASE", "REMOVE"} and "delete-origins" not in plan["confirm"], plan)
+        kinds = {step["id"].partition(".")[0] for step in plan["steps"]}
+        check("the plan fences and deletes no origin", not kinds & {"fence", "erase", "remove"} and "delete-origins" not in plan["confirm"], plan)
         site.finish("failover")
         site.point_clients("west")
         later = site.start_apps("b")
