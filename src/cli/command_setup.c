@@ -72,8 +72,7 @@ struct setup_ctx {
     const struct setup_args *args;
     const struct config *config;
     struct api *api;
-    struct setup_state state;
-    struct own_streams_options own;
+    struct setup_state state, far; /* see setup_state.far */
     char user[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], run[JOURNAL_RUN_BYTES];
     struct strbuf out;
     struct err err;
@@ -210,6 +209,25 @@ static struct permit *confirm(struct setup_ctx *ctx)
     return permit_make(&permit, &grounds, NULL) == ST_OK ? permit : NULL;
 }
 
+static struct own_streams_options own_options_of(const struct setup_ctx *ctx,
+                                                 const struct setup_state *state)
+{
+    return (struct own_streams_options){.api = ctx->api,
+                                        .region = state->facts.lock_region,
+                                        .servers = state->own_servers,
+                                        .most_bytes = state->own_bytes};
+}
+
+static enum fs_status create_own(struct setup_ctx *ctx, struct setup_state *state,
+                                 const struct permit *permit)
+{
+    if (state == NULL || state->query_error[0] != '\0') {
+        return ST_OK;
+    }
+    const struct own_streams_options options = own_options_of(ctx, state);
+    return own_streams_create(&options, permit, state->own, &ctx->err);
+}
+
 static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
 {
     struct setup_state *state = &ctx->state;
@@ -224,16 +242,19 @@ static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
                                                      .reason = REASON,
                                                      .operator_ = ctx->user,
                                                      .host = ctx->host}};
-    enum fs_status status = own_streams_create(&ctx->own, permit, state->own, &ctx->err);
+    enum fs_status status = create_own(ctx, state->far, permit);
+    status = status == ST_OK ? create_own(ctx, state, permit) : status;
     return status == ST_OK && setup_missing_mirrors(state) > 0
                ? setup_create_mirrors(&creation, state->wants_mirrors ? &state->mirrors : NULL,
                                       state->wants_tails ? &state->tails : NULL, &ctx->err)
                : status;
 }
 
-static enum fs_status find_missing(struct setup_ctx *ctx)
+static enum fs_status find_missing(struct setup_ctx *ctx, struct setup_state *state)
 {
-    struct setup_state *state = &ctx->state;
+    if (state == NULL || state->query_error[0] != '\0') {
+        return ST_OK;
+    }
     const struct setup_facts *facts = &state->facts;
     if (facts->lock_servers == 0 || (state->wants_mirrors && facts->standby_servers == 0)) {
         return err_set(
@@ -242,17 +263,17 @@ static enum fs_status find_missing(struct setup_ctx *ctx)
             facts->lock_servers == 0 ? facts->lock_region : facts->standby);
     }
     if (state->wants_mirrors && strcmp(facts->primary_domain, facts->standby_domain) != 0 &&
-        facts->primary_servers > 0) {
+        facts->primary_servers > 0 && facts->region == NULL) {
         return err_set(&ctx->err, ST_REFUSED,
-                       "--mirrors needs one JetStream domain, but %s and %s are in different ones",
+                       "--mirrors needs one JetStream domain, but %s and %s are in different ones; "
+                       "if leaf nodes join them, give each its `domain` in the configuration",
                        facts->primary, facts->standby);
     }
-    if (!setup_mirrors_find(facts, &ctx->config->objectives.accept_loss, &state->mirrors) ||
-        !setup_tails_find(facts, state->wants_mirrors ? &state->mirrors : NULL, &state->tails)) {
+    bool has_origins = facts->region == NULL || facts->far != NULL;
+    if ((has_origins && !setup_mirrors_find(facts, &ctx->config->objectives.accept_loss, &state->mirrors)) ||
+        (facts->region == NULL && !setup_tails_find(facts, state->wants_mirrors ? &state->mirrors : NULL, &state->tails))) {
         return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
     }
-    ctx->own = (struct own_streams_options){
-        .api = ctx->api, .region = facts->lock_region, .servers = facts->lock_servers};
     const struct setup_account *other = setup_other_lock(facts);
     if (other != NULL && facts->login_error[0] == '\0') {
         return err_set(&ctx->err, ST_REFUSED,
@@ -261,21 +282,20 @@ static enum fs_status find_missing(struct setup_ctx *ctx)
                        "in nats.operator.app and nats.observe",
                        other->name);
     }
-    enum fs_status status = own_streams_read(&ctx->own, state->own, &ctx->err);
-    status = status == ST_OK ? setup_fit(state, &ctx->err) : status;
-    ctx->own.servers = state->own_servers;
-    ctx->own.most_bytes = state->own_bytes;
-    return status;
+    const struct own_streams_options options = own_options_of(ctx, state);
+    enum fs_status status = own_streams_read(&options, state->own, &ctx->err);
+    return status == ST_OK ? setup_fit(state, &ctx->err) : status;
 }
 
 static int set_up(struct setup_ctx *ctx)
 {
     struct setup_state *state = &ctx->state;
-    enum fs_status status = find_missing(ctx);
+    enum fs_status status = find_missing(ctx, state->far);
+    status = status == ST_OK ? find_missing(ctx, state) : status;
     if (status != ST_OK) {
         return fail(ctx, status);
     }
-    bool is_missing = setup_missing_own(state) + setup_missing_mirrors(state) > 0;
+    bool is_missing = setup_is_missing(state);
     if (!is_missing || !ctx->args->yes) {
         setup_report(state, &ctx->out);
     } else {
@@ -314,6 +334,23 @@ static void name_run(struct setup_ctx *ctx)
     journal_make_run(ctx->run, clock_wall_ns(), "setup", random);
 }
 
+/* Each domain gets a state of its own. A failover makes no second copies there, and deletes no origin. */
+static void split_by_domain(struct setup_ctx *ctx, const struct config *config)
+{
+    const struct config_region *regions = config->regions.rows;
+    ctx->state.keeps_names = false;
+    ctx->state.far = &ctx->far;
+    ctx->far.facts = ctx->state.facts;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        bool is_primary = text_equal(regions[i].name, ctx->state.facts.primary);
+        struct setup_facts *facts = is_primary ? &ctx->far.facts : &ctx->state.facts;
+        if (is_primary || text_equal(regions[i].name, facts->standby)) {
+            facts->region = facts->lock_region = regions[i].name;
+            facts->domain = regions[i].domain;
+        }
+    }
+}
+
 /* Returns 0 or EXIT_CONFIG. setup only reads in the system account, so `view` can replace `sys`. */
 static int take_config(struct setup_ctx *ctx, struct config *config)
 {
@@ -342,11 +379,35 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
         : lock == NULL ? "a region with the role standby, or lock.region"
         : ctx->state.wants_mirrors && (facts->primary == NULL || facts->standby == NULL)
             ? "a primary and a standby region for --mirrors"
+        : config_has_domains(config) && (facts->primary == NULL || facts->standby == NULL)
+            ? "a primary and a standby region, because it names a JetStream domain"
             : NULL;
     if (lack != NULL) {
         fprintf(stderr, "farshore: setup: the configuration needs %s\n", lack);
+    } else if (config_has_domains(config)) {
+        split_by_domain(ctx, config);
     }
     return lack != NULL ? EXIT_CONFIG : 0;
+}
+
+/* A region that does not respond is reported as unknown, so that the other still gets its buckets. */
+static enum fs_status query_domains(struct setup_ctx *ctx)
+{
+    struct setup_state *const states[] = {&ctx->far, &ctx->state};
+    size_t known = 0;
+    for (size_t i = 0; i < ARRAY_COUNT(states); i++) {
+        struct err err = {0};
+        enum fs_status status = setup_query(ctx->api, &states[i]->facts, &err);
+        if (status != ST_OK && status != ST_TIMEOUT) {
+            return err_set(&ctx->err, status, "%s", err.text);
+        }
+        text_copy(states[i]->query_error, sizeof(states[i]->query_error), status == ST_OK ? "" : err.text);
+        known += status == ST_OK ? 1 : 0;
+    }
+    if (known == ARRAY_COUNT(states)) {
+        setup_facts_join(&ctx->state.facts, &ctx->far.facts);
+    }
+    return known > 0 ? ST_OK : err_set(&ctx->err, ST_TIMEOUT, "%s", ctx->state.query_error);
 }
 
 static int connect_and_run(struct setup_ctx *ctx, bool is_users)
@@ -362,9 +423,9 @@ static int connect_and_run(struct setup_ctx *ctx, bool is_users)
     if (status == ST_OK) {
         err_reset(&ctx->err); /* a login that failed is reported with its account */
         ctx->api = operator_api(link);
-        status = setup_query(ctx->api, &ctx->state.facts, &ctx->err);
+        status = ctx->state.far != NULL ? query_domains(ctx) : setup_query(ctx->api, &ctx->state.facts, &ctx->err);
     }
-    int code = status != ST_OK ? fail(ctx, ST_TIMEOUT) : is_users ? print_users(ctx) : set_up(ctx);
+    int code = status != ST_OK ? fail(ctx, link != NULL && status == ST_REFUSED ? status : ST_TIMEOUT) : is_users ? print_users(ctx) : set_up(ctx);
     operator_close(link);
     return code;
 }
@@ -457,6 +518,7 @@ static int run_setup(const struct options *options)
     setup_mirrors_end(&ctx.state.tails);
     setup_mirrors_end(&ctx.state.mirrors);
     setup_facts_end(&ctx.state.facts);
+    setup_facts_end(&ctx.far.facts);
     strbuf_destroy(&ctx.out);
     config_destroy(&config);
     return code;

@@ -30,6 +30,7 @@
 #include "setup_tail.h"
 
 #define READ_BACK_NS (20 * NS_PER_S)
+#define CONTACT_NS (12 * NS_PER_S)
 #define SKIP_NS (2 * NS_PER_S)
 #define PAUSE_NS (100 * NS_PER_MS)
 #define SUBJECT_MOST_BYTES (SETUP_NAME_BYTES + 64)
@@ -51,7 +52,10 @@ struct step_texts {
 struct mirror_ctx {
     const struct setup_facts *facts;
     struct setup_mirror *mirror;
-    struct api *api; /* in the mirror's account */
+    struct api *api, *origin_api; /* in the mirror's account, and in the origin's */
+    bool is_link_proven;          /* a mirror of the account has reached the other domain */
+    bool is_cut_off;              /* this mirror cannot reach its origin there */
+    bool is_link_at_fault;        /* and the origin has not even refused it */
     struct api_right right;
     struct ready_facts reads; /* holds what read_stream() returns */
     struct api_reply reply;   /* to the last change */
@@ -64,28 +68,38 @@ static void set_state(struct setup_mirror *mirror, enum setup_mirror_state state
 }
 
 /* STREAM.INFO. The result's config is NULL unless the stream responded. */
-static struct ready_stream read_stream(struct mirror_ctx *ctx, const char *name)
+static struct ready_stream read_in(struct mirror_ctx *ctx, struct api *api, const char *region,
+                                   const char *name)
 {
     char subject[SUBJECT_MOST_BYTES];
     struct api_reply reply = {0};
-    const struct ready_stream *row = NULL;
+    struct ready_stream *row = NULL;
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", name);
-    const struct api_request request = {.region = ctx->mirror->region, .subject = subject};
-    if (api_read(ctx->api, &request, &reply, NULL) == ST_OK && reply.outcome == OUTCOME_OK) {
+    const struct api_request request = {.region = region, .subject = subject};
+    if (api_read(api, &request, &reply, NULL) == ST_OK && reply.outcome == OUTCOME_OK) {
         row = survey_decode_stream(json_span_buf(&reply.body), ctx->mirror->account->key,
                                    &ctx->reads);
+    }
+    if (row != NULL && ctx->facts->far != NULL) {
+        row->region = region;
     }
     api_reply_end(&reply);
     return row != NULL ? *row : (struct ready_stream){0};
 }
 
+static struct ready_stream read_stream(struct mirror_ctx *ctx, const char *name)
+{
+    return read_in(ctx, ctx->api, ctx->mirror->region, name);
+}
+
 /* Is the origin still what was confirmed? */
 static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped, bool *is_empty)
 {
-    struct ready_stream origin = read_stream(ctx, ctx->mirror->origin->name);
+    const char *region = ctx->facts->far != NULL ? ctx->facts->primary : ctx->mirror->region;
+    struct ready_stream origin = read_in(ctx, ctx->origin_api, region, ctx->mirror->origin->name);
     struct strbuf config;
     strbuf_init(&config, alloc_heap());
-    setup_query_consumers(ctx->api, &ctx->reads, &origin);
+    setup_query_consumers(ctx->origin_api, &ctx->reads, &origin);
     bool is_same = origin.config != NULL && text_equal(origin.region, ctx->facts->primary) &&
                    setup_mirror_obstacle(ctx->facts, &origin) == NULL &&
                    setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
@@ -97,11 +111,13 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped, bool 
     return is_same;
 }
 
-static bool copies_origin(const struct setup_mirror *mirror, const struct ready_stream *found)
+static bool copies_origin(const struct mirror_ctx *ctx, const struct ready_stream *found)
 {
+    const struct setup_mirror *mirror = ctx->mirror;
+    const struct setup_facts *far = ctx->facts->far;
     return mirror->tail_of != NULL
                ? tail_mirror_has_source(json_span_text(found->config), mirror->origin->name)
-               : setup_is_mirror_of(found, mirror->origin->name);
+               : setup_is_mirror_in(found, mirror->origin->name, far != NULL ? far->domain : NULL);
 }
 
 /* Poll until the mirror has a leader in its region, and at least these replicas and messages. */
@@ -111,7 +127,7 @@ static bool read_back(struct mirror_ctx *ctx, int64_t replicas, int64_t messages
     for (;;) {
         const struct ready_stream found = read_stream(ctx, ctx->mirror->name);
         /* Without a leader, a replica that has nothing yet may have answered. */
-        bool is_there = found.leader != NULL && copies_origin(ctx->mirror, &found) &&
+        bool is_there = found.leader != NULL && copies_origin(ctx, &found) &&
                         text_equal(found.region, ctx->mirror->region) &&
                         found.replicas >= replicas && found.msgs >= messages;
         if (is_there || clock_mono_ns() >= until_ns) {
@@ -150,6 +166,54 @@ static bool is_out_of_storage(const struct api_reply *reply)
            (reply->code == CODE_NO_PEERS && strstr(reply->text, "insufficient storage") != NULL);
 }
 
+/*
+ * Across domains the servers accept a mirror whose origin they cannot reach. Returns whether the new
+ * mirror is cut off; `why` then has the error that it reports, if any.
+ */
+static bool is_cut_off(struct mirror_ctx *ctx, char *why, size_t why_bytes)
+{
+    char subject[SUBJECT_MOST_BYTES];
+    struct api_reply reply = {0};
+    bool has_contact = false, is_silent = false;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", ctx->mirror->name);
+    const struct api_request request = {.region = ctx->mirror->region, .subject = subject};
+    for (int64_t until_ns = clock_mono_ns() + CONTACT_NS; !has_contact && clock_mono_ns() < until_ns;) {
+        int64_t active_ns = -1;
+        bool is_read = api_read(ctx->api, &request, &reply, NULL) == ST_OK &&
+                       json_has(json_span_buf(&reply.body), "config.mirror");
+        struct json_span info = json_span_buf(&reply.body);
+        (void)json_get_i64(info, "mirror.active", &active_ns);
+        (void)json_get_text(info, "mirror.error.description", why, why_bytes);
+        has_contact = is_read && (active_ns >= 0 || json_u64(info, "state.messages") > 0);
+        is_silent = is_read && !has_contact;
+        clock_sleep_ns(has_contact ? 0 : PAUSE_NS);
+    }
+    api_reply_end(&reply);
+    return is_silent;
+}
+
+/* A mirror that is cut off is deleted: it is empty, and the next setup would count it as done. */
+static enum fs_status prove_link(struct mirror_ctx *ctx, struct err *err)
+{
+    struct setup_mirror *mirror = ctx->mirror;
+    char why[160] = "";
+    if (ctx->facts->far == NULL || ctx->is_link_proven || !is_cut_off(ctx, why, sizeof(why))) {
+        return ST_OK;
+    }
+    enum fs_status status = change(ctx, "DELETE", NULL, err);
+    ctx->is_cut_off = true;
+    ctx->is_link_at_fault = why[0] == '\0';
+    mirror->state = SETUP_MIRROR_FAILED;
+    (void)snprintf(mirror->why, sizeof(mirror->why),
+                   "the mirror did not reach its origin through $JS.%.64s.API, and %s: %s",
+                   ctx->facts->far->domain,
+                   status == ST_OK && ctx->reply.outcome == OUTCOME_OK ? "was deleted again"
+                                                                       : "could not be deleted",
+                   why[0] != '\0' ? why : "the account's leaf node connection must be up, and allow the subjects "
+                   "that \"farshore setup link\" prints");
+    return status;
+}
+
 /* Only a mirror's leader skips to the origin's first sequence. Followers that exist by then fail on
  * the gap (2.15.3), so they are added afterwards. */
 static void await_skip(struct mirror_ctx *ctx)
@@ -177,6 +241,10 @@ static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, bool is_empty,
         return change(ctx, "CREATE", config->text, err);
     }
     if (status != ST_OK || ctx->reply.outcome == OUTCOME_REFUSED || !read_back(ctx, 1, 0)) {
+        return status;
+    }
+    status = prove_link(ctx, err);
+    if (status != ST_OK || ctx->is_cut_off) {
         return status;
     }
     if (is_empty) {
@@ -212,12 +280,13 @@ static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
     enum fs_status status = has_dropped && replicas > 1
                                 ? create_in_two_steps(ctx, is_empty, err)
                                 : change(ctx, "CREATE", mirror->config.text, err);
-    if (status != ST_OK) {
+    if (status != ST_OK || ctx->is_cut_off) {
         return status;
     }
     bool is_refused = ctx->reply.outcome == OUTCOME_REFUSED;
     if (read_back(ctx, replicas, 0)) {
         mirror->state = SETUP_MIRROR_CREATED;
+        return is_refused ? ST_OK : prove_link(ctx, err);
     } else if (is_refused && read_back(ctx, 1, 0)) {
         mirror->state = SETUP_MIRROR_FAILED;
         (void)snprintf(
@@ -292,12 +361,26 @@ static bool is_interrupted(void)
             sigismember(&pending, SIGHUP) == 1);
 }
 
+/* Each further mirror of the account would wait for the same link. */
+static void fail_account(const struct step_texts *texts, size_t count, const struct setup_mirror *failed)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct setup_mirror *mirror = texts[i].mirror;
+        if (mirror->account == failed->account && mirror->state == SETUP_MIRROR_MISSING) {
+            mirror->state = SETUP_MIRROR_FAILED;
+            (void)snprintf(mirror->why, sizeof(mirror->why),
+                           "not tried, because the mirror %.255s did not reach its origin", failed->name);
+        }
+    }
+}
+
 /* Returns how many were created through *created. */
 static enum fs_status create_all(const struct setup_creation *creation, struct api_right right,
                                  const struct step_texts *texts, size_t count, size_t *created,
                                  struct err *err)
 {
     enum fs_status status = ST_OK;
+    const struct setup_account *proven = NULL;
     for (size_t i = 0; i < count && status == ST_OK; i++) {
         if (is_interrupted()) {
             return err_set(err, ST_REFUSED, "interrupted");
@@ -306,10 +389,18 @@ static enum fs_status create_all(const struct setup_creation *creation, struct a
         struct mirror_ctx ctx = {.facts = creation->facts,
                                  .mirror = mirror,
                                  .api = api_in_account(creation->api, mirror->account->key),
+                                 .origin_api = api_in_account(creation->api, mirror->origin->account),
                                  .right = right};
         ctx.right.step = texts[i].id;
+        ctx.is_link_proven = mirror->account == proven;
         ready_facts_begin(&ctx.reads, alloc_heap());
-        status = mirror->tail_of != NULL ? create_tail(&ctx, err) : create_mirror(&ctx, err);
+        if (mirror->state == SETUP_MIRROR_MISSING) {
+            status = mirror->tail_of != NULL ? create_tail(&ctx, err) : create_mirror(&ctx, err);
+        }
+        if (ctx.is_link_at_fault) {
+            fail_account(texts, count, mirror);
+        }
+        proven = mirror->state == SETUP_MIRROR_CREATED ? mirror->account : proven;
         const struct journal_answer outcome = {
             .outcome = mirror->state == SETUP_MIRROR_CREATED   ? OUTCOME_OK
                        : mirror->state == SETUP_MIRROR_UNKNOWN ? OUTCOME_UNKNOWN
@@ -382,6 +473,7 @@ static size_t add_steps(struct setup_mirrors *mirrors, struct plan_step *steps,
                                             .subject = own->subject,
                                             .body = mirror->config.text,
                                             .expect = mirror->origin->name,
+                                            .expect_region = mirror->far_account != NULL ? mirror->origin->region : NULL,
                                             .undo = "delete the mirror"};
     }
     return count;

@@ -6,6 +6,7 @@
  */
 #include "setup_facts.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -61,6 +62,30 @@ bool setup_is_mirror_of(const struct ready_stream *stream, const char *name)
            json_type(json_span_text(stream->config), "mirror.external") != JSON_OBJECT;
 }
 
+bool setup_is_mirror_in(const struct ready_stream *stream, const char *name, const char *domain)
+{
+    char api[SETUP_NAME_BYTES + 16];
+    if (domain == NULL) {
+        return setup_is_mirror_of(stream, name);
+    }
+    (void)snprintf(api, sizeof(api), "$JS.%s.API", domain);
+    return text_equal(stream->origin, name) && text_equal(stream->external, api);
+}
+
+const struct setup_account *setup_find_twin(const struct setup_facts *facts,
+                                            const struct setup_account *other)
+{
+    const struct setup_account *namesake = NULL;
+    for (size_t i = 0; i < facts->account_count; i++) {
+        const struct setup_account *account = &facts->accounts[i];
+        if (account->has_login && strcmp(account->key, other->key) == 0) {
+            return account;
+        }
+        namesake = account->has_login && strcmp(account->name, other->name) == 0 ? account : namesake;
+    }
+    return namesake;
+}
+
 const struct setup_account *setup_other_lock(const struct setup_facts *facts)
 {
     const struct setup_account *other = NULL;
@@ -74,6 +99,23 @@ const struct setup_account *setup_other_lock(const struct setup_facts *facts)
     return other;
 }
 
+static void count_version(struct setup_facts *facts, const char *version)
+{
+    if (facts->lowest_version[0] == '\0' || strverscmp(version, facts->lowest_version) < 0) {
+        text_copy(facts->lowest_version, sizeof(facts->lowest_version), version);
+    }
+    if (strverscmp(version, facts->highest_version) > 0) {
+        text_copy(facts->highest_version, sizeof(facts->highest_version), version);
+    }
+}
+
+void setup_facts_join(struct setup_facts *standby, const struct setup_facts *primary)
+{
+    standby->far = primary;
+    count_version(standby, primary->highest_version);
+    count_version(standby, primary->lowest_version);
+}
+
 static void count_server(struct setup_facts *facts, const struct ready_server *server)
 {
     const char *region = server->region;
@@ -81,13 +123,7 @@ static void count_server(struct setup_facts *facts, const struct ready_server *s
     if (server->meta_size > facts->expected_servers) {
         facts->expected_servers = (unsigned)server->meta_size;
     }
-    if (facts->lowest_version[0] == '\0' ||
-        strverscmp(server->version, facts->lowest_version) < 0) {
-        text_copy(facts->lowest_version, sizeof(facts->lowest_version), server->version);
-    }
-    if (strverscmp(server->version, facts->highest_version) > 0) {
-        text_copy(facts->highest_version, sizeof(facts->highest_version), server->version);
-    }
+    count_version(facts, server->version);
     /* A server in no cluster is the whole deployment. */
     facts->lock_servers += region[0] == '\0' || text_equal(region, facts->lock_region) ? 1 : 0;
     if (text_equal(region, facts->standby)) {
@@ -165,9 +201,14 @@ void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length)
     for (size_t at = 0, line; at < length; at += line + 1) {
         const char *end = memchr(text + at, '\n', length - at);
         line = end != NULL ? (size_t)(end - text) - at : length - at;
-        if (survey_decode_jsz(text + at, line, NULL, &found) &&
+        struct json_span reply = json_span(text + at, line);
+        /* A system account that spans the link also reaches the other domain's servers. */
+        if ((facts->domain == NULL || json_is_text(reply, "server.domain", facts->domain)) &&
+            survey_decode_jsz(text + at, line, NULL, &found) &&
             found.server_count > facts->store_count) {
-            add_store(facts, &found.servers[found.server_count - 1], json_span(text + at, line));
+            struct ready_server *server = &found.servers[found.server_count - 1];
+            server->region = facts->region != NULL ? facts->region : server->region;
+            add_store(facts, server, reply);
         }
     }
     facts->servers = facts->primary_servers = facts->standby_servers = facts->lock_servers = 0;
@@ -200,6 +241,10 @@ void setup_take_accountz(struct setup_facts *facts, const char *reply, size_t le
 void setup_facts_settle(struct setup_facts *facts)
 {
     struct ready_facts *found = &facts->inventory;
+    /* A domain's cluster may have any name, and a single server has none. */
+    for (uint32_t i = 0; facts->region != NULL && i < found->stream_count; i++) {
+        found->streams[i].region = facts->region;
+    }
     summarise(facts, found);
     for (size_t i = 0; i < facts->account_count; i++) {
         struct setup_account *account = &facts->accounts[i];

@@ -4,6 +4,8 @@
  * A summary of the inventory (feeds/survey.h), which holds the streams. The setup_take_*() functions
  * accept any bytes. Zero-initialise the struct and set the three region names; setup_facts_end()
  * frees it. Text is cleaned (base/text.h), except for the raw configs.
+ *
+ * The facts describe one JetStream. Across domains each region therefore has its own.
  */
 #ifndef FARSHORE_SETUP_SETUP_FACTS_H
 #define FARSHORE_SETUP_SETUP_FACTS_H
@@ -41,6 +43,8 @@ struct setup_store {
 struct setup_facts {
     const char *primary, *standby, *lock_region; /* borrowed; the first two may be NULL */
     bool has_no_system_account; /* set with the names: the numbers of servers are then estimates */
+    const char *region, *domain; /* across domains, set with the names: of this JetStream; else NULL */
+    const struct setup_facts *far; /* in the standby's facts, after setup_facts_join(): the primary's */
     struct ready_facts inventory; /* the streams of the accounts that have a login */
     struct setup_account *accounts;
     size_t account_count;
@@ -72,6 +76,13 @@ void setup_take_info(struct setup_facts *facts, struct setup_account *account,
 /* Settle the inventory, and give each account its streams. Call it again after adding one. */
 void setup_facts_settle(struct setup_facts *facts);
 
+/* Across domains: let the standby's facts refer to the primary's, whose versions then count too. */
+void setup_facts_join(struct setup_facts *standby, const struct setup_facts *primary);
+
+/* The account with a login that has the key, or else the name, of another domain's; NULL none. */
+const struct setup_account *setup_find_twin(const struct setup_facts *facts,
+                                            const struct setup_account *other);
+
 bool setup_is_work_queue(const struct ready_stream *stream);
 
 /* Is it a work queue or an interest stream? */
@@ -82,6 +93,9 @@ bool setup_is_gated(const struct setup_facts *facts, const struct ready_stream *
 
 /* Does the stream mirror the stream of its own account that has this name? */
 bool setup_is_mirror_of(const struct ready_stream *stream, const char *name);
+
+/* Does the stream mirror the stream that has this name in that JetStream domain? NULL: in its own. */
+bool setup_is_mirror_in(const struct ready_stream *stream, const char *name, const char *domain);
 
 /* An account that has a lock bucket while the first login's has none; else NULL. */
 const struct setup_account *setup_other_lock(const struct setup_facts *facts);

@@ -5,7 +5,9 @@
  * How:   the origin's raw config is edited as for a demotion (plan_renew_mirror()), and then gets
  *        its name and place. Members that this program does not know are copied.
  * Facts: a mirror of a bucket stalls at the first roll-up unless it allows them; sealing turns them
- *        off in the origin.
+ *        off in the origin. An update cannot make a stream a work queue, so across domains, where the
+ *        mirror is promoted in place, a work queue's mirror is one from the start. An interest stream's
+ *        is not: without consumers it would store nothing.
  * See:   setup_mirror.h; tests/unit/setup/test_setup.c
  */
 #include "setup_mirror.h"
@@ -22,6 +24,7 @@
 #include "farshore/core/listed.h"
 #include "farshore/core/mqtt.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/promoted.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_coverage.h"
 
@@ -44,20 +47,32 @@ const char *setup_mirror_obstacle(const struct setup_facts *facts,
 }
 
 /* Drop what only an origin may have, and name the origin. */
-static enum fs_status as_mirror(const struct ready_stream *origin, struct strbuf *out,
-                                struct err *err)
+static enum fs_status as_mirror(const struct setup_facts *facts, const struct ready_stream *origin,
+                                struct strbuf *out, struct err *err)
 {
-    struct strbuf wanted;
+    char api[SETUP_NAME_BYTES + 16];
+    struct strbuf wanted, config;
     strbuf_init(&wanted, out->alloc);
+    strbuf_init(&config, out->alloc);
     struct json_out json = json_out_object(&wanted);
     json_open(&json, "mirror", '{');
     json_text(&json, "name", origin->name);
+    if (facts->far != NULL) {
+        (void)snprintf(api, sizeof(api), "$JS.%s.API", facts->far->domain);
+        json_open(&json, "external", '{');
+        json_text(&json, "api", api);
+        json_close(&json, '}');
+    }
     json_close(&json, '}');
     json_close(&json, '}');
     enum fs_status status = wanted.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : plan_renew_mirror(origin->config, strlen(origin->config),
-                                                    wanted.text, wanted.length, out, err);
+                                : edit_metadata(origin->config, strlen(origin->config),
+                                                &(struct edit){PROMOTED_KEY, NULL}, 1, &config, err);
+    if (status == ST_OK) {
+        status = plan_renew_mirror(config.text, config.length, wanted.text, wanted.length, out, err);
+    }
+    strbuf_destroy(&config);
     strbuf_destroy(&wanted);
     return status;
 }
@@ -66,22 +81,28 @@ static enum fs_status as_mirror(const struct ready_stream *origin, struct strbuf
  * The mirror of a queue has no consumers, so it keeps finished messages until setup_fit()'s max_bytes
  * discards them. The origin's limits count only waiting ones, and would push those out.
  */
-static enum fs_status as_queue_mirror(const struct ready_stream *origin, struct strbuf *out,
+static enum fs_status as_queue_mirror(const struct setup_facts *facts, const struct ready_stream *origin, struct strbuf *out,
                                       struct err *err)
 {
-    static const struct edit edits[] = {{"retention", "\"limits\""},
+    bool stays_queue = facts->far != NULL && setup_is_work_queue(origin);
+    const struct edit edits[] = {{"retention", stays_queue ? "\"workqueue\"" : "\"limits\""},
                                         {"discard", "\"old\""},
                                         {"discard_new_per_subject", NULL},
                                         {"max_msgs", "-1"},
                                         {"max_msgs_per_subject", "-1"}};
     struct strbuf mirror;
     strbuf_init(&mirror, out->alloc);
-    enum fs_status status = as_mirror(origin, &mirror, err);
+    enum fs_status status = as_mirror(facts, origin, &mirror, err);
     if (status == ST_OK) {
         status = edit_object(mirror.text, mirror.length, edits, ARRAY_COUNT(edits), out, err);
     }
     strbuf_destroy(&mirror);
     return status;
+}
+
+static const char *suffix_in(const struct setup_facts *facts)
+{
+    return facts->far != NULL ? "" : SETUP_MIRROR_SUFFIX;
 }
 
 enum fs_status setup_mirror_config(const struct setup_facts *facts,
@@ -94,7 +115,7 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
     uint64_t count = json_u64(json_span_text(origin->config), "num_replicas");
     count = count < facts->standby_servers ? count : facts->standby_servers;
     number_print_u64(replicas, count > 0 ? count : 1);
-    (void)snprintf(plain_name, sizeof(plain_name), "%s" SETUP_MIRROR_SUFFIX, origin->name);
+    (void)snprintf(plain_name, sizeof(plain_name), "%s%s", origin->name, suffix_in(facts));
     strbuf_init(&mirror, out->alloc);
     strbuf_init(&name, out->alloc);
     strbuf_init(&placement, out->alloc);
@@ -104,7 +125,7 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
     json_close(&json, '}');
     const struct edit edits[] = {
         {"name", name.text},
-        {"placement", placement.text},
+        {"placement", facts->far != NULL ? NULL : placement.text},
         {"num_replicas", replicas},
         {"sealed", NULL},
         {"template_owner", NULL},
@@ -117,8 +138,8 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
     size_t edit_count = ARRAY_COUNT(edits) - unused;
     enum fs_status status = name.has_failed || placement.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
-                            : setup_is_queue(origin) ? as_queue_mirror(origin, &mirror, err)
-                                                     : as_mirror(origin, &mirror, err);
+                            : setup_is_queue(origin) ? as_queue_mirror(facts, origin, &mirror, err)
+                                                     : as_mirror(facts, origin, &mirror, err);
     if (status == ST_OK) {
         status = edit_object(mirror.text, mirror.length, edits, edit_count, out, err);
     }
@@ -170,9 +191,10 @@ static bool is_loss_accepted(const struct config_list *accept_loss,
 static bool is_paired(const struct setup_facts *facts, const struct setup_account *account,
                       const struct ready_stream *stream)
 {
+    const char *far_domain = facts->far != NULL ? facts->far->domain : NULL;
     for (size_t i = 0; i < account->stream_count; i++) {
         const struct ready_stream *other = &account->streams[i];
-        if ((setup_is_mirror_of(other, stream->name) || setup_is_mirror_of(stream, other->name)) &&
+        if ((setup_is_mirror_in(other, stream->name, far_domain) || setup_is_mirror_in(stream, other->name, facts->domain)) &&
             text_equal(other->region, facts->standby)) {
             return true;
         }
@@ -180,9 +202,28 @@ static bool is_paired(const struct setup_facts *facts, const struct setup_accoun
     return false;
 }
 
+static void explain_taken_name(const struct setup_facts *facts, const struct ready_stream *taken,
+                               struct setup_mirror *row)
+{
+    if (facts->far != NULL && taken->origin == NULL) {
+        (void)snprintf(row->why, sizeof(row->why),
+                       "%.64s has a stream of this name that is not a mirror; if it is a promoted "
+                       "mirror, \"farshore plan fence\" and \"plan demote\" with --from and "
+                       "--streams make one of the two a mirror again",
+                       facts->standby);
+    } else {
+        (void)snprintf(
+            row->why, sizeof(row->why),
+            "another stream has this name; create a mirror in %.64s under a different name",
+            facts->standby);
+    }
+}
+
 static void judge(const struct setup_facts *facts, struct setup_mirror *row)
 {
     const struct ready_stream *origin = row->origin;
+    const struct ready_stream *taken =
+        ready_find_stream(&facts->inventory, row->account->key, row->name);
     const char *why = setup_mirror_obstacle(facts, origin);
     struct err err = {0};
     row->state = why != NULL ? SETUP_MIRROR_SKIPPED : SETUP_MIRROR_FAILED;
@@ -197,11 +238,8 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
     } else if (strlen(row->name) >= SETUP_NAME_BYTES) {
         text_copy(row->why, sizeof(row->why),
                   "the name is too long for the suffix " SETUP_MIRROR_SUFFIX);
-    } else if (ready_find_stream(&facts->inventory, origin->account, row->name) != NULL) {
-        (void)snprintf(
-            row->why, sizeof(row->why),
-            "another stream has this name; create a mirror in %.64s under a different name",
-            facts->standby);
+    } else if (taken != NULL) {
+        explain_taken_name(facts, taken, row);
     } else if (setup_mirror_config(facts, origin, &row->config, &err) != ST_OK) {
         text_copy(row->why, sizeof(row->why), err.text);
     } else {
@@ -217,23 +255,31 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
     }
 }
 
+/* account has the origins. twin gets their mirrors: the same account, or the standby's, or NULL. */
 static void find_in(const struct setup_facts *facts, const struct setup_account *account,
-                    const struct config_list *accept_loss, struct setup_mirrors *out)
+                    const struct setup_account *twin, const struct config_list *accept_loss, struct setup_mirrors *out)
 {
     for (size_t i = 0; i < account->stream_count; i++) {
         const struct ready_stream *stream = &account->streams[i];
         if (!text_equal(stream->region, facts->primary) || coverage_is_own(stream->name)) {
             continue;
         }
-        if (is_paired(facts, account, stream)) {
+        if (twin != NULL && is_paired(facts, twin, stream)) {
             out->existing++;
         } else if (!is_loss_accepted(accept_loss, account, stream->name)) {
             struct setup_mirror *row = &out->rows[out->count++];
             *row = (struct setup_mirror){
-                .account = account, .origin = stream, .region = facts->standby};
-            (void)snprintf(row->name, sizeof(row->name), "%s" SETUP_MIRROR_SUFFIX, stream->name);
+                .account = twin != NULL ? twin : account, .far_account = facts->far != NULL ? account : NULL, .origin = stream, .region = facts->standby};
+            (void)snprintf(row->name, sizeof(row->name), "%s%s", stream->name, suffix_in(facts));
             strbuf_init(&row->config, alloc_heap());
-            judge(facts, row);
+            if (twin != NULL) {
+                judge(facts, row);
+            } else {
+                row->state = SETUP_MIRROR_FAILED;
+                (void)snprintf(row->why, sizeof(row->why),
+                               "no login in nats.operator.app of %.64s is in an account with this "
+                               "name or key", facts->standby);
+            }
         }
     }
 }
@@ -241,12 +287,16 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
 bool setup_mirrors_find(const struct setup_facts *facts, const struct config_list *accept_loss,
                         struct setup_mirrors *out)
 {
+    const struct setup_facts *origins = facts->far != NULL ? facts->far : facts;
     *out = (struct setup_mirrors){
-        .rows = calloc(facts->inventory.stream_count + 1, sizeof(*out->rows))};
-    for (size_t i = 0; out->rows != NULL && i < facts->account_count; i++) {
+        .rows = calloc(origins->inventory.stream_count + 1, sizeof(*out->rows))};
+    for (size_t i = 0; out->rows != NULL && i < origins->account_count; i++) {
+        const struct setup_account *account = &origins->accounts[i];
+        const struct setup_account *twin =
+            facts->far != NULL ? setup_find_twin(facts, account) : account;
         /* A stream that did not respond may be the mirror that seems to be missing. */
-        if (facts->accounts[i].list_error[0] == '\0') {
-            find_in(facts, &facts->accounts[i], accept_loss, out);
+        if (account->list_error[0] == '\0' && (twin == NULL || twin->list_error[0] == '\0')) {
+            find_in(facts, account, twin, accept_loss, out);
         }
     }
     return out->rows != NULL;

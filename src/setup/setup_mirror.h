@@ -24,6 +24,7 @@ enum setup_mirror_state {
 /* A mirror or a tail mirror that an origin lacks. */
 struct setup_mirror {
     const struct setup_account *account;
+    const struct setup_account *far_account; /* the origin's, if that is in another domain; else NULL */
     const struct ready_stream *origin;
     enum setup_mirror_state state;
     char name[SETUP_NAME_BYTES + sizeof(TAIL_MIRROR_PREFIX)];
@@ -44,6 +45,7 @@ struct setup_mirrors {
 /*
  * List the streams without a mirror, in every account whose streams are all known.
  *
+ * facts        across domains, the standby's.
  * accept_loss  objectives.accept_loss: these streams are left out.
  * Returns      false without memory. Give out to setup_mirrors_end() in any case; it borrows facts.
  */

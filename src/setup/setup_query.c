@@ -20,6 +20,7 @@
 #define JSZ_FIRST_NS NS_PER_S
 #define JSZ_SECOND_NS (4 * NS_PER_S)
 #define LIST_WAIT_NS (10 * NS_PER_S) /* the meta leader waits 4 s for silent streams */
+#define WRONG_DOMAIN "a login of %.64s reaches servers whose JetStream domain is not %.64s: correct the region's `domain` or its URLs"
 #define LIST_PAGE 256                /* JSApiListLimit */
 
 static void take_logins(struct api *api, struct setup_facts *facts)
@@ -45,14 +46,17 @@ static enum fs_status query_servers(struct api *api, struct setup_facts *facts, 
                                     struct err *err)
 {
     struct api_reply reply = {0};
-    const struct api_request request = {.is_system = true,
+    const struct api_request request = {.region = facts->region,
+                                        .is_system = true,
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
                                         .body = JSZ_BODY,
                                         .wait_ns = wait_ns,
                                         .is_gathered = true};
     enum fs_status status = api_read(api, &request, &reply, err);
     setup_take_jsz(facts, reply.body.text, status == ST_OK ? reply.body.length : 0);
-    if (status == ST_OK && facts->servers == 0) {
+    if (status == ST_OK && facts->servers == 0 && facts->domain != NULL && reply.body.length > 0) {
+        status = err_set(err, ST_REFUSED, WRONG_DOMAIN, facts->region, facts->domain);
+    } else if (status == ST_OK && facts->servers == 0) {
         status = err_set(err, ST_TIMEOUT, "no JetStream server responded to the system login: %s",
                          reply.text[0] != '\0' ? reply.text : "JetStream is disabled");
     }
@@ -64,7 +68,7 @@ static void query_accountz(struct api *api, struct setup_facts *facts, const cha
 {
     struct api_reply reply = {0};
     const struct api_request request = {
-        .is_system = true, .subject = "$SYS.REQ.SERVER.PING.ACCOUNTZ", .body = body};
+        .region = facts->region, .is_system = true, .subject = "$SYS.REQ.SERVER.PING.ACCOUNTZ", .body = body};
     if (api_read(api, &request, &reply, NULL) == ST_OK) {
         setup_take_accountz(facts, reply.body.text, reply.body.length);
     }
@@ -88,7 +92,7 @@ static void list_streams(struct api *api, struct setup_facts *facts, struct setu
     struct err err = {0};
     char body[48];
     const struct api_request request = {
-        .subject = "$JS.API.STREAM.LIST", .body = body, .wait_ns = LIST_WAIT_NS};
+        .region = facts->region, .subject = "$JS.API.STREAM.LIST", .body = body, .wait_ns = LIST_WAIT_NS};
     size_t count = LIST_PAGE;
     for (size_t offset = 0; count >= LIST_PAGE && account->list_error[0] == '\0';
          offset += LIST_PAGE) {
@@ -108,7 +112,7 @@ static void list_streams(struct api *api, struct setup_facts *facts, struct setu
 static void query_limits(struct api *api, struct setup_facts *facts, struct setup_account *account)
 {
     struct api_reply reply = {0};
-    const struct api_request request = {.subject = "$JS.API.INFO"};
+    const struct api_request request = {.region = facts->region, .subject = "$JS.API.INFO"};
     if (api_read(api_in_account(api, account->key), &request, &reply, NULL) == ST_OK &&
         reply.outcome == OUTCOME_OK) {
         setup_take_info(facts, account, json_span_buf(&reply.body));
@@ -210,6 +214,18 @@ static void keep_lock_from_origins(struct setup_facts *facts)
     }
 }
 
+/* Nothing may be created through a login that reaches another domain than its region's. */
+static enum fs_status check_domain(const struct setup_facts *facts, struct err *err)
+{
+    for (size_t i = 0; facts->domain != NULL && i < facts->account_count; i++) {
+        const char *info = facts->accounts[i].info;
+        if (info != NULL && !json_is_text(json_span_text(info), "domain", facts->domain)) {
+            return err_set(err, ST_REFUSED, WRONG_DOMAIN, facts->region, facts->domain);
+        }
+    }
+    return ST_OK;
+}
+
 enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct err *err)
 {
     ready_facts_begin(&facts->inventory, alloc_heap());
@@ -227,6 +243,7 @@ enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct er
     setup_facts_settle(facts);
     list_consumers(api, &facts->inventory);
     status = facts->has_no_system_account ? estimate_servers(api, facts, err) : ST_OK;
+    status = status == ST_OK ? check_domain(facts, err) : status;
     keep_lock_from_origins(facts);
     return facts->is_out_of_memory || facts->inventory.has_failed
                ? err_set(err, ST_NO_MEMORY, "out of memory")

@@ -11,7 +11,7 @@
  * Fill in servers, accounts, and the streams of each account that has a login.
  *
  * Returns  ST_OK, also when a login or a stream list failed (login_error, list_error); ST_TIMEOUT when
- *          no server responded; ST_NO_MEMORY.
+ *          no server responded; ST_REFUSED when they are of another domain; ST_NO_MEMORY.
  */
 enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct err *err);
 

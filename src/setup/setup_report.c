@@ -55,6 +55,12 @@ size_t setup_missing_mirrors(const struct setup_state *state)
     return count_mirrors(state, SETUP_MIRROR_MISSING);
 }
 
+bool setup_is_missing(const struct setup_state *state)
+{
+    return setup_missing_own(state) + setup_missing_mirrors(state) > 0 ||
+           (state->far != NULL && setup_missing_own(state->far) > 0);
+}
+
 static void report_own(const struct setup_state *state, enum own_stream which, struct strbuf *out)
 {
     static const char *const words[] = {[OWN_UNKNOWN] = "unknown",
@@ -65,7 +71,8 @@ static void report_own(const struct setup_state *state, enum own_stream which, s
     const struct setup_facts *facts = &state->facts;
     unsigned wanted = own_streams_replicas(facts->lock_servers);
     unsigned replicas = own->state == OWN_MISSING ? state->own_servers : own->replicas;
-    const char *region = own->region[0] != '\0' ? own->region : facts->lock_region;
+    const char *region =
+        own->region[0] != '\0' && facts->region == NULL ? own->region : facts->lock_region;
     strbuf_printf(out, LINE "%s", words[own->state], own_stream_table[which].title);
     for (size_t i = 0; i < facts->account_count; i++) {
         if (facts->accounts[i].is_first) {
@@ -79,9 +86,12 @@ static void report_own(const struct setup_state *state, enum own_stream which, s
     if (replicas > 0 && (replicas < wanted || strcmp(region, facts->lock_region) != 0)) {
         strbuf_printf(
             out,
-            LINE "expected in %s with %u replicas: nats stream edit %s --replicas %u --cluster ",
+            LINE "expected in %s with %u replicas: nats stream edit %s --replicas %u",
             "warning", facts->lock_region, wanted, own_stream_table[which].stream, wanted);
-        strbuf_put_shell(out, facts->lock_region);
+        if (facts->region == NULL) {
+            strbuf_put(out, " --cluster ");
+            strbuf_put_shell(out, facts->lock_region);
+        }
         strbuf_put_char(out, '\n');
     }
 }
@@ -141,6 +151,11 @@ static void report_tails(const struct setup_state *state, struct strbuf *out)
 {
     const struct setup_mirrors *tails = &state->tails;
     size_t missing = 0, optional = 0;
+    if (state->facts.region != NULL && state->wants_tails) {
+        strbuf_printf(out, LINE "%s\n", "ok",
+                      "no tail mirror is needed across JetStream domains: a failover deletes no origin");
+        return;
+    }
     for (size_t i = 0; i < tails->count; i++) {
         const struct setup_mirror *row = &tails->rows[i];
         bool is_gated = setup_is_gated(&state->facts, row->origin);
@@ -197,9 +212,16 @@ void setup_report_misfits(const struct setup_state *state, struct strbuf *out)
     report_shortages(state, out);
 }
 
-void setup_report(const struct setup_state *state, struct strbuf *out)
+static void report_region(const struct setup_state *state, struct strbuf *out)
 {
     const struct setup_facts *facts = &state->facts;
+    if (facts->region != NULL) {
+        strbuf_printf(out, "%s, JetStream domain %s:\n", facts->region, facts->domain);
+    }
+    if (state->query_error[0] != '\0') {
+        strbuf_printf(out, LINE "%s\n", "unknown", state->query_error);
+        return;
+    }
     for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
         report_own(state, which, out);
     }
@@ -227,24 +249,38 @@ void setup_report(const struct setup_state *state, struct strbuf *out)
     }
 }
 
-enum setup_exit setup_exit_code(const struct setup_state *state)
+void setup_report(const struct setup_state *state, struct strbuf *out)
+{
+    if (state->far != NULL) {
+        report_region(state->far, out);
+        strbuf_put_char(out, '\n');
+    }
+    report_region(state, out);
+}
+
+static bool has_unknown(const struct setup_state *state, bool needs_lists)
 {
     bool is_unknown = state->facts.login_error[0] != '\0';
     for (size_t i = 0; i < OWN_STREAM_COUNT; i++) {
         is_unknown = is_unknown || state->own[i].state == OWN_UNKNOWN;
     }
-    bool needs_lists = state->wants_mirrors || state->wants_tails;
     for (size_t i = 0; needs_lists && i < state->facts.account_count; i++) {
         is_unknown = is_unknown || state->facts.accounts[i].list_error[0] != '\0';
     }
-    if (is_unknown || count_mirrors(state, SETUP_MIRROR_UNKNOWN) > 0) {
+    return is_unknown;
+}
+
+enum setup_exit setup_exit_code(const struct setup_state *state)
+{
+    bool needs_lists = state->wants_mirrors || state->wants_tails;
+    if (has_unknown(state, needs_lists) ||
+        (state->far != NULL && has_unknown(state->far, needs_lists)) || count_mirrors(state, SETUP_MIRROR_UNKNOWN) > 0) {
         return SETUP_EXIT_UNKNOWN;
     }
     if (count_mirrors(state, SETUP_MIRROR_FAILED) > 0) {
         return SETUP_EXIT_FAILED;
     }
-    return setup_missing_own(state) + setup_missing_mirrors(state) > 0 ? SETUP_EXIT_MISSING
-                                                                       : SETUP_EXIT_DONE;
+    return setup_is_missing(state) ? SETUP_EXIT_MISSING : SETUP_EXIT_DONE;
 }
 
 static void put_command(struct strbuf *out, const char *config, const char *command,
@@ -297,7 +333,7 @@ static void put_way_out(const struct setup_state *state, struct strbuf *out)
 void setup_report_next(const struct setup_state *state, const char *config, struct strbuf *out)
 {
     put_way_out(state, out);
-    if (setup_missing_own(state) + setup_missing_mirrors(state) > 0) {
+    if (setup_is_missing(state)) {
         char size[48] = "", command[96];
         if (state->tail_bytes > 0) {
             bool is_mib = state->tail_bytes % MIB == 0;
@@ -316,6 +352,9 @@ void setup_report_next(const struct setup_state *state, const char *config, stru
         put_command(out, config, "check", "would a failover work now?");
     }
     bool is_nsc = setup_is_operator_mode(&state->facts);
+    if (state->far != NULL) {
+        put_command(out, config, "setup link", "the permissions that close the leaf node link");
+    }
     strbuf_put(out, "Optional:\n");
     put_command(out, config, is_nsc ? "setup users > users.sh" : "setup users > users.conf",
                 is_nsc ? "least-privilege users, as nsc commands"

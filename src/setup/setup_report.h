@@ -17,6 +17,9 @@ enum setup_exit {
 
 struct setup_state {
     struct setup_facts facts;
+    /* Across domains this is the standby's state, and `far` the primary's, which gets only buckets. */
+    struct setup_state *far;
+    char query_error[ERR_TEXT_BYTES]; /* across domains: why this region is unknown; "" it is known */
     struct own_stream_report own[OWN_STREAM_COUNT];
     struct setup_mirrors mirrors, tails;
     bool wants_mirrors;        /* --mirrors */
@@ -33,6 +36,7 @@ struct setup_state {
 /* Missing things that a confirmation would create. Tail mirrors count as mirrors. */
 size_t setup_missing_own(const struct setup_state *state);
 size_t setup_missing_mirrors(const struct setup_state *state);
+bool setup_is_missing(const struct setup_state *state); /* any of those, here or in `far` */
 
 /* Append one line for each of farshore's streams, each missing mirror and each caveat. */
 void setup_report(const struct setup_state *state, struct strbuf *out);
