@@ -26,6 +26,7 @@
 
 struct config_args {
     bool has_no_system_account;
+    const char *primary;
     struct discovery_kube_options kube;
     struct setup_rbac_subjects subjects;
 };
@@ -33,6 +34,8 @@ struct config_args {
 static const struct option_spec own_table[] = {
     {"--no-system-account", NULL, "use only application accounts, as on a shared NATS service",
      OPTION_IN(struct config_args, has_no_system_account)},
+    {"--primary", "REGION", "the primary, by its cluster or JetStream domain (default: by the mirrors)",
+     OPTION_IN(struct config_args, primary)},
     {"--kube-context", "REGION=NAME",
      "the kubeconfig context that watches a region; may be repeated",
      OPTION_IN(struct config_args, kube.contexts)},
@@ -129,7 +132,7 @@ static void print_report(const struct discovery *found, const struct options *op
         discovery_put_account_warnings(found, &out);
     }
     strbuf_put(&out, kube_report->text);
-    if (found->region_count > 0 && found->old_version[0] == '\0') {
+    if (found->region_count > 0 && found->old_version[0] == '\0' && !discovery_is_across_domains(found)) {
         strbuf_put(&out, "keep_names is on: a failover gives streams their names back, and deletes "
                          "the dead origins.\n");
     }
@@ -179,11 +182,15 @@ static int init(const struct options *options)
     if (discovery_kube_check_options(&args->kube, &err) != ST_OK) {
         return usage_error("%s", err.text);
     }
+    if (is_template && args->primary != NULL) {
+        return usage_error("config init: --primary needs --context or --url");
+    }
     struct discovery *found = calloc(1, sizeof(*found));
     if (found == NULL) {
         return command_fail(EXIT_CONFIG, "out of memory");
     }
     found->has_no_system_account = args->has_no_system_account;
+    found->wanted_primary = args->primary;
     int code = is_template ? 0 : read_discovery_options(found, options, false);
     if (code == 0 && !config_find(options->config, path, sizeof(path))) {
         code = command_fail(EXIT_CONFIG,
@@ -294,7 +301,7 @@ static int run_config(const struct options *options)
     size_t most = strcmp(word, "check") == 0 ? 2 : 1;
     const struct config_args *args = options->own;
     if ((option_first_given(discovery_options.table, options, NULL) != NULL ||
-         args->has_no_system_account || args->kube.kubeconfig != NULL ||
+         args->has_no_system_account || args->primary != NULL || args->kube.kubeconfig != NULL ||
          args->kube.contexts.count + args->kube.operate_contexts.count > 0) &&
         strcmp(word, "init") != 0) {
         return usage_error("only config init takes these options");

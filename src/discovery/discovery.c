@@ -74,14 +74,24 @@ const struct discovery_server *discovery_find_server(const struct discovery *fou
 }
 
 const struct discovery_account *discovery_find_account(const struct discovery *found,
-                                                       const char *key)
+                                                       size_t jetstream, const char *key)
 {
     for (size_t i = 0; i < found->account_count; i++) {
-        if (strcmp(found->accounts[i].id.key, key) == 0) {
+        if (found->accounts[i].jetstream == jetstream && strcmp(found->accounts[i].id.key, key) == 0) {
             return &found->accounts[i];
         }
     }
     return NULL;
+}
+
+size_t discovery_jetstream_of(const struct discovery *found, const struct discovery_region *region)
+{
+    return found->is_by_domain ? (size_t)(region - found->regions) + 1 : 0;
+}
+
+bool discovery_is_twin(const struct account_id *a, const struct account_id *b)
+{
+    return strcmp(a->key, b->key) == 0 || (a->name[0] != '\0' && strcmp(a->name, b->name) == 0);
 }
 
 static bool is_listed_before(const struct discovery_region *a, const struct discovery_region *b)
@@ -95,7 +105,7 @@ const struct discovery_region *discovery_next_region(const struct discovery *fou
     const struct discovery_region *next = NULL;
     for (size_t i = 0; i < found->region_count; i++) {
         const struct discovery_region *region = &found->regions[i];
-        if ((previous == NULL || is_listed_before(previous, region)) &&
+        if (!region->is_left_out && (previous == NULL || is_listed_before(previous, region)) &&
             (next == NULL || is_listed_before(region, next))) {
             next = region;
         }
@@ -105,11 +115,14 @@ const struct discovery_region *discovery_next_region(const struct discovery *fou
 
 size_t discovery_missing_servers(const struct discovery *found)
 {
-    uint64_t answered = 0;
+    uint64_t answered = 0, expected = found->is_by_domain ? 0 : found->meta_size;
+    for (size_t i = 0; i < found->region_count && found->is_by_domain; i++) {
+        expected = (uint64_t)wide_add(wide_signed(expected), wide_signed(found->regions[i].meta_size));
+    }
     for (size_t i = 0; i < found->server_count; i++) {
         answered += found->servers[i].has_jetstream ? 1 : 0;
     }
-    return found->meta_size > answered ? (size_t)(found->meta_size - answered) : 0;
+    return expected > answered ? (size_t)(expected - answered) : 0;
 }
 
 /* ---- the use of each login ---- */
@@ -124,19 +137,30 @@ bool discovery_has_app_login(const struct discovery *found)
     return false;
 }
 
+const struct discovery_login *discovery_system_login(const struct discovery *found, size_t jetstream)
+{
+    for (size_t i = 0; i < found->login_count; i++) {
+        if (found->logins[i].use == DISCOVERY_SYSTEM && found->logins[i].jetstream == jetstream) {
+            return &found->logins[i];
+        }
+    }
+    return NULL;
+}
+
 static bool is_system_account(const struct discovery *found, const struct discovery_login *login)
 {
-    return login->account.key[0] != '\0' ? strcmp(login->account.key, found->system_account) == 0
+    const char *system = found->is_by_domain ? login->system_account : found->system_account;
+    return login->account.key[0] != '\0' ? strcmp(login->account.key, system) == 0
                                          : login->can_monitor;
 }
 
 /* An application account may import the system requests; the system account is preferred to it. */
-static size_t choose_system(const struct discovery *found)
+static size_t choose_system(const struct discovery *found, size_t jetstream)
 {
     size_t chosen = found->login_count;
     for (size_t i = found->login_count; i-- > 0;) {
         const struct discovery_login *login = &found->logins[i];
-        if (login->can_monitor &&
+        if (login->can_monitor && login->jetstream == jetstream &&
             (chosen == found->login_count || is_system_account(found, login) ||
              !is_system_account(found, &found->logins[chosen]))) {
             chosen = i;
@@ -148,18 +172,24 @@ static size_t choose_system(const struct discovery *found)
 /*
  * farshore's buckets are in the account of the first application login. That must be the account
  * which has them already, and else the same one for every operator who gives the same accounts.
- * So space decides only between accounts that are short of it.
+ * So space decides only between accounts that are short of it. Across domains an account counts
+ * with its twin, so that both regions get the same order.
  */
 static int rank(const struct discovery *found, const struct discovery_login *login)
 {
-    const struct discovery_account *account = discovery_find_account(found, login->account.key);
+    int best = login->account.key[0] != '\0' ? 4 : 5;
     if (login->use != DISCOVERY_APP) {
         return login->use == DISCOVERY_SYSTEM ? 0 : 6;
     }
-    if (account == NULL) {
-        return login->account.key[0] != '\0' ? 4 : 5;
+    for (size_t i = 0; i < found->account_count; i++) {
+        const struct discovery_account *account = &found->accounts[i];
+        int own = account->has_lock ? 1 : account->streams > 0 ? 2 : 3;
+        bool is_it = account->jetstream == login->jetstream
+                         ? strcmp(account->id.key, login->account.key) == 0
+                         : discovery_is_twin(&account->id, &login->account);
+        best = is_it && own < best ? own : best;
     }
-    return account->has_lock ? 1 : account->streams > 0 ? 2 : 3;
+    return best;
 }
 
 void discovery_take_limits(struct discovery_login *login, struct json_span info)
@@ -207,7 +237,7 @@ static bool is_spare(const struct discovery *found, size_t index)
 {
     const struct discovery_login *login = &found->logins[index];
     for (size_t i = 0; i < index && login->account.key[0] != '\0'; i++) {
-        if (found->logins[i].use == DISCOVERY_APP &&
+        if (found->logins[i].use == DISCOVERY_APP && found->logins[i].jetstream == login->jetstream &&
             strcmp(found->logins[i].account.key, login->account.key) == 0) {
             return true;
         }
@@ -217,17 +247,18 @@ static bool is_spare(const struct discovery *found, size_t index)
 
 void discovery_assign_logins(struct discovery *found)
 {
-    size_t system = choose_system(found);
     for (size_t i = 0; i < found->login_count; i++) {
         struct discovery_login *login = &found->logins[i];
-        const struct discovery_account *account = discovery_find_account(found, login->account.key);
+        const struct discovery_account *account = discovery_find_account(found, login->jetstream, login->account.key);
+        bool is_outside = found->is_by_domain && (login->jetstream == 0 || login->server_id[0] == '\0' ||
+                                                  found->regions[login->jetstream - 1].is_left_out);
         if (account != NULL) {
             login->account = account->id;
         }
         if (login->account.name[0] == '\0') {
             text_copy(login->account.name, sizeof(login->account.name), login->account.key);
         }
-        login->use = i == system          ? DISCOVERY_SYSTEM
+        login->use = is_outside ? DISCOVERY_OUTSIDE : i == choose_system(found, login->jetstream) ? DISCOVERY_SYSTEM
                      : is_spare(found, i) ? DISCOVERY_SPARE
                                           : DISCOVERY_APP;
         size_t at = i;

@@ -33,9 +33,21 @@ void discovery_keep_tls(struct discovery_urls *urls, const struct discovery_urls
 /* NULL when no server of that id has answered. */
 const struct discovery_server *discovery_find_server(const struct discovery *found, const char *id);
 
-/* NULL when JetStream reports no account with that key. */
+/* NULL when that JetStream (see discovery_login) reports no account with that key. */
 const struct discovery_account *discovery_find_account(const struct discovery *found,
-                                                       const char *key);
+                                                       size_t jetstream, const char *key);
+
+/* The `jetstream` of the region's logins and accounts. */
+size_t discovery_jetstream_of(const struct discovery *found, const struct discovery_region *region);
+
+/* Are these one account, or its two ends in two domains? */
+bool discovery_is_twin(const struct account_id *a, const struct account_id *b);
+
+/* After the roles: are a primary and a standby joined by leaf nodes (discovery_domains.c)? */
+bool discovery_is_across_domains(const struct discovery *found);
+
+/* After discovery_assign_logins(): the system login of that JetStream; NULL none. */
+const struct discovery_login *discovery_system_login(const struct discovery *found, size_t jetstream);
 
 /* The regions by role and then by name: the first one after NULL, and NULL after the last one. */
 const struct discovery_region *discovery_next_region(const struct discovery *found,
@@ -69,6 +81,9 @@ enum fs_status discovery_run(struct discovery *found, struct err *err);
 
 /* Count the streams and assign the regions' roles (discovery_roles.c). Call it once. */
 void discovery_assign_roles(struct discovery *found);
+
+/* Then let wanted_primary change places with the primary. ST_INVALID: there is no such region. */
+enum fs_status discovery_choose_primary(struct discovery *found, struct err *err);
 
 /* Decide the use and the order of the logins; after the roles. */
 void discovery_assign_logins(struct discovery *found);

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "config/config_schema.h"
+#include "discovery_domains.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
@@ -60,11 +61,11 @@ static struct discovery_server *server_of(struct discovery *found, const struct 
     if (known != NULL) {
         return &found->servers[known - found->servers];
     }
-    if (sender->cluster[0] == '\0') {
+    if (sender->cluster[0] == '\0' && !found->is_by_domain) {
         found->has_standalone_server = true;
         return NULL;
     }
-    struct discovery_region *region = region_of(found, sender->cluster);
+    struct discovery_region *region = found->is_by_domain ? discovery_find_domain(found, sender->domain) : region_of(found, sender->cluster);
     if (region == NULL || found->server_count == DISCOVERY_SERVERS) {
         return NULL;
     }
@@ -146,7 +147,7 @@ void config_ask_take_varz(struct discovery *found, const char *text, size_t leng
     server->has_varz = true;
     take_urls(&found->regions[server->region], reply.data);
     for (struct json_list list = json_list(reply.data, "gateway.gateways");
-         json_list_object(&list);) {
+         !found->is_by_domain && json_list_object(&list);) {
         take_gateway(found, list.item);
     }
 }
@@ -173,7 +174,7 @@ static bool is_cut(const char *name)
     return length > JSZ_NAME_BYTES - 8 && strcmp(name + length - 3, "\xe2\x80\xa6") == 0;
 }
 
-static struct discovery_account *account_of(struct discovery *found,
+static struct discovery_account *account_of(struct discovery *found, size_t jetstream,
                                             const struct jsz_account *listed)
 {
     struct account_id id = {0};
@@ -182,7 +183,7 @@ static struct discovery_account *account_of(struct discovery *found,
     }
     text_copy(id.key, sizeof(id.key), listed->key);
     text_copy(id.name, sizeof(id.name), is_cut(listed->name) ? "" : listed->name);
-    const struct discovery_account *known = discovery_find_account(found, id.key);
+    const struct discovery_account *known = discovery_find_account(found, jetstream, id.key);
     if (known != NULL) {
         return &found->accounts[known - found->accounts];
     }
@@ -193,7 +194,7 @@ static struct discovery_account *account_of(struct discovery *found,
         return NULL;
     }
     found->accounts = rows;
-    rows[found->account_count] = (struct discovery_account){.id = id};
+    rows[found->account_count] = (struct discovery_account){.id = id, .jetstream = jetstream};
     return &rows[found->account_count++];
 }
 
@@ -206,7 +207,7 @@ struct jsz {
 static bool on_account(void *context, const struct jsz_account *account)
 {
     struct jsz *jsz = context;
-    jsz->account = account_of(jsz->found, account);
+    jsz->account = account_of(jsz->found, discovery_jetstream_of(jsz->found, &jsz->found->regions[jsz->region]), account);
     return jsz->account != NULL;
 }
 
@@ -234,15 +235,18 @@ static void on_stream(void *context, const struct jsz_account *listed, struct js
         return;
     }
     found->streams = rows;
-    uint64_t seed = hash_text(HASH_SEED, listed->key);
+    uint64_t seed = hash_text(hash_text(HASH_SEED, found->regions[jsz->region].domain), listed->key);
     struct discovery_stream *stream = &rows[found->stream_count++];
     *stream = (struct discovery_stream){.id = hash_text(seed, name),
                                         .account = (size_t)(jsz->account - found->accounts),
                                         .region = jsz->region};
     (void)jsz_decode_config(detail.config, &config);
-    /* The origin of an external mirror is in another account or domain, and says nothing of roles. */
+    /* Within one JetStream, an external mirror says nothing of roles. */
     if (config.mirror.name[0] != '\0' && !config.mirror.is_external) {
         stream->origin = hash_text(seed, config.mirror.name);
+    } else if (config.mirror.name[0] != '\0' && found->is_by_domain) {
+        stream->is_external = true;
+        stream->origin_region = discovery_take_external(found, config.mirror.external_api);
     }
 }
 
@@ -261,8 +265,9 @@ void config_ask_take_jsz(struct discovery *found, const char *text, size_t lengt
     (void)jsz_decode(reply.data, &visitor, &summary);
     server->has_jsz = true;
     server->has_jetstream = summary.has_meta;
-    if (summary.meta.size > 0 && (uint64_t)summary.meta.size > found->meta_size) {
-        found->meta_size = (uint64_t)summary.meta.size;
+    uint64_t *meta_size = found->is_by_domain ? &found->regions[server->region].meta_size : &found->meta_size;
+    if (summary.meta.size > 0 && (uint64_t)summary.meta.size > *meta_size) {
+        *meta_size = (uint64_t)summary.meta.size;
     }
     if (summary.limit_bytes > 0) {
         found->regions[server->region].has_storage = true;
@@ -271,7 +276,7 @@ void config_ask_take_jsz(struct discovery *found, const char *text, size_t lengt
 
 bool config_ask_is_complete(const struct discovery *found)
 {
-    bool is_complete = found->meta_size > 0 && discovery_missing_servers(found) == 0;
+    bool is_complete = (found->meta_size > 0 || found->is_by_domain) && discovery_missing_servers(found) == 0;
     for (size_t i = 0; i < found->server_count; i++) {
         is_complete = is_complete && found->servers[i].has_varz && found->servers[i].has_jsz;
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "discovery.h"
+#include "discovery_domains.h"
 
 #define ACCOUNTS_LISTED 10
 
@@ -17,6 +18,9 @@ static void put_region(const struct discovery *found, const struct discovery_reg
 {
     strbuf_printf(out, "  %-*s  %s%s  ", width, region->name,
                   name_of(&names_region_role, region->role), region->is_guess ? "?" : " ");
+    if (found->is_by_domain) {
+        strbuf_printf(out, "domain %s, ", region->domain);
+    }
     if (region->servers == 0) {
         strbuf_put(out, "no server answers\n");
         return;
@@ -32,9 +36,14 @@ static void put_region(const struct discovery *found, const struct discovery_reg
 static void put_login(const struct discovery *found, const struct discovery_login *login,
                       struct strbuf *out)
 {
-    const struct discovery_account *account = discovery_find_account(found, login->account.key);
+    const struct discovery_account *account = discovery_find_account(found, login->jetstream, login->account.key);
     strbuf_printf(out, "  %s: ", login->label);
-    if (login->use == DISCOVERY_SYSTEM) {
+    if (login->jetstream > 0 && login->use != DISCOVERY_OUTSIDE) {
+        strbuf_printf(out, "in %s, ", found->regions[login->jetstream - 1].name);
+    }
+    if (login->use == DISCOVERY_OUTSIDE) {
+        strbuf_put(out, "left out, because it reaches neither the primary nor the standby");
+    } else if (login->use == DISCOVERY_SYSTEM) {
         strbuf_put(out, "the system account");
     } else if (login->use == DISCOVERY_SPARE) {
         strbuf_put(out, "left out, because another login has its account");
@@ -88,7 +97,10 @@ void discovery_put_region_warnings(const struct discovery *found, struct strbuf 
                               : "the URLs that it advertises do not work from here");
         }
     }
-    if (missing > 0 && !is_any_silent) {
+    discovery_put_domain_warnings(found, out);
+    if (missing > 0 && found->is_by_domain) {
+        strbuf_printf(out, "warning: %zu JetStream server%s did not answer\n", missing, plural(missing));
+    } else if (missing > 0 && !is_any_silent) {
         strbuf_printf(
             out,
             "warning: no answer from %zu of the %llu servers of the JetStream meta group. A "
@@ -113,7 +125,7 @@ void discovery_put_region_warnings(const struct discovery *found, struct strbuf 
 static bool has_login(const struct discovery *found, const struct discovery_account *account)
 {
     for (size_t i = 0; i < found->login_count; i++) {
-        if (found->logins[i].use == DISCOVERY_APP &&
+        if (found->logins[i].use == DISCOVERY_APP && found->logins[i].jetstream == account->jetstream &&
             strcmp(found->logins[i].account.key, account->id.key) == 0) {
             return true;
         }
@@ -127,21 +139,25 @@ void discovery_put_account_warnings(const struct discovery *found, struct strbuf
     for (size_t i = 0; i < found->account_count; i++) {
         const struct discovery_account *account = &found->accounts[i];
         const char *name = account->id.name[0] != '\0' ? account->id.name : account->id.key;
-        if (has_login(found, account)) {
+        const struct discovery_region *region =
+            account->jetstream > 0 ? &found->regions[account->jetstream - 1] : NULL;
+        const char *in = region != NULL ? " in " : "", *place = region != NULL ? region->name : "";
+        if (has_login(found, account) || (region != NULL && region->is_left_out)) {
             continue;
         }
         if (account->has_lock) {
             strbuf_printf(out,
-                          "warning: account %s has farshore's lock bucket but no context, so this "
+                          "warning: account %s%s%s has farshore's lock bucket but no context, so this "
                           "configuration would not share the lock. Add a --context for it\n",
-                          name);
+                          name, in, place);
         } else if (account->streams > 0 && uncovered++ < ACCOUNTS_LISTED) {
             strbuf_printf(out,
-                          "warning: account %s has %zu stream%s but no context, and cannot be "
+                          "warning: account %s%s%s has %zu stream%s but no context, and cannot be "
                           "failed over. Add a --context for it\n",
-                          name, account->streams, plural(account->streams));
+                          name, in, place, account->streams, plural(account->streams));
         }
     }
+    discovery_put_twin_warnings(found, out);
     if (uncovered > ACCOUNTS_LISTED) {
         strbuf_printf(out, "warning: more accounts with streams and no context: %zu\n",
                       uncovered - ACCOUNTS_LISTED);

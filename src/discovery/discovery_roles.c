@@ -13,7 +13,7 @@
 #include "discovery.h"
 #include "farshore/base/text.h"
 
-#define NO_REGION ((size_t)CONFIG_MAX_REGIONS)
+#define NO_REGION DISCOVERY_MISSING
 
 /* counts[from][to]: mirrors in `to` of origins in `from`; from is NO_REGION when none is reported. */
 struct mirroring {
@@ -38,7 +38,7 @@ static void count_streams(struct discovery *found, struct mirroring *mirroring)
             continue; /* another replica */
         }
         found->accounts[streams[i].account].streams++;
-        if (streams[i].origin == 0) {
+        if (streams[i].origin == 0 && !streams[i].is_external) {
             found->regions[streams[i].region].origins++;
             continue;
         }
@@ -46,8 +46,13 @@ static void count_streams(struct discovery *found, struct mirroring *mirroring)
         const struct discovery_stream key = {.id = streams[i].origin};
         const struct discovery_stream *origin =
             bsearch(&key, streams, found->stream_count, sizeof(*streams), compare_streams);
-        size_t from = origin != NULL ? origin->region : NO_REGION;
-        mirroring->counts[from][streams[i].region] += from != streams[i].region ? 1 : 0;
+        size_t from = streams[i].is_external ? streams[i].origin_region
+                      : origin != NULL       ? origin->region
+                      : found->is_by_domain  ? DISCOVERY_ELSEWHERE
+                                             : NO_REGION;
+        if (from != DISCOVERY_ELSEWHERE && from != streams[i].region) {
+            mirroring->counts[from][streams[i].region]++;
+        }
     }
 }
 
@@ -152,7 +157,7 @@ static void assign_without_mirrors(struct discovery *found, const struct mirrori
     size_t fit[CONFIG_MAX_REGIONS] = {0};
     size_t holders = 0;
     size_t mirror_region = best(found, mirroring->counts[NO_REGION]);
-    if (mirror_region != NO_REGION && discovery_missing_servers(found) > 0) {
+    if (mirror_region != NO_REGION && discovery_missing_servers(found) > 0 && !found->is_by_domain) {
         /* The primary is a cluster that no gateway setting names. */
         assign(found, mirror_region, ROLE_STANDBY, true,
                "it has mirrors whose origins are missing");
@@ -192,7 +197,9 @@ static void assign_rest(struct discovery *found)
         if (region->role != ROLE_NONE) {
             continue;
         }
-        if (region->origins + region->mirrors > 0) {
+        if (found->is_by_domain) {
+            found->regions[i].is_left_out = true;
+        } else if (region->origins + region->mirrors > 0) {
             assign(found, i, ROLE_STANDBY, true, "it has streams, so it is not an arbiter");
         } else if (region->servers > 0) {
             assign(found, i, ROLE_ARBITER, false, "it has no streams");
@@ -208,6 +215,9 @@ void discovery_assign_roles(struct discovery *found)
     for (size_t i = 0; i < found->region_count; i++) {
         found->regions[i].role = ROLE_NONE;
     }
+    if (found->is_by_domain) {
+        found->lock_region[0] = '\0'; /* each domain has a lock, so it says nothing of roles */
+    }
     count_streams(found, &mirroring);
     if (!assign_by_mirrors(found, &mirroring)) {
         assign_without_mirrors(found, &mirroring);
@@ -218,4 +228,37 @@ void discovery_assign_roles(struct discovery *found)
         }
     }
     assign_rest(found);
+}
+
+enum fs_status discovery_choose_primary(struct discovery *found, struct err *err)
+{
+    const char *wanted = found->wanted_primary;
+    struct discovery_region *chosen = NULL, *former = NULL;
+    if (wanted == NULL) {
+        return ST_OK;
+    }
+    for (size_t i = 0; i < found->region_count; i++) {
+        struct discovery_region *region = &found->regions[i];
+        bool is_it = strcmp(region->name, wanted) == 0 ||
+                     (chosen == NULL && found->is_by_domain && strcmp(region->domain, wanted) == 0);
+        chosen = is_it ? region : chosen;
+        former = region->role == ROLE_PRIMARY ? region : former;
+    }
+    if (chosen == NULL) {
+        return err_set(err, ST_INVALID,
+                       "--primary names no region or JetStream domain that the logins reach");
+    }
+    if (former != NULL && former != chosen) {
+        former->role = chosen->is_left_out ? ROLE_NONE : ROLE_STANDBY;
+        former->is_left_out = chosen->is_left_out;
+        former->is_guess = chosen->role != ROLE_STANDBY;
+        former->why = "--primary names another region";
+    }
+    chosen->is_left_out = false;
+    assign(found, (size_t)(chosen - found->regions), ROLE_PRIMARY, false, "--primary names it");
+    const struct discovery_region *standby = discovery_next_region(found, chosen);
+    if (standby != NULL && found->is_by_domain && found->region_count == 2) {
+        assign(found, (size_t)(standby - found->regions), ROLE_STANDBY, false, "it is the other domain");
+    }
+    return ST_OK;
 }

@@ -4,7 +4,8 @@
  * How:   1. All logins connect side by side. One whose URLs do not answer tries those of another:
  *           the contexts at hand may all name the region that has died.
  *        2. Each login queries its account, and tries a system request.
- *        3. The system login queries every server (discovery_decode.c).
+ *        3. The system login queries every server (discovery_decode.c). Where leaf nodes join
+ *           JetStream domains, each domain's system login does (discovery_domains.c).
  *        4. Each URL is tried alone, and belongs to the region of the server that answers there.
  * Rules: reads only. A URL that was not verified is never given to a region: it would make a
  *        living region look dead.
@@ -19,6 +20,7 @@
 #include "connect/login.h"
 #include "discovery.h"
 #include "discovery_decode.h"
+#include "discovery_domains.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
@@ -61,6 +63,7 @@ struct discovery_ctx {
     struct discovery_link *links[DISCOVERY_LOGINS];
     struct nats_link_status states[DISCOVERY_LOGINS];
     size_t system; /* the login that queries the servers */
+    struct err unconnected; /* of a login that has connected neither to its own servers nor to others */
 };
 
 /* ---- links ---- */
@@ -248,14 +251,19 @@ static enum fs_status connect_all(struct discovery_ctx *ctx, struct err *err)
         const struct discovery_login *login = &found->logins[i];
         const struct nats_link_status *state = &ctx->states[i];
         if (has_connected(state) || ctx->links[i] == NULL) {
+            text_copy(ctx->found->logins[i].server_id, DISCOVERY_ID_BYTES, state->server_id);
             continue;
         }
+        /* It may be a login of a dead domain, which the other domain need not accept. */
+        bool may_be_dead = login->is_rerouted && !found->has_no_system_account;
         bool is_own = !login->is_rerouted && login->urls.count > 0;
         const struct discovery_urls *urls = is_own || working == NULL ? &login->urls : working;
-        status = err_set(err, ST_TIMEOUT, "%s: cannot connect to %s%s%s: %s", login->label,
+        (void)err_set(may_be_dead ? &ctx->unconnected : err, ST_TIMEOUT, "%s: cannot connect to %s%s%s: %s", login->label,
                          login->is_rerouted ? "its own servers, nor to " : "", urls->rows[0],
                          urls->count > 1 ? " or the other URLs" : "",
                          state->reason[0] != '\0' ? state->reason : "timeout");
+        status = may_be_dead ? ST_OK : ST_TIMEOUT;
+        close_links(&ctx->links[i], 1);
     }
     return status;
 }
@@ -270,15 +278,26 @@ static unsigned take_identity(struct discovery_ctx *ctx, size_t index)
     unsigned answered = 0;
     enum discovery_request request;
     for (struct nats_event *reply; (reply = take_reply(ctx->links[index], &request)) != NULL;) {
+        struct jsz_reply envelope;
+        (void)jsz_decode_reply(json_span(reply->bytes, reply->length), &envelope);
+        bool is_own = strcmp(envelope.server.id, login->server_id) == 0;
+        if (is_own) {
+            text_copy(login->domain, sizeof(login->domain), envelope.server.domain);
+        }
         if (request == REQUEST_USER_INFO) {
             (void)account_read_user_info(reply->bytes, reply->length, &login->account);
             answered |= 1u << REQUEST_USER_INFO;
         } else if (request == REQUEST_MONITOR) {
-            if (config_ask_is_varz(reply->bytes, reply->length, system_account)) {
+            bool is_varz = config_ask_is_varz(reply->bytes, reply->length, system_account);
+            if (is_varz) {
                 login->can_monitor = true;
                 text_copy(ctx->found->system_account, ACCOUNT_BYTES, system_account);
             }
-            answered |= 1u << REQUEST_MONITOR;
+            if (is_varz && is_own) {
+                text_copy(login->system_account, ACCOUNT_BYTES, system_account);
+                discovery_take_own_varz(ctx->found, &envelope);
+            }
+            answered |= !is_varz || is_own ? 1u << REQUEST_MONITOR : 0;
         }
         free(reply);
     }
@@ -294,18 +313,24 @@ static enum fs_status identify_logins(struct discovery_ctx *ctx, struct err *err
     bool is_pending = true;
     ctx->system = found->login_count;
     for (size_t i = 0; i < found->login_count; i++) {
-        send_request(ctx->links[i], REQUEST_USER_INFO, ACCOUNT_USER_INFO, NULL);
-        send_request(ctx->links[i], REQUEST_MONITOR, ASK_VARZ, NULL);
+        if (ctx->links[i] != NULL) {
+            send_request(ctx->links[i], REQUEST_USER_INFO, ACCOUNT_USER_INFO, NULL);
+            send_request(ctx->links[i], REQUEST_MONITOR, ASK_VARZ, NULL);
+        }
     }
     /* A request that permissions deny gets no reply. */
     while (is_pending &&
            wait_before(began_ns + (ctx->system < found->login_count ? REPLY_NS : FIRST_REPLY_NS))) {
         is_pending = false;
         for (size_t i = found->login_count; i-- > 0;) {
-            answered[i] |= take_identity(ctx, i);
+            answered[i] |= ctx->links[i] != NULL ? take_identity(ctx, i) : both;
             is_pending = is_pending || answered[i] != both;
             ctx->system = found->logins[i].can_monitor ? i : ctx->system;
         }
+    }
+    discovery_choose_topology(found);
+    if (ctx->unconnected.status != ST_OK && !found->is_by_domain) {
+        return err_set(err, ST_TIMEOUT, "%s", ctx->unconnected.text);
     }
     if (ctx->system < found->login_count) {
         return ST_OK;
@@ -385,24 +410,44 @@ static const struct discovery_server *find_pending_server(const struct discovery
     return NULL;
 }
 
+static bool is_querying(const struct discovery_ctx *ctx, size_t index)
+{
+    return ctx->found->is_by_domain ? ctx->found->logins[index].can_monitor : index == ctx->system;
+}
+
+/* Returns whether there was a reply to JSZ. */
+static bool take_servers(struct discovery_ctx *ctx, size_t index)
+{
+    bool has_jsz = false;
+    enum discovery_request request;
+    for (struct nats_event *reply; (reply = take_reply(ctx->links[index], &request)) != NULL;) {
+        if (request == REQUEST_VARZ) {
+            config_ask_take_varz(ctx->found, reply->bytes, reply->length);
+        } else if (request == REQUEST_JSZ) {
+            config_ask_take_jsz(ctx->found, reply->bytes, reply->length);
+            has_jsz = true;
+        }
+        free(reply);
+    }
+    return has_jsz;
+}
+
 static void query_servers(struct discovery_ctx *ctx)
 {
-    struct discovery_link *system = ctx->links[ctx->system];
-    send_request(system, REQUEST_VARZ, ASK_VARZ, NULL);
-    send_request(system, REQUEST_JSZ, ASK_JSZ, ASK_JSZ_BODY);
+    for (size_t i = 0; i < ctx->found->login_count; i++) {
+        if (is_querying(ctx, i)) {
+            send_request(ctx->links[i], REQUEST_VARZ, ASK_VARZ, NULL);
+            send_request(ctx->links[i], REQUEST_JSZ, ASK_JSZ, ASK_JSZ_BODY);
+        }
+    }
     int64_t latest_ns = clock_mono_ns() + JSZ_NS;
     int64_t until_ns = clock_mono_ns() + FIRST_REPLY_NS;
     while (!config_ask_is_complete(ctx->found) &&
            wait_before(find_pending_server(ctx->found) != NULL ? latest_ns : until_ns)) {
-        enum discovery_request request;
-        for (struct nats_event *reply; (reply = take_reply(system, &request)) != NULL;) {
-            if (request == REQUEST_VARZ) {
-                config_ask_take_varz(ctx->found, reply->bytes, reply->length);
-            } else if (request == REQUEST_JSZ) {
-                config_ask_take_jsz(ctx->found, reply->bytes, reply->length);
+        for (size_t i = 0; i < ctx->found->login_count; i++) {
+            if (is_querying(ctx, i) && take_servers(ctx, i)) {
                 until_ns = clock_mono_ns() + REPLY_NS;
             }
-            free(reply);
         }
     }
 }
@@ -414,7 +459,7 @@ static enum fs_status check_deployment(const struct discovery_ctx *ctx, struct e
     if (found->has_failed) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    if (discovery_find_server(found, ctx->states[ctx->system].server_id) == NULL) {
+    if (!found->is_by_domain && discovery_find_server(found, ctx->states[ctx->system].server_id) == NULL) {
         return err_set(err, ST_NOT_FOUND, "%s: %s", system,
                        found->has_standalone_server
                            ? "the server is not in a cluster, and each region must be one"
@@ -429,7 +474,7 @@ static enum fs_status check_deployment(const struct discovery_ctx *ctx, struct e
                        ", so the roles are unknown. Check the user's permissions, or try again",
                        system, found->regions[pending->region].name);
     }
-    for (size_t i = 0; i < found->login_count; i++) {
+    for (size_t i = 0; i < found->login_count && !found->is_by_domain; i++) {
         if (discovery_find_server(found, ctx->states[i].server_id) == NULL) {
             return err_set(
                 err, ST_INVALID,
@@ -577,6 +622,67 @@ static enum fs_status find_urls(struct discovery_ctx *ctx, struct err *err)
                    found->logins[ctx->system].label);
 }
 
+/* Each region's own system login verifies the URLs of that region's logins. */
+static enum fs_status find_domain_urls(struct discovery_ctx *ctx, struct err *err)
+{
+    struct discovery *found = ctx->found;
+    for (const struct discovery_region *region = discovery_next_region(found, NULL); region != NULL;
+         region = discovery_next_region(found, region)) {
+        const struct discovery_urls *lists[DISCOVERY_LOGINS];
+        size_t count = 0, jetstream = discovery_jetstream_of(found, region);
+        const struct discovery_login *system = discovery_system_login(found, jetstream);
+        if (region->servers == 0 && region->urls.count > 0) {
+            continue;
+        }
+        if (system == NULL) {
+            return err_set(err, ST_NOT_FOUND,
+                           "no login with URLs of %s gets an answer from the system account there. "
+                           "Add a --context for it, or try again",
+                           region->name);
+        }
+        for (size_t i = 0; i < found->login_count; i++) {
+            const struct discovery_login *login = &found->logins[i];
+            if (login->jetstream == jetstream && !login->is_rerouted &&
+                !is_listed(lists, count, &login->urls)) {
+                lists[count++] = &login->urls;
+            }
+        }
+        ctx->system = (size_t)(system - found->logins);
+        verify_urls(ctx, lists, count);
+        if (region->urls.count == 0) {
+            return err_set(err, ST_TIMEOUT, "%s: the servers accept no second connection; try again",
+                           system->label);
+        }
+    }
+    return found->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+}
+
+static enum fs_status discover_domains(struct discovery_ctx *ctx, struct err *err)
+{
+    struct discovery *found = ctx->found;
+    enum fs_status status = discovery_place_logins(found, err);
+    if (status == ST_OK && ctx->unconnected.status != ST_OK && found->region_count == 1) {
+        status = err_set(err, ST_TIMEOUT, "%s", ctx->unconnected.text);
+    }
+    if (status != ST_OK) {
+        return status;
+    }
+    for (size_t i = 0; i < found->login_count; i++) {
+        const struct discovery_login *login = &found->logins[i];
+        for (size_t k = 0; k < found->login_count && ctx->links[i] != NULL; k++) {
+            if (login->account.key[0] == '\0' && found->logins[k].can_monitor &&
+                found->logins[k].jetstream == login->jetstream) {
+                ctx->system = k;
+                look_up_account(ctx, i);
+            }
+        }
+    }
+    discovery_assign_roles(found);
+    status = discovery_choose_primary(found, err);
+    discovery_assign_logins(found);
+    return status == ST_OK ? find_domain_urls(ctx, err) : status;
+}
+
 /* The URLs come before the roles here: one of them may be all that is known of a region. */
 static enum fs_status discover_accounts(struct discovery_ctx *ctx, struct err *err)
 {
@@ -593,7 +699,7 @@ static enum fs_status discover_accounts(struct discovery_ctx *ctx, struct err *e
     query_limits(ctx);
     discovery_assign_roles(found);
     discovery_assign_logins(found);
-    return ST_OK;
+    return discovery_choose_primary(found, err);
 }
 
 static enum fs_status discover(struct discovery_ctx *ctx, struct err *err)
@@ -610,8 +716,8 @@ static enum fs_status discover(struct discovery_ctx *ctx, struct err *err)
         query_servers(ctx);
         status = check_deployment(ctx, err);
     }
-    if (status != ST_OK) {
-        return status;
+    if (status != ST_OK || found->is_by_domain) {
+        return status == ST_OK ? discover_domains(ctx, err) : status;
     }
     for (size_t i = 0; i < found->login_count; i++) {
         if (found->logins[i].account.key[0] == '\0') {
@@ -622,7 +728,8 @@ static enum fs_status discover(struct discovery_ctx *ctx, struct err *err)
     discovery_assign_roles(found);
     discovery_assign_logins(found);
     ctx->system = found->order[0];
-    return find_urls(ctx, err);
+    status = discovery_choose_primary(found, err);
+    return status == ST_OK ? find_urls(ctx, err) : status;
 }
 
 enum fs_status discovery_run(struct discovery *found, struct err *err)

@@ -20,6 +20,9 @@
 #define DISCOVERY_ID_BYTES 64
 #define DISCOVERY_PATH_BYTES 1025
 #define DISCOVERY_SERVERS 256
+/* In place of a region's index: the domain `missing_domain`, and any other that is no region. */
+#define DISCOVERY_MISSING ((size_t)CONFIG_MAX_REGIONS)
+#define DISCOVERY_ELSEWHERE (DISCOVERY_MISSING + 1)
 
 /* URLs that are valid in a configuration, each once. */
 struct discovery_urls {
@@ -29,6 +32,9 @@ struct discovery_urls {
 
 struct discovery_region {
     char name[DISCOVERY_NAME_BYTES];
+    char domain[DISCOVERY_NAME_BYTES]; /* with is_by_domain */
+    uint64_t meta_size;                /* with is_by_domain: the servers in its own meta group */
+    bool is_left_out;                  /* with is_by_domain: it is neither primary nor standby */
     size_t servers;      /* that answered; 0: the region is dead or cut off */
     size_t gateway_urls; /* that the other regions have for it: about one a server */
     bool has_storage;    /* a server of it may store streams */
@@ -48,6 +54,7 @@ struct discovery_server {
 
 struct discovery_account {
     struct account_id id;
+    size_t jetstream; /* as in a login */
     size_t streams; /* farshore's own are not counted */
     bool has_lock;
 };
@@ -57,12 +64,15 @@ struct discovery_stream {
     uint64_t id;     /* a hash of the account's key and the name */
     uint64_t origin; /* the id of the stream that it mirrors in the same account; 0 none */
     size_t account, region;
+    bool is_external;     /* with is_by_domain: it mirrors a stream of another domain */
+    size_t origin_region; /* of such a mirror */
 };
 
 enum discovery_use {
     DISCOVERY_SYSTEM,
     DISCOVERY_APP,
     DISCOVERY_SPARE, /* another login has its account: only its URLs are used */
+    DISCOVERY_OUTSIDE, /* with is_by_domain: it reaches neither the primary nor the standby */
 };
 
 struct discovery_login {
@@ -76,6 +86,10 @@ struct discovery_login {
     /* What its account lacks of ample space for farshore's streams, by their replicas less one. */
     int64_t lacking_bytes[3];
     enum discovery_use use;
+    char server_id[DISCOVERY_ID_BYTES];  /* "" when it has not connected */
+    char domain[DISCOVERY_NAME_BYTES];   /* of that server; "" none or unknown */
+    char system_account[ACCOUNT_BYTES];  /* that server's, if can_monitor */
+    size_t jetstream; /* with is_by_domain: the index of its region plus 1, or 0 for none; else 0 */
 };
 
 /* Large: allocate it zeroed. Release it with discovery_free(). */
@@ -84,6 +98,7 @@ struct discovery {
     size_t login_count;
     size_t order[DISCOVERY_LOGINS]; /* indexes of logins, as the configuration lists them */
     bool has_no_system_account;     /* set by the caller: only the logins' own accounts are read */
+    const char *wanted_primary;     /* set by the caller: a region or a domain; NULL none */
     size_t silent_streams;          /* of those accounts, that did not respond */
     struct config_tls tls;          /* of the options; its place has line 0 when they give none */
     char tls_paths[3][DISCOVERY_PATH_BYTES];
@@ -101,6 +116,9 @@ struct discovery {
     char skipped[DISCOVERY_NAME_BYTES];     /* a cluster that cannot be a region; "" none */
     char old_version[DISCOVERY_NAME_BYTES]; /* of a server too old for keep_names; "" none */
     uint64_t meta_size;                     /* servers in JetStream's meta group */
+    char missing_domain[DISCOVERY_NAME_BYTES]; /* that mirrors name and no login reaches; "" none */
+    bool has_gateway;  /* the server of a system login has one */
+    bool is_by_domain; /* each region is a JetStream domain with its own logins and accounts */
     bool has_standalone_server, has_failed; /* has_failed: out of memory */
 };
 

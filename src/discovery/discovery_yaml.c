@@ -55,10 +55,10 @@ static void put_secret(struct strbuf *out, const char *key, const struct config_
     put_member(out, key, suffixes[secret->source], secret->text);
 }
 
-static void put_login(struct strbuf *out, const char *prefix, const struct discovery_login *login)
+static void put_login(struct strbuf *out, const char *indent, const char *prefix, const struct discovery_login *login)
 {
     const struct config_login *source = &login->source;
-    strbuf_printf(out, "%s{%s", prefix, source->is_anonymous ? "anonymous: true" : "");
+    strbuf_printf(out, "%s%s{%s", indent, prefix, source->is_anonymous ? "anonymous: true" : "");
     put_member(out, "context", "", source->context);
     put_secret(out, "user", &source->user);
     put_secret(out, "password", &source->password);
@@ -76,54 +76,98 @@ static void put_login(struct strbuf *out, const char *prefix, const struct disco
     }
 }
 
-static void put_app_logins(const struct discovery *found, const char *prefix, struct strbuf *out)
+static size_t count_app_logins(const struct discovery *found, size_t jetstream)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < found->login_count; i++) {
+        const struct discovery_login *login = &found->logins[i];
+        count += login->use == DISCOVERY_APP && login->jetstream == jetstream ? 1 : 0;
+    }
+    return count;
+}
+
+static void put_app_logins(const struct discovery *found, size_t jetstream, const char *indent, const char *prefix, struct strbuf *out)
 {
     for (size_t i = 0; i < found->login_count; i++) {
-        if (found->logins[found->order[i]].use == DISCOVERY_APP) {
-            put_login(out, prefix, &found->logins[found->order[i]]);
+        const struct discovery_login *login = &found->logins[found->order[i]];
+        if (login->use == DISCOVERY_APP && login->jetstream == jetstream) {
+            put_login(out, indent, prefix, login);
         }
     }
 }
 
-static void put_nats(const struct discovery *found, struct strbuf *out)
+/* The members of a `nats` mapping. */
+static void put_logins(const struct discovery *found, size_t jetstream, const char *indent, struct strbuf *out)
 {
-    const struct discovery_login *system = &found->logins[found->order[0]];
-    strbuf_put(out, "\n# The logins of every region. A context gives its credentials and TLS "
-                    "settings.\nnats:\n");
+    const struct discovery_login *system = discovery_system_login(found, jetstream);
     if (found->tls.place.line != 0) {
-        strbuf_printf(out, "  tls: {%s", found->tls.is_first ? "handshake_first: true" : "");
+        strbuf_printf(out, "%stls: {%s", indent, found->tls.is_first ? "handshake_first: true" : "");
         put_member(out, "ca", "", found->tls.ca);
         put_member(out, "cert", "", found->tls.cert);
         put_member(out, "key", "", found->tls.key);
         strbuf_put(out, "}\n");
     }
-    if (!found->has_no_system_account) {
-        put_login(out, "  view: ", system);
+    if (system != NULL) {
+        put_login(out, indent, "view: ", system);
     }
-    if (!discovery_has_app_login(found)) {
-        strbuf_put(out, "  # A failover also needs a login for each application account:\n"
-                        "  # observe: [{context: APP}]\n"
-                        "  # operator: {sys: {context: SYS}, app: [{context: APP}]}\n");
+    if (count_app_logins(found, jetstream) == 0) {
+        strbuf_printf(out, "%s# A failover also needs a login for each application account:\n"
+                        "%s# observe: [{context: APP}]\n"
+                        "%s# operator: {sys: {context: SYS}, app: [{context: APP}]}\n", indent, indent, indent);
         return;
     }
-    strbuf_put(out, "  observe:  # farshore's buckets are in the first account: keep it first\n");
-    put_app_logins(found, "    - ", out);
-    strbuf_put(out, "  operator:\n");
-    if (!found->has_no_system_account) {
-        put_login(out, "    sys: ", system);
+    strbuf_printf(out, "%sobserve:  # farshore's buckets are in the first account: keep it first\n", indent);
+    put_app_logins(found, jetstream, indent, "  - ", out);
+    strbuf_printf(out, "%soperator:\n", indent);
+    if (system != NULL) {
+        put_login(out, indent, "  sys: ", system);
     }
-    strbuf_put(out, "    app:\n");
-    put_app_logins(found, "      - ", out);
+    strbuf_printf(out, "%s  app:\n", indent);
+    put_app_logins(found, jetstream, indent, "    - ", out);
 }
 
-static void put_urls(struct strbuf *out, const char *prefix, const struct discovery_urls *urls)
+static void put_nats(const struct discovery *found, struct strbuf *out)
 {
-    strbuf_printf(out, "%snats: {urls: [", prefix);
+    strbuf_put(out, "\n# The logins of every region. A context gives its credentials and TLS "
+                    "settings.\nnats:\n");
+    put_logins(found, 0, "  ", out);
+}
+
+static void put_url_list(struct strbuf *out, const struct discovery_urls *urls)
+{
+    strbuf_put(out, "urls: [");
     for (size_t i = 0; i < urls->count; i++) {
         strbuf_put(out, i > 0 ? ", " : "");
         discovery_put_quoted(out, urls->rows[i]);
     }
-    strbuf_put(out, urls->count > 0 ? "]}\n" : "\"nats://HOST:4222\"]}\n");
+    strbuf_put(out, urls->count > 0 ? "]" : "\"nats://HOST:4222\"]");
+}
+
+static void put_urls(struct strbuf *out, const char *prefix, const struct discovery_urls *urls)
+{
+    strbuf_printf(out, "%snats: {", prefix);
+    put_url_list(out, urls);
+    strbuf_put(out, "}\n");
+}
+
+static void put_domain(const struct discovery *found, struct strbuf *out,
+                       const struct discovery_region *region)
+{
+    size_t jetstream = discovery_jetstream_of(found, region);
+    if (discovery_is_across_domains(found)) {
+        strbuf_put(out, "    domain: ");
+        discovery_put_quoted(out, region->domain);
+        strbuf_put(out, "\n");
+    }
+    strbuf_put(out, "    nats:\n      ");
+    put_url_list(out, &region->urls);
+    strbuf_put(out, "\n");
+    if (region->servers == 0 && discovery_system_login(found, jetstream) == NULL) {
+        strbuf_put(out, "      # This region did not answer, so these are the other region's "
+                        "logins: replace them.\n");
+        jetstream = 1; /* the only region that answered */
+    }
+    put_logins(found, jetstream, "      ", out);
 }
 
 static void put_region(const struct discovery *found, struct strbuf *out,
@@ -133,6 +177,10 @@ static void put_region(const struct discovery *found, struct strbuf *out,
     discovery_put_quoted(out, region->name);
     strbuf_printf(out, "\n    role: %s  # %s%s\n", name_of(&names_region_role, region->role),
                   region->is_guess ? "A GUESS, check it: " : "", region->why);
+    if (found->is_by_domain) {
+        put_domain(found, out, region);
+        return;
+    }
     if (region->urls.count > 0) {
         put_urls(out, "    ", &region->urls);
         return;
@@ -159,7 +207,7 @@ static void put_regions(const struct discovery *found, struct strbuf *out)
         bool has_lock = strcmp(region->name, found->lock_region) == 0;
         is_lock_default = is_lock_default && has_lock == (region->role == ROLE_STANDBY);
     }
-    if (!is_lock_default) {
+    if (!is_lock_default && !found->is_by_domain) {
         strbuf_put(out, "\nlock: {");
         put_member(out, "region", "", found->lock_region);
         strbuf_put(out, "}  # where the lock bucket is\n");
@@ -181,7 +229,7 @@ static void put_template(const struct discovery *found, struct strbuf *out)
 
 static void put_failover(const struct discovery *found, struct strbuf *out)
 {
-    strbuf_put(out,
+    strbuf_put(out, discovery_is_across_domains(found) ? "\n# With keep_names, a mirror whose name differs from its origin's gets the origin's name.\n" :
                "\n# With keep_names, streams get their own names back in the standby, so that\n"
                "# consumers, KV buckets and object stores work unchanged. A failover deletes the\n"
                "# dead origins for that: run `farshore setup --tail-mirrors` first.\n");
@@ -230,6 +278,8 @@ void discovery_put_yaml(const struct discovery *found, struct strbuf *out)
     }
     if (found->region_count == 0) {
         put_template(found, out);
+    } else if (found->is_by_domain) {
+        put_regions(found, out);
     } else {
         put_nats(found, out);
         put_regions(found, out);
