@@ -57,7 +57,7 @@ static const struct option_spec own_table[] = {
     {"--repair", NULL, "then show `plan repair`; with --yes, run it", OWN(repair)},
     {"--max-erase", "N", "with --repair: erase at most N messages from mirrors (with --yes: 0)",
      OPTION_IN(struct setup_args, max_erase), .range = &max_erase_range},
-    {"--region", "REGION", "gate: the region whose servers get the file", OWN(region)},
+    {"--region", "REGION", "gate, and users across domains: the region whose servers get the file", OWN(region)},
     {"--store", "DIR", "gate: the servers' store_dir, for systemd (" SETUP_GATE_STORE ")",
      OWN(store)},
     {0},
@@ -161,10 +161,47 @@ static int print_gate(const struct options *options, const struct config *config
     return code;
 }
 
-/* Users that lack an account or a stream's subjects would fail only during a failover. */
-static int print_users(struct setup_ctx *ctx)
+/* Without a part, both forms are printed: the mode of a third hub is unknown. */
+static int print_for_domains(const struct options *options, const struct config *config)
 {
-    const struct setup_facts *facts = &ctx->state.facts;
+    static const char *const parts[] = {"config", "nsc"};
+    const char *word = options->operands[0];
+    const char *part = options->operand_count > 1 ? options->operands[1] : NULL;
+    const struct config_region *regions = config->regions.rows;
+    struct setup_domains domains = {0};
+    struct strbuf out;
+    if (part != NULL && find_word(part, parts, ARRAY_COUNT(parts)) == ARRAY_COUNT(parts)) {
+        return unknown_word("form", part, parts, ARRAY_COUNT(parts));
+    }
+    for (size_t i = config->regions.count; i-- > 0;) {
+        domains.primary = regions[i].role == ROLE_PRIMARY ? regions[i].domain : domains.primary;
+        domains.standby = regions[i].role == ROLE_STANDBY ? regions[i].domain : domains.standby;
+    }
+    if (domains.primary == NULL || domains.standby == NULL) {
+        return command_fail(EXIT_CONFIG, "setup %s is for regions that leaf nodes join: the "
+                            "configuration needs a primary and a standby with a `domain` each", word);
+    }
+    strbuf_init(&out, alloc_heap());
+    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
+        if (part == NULL) {
+            strbuf_printf(&out, "%s# ---- farshore setup %s %s ----\n", i > 0 ? "\n" : "", word, parts[i]);
+        }
+        if (part == NULL || strcmp(part, parts[i]) == 0) {
+            (text_equal(word, "link") ? setup_advise_link : setup_advise_mapping)(&domains, i > 0, &out);
+        }
+    }
+    bool is_whole = flush_text(&out);
+    strbuf_destroy(&out);
+    return is_whole ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
+}
+
+/* Users that lack an account or a stream's subjects would fail only during a failover. */
+static void check_for_users(struct setup_ctx *ctx, const struct setup_state *state)
+{
+    const struct setup_facts *facts = &state->facts;
+    if (state->query_error[0] != '\0') {
+        (void)err_set(&ctx->err, ST_TIMEOUT, "%s: %s", facts->region, state->query_error);
+    }
     if (facts->login_error[0] != '\0') {
         (void)err_set(&ctx->err, ST_TIMEOUT, "%s", facts->login_error);
     }
@@ -182,8 +219,21 @@ static int print_users(struct setup_ctx *ctx)
                     account->name);
         }
     }
+}
+
+static int print_users(struct setup_ctx *ctx)
+{
+    const struct setup_facts *facts = &ctx->state.facts;
+    check_for_users(ctx, &ctx->state);
+    if (ctx->state.far != NULL) {
+        check_for_users(ctx, &ctx->far);
+    }
     if (ctx->err.status != ST_OK) {
         return fail(ctx, ctx->err.status);
+    }
+    if (ctx->state.far != NULL && text_equal(ctx->args->region, facts->primary)) {
+        setup_facts_join(&ctx->far.facts, facts);
+        facts = &ctx->far.facts;
     }
     setup_advise_users(facts, &ctx->out);
     return flush_text(&ctx->out) ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
@@ -410,6 +460,20 @@ static enum fs_status query_domains(struct setup_ctx *ctx)
     return known > 0 ? ST_OK : err_set(&ctx->err, ST_TIMEOUT, "%s", ctx->state.query_error);
 }
 
+/* Across domains each region has its own accounts, and so its own users. Returns 0 or EXIT_USAGE. */
+static int check_region_of_users(const struct setup_ctx *ctx)
+{
+    const struct setup_facts *facts = &ctx->state.facts;
+    const char *region = ctx->args->region;
+    if (ctx->state.far == NULL) {
+        return region == NULL ? 0 : usage_error("setup users takes --region only where the regions have a `domain`");
+    }
+    return text_equal(region, facts->primary) || text_equal(region, facts->standby)
+               ? 0
+               : usage_error("setup users: each JetStream domain has its own users; give --region %s or --region %s",
+                             facts->primary, facts->standby);
+}
+
 static int connect_and_run(struct setup_ctx *ctx, bool is_users)
 {
     struct operator_link *link = NULL;
@@ -451,20 +515,26 @@ static int repair(const struct options *options, const struct config *config)
     return job.result == REPAIR_INCOMPLETE ? SETUP_EXIT_FAILED : SETUP_EXIT_DONE;
 }
 
+static bool is_for_domains(const char *word)
+{
+    return text_equal(word, "link") || text_equal(word, "mapping");
+}
+
 /* Returns 0 or EXIT_USAGE. */
 static int check_usage(const struct options *options, const char *word)
 {
-    static const char *const words[] = {"users", "unit", "gate"};
+    static const char *const words[] = {"users", "unit", "gate", "link", "mapping"};
     const struct setup_args *args = options->own;
     bool is_gate = text_equal(word, "gate");
-    if (options->operand_count > (is_gate ? 2 : 1)) {
-        return usage_error("setup: unexpected argument '%s'", options->operands[is_gate ? 2 : 1]);
+    bool has_part = is_gate || is_for_domains(word);
+    if (options->operand_count > (has_part ? 2 : 1)) {
+        return usage_error("setup: unexpected argument '%s'", options->operands[has_part ? 2 : 1]);
     }
     if (word != NULL && find_word(word, words, ARRAY_COUNT(words)) == ARRAY_COUNT(words)) {
         return unknown_word("setup subcommand", word, words, ARRAY_COUNT(words));
     }
-    if (!is_gate && (args->region != NULL || args->store != NULL)) {
-        return usage_error("setup: only `setup gate` takes --region and --store");
+    if (!is_gate && ((args->region != NULL && !text_equal(word, "users")) || args->store != NULL)) {
+        return usage_error("setup: only `setup gate` takes --region and --store, and `setup users` --region");
     }
     if (args->repair ? word != NULL : args->max_erase.is_given) {
         return usage_error("setup: --repair takes no subcommand, and --max-erase needs --repair");
@@ -510,8 +580,11 @@ static int run_setup(const struct options *options)
     code = load_config(options, &config);
     if (code == 0 && text_equal(word, "gate")) {
         code = print_gate(options, &config);
+    } else if (code == 0 && is_for_domains(word)) {
+        code = print_for_domains(options, &config);
     } else {
         code = code == 0 ? take_config(&ctx, &config) : code;
+        code = code == 0 && word != NULL ? check_region_of_users(&ctx) : code;
         code = code == 0 ? connect_and_run(&ctx, word != NULL) : code;
         code = code == 0 && args->repair ? repair(options, &config) : code;
     }
@@ -526,7 +599,7 @@ static int run_setup(const struct options *options)
 
 const struct command cmd_setup = {
     .name = "setup",
-    .arguments = "[users|unit|gate [config|systemd|helm]]",
+    .arguments = "[users|unit|link|mapping|gate [PART]]",
     .summary = "create the buckets, the journal and mirrors",
     .details =
         "Shows what is missing: the KV buckets FARSHORE_LOCK and FARSHORE_STATE, the stream\n"
@@ -535,12 +608,15 @@ const struct command cmd_setup = {
         "object store; with --tail-mirrors, a small copy of each mirrored origin in its own "
         "region.\n"
         "Creates it after --yes, or after \"yes\" is typed on a terminal. Existing streams\n"
-        "change only with --repair, so it is safe to run again. Three subcommands only print "
+        "change only with --repair, so it is safe to run again. The subcommands only print "
         "files:\n"
-        "  users  least-privilege users, as nsc commands or as server configuration\n"
-        "  unit   the observer's systemd unit\n"
-        "  gate   what starts the servers through `farshore gate`: its configuration, and for\n"
-        "         each region a systemd drop-in and Helm values; name one to get that file alone\n"
+        "  users    least-privilege users, as nsc commands or as server configuration\n"
+        "  unit     the observer's systemd unit\n"
+        "  link     across JetStream domains: the leaf node user's permissions (config or nsc)\n"
+        "  mapping  for applications that name the primary's domain (config or nsc)\n"
+        "  gate     what starts the servers through `farshore gate`: its configuration (config),\n"
+        "           and for each region a drop-in (systemd) and values (helm)\n"
+        "Name a PART, as in the parentheses, to get that file alone.\n"
         "docs/SETUP.md has the details. Exit codes:\n"
         "  0  nothing is missing, apart from the mirrors that are listed as skipped\n"
         "  1  something is missing, and its creation was not confirmed\n"

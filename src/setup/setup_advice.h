@@ -1,5 +1,5 @@
 /*
- * setup_advice.h - files that `farshore setup` prints for the user to save: users and systemd unit.
+ * setup_advice.h - files that `farshore setup` prints for the user to save: users, link and unit.
  *
  * Source  docs/SETUP.md
  */
@@ -11,9 +11,27 @@
 
 /*
  * Append the least-privilege users of the system account and of each account that has a login: a
- * shell script of nsc commands in operator mode, else server configuration.
+ * shell script of nsc commands in operator mode, else server configuration. Across domains
+ * they are those of facts->region, and facts->far gives the subjects of the other region's streams.
  */
 void setup_advise_users(const struct setup_facts *facts, struct strbuf *out);
+
+struct setup_domains {
+    const char *primary, *standby; /* the names of their JetStream domains */
+};
+
+/* Append the permissions of the leaf node user, and what applications should be denied. */
+void setup_advise_link(const struct setup_domains *domains, bool is_nsc, struct strbuf *out);
+
+/* Append the standby's mapping of the primary's API prefix to its own API. */
+void setup_advise_mapping(const struct setup_domains *domains, bool is_nsc, struct strbuf *out);
+
+/* Append subjects, one in each of the lines: as flags of nsc, or as a permission's allow list. */
+void setup_put_nsc_subjects(struct strbuf *out, const char *flag, const char *lines);
+void setup_put_conf_subjects(struct strbuf *out, const char *key, const char *lines);
+
+/* Append a text as a string of the server configuration. */
+void setup_put_conf_text(struct strbuf *out, const char *text, size_t length);
 
 /* Append the observer's unit. program is the path of this executable, or "". */
 void setup_advise_unit(const char *program, struct strbuf *out);

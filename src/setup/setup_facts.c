@@ -109,11 +109,11 @@ static void count_version(struct setup_facts *facts, const char *version)
     }
 }
 
-void setup_facts_join(struct setup_facts *standby, const struct setup_facts *primary)
+void setup_facts_join(struct setup_facts *facts, const struct setup_facts *far)
 {
-    standby->far = primary;
-    count_version(standby, primary->highest_version);
-    count_version(standby, primary->lowest_version);
+    facts->far = far;
+    count_version(facts, far->highest_version);
+    count_version(facts, far->lowest_version);
 }
 
 static void count_server(struct setup_facts *facts, const struct ready_server *server)

@@ -44,7 +44,7 @@ struct setup_facts {
     const char *primary, *standby, *lock_region; /* borrowed; the first two may be NULL */
     bool has_no_system_account; /* set with the names: the numbers of servers are then estimates */
     const char *region, *domain; /* across domains, set with the names: of this JetStream; else NULL */
-    const struct setup_facts *far; /* in the standby's facts, after setup_facts_join(): the primary's */
+    const struct setup_facts *far; /* after setup_facts_join(): the other domain's */
     struct ready_facts inventory; /* the streams of the accounts that have a login */
     struct setup_account *accounts;
     size_t account_count;
@@ -76,8 +76,8 @@ void setup_take_info(struct setup_facts *facts, struct setup_account *account,
 /* Settle the inventory, and give each account its streams. Call it again after adding one. */
 void setup_facts_settle(struct setup_facts *facts);
 
-/* Across domains: let the standby's facts refer to the primary's, whose versions then count too. */
-void setup_facts_join(struct setup_facts *standby, const struct setup_facts *primary);
+/* Across domains: let the facts refer to the other region's, whose versions then count too. */
+void setup_facts_join(struct setup_facts *facts, const struct setup_facts *far);
 
 /* The account with a login that has the key, or else the name, of another domain's; NULL none. */
 const struct setup_account *setup_find_twin(const struct setup_facts *facts,

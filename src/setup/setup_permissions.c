@@ -91,6 +91,14 @@ static void put_stream_subjects(enum setup_role role, const struct ready_stream 
     }
 }
 
+void setup_stream_subjects(enum setup_role role, const struct setup_account *account,
+                           struct strbuf *out)
+{
+    for (size_t i = 0; account != NULL && role != SETUP_ACCOUNT_VIEW && i < account->stream_count; i++) {
+        put_stream_subjects(role, &account->streams[i], out);
+    }
+}
+
 void setup_publish_subjects(enum setup_role role, const struct setup_account *account,
                             struct strbuf *out)
 {
@@ -106,9 +114,7 @@ void setup_publish_subjects(enum setup_role role, const struct setup_account *ac
         put_declared(SUBJECT_BY_FIRST_APP, out);
     }
     strbuf_put(out, account->is_first ? publishes[role].first : "");
-    for (size_t i = 0; i < account->stream_count; i++) {
-        put_stream_subjects(role, &account->streams[i], out);
-    }
+    setup_stream_subjects(role, account, out);
 }
 
 void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)

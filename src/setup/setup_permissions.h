@@ -23,6 +23,9 @@ enum setup_role {
  */
 void setup_publish_subjects(enum setup_role role, const struct setup_account *account,
                             struct strbuf *out);
+/* Append those of them that come from the account's streams. account may be NULL. */
+void setup_stream_subjects(enum setup_role role, const struct setup_account *account,
+                           struct strbuf *out);
 void setup_subscribe_subjects(enum setup_role role, struct strbuf *out);
 
 #endif

@@ -356,7 +356,10 @@ void setup_report_next(const struct setup_state *state, const char *config, stru
         put_command(out, config, "setup link", "the permissions that close the leaf node link");
     }
     strbuf_put(out, "Optional:\n");
-    put_command(out, config, is_nsc ? "setup users > users.sh" : "setup users > users.conf",
+    if (state->far != NULL) {
+        put_command(out, config, "setup mapping", "for applications that name the primary's domain");
+    }
+    put_command(out, config, state->far != NULL ? "setup users --region REGION" : is_nsc ? "setup users > users.sh" : "setup users > users.conf",
                 is_nsc ? "least-privilege users, as nsc commands"
                        : "least-privilege users, as server configuration");
     put_command(out, config, "setup unit > farshore-observe.service",

@@ -96,7 +96,7 @@ static void put_quoted(struct strbuf *out, const char *text, size_t length, char
 /* ---- nsc ---- */
 
 /* nsc reads the value of these flags as a line of CSV. */
-static void put_nsc_subjects(struct strbuf *out, const char *flag, const char *lines)
+void setup_put_nsc_subjects(struct strbuf *out, const char *flag, const char *lines)
 {
     struct strbuf field;
     strbuf_init(&field, out->alloc);
@@ -127,8 +127,8 @@ static void put_nsc_user(struct strbuf *out, const char *account, const char *us
 {
     put_nsc(out, "add user", account);
     strbuf_printf(out, " --name %s", user);
-    put_nsc_subjects(out, "--allow-pub", publish);
-    put_nsc_subjects(out, "--allow-sub", subscribe);
+    setup_put_nsc_subjects(out, "--allow-pub", publish);
+    setup_put_nsc_subjects(out, "--allow-sub", subscribe);
     strbuf_put_char(out, '\n');
     put_nsc(out, "generate creds", account);
     strbuf_printf(out, " --name %s --output-file %s.creds\n\n", user, user);
@@ -166,13 +166,18 @@ static void put_nsc_wallboard(const struct advice_ctx *ctx)
 
 /* ---- server configuration ---- */
 
-static void put_conf_subjects(struct strbuf *out, const char *key, const char *lines)
+void setup_put_conf_text(struct strbuf *out, const char *text, size_t length)
+{
+    put_quoted(out, text, length, '\\');
+}
+
+void setup_put_conf_subjects(struct strbuf *out, const char *key, const char *lines)
 {
     strbuf_printf(out, "        %s: { allow: [\n", key);
     for (const char *line = lines; *line != '\0';) {
         size_t length = strcspn(line, "\n");
         strbuf_put(out, "          ");
-        put_quoted(out, line, length, '\\');
+        setup_put_conf_text(out, line, length);
         strbuf_put_char(out, '\n');
         line += length + (line[length] == '\n' ? 1 : 0);
     }
@@ -185,8 +190,8 @@ static void put_conf_user(struct strbuf *out, const char *user, const char *publ
     char variable[VARIABLE_BYTES];
     password_variable(user, variable);
     strbuf_printf(out, "      { user: \"%s\", password: $%s, permissions: {\n", user, variable);
-    put_conf_subjects(out, "publish", publish);
-    put_conf_subjects(out, "subscribe", subscribe);
+    setup_put_conf_subjects(out, "publish", publish);
+    setup_put_conf_subjects(out, "subscribe", subscribe);
     strbuf_put(out, "      } }\n");
 }
 
@@ -208,7 +213,7 @@ static void put_conf_wallboard(const struct advice_ctx *ctx)
         "    # Lets the wallboard read the lock, the current run and the observer's state.\n");
     if (!ctx->facts->has_no_system_account) {
         strbuf_put(ctx->out, "    exports: [ { service: \"" OBSERVER_SUBJECT "\", accounts: [");
-        put_quoted(ctx->out, ctx->system, strlen(ctx->system), '\\');
+        setup_put_conf_text(ctx->out, ctx->system, strlen(ctx->system));
         strbuf_put(ctx->out, "] } ]\n");
     }
     strbuf_put(ctx->out, "    mappings: {\n");
@@ -229,6 +234,9 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role,
     strbuf_init(&subscribe, ctx->out->alloc);
     user_name(ctx, role, account, user);
     setup_publish_subjects(role, account, &publish);
+    if (account != NULL && ctx->facts->far != NULL) {
+        setup_stream_subjects(role, setup_find_twin(ctx->facts->far, account), &publish);
+    }
     setup_subscribe_subjects(role, &subscribe);
     if (ctx->is_nsc) {
         put_nsc_user(ctx->out, account != NULL ? account->name : ctx->system, user, publish.text,
@@ -286,7 +294,7 @@ static void put_conf_system(const struct advice_ctx *ctx)
     put_users(ctx, NULL);
     if (ctx->first != NULL && strcmp(ctx->first->key, ACCOUNT_GLOBAL) != 0) {
         strbuf_put(out, "    imports: [ { service: { account: ");
-        put_quoted(out, ctx->first->name, strlen(ctx->first->name), '\\');
+        setup_put_conf_text(out, ctx->first->name, strlen(ctx->first->name));
         strbuf_put(out, ", subject: \"" OBSERVER_SUBJECT "\" } } ]\n");
     }
     strbuf_put(out, "  }\n");
@@ -366,8 +374,16 @@ void setup_advise_users(const struct setup_facts *facts, struct strbuf *out)
         ctx.first = facts->accounts[i].is_first ? &facts->accounts[i] : ctx.first;
     }
     (ctx.is_nsc ? put_script : put_conf)(&ctx);
-    strbuf_put(out, "# Then use these logins in farshore's configuration, and keep nats.tls:\n"
-                    "# nats:\n");
+    if (facts->region != NULL) {
+        strbuf_printf(out, "# These are the users of %s only. %s\n"
+                           "# Then use these logins in that region's entry of farshore's configuration, and\n"
+                           "# keep its urls and tls:\n", facts->region,
+                      ctx.is_nsc ? "If the other region has the same accounts, push\n# them to it too, and use the same logins there. Else run its script in another directory."
+                                 : "The other region's servers need their own.");
+    } else {
+        strbuf_put(out, "# Then use these logins in farshore's configuration, and keep nats.tls:\n");
+    }
+    strbuf_put(out, "# nats:\n");
     put_login(&ctx, "  view:", SETUP_VIEW, facts->has_no_system_account ? ctx.first : NULL);
     strbuf_put(out, "#   observe:\n");
     put_logins(&ctx, "    -", SETUP_OBSERVE);

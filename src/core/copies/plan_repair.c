@@ -63,6 +63,11 @@ static void take_mirrors(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
     struct plan *plan = ctx->plan;
+    if (plan->is_across_domains) {
+        plan->lack = "repair does not work across JetStream domains: change a mirror that differs "
+                     "with the nats CLI, or delete it and run `farshore setup --mirrors`";
+        return;
+    }
     for (uint32_t i = 0; i < model->shown_count; i++) {
         const struct mirror_row *mirror = &model->mirrors[model->shown[i]];
         const struct stream_row *row = &model->streams[mirror->stream];

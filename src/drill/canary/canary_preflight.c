@@ -38,6 +38,11 @@ static enum fs_status take_regions(struct setup_facts *facts, const struct confi
 {
     const struct config_region *regions = config->regions.rows;
     const struct config_region *lock = session_lock_region(config);
+    if (config_has_domains(config)) {
+        return err_set(err, ST_REFUSED,
+                       "drill canary does not work across JetStream domains: rehearse with a "
+                       "switchover, or with drill region-loss in the lab");
+    }
     for (size_t i = config->regions.count; i-- > 0;) {
         facts->primary = regions[i].role == ROLE_PRIMARY ? regions[i].name : facts->primary;
         facts->standby = regions[i].role == ROLE_STANDBY ? regions[i].name : facts->standby;

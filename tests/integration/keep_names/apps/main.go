@@ -1,7 +1,7 @@
 // Command apps runs clients that use nats.go as applications do: they name their streams, consumers and buckets,
 // and know nothing of a failover.
 //
-//	apps -servers URLS -creds FILE -ca FILE -tag TAG CLIENT...
+//	apps -servers URLS -creds FILE -ca FILE -tag TAG [-domain DOMAIN] CLIENT...
 //
 // A CLIENT is publish:SUBJECT, consume:STREAM:DURABLE, push:STREAM:DURABLE, ordered:STREAM, kv:BUCKET, watch:BUCKET or
 // object:BUCKET. "consume-5s" and, in nats.js, "ordered-5s" let their pull requests expire after 5 s. Each result is one
@@ -192,6 +192,7 @@ func main() {
 	ca := flag.String("ca", "", "the CA certificate")
 	tag := flag.String("tag", "app", "the start of this process's message ids, and its key")
 	inOrder := flag.Bool("in-order", false, "try the servers in the given order")
+	domain := flag.String("domain", "", "the JetStream domain that the clients name")
 	flag.Parse()
 	options := []nats.Option{nats.UserCredentials(*creds), nats.RootCAs(*ca), nats.MaxReconnects(-1)}
 	if *inOrder {
@@ -202,6 +203,9 @@ func main() {
 		log.Fatal(err)
 	}
 	js, err := jetstream.New(conn)
+	if *domain != "" {
+		js, err = jetstream.NewWithDomain(conn, *domain)
+	}
 	if err != nil {
 		log.Fatal(err)
 	}
