@@ -9,6 +9,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "config/config.h"
 #include "canary_impl.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/array.h"

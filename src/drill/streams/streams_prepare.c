@@ -12,6 +12,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "config/config.h"
 #include "config/state_folder.h"
 #include "failover/prepare/plan_wait.h"
 #include "farshore/base/array.h"

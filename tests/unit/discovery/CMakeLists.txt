@@ -1,2 +1,3 @@
 fs_test(discovery)
 fs_test(discovery_decode)
+fs_test(discovery_domains)

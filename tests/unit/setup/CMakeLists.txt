@@ -1,1 +1,2 @@
 fs_test(setup)
+fs_test(setup_domains)
