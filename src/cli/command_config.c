@@ -34,7 +34,8 @@ struct config_args {
 static const struct option_spec own_table[] = {
     {"--no-system-account", NULL, "use only application accounts, as on a shared NATS service",
      OPTION_IN(struct config_args, has_no_system_account)},
-    {"--primary", "REGION", "the primary, by its cluster or JetStream domain (default: by the mirrors)",
+    {"--primary", "REGION",
+     "the primary, by its cluster or JetStream domain (default: by the mirrors)",
      OPTION_IN(struct config_args, primary)},
     {"--kube-context", "REGION=NAME",
      "the kubeconfig context that watches a region; may be repeated",
@@ -132,7 +133,8 @@ static void print_report(const struct discovery *found, const struct options *op
         discovery_put_account_warnings(found, &out);
     }
     strbuf_put(&out, kube_report->text);
-    if (found->region_count > 0 && found->old_version[0] == '\0' && !discovery_is_across_domains(found)) {
+    if (found->region_count > 0 && found->old_version[0] == '\0' &&
+        !discovery_is_across_domains(found)) {
         strbuf_put(&out, "keep_names is on: a failover gives streams their names back, and deletes "
                          "the dead origins.\n");
     }

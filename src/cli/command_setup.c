@@ -57,7 +57,8 @@ static const struct option_spec own_table[] = {
     {"--repair", NULL, "then show `plan repair`; with --yes, run it", OWN(repair)},
     {"--max-erase", "N", "with --repair: erase at most N messages from mirrors (with --yes: 0)",
      OPTION_IN(struct setup_args, max_erase), .range = &max_erase_range},
-    {"--region", "REGION", "gate, and users across domains: the region whose servers get the file", OWN(region)},
+    {"--region", "REGION", "gate, and users across domains: the region whose servers get the file",
+     OWN(region)},
     {"--store", "DIR", "gate: the servers' store_dir, for systemd (" SETUP_GATE_STORE ")",
      OWN(store)},
     {0},
@@ -178,16 +179,20 @@ static int print_for_domains(const struct options *options, const struct config 
         domains.standby = regions[i].role == ROLE_STANDBY ? regions[i].domain : domains.standby;
     }
     if (domains.primary == NULL || domains.standby == NULL) {
-        return command_fail(EXIT_CONFIG, "setup %s is for regions that leaf nodes join: the "
-                            "configuration needs a primary and a standby with a `domain` each", word);
+        return command_fail(EXIT_CONFIG,
+                            "setup %s is for regions that leaf nodes join: the "
+                            "configuration needs a primary and a standby with a `domain` each",
+                            word);
     }
     strbuf_init(&out, alloc_heap());
     for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
         if (part == NULL) {
-            strbuf_printf(&out, "%s# ---- farshore setup %s %s ----\n", i > 0 ? "\n" : "", word, parts[i]);
+            strbuf_printf(&out, "%s# ---- farshore setup %s %s ----\n", i > 0 ? "\n" : "", word,
+                          parts[i]);
         }
         if (part == NULL || strcmp(part, parts[i]) == 0) {
-            (text_equal(word, "link") ? setup_advise_link : setup_advise_mapping)(&domains, i > 0, &out);
+            (text_equal(word, "link") ? setup_advise_link : setup_advise_mapping)(&domains, i > 0,
+                                                                                  &out);
         }
     }
     bool is_whole = flush_text(&out);
@@ -320,8 +325,10 @@ static enum fs_status find_missing(struct setup_ctx *ctx, struct setup_state *st
                        facts->primary, facts->standby);
     }
     bool has_origins = facts->region == NULL || facts->far != NULL;
-    if ((has_origins && !setup_mirrors_find(facts, &ctx->config->objectives.accept_loss, &state->mirrors)) ||
-        (facts->region == NULL && !setup_tails_find(facts, state->wants_mirrors ? &state->mirrors : NULL, &state->tails))) {
+    if ((has_origins &&
+         !setup_mirrors_find(facts, &ctx->config->objectives.accept_loss, &state->mirrors)) ||
+        (facts->region == NULL &&
+         !setup_tails_find(facts, state->wants_mirrors ? &state->mirrors : NULL, &state->tails))) {
         return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
     }
     const struct setup_account *other = setup_other_lock(facts);
@@ -451,7 +458,8 @@ static enum fs_status query_domains(struct setup_ctx *ctx)
         if (status != ST_OK && status != ST_TIMEOUT) {
             return err_set(&ctx->err, status, "%s", err.text);
         }
-        text_copy(states[i]->query_error, sizeof(states[i]->query_error), status == ST_OK ? "" : err.text);
+        text_copy(states[i]->query_error, sizeof(states[i]->query_error),
+                  status == ST_OK ? "" : err.text);
         known += status == ST_OK ? 1 : 0;
     }
     if (known == ARRAY_COUNT(states)) {
@@ -466,11 +474,15 @@ static int check_region_of_users(const struct setup_ctx *ctx)
     const struct setup_facts *facts = &ctx->state.facts;
     const char *region = ctx->args->region;
     if (ctx->state.far == NULL) {
-        return region == NULL ? 0 : usage_error("setup users takes --region only where the regions have a `domain`");
+        return region == NULL
+                   ? 0
+                   : usage_error(
+                         "setup users takes --region only where the regions have a `domain`");
     }
     return text_equal(region, facts->primary) || text_equal(region, facts->standby)
                ? 0
-               : usage_error("setup users: each JetStream domain has its own users; give --region %s or --region %s",
+               : usage_error("setup users: each JetStream domain has its own users; give --region "
+                             "%s or --region %s",
                              facts->primary, facts->standby);
 }
 
@@ -487,9 +499,13 @@ static int connect_and_run(struct setup_ctx *ctx, bool is_users)
     if (status == ST_OK) {
         err_reset(&ctx->err); /* a login that failed is reported with its account */
         ctx->api = operator_api(link);
-        status = ctx->state.far != NULL ? query_domains(ctx) : setup_query(ctx->api, &ctx->state.facts, &ctx->err);
+        status = ctx->state.far != NULL ? query_domains(ctx)
+                                        : setup_query(ctx->api, &ctx->state.facts, &ctx->err);
     }
-    int code = status != ST_OK ? fail(ctx, link != NULL && status == ST_REFUSED ? status : ST_TIMEOUT) : is_users ? print_users(ctx) : set_up(ctx);
+    int code = status != ST_OK
+                   ? fail(ctx, link != NULL && status == ST_REFUSED ? status : ST_TIMEOUT)
+               : is_users ? print_users(ctx)
+                          : set_up(ctx);
     operator_close(link);
     return code;
 }
@@ -534,7 +550,8 @@ static int check_usage(const struct options *options, const char *word)
         return unknown_word("setup subcommand", word, words, ARRAY_COUNT(words));
     }
     if (!is_gate && ((args->region != NULL && !text_equal(word, "users")) || args->store != NULL)) {
-        return usage_error("setup: only `setup gate` takes --region and --store, and `setup users` --region");
+        return usage_error(
+            "setup: only `setup gate` takes --region and --store, and `setup users` --region");
     }
     if (args->repair ? word != NULL : args->max_erase.is_given) {
         return usage_error("setup: --repair takes no subcommand, and --max-erase needs --repair");

@@ -77,7 +77,8 @@ const struct discovery_account *discovery_find_account(const struct discovery *f
                                                        size_t jetstream, const char *key)
 {
     for (size_t i = 0; i < found->account_count; i++) {
-        if (found->accounts[i].jetstream == jetstream && strcmp(found->accounts[i].id.key, key) == 0) {
+        if (found->accounts[i].jetstream == jetstream &&
+            strcmp(found->accounts[i].id.key, key) == 0) {
             return &found->accounts[i];
         }
     }
@@ -117,7 +118,8 @@ size_t discovery_missing_servers(const struct discovery *found)
 {
     uint64_t answered = 0, expected = found->is_by_domain ? 0 : found->meta_size;
     for (size_t i = 0; i < found->region_count && found->is_by_domain; i++) {
-        expected = (uint64_t)wide_add(wide_signed(expected), wide_signed(found->regions[i].meta_size));
+        expected =
+            (uint64_t)wide_add(wide_signed(expected), wide_signed(found->regions[i].meta_size));
     }
     for (size_t i = 0; i < found->server_count; i++) {
         answered += found->servers[i].has_jetstream ? 1 : 0;
@@ -137,7 +139,8 @@ bool discovery_has_app_login(const struct discovery *found)
     return false;
 }
 
-const struct discovery_login *discovery_system_login(const struct discovery *found, size_t jetstream)
+const struct discovery_login *discovery_system_login(const struct discovery *found,
+                                                     size_t jetstream)
 {
     for (size_t i = 0; i < found->login_count; i++) {
         if (found->logins[i].use == DISCOVERY_SYSTEM && found->logins[i].jetstream == jetstream) {
@@ -237,7 +240,8 @@ static bool is_spare(const struct discovery *found, size_t index)
 {
     const struct discovery_login *login = &found->logins[index];
     for (size_t i = 0; i < index && login->account.key[0] != '\0'; i++) {
-        if (found->logins[i].use == DISCOVERY_APP && found->logins[i].jetstream == login->jetstream &&
+        if (found->logins[i].use == DISCOVERY_APP &&
+            found->logins[i].jetstream == login->jetstream &&
             strcmp(found->logins[i].account.key, login->account.key) == 0) {
             return true;
         }
@@ -249,18 +253,21 @@ void discovery_assign_logins(struct discovery *found)
 {
     for (size_t i = 0; i < found->login_count; i++) {
         struct discovery_login *login = &found->logins[i];
-        const struct discovery_account *account = discovery_find_account(found, login->jetstream, login->account.key);
-        bool is_outside = found->is_by_domain && (login->jetstream == 0 || login->server_id[0] == '\0' ||
-                                                  found->regions[login->jetstream - 1].is_left_out);
+        const struct discovery_account *account =
+            discovery_find_account(found, login->jetstream, login->account.key);
+        bool is_outside =
+            found->is_by_domain && (login->jetstream == 0 || login->server_id[0] == '\0' ||
+                                    found->regions[login->jetstream - 1].is_left_out);
         if (account != NULL) {
             login->account = account->id;
         }
         if (login->account.name[0] == '\0') {
             text_copy(login->account.name, sizeof(login->account.name), login->account.key);
         }
-        login->use = is_outside ? DISCOVERY_OUTSIDE : i == choose_system(found, login->jetstream) ? DISCOVERY_SYSTEM
-                     : is_spare(found, i) ? DISCOVERY_SPARE
-                                          : DISCOVERY_APP;
+        login->use = is_outside                                    ? DISCOVERY_OUTSIDE
+                     : i == choose_system(found, login->jetstream) ? DISCOVERY_SYSTEM
+                     : is_spare(found, i)                          ? DISCOVERY_SPARE
+                                                                   : DISCOVERY_APP;
         size_t at = i;
         for (; at > 0 && is_before(found, login, &found->logins[found->order[at - 1]]); at--) {
             found->order[at] = found->order[at - 1];

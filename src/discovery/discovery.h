@@ -47,7 +47,8 @@ bool discovery_is_twin(const struct account_id *a, const struct account_id *b);
 bool discovery_is_across_domains(const struct discovery *found);
 
 /* After discovery_assign_logins(): the system login of that JetStream; NULL none. */
-const struct discovery_login *discovery_system_login(const struct discovery *found, size_t jetstream);
+const struct discovery_login *discovery_system_login(const struct discovery *found,
+                                                     size_t jetstream);
 
 /* The regions by role and then by name: the first one after NULL, and NULL after the last one. */
 const struct discovery_region *discovery_next_region(const struct discovery *found,

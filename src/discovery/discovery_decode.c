@@ -65,7 +65,9 @@ static struct discovery_server *server_of(struct discovery *found, const struct 
         found->has_standalone_server = true;
         return NULL;
     }
-    struct discovery_region *region = found->is_by_domain ? discovery_find_domain(found, sender->domain) : region_of(found, sender->cluster);
+    struct discovery_region *region = found->is_by_domain
+                                          ? discovery_find_domain(found, sender->domain)
+                                          : region_of(found, sender->cluster);
     if (region == NULL || found->server_count == DISCOVERY_SERVERS) {
         return NULL;
     }
@@ -207,7 +209,8 @@ struct jsz {
 static bool on_account(void *context, const struct jsz_account *account)
 {
     struct jsz *jsz = context;
-    jsz->account = account_of(jsz->found, discovery_jetstream_of(jsz->found, &jsz->found->regions[jsz->region]), account);
+    jsz->account = account_of(
+        jsz->found, discovery_jetstream_of(jsz->found, &jsz->found->regions[jsz->region]), account);
     return jsz->account != NULL;
 }
 
@@ -235,7 +238,8 @@ static void on_stream(void *context, const struct jsz_account *listed, struct js
         return;
     }
     found->streams = rows;
-    uint64_t seed = hash_text(hash_text(HASH_SEED, found->regions[jsz->region].domain), listed->key);
+    uint64_t seed =
+        hash_text(hash_text(HASH_SEED, found->regions[jsz->region].domain), listed->key);
     struct discovery_stream *stream = &rows[found->stream_count++];
     *stream = (struct discovery_stream){.id = hash_text(seed, name),
                                         .account = (size_t)(jsz->account - found->accounts),
@@ -265,7 +269,8 @@ void config_ask_take_jsz(struct discovery *found, const char *text, size_t lengt
     (void)jsz_decode(reply.data, &visitor, &summary);
     server->has_jsz = true;
     server->has_jetstream = summary.has_meta;
-    uint64_t *meta_size = found->is_by_domain ? &found->regions[server->region].meta_size : &found->meta_size;
+    uint64_t *meta_size =
+        found->is_by_domain ? &found->regions[server->region].meta_size : &found->meta_size;
     if (summary.meta.size > 0 && (uint64_t)summary.meta.size > *meta_size) {
         *meta_size = (uint64_t)summary.meta.size;
     }
@@ -276,7 +281,8 @@ void config_ask_take_jsz(struct discovery *found, const char *text, size_t lengt
 
 bool config_ask_is_complete(const struct discovery *found)
 {
-    bool is_complete = (found->meta_size > 0 || found->is_by_domain) && discovery_missing_servers(found) == 0;
+    bool is_complete =
+        (found->meta_size > 0 || found->is_by_domain) && discovery_missing_servers(found) == 0;
     for (size_t i = 0; i < found->server_count; i++) {
         is_complete = is_complete && found->servers[i].has_varz && found->servers[i].has_jsz;
     }

@@ -57,9 +57,9 @@ static struct discovery_region *add_region(struct discovery *found, const char *
 void discovery_take_own_varz(struct discovery *found, const struct jsz_reply *reply)
 {
     const struct jsz_server *server = &reply->server;
-    bool has_leaf_nodes =
-        json_u64(reply->data, "leaf.port") > 0 || json_has(reply->data, "leaf.remotes") ||
-        json_u64(reply->data, "leafnodes") > 0;
+    bool has_leaf_nodes = json_u64(reply->data, "leaf.port") > 0 ||
+                          json_has(reply->data, "leaf.remotes") ||
+                          json_u64(reply->data, "leafnodes") > 0;
     if (json_has(reply->data, "gateway.name")) {
         found->has_gateway = true;
     } else if (server->domain[0] != '\0' && has_leaf_nodes &&
@@ -180,12 +180,13 @@ void discovery_put_domain_warnings(const struct discovery *found, struct strbuf 
     const struct discovery_region *first = discovery_next_region(found, NULL);
     if (!discovery_is_across_domains(found)) {
         bool is_named = found->missing_domain[0] != '\0';
-        strbuf_printf(out,
-                      "warning: the contexts reach only %s, which has leaf nodes. To fail over, add "
-                      "contexts of %s%s: one for its system account, and one for each application "
-                      "account\n",
-                      first->name, is_named ? "the JetStream domain " : "the other region",
-                      found->missing_domain);
+        strbuf_printf(
+            out,
+            "warning: the contexts reach only %s, which has leaf nodes. To fail over, add "
+            "contexts of %s%s: one for its system account, and one for each application "
+            "account\n",
+            first->name, is_named ? "the JetStream domain " : "the other region",
+            found->missing_domain);
     }
     for (const struct discovery_region *region = first; region != NULL;
          region = discovery_next_region(found, region)) {

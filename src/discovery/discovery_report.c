@@ -36,7 +36,8 @@ static void put_region(const struct discovery *found, const struct discovery_reg
 static void put_login(const struct discovery *found, const struct discovery_login *login,
                       struct strbuf *out)
 {
-    const struct discovery_account *account = discovery_find_account(found, login->jetstream, login->account.key);
+    const struct discovery_account *account =
+        discovery_find_account(found, login->jetstream, login->account.key);
     strbuf_printf(out, "  %s: ", login->label);
     if (login->jetstream > 0 && login->use != DISCOVERY_OUTSIDE) {
         strbuf_printf(out, "in %s, ", found->regions[login->jetstream - 1].name);
@@ -99,7 +100,8 @@ void discovery_put_region_warnings(const struct discovery *found, struct strbuf 
     }
     discovery_put_domain_warnings(found, out);
     if (missing > 0 && found->is_by_domain) {
-        strbuf_printf(out, "warning: %zu JetStream server%s did not answer\n", missing, plural(missing));
+        strbuf_printf(out, "warning: %zu JetStream server%s did not answer\n", missing,
+                      plural(missing));
     } else if (missing > 0 && !is_any_silent) {
         strbuf_printf(
             out,
@@ -125,7 +127,8 @@ void discovery_put_region_warnings(const struct discovery *found, struct strbuf 
 static bool has_login(const struct discovery *found, const struct discovery_account *account)
 {
     for (size_t i = 0; i < found->login_count; i++) {
-        if (found->logins[i].use == DISCOVERY_APP && found->logins[i].jetstream == account->jetstream &&
+        if (found->logins[i].use == DISCOVERY_APP &&
+            found->logins[i].jetstream == account->jetstream &&
             strcmp(found->logins[i].account.key, account->id.key) == 0) {
             return true;
         }
@@ -146,10 +149,11 @@ void discovery_put_account_warnings(const struct discovery *found, struct strbuf
             continue;
         }
         if (account->has_lock) {
-            strbuf_printf(out,
-                          "warning: account %s%s%s has farshore's lock bucket but no context, so this "
-                          "configuration would not share the lock. Add a --context for it\n",
-                          name, in, place);
+            strbuf_printf(
+                out,
+                "warning: account %s%s%s has farshore's lock bucket but no context, so this "
+                "configuration would not share the lock. Add a --context for it\n",
+                name, in, place);
         } else if (account->streams > 0 && uncovered++ < ACCOUNTS_LISTED) {
             strbuf_printf(out,
                           "warning: account %s%s%s has %zu stream%s but no context, and cannot be "

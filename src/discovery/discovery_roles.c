@@ -157,7 +157,8 @@ static void assign_without_mirrors(struct discovery *found, const struct mirrori
     size_t fit[CONFIG_MAX_REGIONS] = {0};
     size_t holders = 0;
     size_t mirror_region = best(found, mirroring->counts[NO_REGION]);
-    if (mirror_region != NO_REGION && discovery_missing_servers(found) > 0 && !found->is_by_domain) {
+    if (mirror_region != NO_REGION && discovery_missing_servers(found) > 0 &&
+        !found->is_by_domain) {
         /* The primary is a cluster that no gateway setting names. */
         assign(found, mirror_region, ROLE_STANDBY, true,
                "it has mirrors whose origins are missing");
@@ -258,7 +259,8 @@ enum fs_status discovery_choose_primary(struct discovery *found, struct err *err
     assign(found, (size_t)(chosen - found->regions), ROLE_PRIMARY, false, "--primary names it");
     const struct discovery_region *standby = discovery_next_region(found, chosen);
     if (standby != NULL && found->is_by_domain && found->region_count == 2) {
-        assign(found, (size_t)(standby - found->regions), ROLE_STANDBY, false, "it is the other domain");
+        assign(found, (size_t)(standby - found->regions), ROLE_STANDBY, false,
+               "it is the other domain");
     }
     return ST_OK;
 }

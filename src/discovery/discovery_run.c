@@ -63,7 +63,8 @@ struct discovery_ctx {
     struct discovery_link *links[DISCOVERY_LOGINS];
     struct nats_link_status states[DISCOVERY_LOGINS];
     size_t system; /* the login that queries the servers */
-    struct err unconnected; /* of a login that has connected neither to its own servers nor to others */
+    struct err
+        unconnected; /* of a login that has connected neither to its own servers nor to others */
 };
 
 /* ---- links ---- */
@@ -258,10 +259,11 @@ static enum fs_status connect_all(struct discovery_ctx *ctx, struct err *err)
         bool may_be_dead = login->is_rerouted && !found->has_no_system_account;
         bool is_own = !login->is_rerouted && login->urls.count > 0;
         const struct discovery_urls *urls = is_own || working == NULL ? &login->urls : working;
-        (void)err_set(may_be_dead ? &ctx->unconnected : err, ST_TIMEOUT, "%s: cannot connect to %s%s%s: %s", login->label,
-                         login->is_rerouted ? "its own servers, nor to " : "", urls->rows[0],
-                         urls->count > 1 ? " or the other URLs" : "",
-                         state->reason[0] != '\0' ? state->reason : "timeout");
+        (void)err_set(may_be_dead ? &ctx->unconnected : err, ST_TIMEOUT,
+                      "%s: cannot connect to %s%s%s: %s", login->label,
+                      login->is_rerouted ? "its own servers, nor to " : "", urls->rows[0],
+                      urls->count > 1 ? " or the other URLs" : "",
+                      state->reason[0] != '\0' ? state->reason : "timeout");
         status = may_be_dead ? ST_OK : ST_TIMEOUT;
         close_links(&ctx->links[i], 1);
     }
@@ -459,7 +461,8 @@ static enum fs_status check_deployment(const struct discovery_ctx *ctx, struct e
     if (found->has_failed) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    if (!found->is_by_domain && discovery_find_server(found, ctx->states[ctx->system].server_id) == NULL) {
+    if (!found->is_by_domain &&
+        discovery_find_server(found, ctx->states[ctx->system].server_id) == NULL) {
         return err_set(err, ST_NOT_FOUND, "%s: %s", system,
                        found->has_standalone_server
                            ? "the server is not in a cluster, and each region must be one"
@@ -650,8 +653,8 @@ static enum fs_status find_domain_urls(struct discovery_ctx *ctx, struct err *er
         ctx->system = (size_t)(system - found->logins);
         verify_urls(ctx, lists, count);
         if (region->urls.count == 0) {
-            return err_set(err, ST_TIMEOUT, "%s: the servers accept no second connection; try again",
-                           system->label);
+            return err_set(err, ST_TIMEOUT,
+                           "%s: the servers accept no second connection; try again", system->label);
         }
     }
     return found->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;

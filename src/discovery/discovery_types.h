@@ -35,9 +35,9 @@ struct discovery_region {
     char domain[DISCOVERY_NAME_BYTES]; /* with is_by_domain */
     uint64_t meta_size;                /* with is_by_domain: the servers in its own meta group */
     bool is_left_out;                  /* with is_by_domain: it is neither primary nor standby */
-    size_t servers;      /* that answered; 0: the region is dead or cut off */
-    size_t gateway_urls; /* that the other regions have for it: about one a server */
-    bool has_storage;    /* a server of it may store streams */
+    size_t servers;                    /* that answered; 0: the region is dead or cut off */
+    size_t gateway_urls;               /* that the other regions have for it: about one a server */
+    bool has_storage;                  /* a server of it may store streams */
     struct discovery_urls advertised;
     struct discovery_urls urls; /* at which the system login has reached one of its servers */
     size_t origins, mirrors;    /* farshore's own streams are not counted */
@@ -55,7 +55,7 @@ struct discovery_server {
 struct discovery_account {
     struct account_id id;
     size_t jetstream; /* as in a login */
-    size_t streams; /* farshore's own are not counted */
+    size_t streams;   /* farshore's own are not counted */
     bool has_lock;
 };
 
@@ -71,7 +71,7 @@ struct discovery_stream {
 enum discovery_use {
     DISCOVERY_SYSTEM,
     DISCOVERY_APP,
-    DISCOVERY_SPARE, /* another login has its account: only its URLs are used */
+    DISCOVERY_SPARE,   /* another login has its account: only its URLs are used */
     DISCOVERY_OUTSIDE, /* with is_by_domain: it reaches neither the primary nor the standby */
 };
 
@@ -86,9 +86,9 @@ struct discovery_login {
     /* What its account lacks of ample space for farshore's streams, by their replicas less one. */
     int64_t lacking_bytes[3];
     enum discovery_use use;
-    char server_id[DISCOVERY_ID_BYTES];  /* "" when it has not connected */
-    char domain[DISCOVERY_NAME_BYTES];   /* of that server; "" none or unknown */
-    char system_account[ACCOUNT_BYTES];  /* that server's, if can_monitor */
+    char server_id[DISCOVERY_ID_BYTES]; /* "" when it has not connected */
+    char domain[DISCOVERY_NAME_BYTES];  /* of that server; "" none or unknown */
+    char system_account[ACCOUNT_BYTES]; /* that server's, if can_monitor */
     size_t jetstream; /* with is_by_domain: the index of its region plus 1, or 0 for none; else 0 */
 };
 
@@ -111,13 +111,13 @@ struct discovery {
     size_t account_count, account_capacity;
     struct discovery_stream *streams;
     size_t stream_count, stream_capacity;
-    char system_account[ACCOUNT_BYTES];     /* its key */
-    char lock_region[DISCOVERY_NAME_BYTES]; /* where the lock bucket is, or is to be */
-    char skipped[DISCOVERY_NAME_BYTES];     /* a cluster that cannot be a region; "" none */
-    char old_version[DISCOVERY_NAME_BYTES]; /* of a server too old for keep_names; "" none */
-    uint64_t meta_size;                     /* servers in JetStream's meta group */
+    char system_account[ACCOUNT_BYTES];        /* its key */
+    char lock_region[DISCOVERY_NAME_BYTES];    /* where the lock bucket is, or is to be */
+    char skipped[DISCOVERY_NAME_BYTES];        /* a cluster that cannot be a region; "" none */
+    char old_version[DISCOVERY_NAME_BYTES];    /* of a server too old for keep_names; "" none */
+    uint64_t meta_size;                        /* servers in JetStream's meta group */
     char missing_domain[DISCOVERY_NAME_BYTES]; /* that mirrors name and no login reaches; "" none */
-    bool has_gateway;  /* the server of a system login has one */
+    bool has_gateway;                          /* the server of a system login has one */
     bool is_by_domain; /* each region is a JetStream domain with its own logins and accounts */
     bool has_standalone_server, has_failed; /* has_failed: out of memory */
 };

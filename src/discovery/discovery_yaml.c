@@ -55,7 +55,8 @@ static void put_secret(struct strbuf *out, const char *key, const struct config_
     put_member(out, key, suffixes[secret->source], secret->text);
 }
 
-static void put_login(struct strbuf *out, const char *indent, const char *prefix, const struct discovery_login *login)
+static void put_login(struct strbuf *out, const char *indent, const char *prefix,
+                      const struct discovery_login *login)
 {
     const struct config_login *source = &login->source;
     strbuf_printf(out, "%s%s{%s", indent, prefix, source->is_anonymous ? "anonymous: true" : "");
@@ -86,7 +87,8 @@ static size_t count_app_logins(const struct discovery *found, size_t jetstream)
     return count;
 }
 
-static void put_app_logins(const struct discovery *found, size_t jetstream, const char *indent, const char *prefix, struct strbuf *out)
+static void put_app_logins(const struct discovery *found, size_t jetstream, const char *indent,
+                           const char *prefix, struct strbuf *out)
 {
     for (size_t i = 0; i < found->login_count; i++) {
         const struct discovery_login *login = &found->logins[found->order[i]];
@@ -97,11 +99,13 @@ static void put_app_logins(const struct discovery *found, size_t jetstream, cons
 }
 
 /* The members of a `nats` mapping. */
-static void put_logins(const struct discovery *found, size_t jetstream, const char *indent, struct strbuf *out)
+static void put_logins(const struct discovery *found, size_t jetstream, const char *indent,
+                       struct strbuf *out)
 {
     const struct discovery_login *system = discovery_system_login(found, jetstream);
     if (found->tls.place.line != 0) {
-        strbuf_printf(out, "%stls: {%s", indent, found->tls.is_first ? "handshake_first: true" : "");
+        strbuf_printf(out, "%stls: {%s", indent,
+                      found->tls.is_first ? "handshake_first: true" : "");
         put_member(out, "ca", "", found->tls.ca);
         put_member(out, "cert", "", found->tls.cert);
         put_member(out, "key", "", found->tls.key);
@@ -111,12 +115,15 @@ static void put_logins(const struct discovery *found, size_t jetstream, const ch
         put_login(out, indent, "view: ", system);
     }
     if (count_app_logins(found, jetstream) == 0) {
-        strbuf_printf(out, "%s# A failover also needs a login for each application account:\n"
-                        "%s# observe: [{context: APP}]\n"
-                        "%s# operator: {sys: {context: SYS}, app: [{context: APP}]}\n", indent, indent, indent);
+        strbuf_printf(out,
+                      "%s# A failover also needs a login for each application account:\n"
+                      "%s# observe: [{context: APP}]\n"
+                      "%s# operator: {sys: {context: SYS}, app: [{context: APP}]}\n",
+                      indent, indent, indent);
         return;
     }
-    strbuf_printf(out, "%sobserve:  # farshore's buckets are in the first account: keep it first\n", indent);
+    strbuf_printf(out, "%sobserve:  # farshore's buckets are in the first account: keep it first\n",
+                  indent);
     put_app_logins(found, jetstream, indent, "  - ", out);
     strbuf_printf(out, "%soperator:\n", indent);
     if (system != NULL) {
@@ -229,10 +236,14 @@ static void put_template(const struct discovery *found, struct strbuf *out)
 
 static void put_failover(const struct discovery *found, struct strbuf *out)
 {
-    strbuf_put(out, discovery_is_across_domains(found) ? "\n# With keep_names, a mirror whose name differs from its origin's gets the origin's name.\n" :
-               "\n# With keep_names, streams get their own names back in the standby, so that\n"
-               "# consumers, KV buckets and object stores work unchanged. A failover deletes the\n"
-               "# dead origins for that: run `farshore setup --tail-mirrors` first.\n");
+    strbuf_put(
+        out,
+        discovery_is_across_domains(found)
+            ? "\n# With keep_names, a mirror whose name differs from its origin's gets the "
+              "origin's name.\n"
+            : "\n# With keep_names, streams get their own names back in the standby, so that\n"
+              "# consumers, KV buckets and object stores work unchanged. A failover deletes the\n"
+              "# dead origins for that: run `farshore setup --tail-mirrors` first.\n");
     if (found->old_version[0] == '\0') {
         strbuf_put(out, "failover:\n  keep_names: true\n");
         return;

@@ -177,7 +177,8 @@ static bool is_cut_off(struct mirror_ctx *ctx, char *why, size_t why_bytes)
     bool has_contact = false, is_silent = false;
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", ctx->mirror->name);
     const struct api_request request = {.region = ctx->mirror->region, .subject = subject};
-    for (int64_t until_ns = clock_mono_ns() + CONTACT_NS; !has_contact && clock_mono_ns() < until_ns;) {
+    for (int64_t until_ns = clock_mono_ns() + CONTACT_NS;
+         !has_contact && clock_mono_ns() < until_ns;) {
         int64_t active_ns = -1;
         bool is_read = api_read(ctx->api, &request, &reply, NULL) == ST_OK &&
                        json_has(json_span_buf(&reply.body), "config.mirror");
@@ -209,8 +210,10 @@ static enum fs_status prove_link(struct mirror_ctx *ctx, struct err *err)
                    ctx->facts->far->domain,
                    status == ST_OK && ctx->reply.outcome == OUTCOME_OK ? "was deleted again"
                                                                        : "could not be deleted",
-                   why[0] != '\0' ? why : "the account's leaf node connection must be up, and allow the subjects "
-                   "that \"farshore setup link\" prints");
+                   why[0] != '\0'
+                       ? why
+                       : "the account's leaf node connection must be up, and allow the subjects "
+                         "that \"farshore setup link\" prints");
     return status;
 }
 
@@ -362,14 +365,16 @@ static bool is_interrupted(void)
 }
 
 /* Each further mirror of the account would wait for the same link. */
-static void fail_account(const struct step_texts *texts, size_t count, const struct setup_mirror *failed)
+static void fail_account(const struct step_texts *texts, size_t count,
+                         const struct setup_mirror *failed)
 {
     for (size_t i = 0; i < count; i++) {
         struct setup_mirror *mirror = texts[i].mirror;
         if (mirror->account == failed->account && mirror->state == SETUP_MIRROR_MISSING) {
             mirror->state = SETUP_MIRROR_FAILED;
             (void)snprintf(mirror->why, sizeof(mirror->why),
-                           "not tried, because the mirror %.255s did not reach its origin", failed->name);
+                           "not tried, because the mirror %.255s did not reach its origin",
+                           failed->name);
         }
     }
 }
@@ -389,7 +394,8 @@ static enum fs_status create_all(const struct setup_creation *creation, struct a
         struct mirror_ctx ctx = {.facts = creation->facts,
                                  .mirror = mirror,
                                  .api = api_in_account(creation->api, mirror->account->key),
-                                 .origin_api = api_in_account(creation->api, mirror->origin->account),
+                                 .origin_api =
+                                     api_in_account(creation->api, mirror->origin->account),
                                  .right = right};
         ctx.right.step = texts[i].id;
         ctx.is_link_proven = mirror->account == proven;
@@ -461,20 +467,20 @@ static size_t add_steps(struct setup_mirrors *mirrors, struct plan_step *steps,
         (void)snprintf(own->id, sizeof(own->id), "mirror.%zu", count + 1);
         (void)snprintf(own->subject, sizeof(own->subject), "$JS.API.STREAM.CREATE.%s",
                        mirror->name);
-        steps[count++] = (struct plan_step){.kind = DO_MIRROR,
-                                            .id = own->id,
-                                            .title = mirror->tail_of != NULL
-                                                         ? "create a tail mirror beside the origin"
-                                                         : "create a mirror in the standby",
-                                            .account = mirror->account->name,
-                                            .account_key = mirror->account->key,
-                                            .stream = mirror->name,
-                                            .region = mirror->region,
-                                            .subject = own->subject,
-                                            .body = mirror->config.text,
-                                            .expect = mirror->origin->name,
-                                            .expect_region = mirror->far_account != NULL ? mirror->origin->region : NULL,
-                                            .undo = "delete the mirror"};
+        steps[count++] = (struct plan_step){
+            .kind = DO_MIRROR,
+            .id = own->id,
+            .title = mirror->tail_of != NULL ? "create a tail mirror beside the origin"
+                                             : "create a mirror in the standby",
+            .account = mirror->account->name,
+            .account_key = mirror->account->key,
+            .stream = mirror->name,
+            .region = mirror->region,
+            .subject = own->subject,
+            .body = mirror->config.text,
+            .expect = mirror->origin->name,
+            .expect_region = mirror->far_account != NULL ? mirror->origin->region : NULL,
+            .undo = "delete the mirror"};
     }
     return count;
 }

@@ -81,7 +81,8 @@ const struct setup_account *setup_find_twin(const struct setup_facts *facts,
         if (account->has_login && strcmp(account->key, other->key) == 0) {
             return account;
         }
-        namesake = account->has_login && strcmp(account->name, other->name) == 0 ? account : namesake;
+        namesake =
+            account->has_login && strcmp(account->name, other->name) == 0 ? account : namesake;
     }
     return namesake;
 }

@@ -43,9 +43,10 @@ struct setup_store {
 struct setup_facts {
     const char *primary, *standby, *lock_region; /* borrowed; the first two may be NULL */
     bool has_no_system_account; /* set with the names: the numbers of servers are then estimates */
-    const char *region, *domain; /* across domains, set with the names: of this JetStream; else NULL */
+    const char *region,
+        *domain; /* across domains, set with the names: of this JetStream; else NULL */
     const struct setup_facts *far; /* after setup_facts_join(): the other domain's */
-    struct ready_facts inventory; /* the streams of the accounts that have a login */
+    struct ready_facts inventory;  /* the streams of the accounts that have a login */
     struct setup_account *accounts;
     size_t account_count;
     struct setup_store *stores;

@@ -309,8 +309,8 @@ static void book(const struct setup_state *state, struct setup_room *room, struc
     bool is_tail = row->tail_of != NULL;
     /* The consumer that feeds a copy of a stream with the retention `limits` has one replica. */
     const struct setup_account *feeder = row->far_account != NULL ? row->far_account : row->account;
-    bool can_follow = setup_is_queue(row->origin) ||
-                      !account_tier_of(json_span_text(feeder->info), 1).is_missing;
+    bool can_follow =
+        setup_is_queue(row->origin) || !account_tier_of(json_span_text(feeder->info), 1).is_missing;
     if (!can_follow) {
         (void)snprintf(why, sizeof(why),
                        "account %.100s has no tier R1, which the consumer of every mirror needs; "

@@ -65,12 +65,13 @@ static enum fs_status as_mirror(const struct setup_facts *facts, const struct re
     }
     json_close(&json, '}');
     json_close(&json, '}');
-    enum fs_status status = wanted.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_metadata(origin->config, strlen(origin->config),
-                                                &(struct edit){PROMOTED_KEY, NULL}, 1, &config, err);
+    enum fs_status status =
+        wanted.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                          : edit_metadata(origin->config, strlen(origin->config),
+                                          &(struct edit){PROMOTED_KEY, NULL}, 1, &config, err);
     if (status == ST_OK) {
-        status = plan_renew_mirror(config.text, config.length, wanted.text, wanted.length, out, err);
+        status =
+            plan_renew_mirror(config.text, config.length, wanted.text, wanted.length, out, err);
     }
     strbuf_destroy(&config);
     strbuf_destroy(&wanted);
@@ -81,15 +82,16 @@ static enum fs_status as_mirror(const struct setup_facts *facts, const struct re
  * The mirror of a queue has no consumers, so it keeps finished messages until setup_fit()'s max_bytes
  * discards them. The origin's limits count only waiting ones, and would push those out.
  */
-static enum fs_status as_queue_mirror(const struct setup_facts *facts, const struct ready_stream *origin, struct strbuf *out,
+static enum fs_status as_queue_mirror(const struct setup_facts *facts,
+                                      const struct ready_stream *origin, struct strbuf *out,
                                       struct err *err)
 {
     bool stays_queue = facts->far != NULL && setup_is_work_queue(origin);
     const struct edit edits[] = {{"retention", stays_queue ? "\"workqueue\"" : "\"limits\""},
-                                        {"discard", "\"old\""},
-                                        {"discard_new_per_subject", NULL},
-                                        {"max_msgs", "-1"},
-                                        {"max_msgs_per_subject", "-1"}};
+                                 {"discard", "\"old\""},
+                                 {"discard_new_per_subject", NULL},
+                                 {"max_msgs", "-1"},
+                                 {"max_msgs_per_subject", "-1"}};
     struct strbuf mirror;
     strbuf_init(&mirror, out->alloc);
     enum fs_status status = as_mirror(facts, origin, &mirror, err);
@@ -194,7 +196,8 @@ static bool is_paired(const struct setup_facts *facts, const struct setup_accoun
     const char *far_domain = facts->far != NULL ? facts->far->domain : NULL;
     for (size_t i = 0; i < account->stream_count; i++) {
         const struct ready_stream *other = &account->streams[i];
-        if ((setup_is_mirror_in(other, stream->name, far_domain) || setup_is_mirror_in(stream, other->name, facts->domain)) &&
+        if ((setup_is_mirror_in(other, stream->name, far_domain) ||
+             setup_is_mirror_in(stream, other->name, facts->domain)) &&
             text_equal(other->region, facts->standby)) {
             return true;
         }
@@ -257,7 +260,8 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
 
 /* account has the origins. twin gets their mirrors: the same account, or the standby's, or NULL. */
 static void find_in(const struct setup_facts *facts, const struct setup_account *account,
-                    const struct setup_account *twin, const struct config_list *accept_loss, struct setup_mirrors *out)
+                    const struct setup_account *twin, const struct config_list *accept_loss,
+                    struct setup_mirrors *out)
 {
     for (size_t i = 0; i < account->stream_count; i++) {
         const struct ready_stream *stream = &account->streams[i];
@@ -268,8 +272,10 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
             out->existing++;
         } else if (!is_loss_accepted(accept_loss, account, stream->name)) {
             struct setup_mirror *row = &out->rows[out->count++];
-            *row = (struct setup_mirror){
-                .account = twin != NULL ? twin : account, .far_account = facts->far != NULL ? account : NULL, .origin = stream, .region = facts->standby};
+            *row = (struct setup_mirror){.account = twin != NULL ? twin : account,
+                                         .far_account = facts->far != NULL ? account : NULL,
+                                         .origin = stream,
+                                         .region = facts->standby};
             (void)snprintf(row->name, sizeof(row->name), "%s%s", stream->name, suffix_in(facts));
             strbuf_init(&row->config, alloc_heap());
             if (twin != NULL) {
@@ -278,7 +284,8 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
                 row->state = SETUP_MIRROR_FAILED;
                 (void)snprintf(row->why, sizeof(row->why),
                                "no login in nats.operator.app of %.64s is in an account with this "
-                               "name or key", facts->standby);
+                               "name or key",
+                               facts->standby);
             }
         }
     }

@@ -24,7 +24,8 @@ enum setup_mirror_state {
 /* A mirror or a tail mirror that an origin lacks. */
 struct setup_mirror {
     const struct setup_account *account;
-    const struct setup_account *far_account; /* the origin's, if that is in another domain; else NULL */
+    const struct setup_account
+        *far_account; /* the origin's, if that is in another domain; else NULL */
     const struct ready_stream *origin;
     enum setup_mirror_state state;
     char name[SETUP_NAME_BYTES + sizeof(TAIL_MIRROR_PREFIX)];

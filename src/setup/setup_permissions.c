@@ -94,7 +94,8 @@ static void put_stream_subjects(enum setup_role role, const struct ready_stream 
 void setup_stream_subjects(enum setup_role role, const struct setup_account *account,
                            struct strbuf *out)
 {
-    for (size_t i = 0; account != NULL && role != SETUP_ACCOUNT_VIEW && i < account->stream_count; i++) {
+    for (size_t i = 0; account != NULL && role != SETUP_ACCOUNT_VIEW && i < account->stream_count;
+         i++) {
         put_stream_subjects(role, &account->streams[i], out);
     }
 }

@@ -20,8 +20,10 @@
 #define JSZ_FIRST_NS NS_PER_S
 #define JSZ_SECOND_NS (4 * NS_PER_S)
 #define LIST_WAIT_NS (10 * NS_PER_S) /* the meta leader waits 4 s for silent streams */
-#define WRONG_DOMAIN "a login of %.64s reaches servers whose JetStream domain is not %.64s: correct the region's `domain` or its URLs"
-#define LIST_PAGE 256                /* JSApiListLimit */
+#define WRONG_DOMAIN                                                                               \
+    "a login of %.64s reaches servers whose JetStream domain is not %.64s: correct the region's "  \
+    "`domain` or its URLs"
+#define LIST_PAGE 256 /* JSApiListLimit */
 
 static void take_logins(struct api *api, struct setup_facts *facts)
 {
@@ -67,8 +69,10 @@ static enum fs_status query_servers(struct api *api, struct setup_facts *facts, 
 static void query_accountz(struct api *api, struct setup_facts *facts, const char *body)
 {
     struct api_reply reply = {0};
-    const struct api_request request = {
-        .region = facts->region, .is_system = true, .subject = "$SYS.REQ.SERVER.PING.ACCOUNTZ", .body = body};
+    const struct api_request request = {.region = facts->region,
+                                        .is_system = true,
+                                        .subject = "$SYS.REQ.SERVER.PING.ACCOUNTZ",
+                                        .body = body};
     if (api_read(api, &request, &reply, NULL) == ST_OK) {
         setup_take_accountz(facts, reply.body.text, reply.body.length);
     }
@@ -91,8 +95,10 @@ static void list_streams(struct api *api, struct setup_facts *facts, struct setu
     struct api_reply reply = {0};
     struct err err = {0};
     char body[48];
-    const struct api_request request = {
-        .region = facts->region, .subject = "$JS.API.STREAM.LIST", .body = body, .wait_ns = LIST_WAIT_NS};
+    const struct api_request request = {.region = facts->region,
+                                        .subject = "$JS.API.STREAM.LIST",
+                                        .body = body,
+                                        .wait_ns = LIST_WAIT_NS};
     size_t count = LIST_PAGE;
     for (size_t offset = 0; count >= LIST_PAGE && account->list_error[0] == '\0';
          offset += LIST_PAGE) {

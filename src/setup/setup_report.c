@@ -85,8 +85,7 @@ static void report_own(const struct setup_state *state, enum own_stream which, s
     strbuf_printf(out, "%s%s\n", own->why[0] != '\0' ? ": " : "", own->why);
     if (replicas > 0 && (replicas < wanted || strcmp(region, facts->lock_region) != 0)) {
         strbuf_printf(
-            out,
-            LINE "expected in %s with %u replicas: nats stream edit %s --replicas %u",
+            out, LINE "expected in %s with %u replicas: nats stream edit %s --replicas %u",
             "warning", facts->lock_region, wanted, own_stream_table[which].stream, wanted);
         if (facts->region == NULL) {
             strbuf_put(out, " --cluster ");
@@ -152,8 +151,9 @@ static void report_tails(const struct setup_state *state, struct strbuf *out)
     const struct setup_mirrors *tails = &state->tails;
     size_t missing = 0, optional = 0;
     if (state->facts.region != NULL && state->wants_tails) {
-        strbuf_printf(out, LINE "%s\n", "ok",
-                      "no tail mirror is needed across JetStream domains: a failover deletes no origin");
+        strbuf_printf(
+            out, LINE "%s\n", "ok",
+            "no tail mirror is needed across JetStream domains: a failover deletes no origin");
         return;
     }
     for (size_t i = 0; i < tails->count; i++) {
@@ -274,7 +274,8 @@ enum setup_exit setup_exit_code(const struct setup_state *state)
 {
     bool needs_lists = state->wants_mirrors || state->wants_tails;
     if (has_unknown(state, needs_lists) ||
-        (state->far != NULL && has_unknown(state->far, needs_lists)) || count_mirrors(state, SETUP_MIRROR_UNKNOWN) > 0) {
+        (state->far != NULL && has_unknown(state->far, needs_lists)) ||
+        count_mirrors(state, SETUP_MIRROR_UNKNOWN) > 0) {
         return SETUP_EXIT_UNKNOWN;
     }
     if (count_mirrors(state, SETUP_MIRROR_FAILED) > 0) {
@@ -357,9 +358,13 @@ void setup_report_next(const struct setup_state *state, const char *config, stru
     }
     strbuf_put(out, "Optional:\n");
     if (state->far != NULL) {
-        put_command(out, config, "setup mapping", "for applications that name the primary's domain");
+        put_command(out, config, "setup mapping",
+                    "for applications that name the primary's domain");
     }
-    put_command(out, config, state->far != NULL ? "setup users --region REGION" : is_nsc ? "setup users > users.sh" : "setup users > users.conf",
+    put_command(out, config,
+                state->far != NULL ? "setup users --region REGION"
+                : is_nsc           ? "setup users > users.sh"
+                                   : "setup users > users.conf",
                 is_nsc ? "least-privilege users, as nsc commands"
                        : "least-privilege users, as server configuration");
     put_command(out, config, "setup unit > farshore-observe.service",

@@ -19,7 +19,8 @@ struct setup_state {
     struct setup_facts facts;
     /* Across domains this is the standby's state, and `far` the primary's, which gets only buckets. */
     struct setup_state *far;
-    char query_error[ERR_TEXT_BYTES]; /* across domains: why this region is unknown; "" it is known */
+    char query_error
+        [ERR_TEXT_BYTES]; /* across domains: why this region is unknown; "" it is known */
     struct own_stream_report own[OWN_STREAM_COUNT];
     struct setup_mirrors mirrors, tails;
     bool wants_mirrors;        /* --mirrors */

@@ -375,13 +375,18 @@ void setup_advise_users(const struct setup_facts *facts, struct strbuf *out)
     }
     (ctx.is_nsc ? put_script : put_conf)(&ctx);
     if (facts->region != NULL) {
-        strbuf_printf(out, "# These are the users of %s only. %s\n"
-                           "# Then use these logins in that region's entry of farshore's configuration, and\n"
-                           "# keep its urls and tls:\n", facts->region,
-                      ctx.is_nsc ? "If the other region has the same accounts, push\n# them to it too, and use the same logins there. Else run its script in another directory."
-                                 : "The other region's servers need their own.");
+        strbuf_printf(
+            out,
+            "# These are the users of %s only. %s\n"
+            "# Then use these logins in that region's entry of farshore's configuration, and\n"
+            "# keep its urls and tls:\n",
+            facts->region,
+            ctx.is_nsc ? "If the other region has the same accounts, push\n# them to it too, and "
+                         "use the same logins there. Else run its script in another directory."
+                       : "The other region's servers need their own.");
     } else {
-        strbuf_put(out, "# Then use these logins in farshore's configuration, and keep nats.tls:\n");
+        strbuf_put(out,
+                   "# Then use these logins in farshore's configuration, and keep nats.tls:\n");
     }
     strbuf_put(out, "# nats:\n");
     put_login(&ctx, "  view:", SETUP_VIEW, facts->has_no_system_account ? ctx.first : NULL);

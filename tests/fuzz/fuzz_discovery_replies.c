@@ -39,7 +39,8 @@ static void check_written(struct discovery *found)
     strbuf_init(&text, alloc_heap());
     discovery_put_yaml(found, &text);
     FS_ASSERT(discovery_parse(&text, &config) == ST_OK);
-    FS_ASSERT(config.regions.count == (found->is_by_domain && found->region_count > 2 ? 2 : found->region_count));
+    FS_ASSERT(config.regions.count ==
+              (found->is_by_domain && found->region_count > 2 ? 2 : found->region_count));
     discovery_put_summary(found, &text);
     discovery_put_region_warnings(found, &text);
     discovery_put_account_warnings(found, &text);

@@ -90,7 +90,7 @@ def mirrors():
         check_users(site)
         site.ask("STREAM.UPDATE.ORDERS", {"name": "ORDERS", "num_replicas": 2, **ORIGINS["ORDERS"]})
         code, said = run(site, "setup", "--mirrors", "--yes")
-        check("a promoted mirror is reported, and left alone", code == 2 and "that is not a mirror" in said and site.payloads("ORDERS"), said)
+        check("a promoted mirror is reported, and left alone", code == 2 and "not a mirror" in said and site.payloads("ORDERS"), said)
 
 
 def faults():
@@ -337,7 +337,8 @@ def check_applications(site):
     site.servers.signal("east", 9)
     for name in ("ORDERS", "KV_PREFS", "OBJ_FILES"):
         site.ask("west", "STREAM.UPDATE." + name, {"name": name, **ORIGINS[name]})
-    site.ask("west", "CONSUMER.CREATE.ORDERS.worker", {"stream_name": "ORDERS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
+    site.ask("west", "CONSUMER.CREATE.ORDERS.worker",
+             {"stream_name": "ORDERS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
     check(f"applications that name the dead domain work after {apps.wait_until_working()}", True)
     apps.stop()
 
