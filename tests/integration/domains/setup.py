@@ -12,10 +12,11 @@ import sys
 import time
 
 import parts
-from deployment import Apps, build_apps
 from leaf_deployment import ACCOUNT, DOMAINS, ORIGINS, REPLICATION, Domains, check, other_of, require_domains, server_version
 from operator_mode import Certificates, retry, write_context, write_private
 from servers import Client, Servers, free_ports, wait_for_port
+
+from deployment import Apps, build_apps  # isort: skip  # leaf_deployment puts its folder on the path
 
 FARSHORE = sys.argv[1]
 BUCKETS = {"KV_FARSHORE_LOCK", "KV_FARSHORE_STATE", "FARSHORE_JOURNAL"}
