@@ -28,7 +28,7 @@ def read_writers(status):
 
 
 def wait_for_status(site, what, is_it):
-    status = retry(what, lambda: is_it(status := site.json("status")) and status, 60)
+    status = retry(what, lambda: is_it(latest := site.json("status")) and latest, 60)
     check(what, True)
     return status
 
