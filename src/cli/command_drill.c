@@ -29,6 +29,8 @@ struct drill_args {
 #define OWN(member) OPTION_IN(struct drill_args, member)
 
 static const struct option_spec own_table[] = {
+    {"--topology", "T", "the lab's topology: 3+3+1 (default), domains or domains-reversed",
+     OWN(lab.topology)},
     {"--auth", "MODE", "the lab's authentication: password (default) or operator", OWN(lab.auth)},
     {"--tls", NULL, "the lab's clients connect over TLS", OWN(lab.has_tls)},
     {"--accounts", "N", "the number of application accounts in the lab, 1 (default) to 8",
@@ -91,8 +93,8 @@ static int check_placement(const struct options *options, const struct drill_kin
     const struct drill_args *args = options->own;
     const char *of_lab = option_first_given(
         own_table, args,
-        (const char *const[]){"--auth", "--tls", "--accounts", "--kubernetes", "--no-kubernetes",
-                              "--no-gate", "--server", "--dir", NULL});
+        (const char *const[]){"--topology", "--auth", "--tls", "--accounts", "--kubernetes",
+                              "--no-kubernetes", "--no-gate", "--server", "--dir", NULL});
     if (kind->is_live && of_lab != NULL) {
         return usage_error("%s is an option of the lab, and the drill %s uses no lab", of_lab,
                            kind->name);
@@ -163,6 +165,13 @@ static int choose_drills(const struct options *options, struct drill_session *se
                                                 .has_kubernetes = args->lab.has_kubernetes,
                                                 .has_no_kubernetes = args->has_no_kubernetes,
                                                 .options = options};
+    if (drill_choose_topology(session, args->lab.topology, &err) != ST_OK) {
+        return usage_error("%s", err.text);
+    }
+    if (session->settings.domains != NULL && args->has_no_names) {
+        return usage_error("--no-keep-names needs a super-cluster: across domains, each of the "
+                           "lab's mirrors has its origin's name");
+    }
     return session->kinds[0]->is_live ? 0 : enter_lab_program(&args->lab);
 }
 

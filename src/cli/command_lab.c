@@ -16,7 +16,7 @@ static const struct option_spec own_table[] = {
     {"--dir", "DIR", "the lab's directory", OWN(dir)},
     {"--base-port", "PORT", "the lab's first port (default: the first free block)", OWN(base_port)},
     {"--nats-server", "PATH", "the nats-server to run", OWN(nats_server)},
-    {"--topology", "T", "servers in each region: 3+3+1 (default) or 3+3", OWN(topology)},
+    {"--topology", "T", "3+3+1 (default), 3+3, domains or domains-reversed", OWN(topology)},
     {"--rate", "N", "messages per second; 0 for no workload", OWN(rate_per_s)},
     {"--streams", "N", "the number of additional mirrored streams", OWN(extra_streams)},
     {"--no-observer", NULL, "do not run `farshore observe` in the lab", OWN(has_no_observer)},
@@ -95,7 +95,7 @@ const struct command cmd_lab = {
     .name = "lab",
     .arguments = "[up|down|status|fault|audit|secrets]",
     .summary = "run two real NATS regions on this machine",
-    .details = "Runs real nats-servers on loopback, joined by gateways through a WAN proxy that "
+    .details = "Runs real nats-servers on loopback, joined through a WAN proxy that "
                "can be cut,\n"
                "stalled and slowed. Without a subcommand it starts a lab, opens the console, and "
                "stops the lab\n"

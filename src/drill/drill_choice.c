@@ -27,6 +27,33 @@ enum fs_status drill_choose(struct drill_session *session, const char *name, str
     return suite->count > 0 ? ST_OK : option_unknown_word("drill", name, names, count, err);
 }
 
+enum fs_status drill_choose_topology(struct drill_session *session, const char *topology,
+                                     struct err *err)
+{
+    size_t count = 0;
+    if (topology == NULL || strcmp(topology, "3+3+1") == 0) {
+        return ST_OK;
+    }
+    if (strcmp(topology, "domains") != 0 && strcmp(topology, "domains-reversed") != 0) {
+        return err_set(err, ST_INVALID,
+                       "--topology: a drill runs on 3+3+1, domains or domains-reversed");
+    }
+    for (size_t i = 0; i < session->suite.count; i++) {
+        if (session->kinds[i]->across_domains != NULL) {
+            session->kinds[count++] = session->kinds[i]->across_domains;
+        }
+    }
+    if (count == 0) {
+        return err_set(err, ST_INVALID,
+                       "the drill %s needs a super-cluster; region-loss and split-brain run with "
+                       "--topology %s",
+                       session->kinds[0]->name, topology);
+    }
+    session->suite.count = count;
+    session->settings.domains = topology;
+    return ST_OK;
+}
+
 /* ---- objectives ---- */
 
 void drill_set_objective(struct drill_settings *settings, const char *key, int64_t value)

@@ -12,6 +12,10 @@ extern const struct drill_kind *const drill_list[];
 /* Choose the drill of that name, or every lab drill for "all". ST_INVALID suggests a name. */
 enum fs_status drill_choose(struct drill_session *session, const char *name, struct err *err);
 
+/* Then apply --topology, which may be NULL. Across domains, `all` is the drills that can run there. */
+enum fs_status drill_choose_topology(struct drill_session *session, const char *topology,
+                                     struct err *err);
+
 /* Set an objective, or replace its value. key must outlive the settings. */
 void drill_set_objective(struct drill_settings *settings, const char *key, int64_t value);
 

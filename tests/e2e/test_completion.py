@@ -67,6 +67,7 @@ class Completion(unittest.TestCase):
                                ("completion ", "bash zsh fish"), ("help ve", "verify"),
                                ("lab ", "up down status fault audit secrets"), ("lab fault st", "stop start stall"),
                                ("lab fault stop st", ""),
+                               ("lab up --topology d", "domains domains-reversed"), ("drill region-loss --top", "--topology"),
                                ("lab down ", "--dir --help"), ("lab up --auth ", "password operator"), ("lab --dir ", "<dirs>"),
                                ("run re", "reopen rescue reconcile reclaim restore retire repair return"), ("plan fence re", ""),
                                ("plan --from ", "east west"),

@@ -21,7 +21,7 @@ struct lab_options {
     const char *dir;                /* default: lab_default_dir() */
     struct option_number base_port; /* of a block of 64; default: the first free block from 14200 */
     const char *nats_server; /* default: $FARSHORE_NATS_SERVER, the cache's newest, then the path */
-    const char *topology;    /* "3+3+1" (default) or "3+3" */
+    const char *topology;    /* "3+3+1" (default), "3+3", "domains" or "domains-reversed" */
     struct option_number rate_per_s;    /* default 100 messages a second; 0: no workload */
     struct option_number extra_streams; /* more origins with mirrors beside AGENTESE and EVENTS */
     bool has_no_observer;               /* else `farshore observe` runs as one of its processes */

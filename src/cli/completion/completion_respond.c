@@ -203,7 +203,7 @@ static void offer_regions(struct candidates *found)
 struct value_source {
     const char *name; /* of an option, of a kind of value, or "COMMAND KIND" */
     void (*offer)(struct candidates *found);
-    const char *words[2];
+    const char *words[4];
     const char *paths;
 };
 
@@ -215,7 +215,7 @@ static const struct value_source value_sources[] = {
     {"--keymap", .offer = offer_keymaps, .paths = "files"},
     {"--recipe", .offer = offer_recipes},
     {"--theme", .offer = offer_themes, .paths = "files"},
-    {"--topology", .words = {"3+3+1", "3+3"}},
+    {"--topology", .words = {"3+3+1", "3+3", "domains", "domains-reversed"}},
     {"--unknown-floors", .offer = offer_floors},
     {"COMMAND", .offer = offer_commands},
     {"DIR", .paths = "dirs"},

@@ -61,7 +61,9 @@ struct drill_kind {
     struct drill_lab_needs lab;
     const struct drill_objective_spec *objectives; /* may be NULL */
     const struct drill_step *phases;
-    size_t own_bytes; /* of the zeroed state at drill->own */
+    const struct drill_kind
+        *across_domains; /* runs instead with --topology domains; NULL: refused */
+    size_t own_bytes;    /* of the zeroed state at drill->own */
 
     /* Optional; starts nothing. An error says what this machine lacks: the drill cannot run. */
     enum fs_status (*check)(const struct drill *drill, struct err *err);
@@ -83,6 +85,7 @@ struct drill_settings {
     const char *nats_server, *auth; /* these and the next two: as for `lab up` */
     bool has_tls;
     struct option_number accounts;
+    const char *domains; /* --topology domains or domains-reversed; NULL: a super-cluster */
     bool has_no_names, has_no_gate, has_kubernetes, has_no_kubernetes;
     const char *account; /* of a live drill; NULL: that of the first operator.app login */
     bool is_confirmed, only_cleans; /* --yes, --clean */

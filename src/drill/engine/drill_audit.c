@@ -19,9 +19,9 @@ static bool is_unchanged(struct json_span stream, struct json_span audit)
 {
     for (struct json_list now = json_list(audit, "streams"); json_list_object(&now);) {
         if (is_same_member(stream, now.item, "account") &&
-            is_same_member(stream, now.item, "name")) {
-            return is_same_member(stream, now.item, "region") &&
-                   is_same_member(stream, now.item, "mirror_of") &&
+            is_same_member(stream, now.item, "name") &&
+            is_same_member(stream, now.item, "region")) {
+            return is_same_member(stream, now.item, "mirror_of") &&
                    is_same_member(stream, now.item, "subjects") &&
                    is_same_member(stream, now.item, "consumers");
         }

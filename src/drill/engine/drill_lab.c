@@ -89,6 +89,7 @@ static void add_setup(struct drill *drill, struct arguments *line, char accounts
     char *setup = drill->report->setup;
     size_t first = line->count;
     (void)number_print_i64(accounts, settings->accounts.value);
+    add_option(line, "--topology", settings->domains);
     add_option(line, "--auth", text_equal(settings->auth, "password") ? NULL : settings->auth);
     add_option(line, "--accounts", settings->accounts.value > 1 ? accounts : NULL);
     if (settings->has_tls) {

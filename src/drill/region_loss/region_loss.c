@@ -322,11 +322,20 @@ static enum fs_status run_kill(struct drill *drill, struct drill_phase *phase, s
     return status == ST_OK ? region_loss_kill(drill, phase, err) : status;
 }
 
+static enum fs_status run_kill_domain(struct drill *drill, struct drill_phase *phase,
+                                      struct err *err)
+{
+    enum fs_status status = region_loss_kill(drill, phase, err);
+    return status == ST_OK ? region_return_heal_link(drill, err) : status;
+}
+
 /* A failback that is planned before the cluster responds would leave its workloads out. */
 static enum fs_status run_return(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     int64_t begin_ns = clock_mono_ns();
-    enum fs_status status = region_return_start(drill, phase, err);
+    enum fs_status status = drill->settings->domains != NULL
+                                ? region_return_start_domain(drill, phase, err)
+                                : region_return_start(drill, phase, err);
     if (status == ST_OK && has_kubernetes(drill)) {
         status = drill_kube_await_pods(drill, drill->report->from, err);
         measure(drill, phase, PODS_READY,
@@ -411,8 +420,36 @@ static const struct drill_step phases[] = {
     {0},
 };
 
+static const struct drill_step domain_phases[] = {
+    {"kill", "kill the primary region", .run = run_kill_domain},
+    {"verdict", "wait for the verdict DOWN", .run = region_loss_verdict},
+    {"failover", "fail the streams over to the standby", .run = region_loss_failover},
+    {"dns", "point DNS to the standby", .run = region_loss_dns},
+    {"verify", "verify the standby, and count the missing messages", .run = region_loss_verify},
+    {"return", "start the old region again", .run = run_return},
+    {"fence", "wait until the watchdog has fenced the old streams",
+     .run = region_return_await_fence},
+    {"reconcile", "copy the messages that only the old region has",
+     .run = region_return_reconcile_domain},
+    {"failback", "fail the streams back", .run = run_failback},
+    {"count", "verify that every acknowledged message is stored once", .run = run_count},
+    {0},
+};
+
 static const struct drill_objective_spec objectives[] = {
     DRILL_API_RTO, DRILL_STREAM_RTO, DRILL_RPO, {0}};
+
+static const struct drill_kind across_domains = {
+    .name = "region-loss",
+    .title = "the loss of rg1, across JetStream domains",
+    .lab = {.keeps_names = true},
+    .objectives = objectives,
+    .phases = domain_phases,
+    .check = check,
+    .choose_lab = choose_lab,
+    .prepare = region_return_stall_link,
+    .finish = region_loss_conclude,
+};
 
 const struct drill_kind drill_region_loss = {
     .name = "region-loss",
@@ -421,6 +458,7 @@ const struct drill_kind drill_region_loss = {
     .lab = {.keeps_names = true, .has_single_replica = true},
     .objectives = objectives,
     .phases = phases,
+    .across_domains = &across_domains,
     .check = check,
     .choose_lab = choose_lab,
     .prepare = region_return_prepare,

@@ -15,6 +15,7 @@
 #define RETURN_NS (300 * NS_PER_S)
 #define EXPORT_NS (60 * NS_PER_S)
 #define SNAPSHOT_NS (65 * NS_PER_S)
+#define STALL_NS NS_PER_S
 #define SERVERS 3 /* of the lab's primary */
 
 static bool keeps_names(const struct drill *drill)
@@ -121,20 +122,12 @@ static void await_snapshot(struct drill *drill)
     }
 }
 
-enum fs_status region_return_start(struct drill *drill, struct drill_phase *phase, struct err *err)
+enum fs_status region_return_await_fence(struct drill *drill, struct drill_phase *phase,
+                                         struct err *err)
 {
     struct return_wait wait = {.region = drill->report->from, .split_brain_writes = -1};
-    await_snapshot(drill);
-    if (keeps_names(drill)) {
-        return return_under_clients(drill, phase, err);
-    }
-    enum fs_status status = drill->settings->has_no_gate
-                                ? run_return_command(drill, err)
-                                : drill_fault(drill, err, "start", wait.region, NULL);
-    status = status == ST_OK
-                 ? drill_await(&drill->runner, "the old region is not OK, or not fenced", is_back,
-                               &wait, RETURN_NS, err)
-                 : status;
+    enum fs_status status = drill_await(&drill->runner, "the old region is not OK, or not fenced",
+                                        is_back, &wait, RETURN_NS, err);
     if (status != ST_OK) {
         return status;
     }
@@ -145,6 +138,18 @@ enum fs_status region_return_start(struct drill *drill, struct drill_phase *phas
     drill_note(phase, "%s is back and fenced%s", wait.region,
                wait.split_brain_writes == 0 ? ", and accepted no split-brain write" : "");
     return ST_OK;
+}
+
+enum fs_status region_return_start(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    await_snapshot(drill);
+    if (keeps_names(drill)) {
+        return return_under_clients(drill, phase, err);
+    }
+    enum fs_status status = drill->settings->has_no_gate
+                                ? run_return_command(drill, err)
+                                : drill_fault(drill, err, "start", drill->report->from, NULL);
+    return status == ST_OK ? region_return_await_fence(drill, phase, err) : status;
 }
 
 /* ---- the tail ---- */
@@ -197,4 +202,47 @@ enum fs_status region_return_reconcile(struct drill *drill, struct drill_phase *
                : err_set(err, ST_CORRUPT,
                          "the R1 stream lacks %lld acknowledged messages, and has %lld twice",
                          missing, twice);
+}
+
+/* ---- across domains ---- */
+
+enum fs_status region_return_stall_link(struct drill *drill, struct err *err)
+{
+    enum fs_status status = drill_fault(drill, err, "stall", "rg1-rg2", NULL);
+    drill_pause(&drill->runner, STALL_NS);
+    return status;
+}
+
+enum fs_status region_return_heal_link(struct drill *drill, struct err *err)
+{
+    enum fs_status status = drill_fault(drill, err, "cut", "rg1-rg2", NULL);
+    return status == ST_OK ? drill_fault(drill, err, "heal", "rg1-rg2", NULL) : status;
+}
+
+enum fs_status region_return_start_domain(struct drill *drill, struct drill_phase *phase,
+                                          struct err *err)
+{
+    drill_note(phase, "the servers of %s started all at once, with their old streams",
+               drill->report->from);
+    return drill_fault(drill, err, "start", drill->report->from, NULL);
+}
+
+enum fs_status region_return_reconcile_domain(struct drill *drill, struct drill_phase *phase,
+                                              struct err *err)
+{
+    static const char *const words[] = {"reconcile", NULL};
+    struct json_span audit;
+    if (drill->report->messages.missing <= 0) {
+        return drill_cannot_measure(drill, err, "%s died without an unreplicated message",
+                                    drill->report->from);
+    }
+    enum fs_status status = drill_run_plan(drill, phase, words, err);
+    status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
+    if (status != ST_OK) {
+        return status;
+    }
+    long long missing = measure_count(drill, phase, "missing", "still missing", DRILL_LOWER);
+    return missing == 0 ? ST_OK
+                        : err_set(err, ST_CORRUPT, "%s still lacks %lld acknowledged messages",
+                                  drill->report->to, missing);
 }

@@ -22,4 +22,24 @@ enum fs_status region_return_start(struct drill *drill, struct drill_phase *phas
 enum fs_status region_return_reconcile(struct drill *drill, struct drill_phase *phase,
                                        struct err *err);
 
+/* ---- across domains ---- */
+
+/* Stall the link for a moment, so that the primary dies with messages that no mirror has. */
+enum fs_status region_return_stall_link(struct drill *drill, struct err *err);
+
+/* After the kill: drop what the stalled link still holds, and repair the link for the return. */
+enum fs_status region_return_heal_link(struct drill *drill, struct err *err);
+
+/* Start all servers of the old region at once. */
+enum fs_status region_return_start_domain(struct drill *drill, struct drill_phase *phase,
+                                          struct err *err);
+
+/* Wait for the failover's watchdog. It fails if the old region has accepted a write. */
+enum fs_status region_return_await_fence(struct drill *drill, struct drill_phase *phase,
+                                         struct err *err);
+
+/* Run `reconcile`. It fails unless every acknowledged message is in the standby afterwards. */
+enum fs_status region_return_reconcile_domain(struct drill *drill, struct drill_phase *phase,
+                                              struct err *err);
+
 #endif

@@ -44,11 +44,13 @@ static void watch_primary(void *context, struct json_span status)
     }
 }
 
-/* Apply a fault to both links of the primary. farshore's own link stays intact. */
+/* Apply a fault to every link of the primary. farshore's own link stays intact. */
 static enum fs_status fault_links(struct drill *drill, const char *fault, struct err *err)
 {
     enum fs_status status = drill_fault(drill, err, fault, "rg1-rg2", NULL);
-    return status == ST_OK ? drill_fault(drill, err, fault, "rg1-rg3", NULL) : status;
+    bool has_arbiter = drill->settings->domains == NULL;
+    return status == ST_OK && has_arbiter ? drill_fault(drill, err, fault, "rg1-rg3", NULL)
+                                          : status;
 }
 
 static enum fs_status count_acks(struct drill *drill, int64_t *out, struct err *err)
@@ -89,8 +91,11 @@ static enum fs_status cut(struct drill *drill, struct drill_phase *phase, struct
     own->rpo_ns = DRILL_UNKNOWN;
     drill->runner.on_line = watch_primary;
     drill->runner.context = drill;
-    drill_note(phase, "rg1 reaches neither rg2 nor rg3; its clients and farshore still reach rg1");
-    enum fs_status status = fault_links(drill, "cut", err);
+    /* A stalled leaf node connection stays listed for minutes, which is the harder case. */
+    bool is_stall = drill->settings->domains != NULL;
+    drill_note(phase, "%s; its clients and farshore still reach rg1",
+               is_stall ? "the link of rg1 carries nothing" : "rg1 reaches neither rg2 nor rg3");
+    enum fs_status status = fault_links(drill, is_stall ? "stall" : "cut", err);
     return status == ST_OK ? count_acks(drill, &own->acked_at_cut, err) : status;
 }
 
@@ -318,11 +323,22 @@ static const struct drill_step phases[] = {
 static const struct drill_objective_spec objectives[] = {
     {"detection", DRILL_TIME, NS_PER_MINUTE}, DRILL_RPO, {0}};
 
+static const struct drill_kind across_domains = {
+    .name = "split-brain",
+    .title = "split brain, across JetStream domains",
+    .lab = {.keeps_names = true, .options = {"--no-dns"}},
+    .objectives = objectives,
+    .phases = phases,
+    .own_bytes = sizeof(struct split_brain),
+    .finish = conclude,
+};
+
 const struct drill_kind drill_split_brain = {
     .name = "split-brain",
     .title = "split brain",
     .summary = "cut off a primary that keeps writing, and try to fail over",
     .lab = {.options = {"--no-dns"}},
+    .across_domains = &across_domains,
     .objectives = objectives,
     .phases = phases,
     .own_bytes = sizeof(struct split_brain),

@@ -65,7 +65,11 @@ static void put_region(struct strbuf *out, const struct lab_layout *layout, int 
 {
     const struct lab_region *at = &layout->regions[region];
 
-    strbuf_printf(out, "  - name: %s\n    role: %s\n    nats:\n      urls: [", at->name, at->role);
+    strbuf_printf(out, "  - name: %s\n    role: %s\n", at->name, at->role);
+    if (layout_has_domains(layout)) {
+        strbuf_printf(out, "    domain: %s\n", layout_domain(layout, region));
+    }
+    strbuf_put(out, "    nats:\n      urls: [");
     for (int n = 0; n < at->node_count; n++) {
         strbuf_printf(out, "%s\"%s://127.0.0.1:%d\"", n > 0 ? ", " : "", login_scheme(layout),
                       layout_node_port(layout, at->first_node + n, LAB_PORT_WAN_CLIENT));
@@ -116,11 +120,12 @@ enum fs_status client_config_write(const struct lab_layout *layout, struct err *
     strbuf_printf(&out,
                   "controls: [{name: lab, tcp: \"127.0.0.1:%d\", interval: 1s, timeout: 1500ms}]\n"
                   "verdict: {hold: 10s, clear: 10s}\n"
-                  "objectives: {api_rto: 5m, stream_rto: 15m, rpo: 5m, lag_warn: 3m}\n"
-                  "lock: {region: rg2}\n",
+                  "objectives: {api_rto: 5m, stream_rto: 15m, rpo: 5m, lag_warn: 3m}\n",
                   layout_control_port(layout));
-    if (layout->keeps_names) {
-        strbuf_put(&out, "failover: {keep_names: true}\n");
+    /* Across domains each region has a lock, and each mirror already has its origin's name. */
+    if (!layout_has_domains(layout)) {
+        strbuf_put(&out, "lock: {region: rg2}\n");
+        strbuf_put(&out, layout->keeps_names ? "failover: {keep_names: true}\n" : "");
     }
     if (layout_has_dns(layout)) {
         dns_put_config(&out, layout);

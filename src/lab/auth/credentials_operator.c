@@ -249,7 +249,7 @@ static enum fs_status write_users(const struct lab_layout *layout, const struct 
                                   struct err *err)
 {
     struct lab_user users[LAB_USERS_MAX];
-    size_t count = accounts_users(layout_account_count(layout), users);
+    size_t count = accounts_users(layout_account_count(layout), layout_has_domains(layout), users);
     char folder[LAB_PATH_BYTES];
     enum fs_status status = dir_make_below(folder, sizeof(folder), layout->dir, "creds", err);
 

@@ -61,7 +61,8 @@ static void put_account(struct strbuf *out, int account, const struct lab_user *
 enum fs_status credentials_write_passwords(const struct lab_layout *layout, struct err *err)
 {
     struct lab_user users[LAB_USERS_MAX];
-    size_t user_count = accounts_users(layout_account_count(layout), users);
+    size_t user_count =
+        accounts_users(layout_account_count(layout), layout_has_domains(layout), users);
     struct strbuf out;
 
     strbuf_init(&out, alloc_heap());

@@ -41,6 +41,45 @@ static void put_gateways(struct strbuf *out, const struct lab_layout *layout, in
     strbuf_put(out, "  ]\n}\n");
 }
 
+/* One connection for each application account. The system account does not cross the link. */
+static void put_remote(struct strbuf *out, const struct lab_layout *layout, int account)
+{
+    const struct lab_region *hub = &layout->regions[layout_hub(layout)];
+    struct lab_login login;
+
+    login_of_user(layout, lab_accounts[account].link_user, &login);
+    strbuf_printf(out, "    { account: \"%s\", urls [", layout_account_key(layout, account));
+    for (int n = 0; n < hub->node_count; n++) {
+        strbuf_printf(out, "%s\"nats://", n > 0 ? ", " : "");
+        if (!layout->has_operator) {
+            strbuf_printf(out, "%s:%s@", login.user, login.user);
+        }
+        strbuf_printf(out, "127.0.0.1:%d\"",
+                      layout_node_port(layout, hub->first_node + n, LAB_PORT_WAN_GATEWAY));
+    }
+    strbuf_put_char(out, ']');
+    if (layout->has_operator) {
+        strbuf_put(out, ", credentials: ");
+        strbuf_put_json(out, login.creds);
+    }
+    strbuf_put(out, " }\n");
+}
+
+/* The hub advertises nothing, or its leaf nodes would bypass the WAN. */
+static void put_leaf_nodes(struct strbuf *out, const struct lab_layout *layout, int node)
+{
+    if (layout->nodes[node].region == layout_hub(layout)) {
+        strbuf_printf(out, "leafnodes {\n  listen: \"127.0.0.1:%d\"\n  no_advertise: true\n}\n",
+                      layout_node_port(layout, node, LAB_PORT_GATEWAY));
+        return;
+    }
+    strbuf_put(out, "leafnodes {\n  remotes [\n");
+    for (int i = 0; i < layout_account_count(layout); i++) {
+        put_remote(out, layout, i);
+    }
+    strbuf_put(out, "  ]\n}\n");
+}
+
 static void put_cluster(struct strbuf *out, const struct lab_layout *layout, int node)
 {
     const struct lab_region *region = &layout->regions[layout->nodes[node].region];
@@ -80,6 +119,7 @@ enum fs_status server_config_write(const struct lab_layout *layout, int node, co
 {
     struct strbuf out;
     char name[LAB_SERVER_NAME_BYTES];
+    const char *domain = layout_domain(layout, layout->nodes[node].region);
 
     layout_server_name(layout, node, name);
     strbuf_init(&out, alloc_heap());
@@ -91,9 +131,12 @@ enum fs_status server_config_write(const struct lab_layout *layout, int node, co
     }
     strbuf_put(&out, "jetstream {\n  store_dir: ");
     strbuf_put_json(&out, store_dir);
+    if (domain != NULL) {
+        strbuf_printf(&out, "\n  domain: %s", domain);
+    }
     strbuf_put(&out, "\n  max_mem: 1GB\n  max_file: 64GB\n}\n");
     put_cluster(&out, layout, node);
-    put_gateways(&out, layout, node);
+    (domain != NULL ? put_leaf_nodes : put_gateways)(&out, layout, node);
     if (layout->has_tls) {
         put_tls(&out, layout);
     }

@@ -32,6 +32,8 @@ struct audit {
     jsCtx *js;
     natsSubscription *subs[LAB_ORIGINS_MAX];
     size_t sub_count;
+    bool is_read[LAB_ORIGINS_MAX]; /* a stream with this origin's subject was found */
+    bool has_work_queue;           /* the connection's domain has the work queue's subject */
     struct audit_run runs[AUDIT_RUNS];
     size_t run_count;
     struct json_out *json;
@@ -84,9 +86,6 @@ static enum fs_status read_stream(struct audit *audit, const char *stream, const
     jsSubOptions options;
     natsSubscription *sub = NULL;
     natsMsg *msg = NULL;
-    if (audit->sub_count == audit->account->origin_count) {
-        return err_set(audit->err, ST_CORRUPT, "two streams have the same subject");
-    }
     jsErrCode code = 0;
     jsSubOptions_Init(&options);
     options.Stream = stream;
@@ -189,11 +188,18 @@ static bool is_standby_mirror(const jsStreamInfo *info, const char *origin)
 static enum fs_status audit_stream(struct audit *audit, const jsStreamInfo *info)
 {
     enum fs_status status = put_stream(audit, info);
+    audit->has_work_queue |= has_subject(info->Config, lab_work_queue.origins[0].subject);
     for (size_t i = 0; i < audit->account->origin_count && status == ST_OK; i++) {
         const char *subject = audit->account->origins[i].subject;
         bool is_wanted = audit->in_mirrors
                              ? is_standby_mirror(info, audit->account->origins[i].stream)
                              : has_subject(info->Config, subject);
+        if (is_wanted && audit->is_read[i]) {
+            return err_set(audit->err, ST_CORRUPT,
+                           "account %s: two streams have the messages of %s", audit->account->name,
+                           subject);
+        }
+        audit->is_read[i] |= is_wanted;
         if (info->State.Msgs > 0 && is_wanted) {
             status = read_stream(audit, info->Config->Name, subject, info->State.LastSeq);
         }
@@ -223,12 +229,13 @@ static enum fs_status audit_streams(struct audit *audit)
 
 /* ---- the audit ---- */
 
-static enum fs_status connect_to(struct audit *audit, const struct lab_layout *layout)
+/* A super-cluster is one domain, with the servers of rg1 and rg2. */
+static natsStatus connect_to(struct audit *audit, const struct lab_layout *layout, int domain)
 {
     char urls[LOGIN_URLS_BYTES];
     struct lab_login login;
     jsOptions options;
-    login_urls(layout, 0, 2, LAB_PORT_CLIENT, urls);
+    login_urls(layout, domain, layout_has_domains(layout) ? 1 : 2, LAB_PORT_CLIENT, urls);
     login_of_user(layout, audit->account->app_user, &login);
     natsStatus status =
         worker_link_connect(&audit->nc, "farshore-lab-audit", urls, &login, NULL, NULL);
@@ -239,7 +246,7 @@ static enum fs_status connect_to(struct audit *audit, const struct lab_layout *l
     if (status == NATS_OK) {
         status = natsConnection_JetStream(&audit->js, audit->nc, &options);
     }
-    return status == NATS_OK ? ST_OK : fail(audit, "no server of the lab", status);
+    return status;
 }
 
 static void disconnect(struct audit *audit)
@@ -250,6 +257,37 @@ static void disconnect(struct audit *audit)
     }
     jsCtx_Destroy(audit->js);
     natsConnection_Destroy(audit->nc);
+    audit->nc = NULL;
+    audit->js = NULL;
+    audit->sub_count = 0;
+    audit->has_work_queue = false;
+}
+
+/* A domain that is down is left out, like a dead region's streams in a super-cluster. apps may be NULL. */
+static enum fs_status audit_domains(struct audit *audit, const struct lab_layout *layout,
+                                    struct audit_apps *apps)
+{
+    bool has_domains = layout_has_domains(layout);
+    enum fs_status status = ST_OK;
+    natsStatus reached = NATS_NO_SERVER;
+    for (int i = 0; i < (has_domains ? layout->region_count : 1) && status == ST_OK; i++) {
+        natsStatus connected = connect_to(audit, layout, i);
+        reached = reached == NATS_OK ? reached : connected;
+        status = connected == NATS_OK ? audit_streams(audit) : ST_OK;
+        bool has_apps = has_domains ? audit->has_work_queue : connected == NATS_OK;
+        if (status == ST_OK && apps != NULL && has_apps) {
+            status = audit_apps_read(audit->nc, audit->js, layout->dir, apps, audit->err);
+        }
+        disconnect(audit);
+    }
+    if (status == ST_OK && reached != NATS_OK) {
+        return fail(audit, "no server of the lab", reached);
+    }
+    return status == ST_OK && apps != NULL && !apps->is_present
+               ? err_set(audit->err, ST_IO,
+                         "no region that responds accepts writes to the work queue %s",
+                         lab_work_queue.origins[0].stream)
+               : status;
 }
 
 /* Write the sum, and close the object. */
@@ -275,14 +313,11 @@ static enum fs_status audit_account(const struct lab_layout *layout, int account
     worker_ledger_folder(folder, account);
     (void)snprintf(ledgers, sizeof ledgers, "%s/%s", layout->dir, folder);
     enum fs_status status = audit_runs_read(ledgers, audit.runs, &audit.run_count, err);
-    status = status == ST_OK ? connect_to(&audit, layout) : status;
-    status = status == ST_OK ? audit_streams(&audit) : status;
-    if (status == ST_OK && account == 0 && layout->keeps_names) {
-        status = audit_apps_read(audit.nc, audit.js, layout->dir, apps, err);
+    if (status == ST_OK) {
+        status = audit_domains(&audit, layout, account == 0 && layout->keeps_names ? apps : NULL);
     }
     audit_add_up(audit.runs, audit.run_count, sum);
     audit_runs_free(audit.runs, audit.run_count);
-    disconnect(&audit);
     return status;
 }
 

@@ -42,7 +42,7 @@ enum fs_status clean_dir(const char *dir, struct err *err)
         LAB_KUBE_FOLDER, LAB_KUBE_KUBECONFIG,
     };
     struct lab_user users[LAB_USERS_MAX];
-    size_t user_count = accounts_users(LAB_ACCOUNTS_MAX, users);
+    size_t user_count = accounts_users(LAB_ACCOUNTS_MAX, true, users);
     struct lab_layout layout;
     enum fs_status first = ST_OK;
 

@@ -109,7 +109,10 @@ static const struct option_spec up_options[] = {
      "the server to run (default: $FARSHORE_NATS_SERVER, else the "
      "newest\n~/.cache/farshore/servers/nats-server-VERSION, else the one in $PATH)",
      ARG(lab.nats_server)},
-    {"--topology", "T", "3+3+1 (default): regions rg1, rg2 and the arbiter rg3; or 3+3",
+    {"--topology", "T",
+     "3+3+1 (default): regions rg1, rg2 and the arbiter rg3; 3+3: no arbiter;\n"
+     "domains: two JetStream domains, with rg2 as a leaf of rg1;\n"
+     "domains-reversed: the same with rg1 as a leaf of rg2",
      ARG(lab.topology)},
     {"--rate", "N", "the workload's messages per second (default 100; 0: no workload)",
      ARG(lab.rate_per_s), .range = &count_range},
@@ -151,7 +154,7 @@ static const struct subcommand up_subcommand = {
     .help =
         "usage: farshore lab up [OPTION]...\n"
         "\n"
-        "Start real nats-servers on loopback as a super-cluster, joined by a proxy that simulates "
+        "Start real nats-servers on loopback as two regions, joined by a proxy that simulates "
         "the WAN,\n"
         "create streams, mirrors and consumers, start a workload, and return when all of it is "
         "usable.\n"

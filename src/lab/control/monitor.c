@@ -124,20 +124,41 @@ static bool meta_of(const struct lab_layout *layout, int node, int *size, int *c
     return is_leader;
 }
 
-bool monitor_has_meta(const struct lab_layout *layout, char *missing, size_t missing_bytes)
+/* The servers of a node's meta group: those of its domain, or all. */
+static struct lab_region find_meta_group(const struct lab_layout *layout, int node)
 {
-    for (int i = 0; i < layout->node_count; i++) {
+    return layout_has_domains(layout) ? layout->regions[layout->nodes[node].region]
+                                      : (struct lab_region){.node_count = layout->node_count};
+}
+
+static bool has_meta(const struct lab_layout *layout, const struct lab_region *group, char *missing,
+                     size_t missing_bytes)
+{
+    for (int i = group->first_node; i < group->first_node + group->node_count; i++) {
         int size = 0;
         int current = 0;
         if (meta_of(layout, i, &size, &current)) {
             (void)snprintf(missing, missing_bytes,
                            "meta leader %s sees %d of %d peers current, %d expected",
-                           layout->nodes[i].name, current, size, layout->node_count);
-            return size == layout->node_count && current == size;
+                           layout->nodes[i].name, current, size, group->node_count);
+            return size == group->node_count && current == size;
         }
     }
-    (void)snprintf(missing, missing_bytes, "no server is the JetStream meta leader");
+    (void)snprintf(missing, missing_bytes, "no server%s%s is the JetStream meta leader",
+                   group->name[0] != '\0' ? " of " : "", group->name);
     return false;
+}
+
+bool monitor_has_meta(const struct lab_layout *layout, char *missing, size_t missing_bytes)
+{
+    for (int node = 0; node < layout->node_count;) {
+        const struct lab_region group = find_meta_group(layout, node);
+        if (!has_meta(layout, &group, missing, missing_bytes)) {
+            return false;
+        }
+        node += group.node_count;
+    }
+    return true;
 }
 
 static bool lists_replica(struct json_span meta, const char *name)
@@ -159,12 +180,31 @@ int monitor_find_unlisted(const struct lab_layout *layout)
     for (int leader = 0; leader < layout->node_count && unlisted < 0; leader++) {
         struct json_span meta = json_get(get_json(layout, leader, "/jsz", &body), "meta_cluster");
         bool is_leader = json_is_text(meta, "leader", layout->nodes[leader].name);
-        for (int i = 0; is_leader && i < layout->node_count && unlisted < 0; i++) {
+        const struct lab_region group = find_meta_group(layout, leader);
+        int end = group.first_node + group.node_count;
+        for (int i = group.first_node; is_leader && i < end && unlisted < 0; i++) {
             unlisted = i == leader || lists_replica(meta, layout->nodes[i].name) ? -1 : i;
         }
     }
     strbuf_destroy(&body);
     return unlisted;
+}
+
+int monitor_find_unlinked(const struct lab_layout *layout)
+{
+    struct strbuf body;
+    int unlinked = -1;
+
+    strbuf_init(&body, alloc_heap());
+    for (int i = 0; i < layout->node_count && unlinked < 0; i++) {
+        if (layout->nodes[i].region != layout_hub(layout) &&
+            json_u64(get_json(layout, i, "/leafz", &body), "leafnodes") <
+                (uint64_t)layout_account_count(layout)) {
+            unlinked = i;
+        }
+    }
+    strbuf_destroy(&body);
+    return unlinked;
 }
 
 /* Messages of a stream as one node sees it; -1 when the node has no replica of it. */
@@ -198,7 +238,8 @@ static bool has_mirrors(const struct lab_layout *layout, int number, bool is_mes
     (void)snprintf(path, sizeof(path), "/jsz?acc=%s&streams=true",
                    layout_account_key(layout, number));
     for (size_t i = 0; i < count; i++) {
-        (void)snprintf(mirrors[i], sizeof(mirrors[i]), "%s_MIRROR", account->origins[i].stream);
+        (void)snprintf(mirrors[i], sizeof(mirrors[i]), "%s%s", account->origins[i].stream,
+                       layout_has_domains(layout) ? "" : "_MIRROR");
         most[i] = -1;
     }
     for (int n = 0; n < region->node_count; n++) {

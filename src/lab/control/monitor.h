@@ -23,6 +23,9 @@ bool monitor_has_meta(const struct lab_layout *layout, char *missing, size_t mis
 /* The first server that the meta leader does not list; -1 if there is none, or no leader. */
 int monitor_find_unlisted(const struct lab_layout *layout);
 
+/* Across domains: a leaf node that lacks the connection of an account to the hub; -1 if none does. */
+int monitor_find_unlinked(const struct lab_layout *layout);
+
 /* Do both mirrors hold a message (or, without a workload, do they exist)? */
 bool monitor_has_mirrors(const struct lab_layout *layout, bool is_message_wanted, char *missing,
                          size_t missing_bytes);

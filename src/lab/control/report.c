@@ -38,6 +38,7 @@ static void put_nodes(struct json_out *out, const struct supervisor *supervisor)
         json_open(out, NULL, '{');
         json_text(out, "name", node->name);
         json_text(out, "region", layout->regions[node->region].name);
+        json_text(out, "domain", layout_domain(layout, node->region));
         json_int(out, "pid", state->process.pid);
         json_text(out, "state", node_state_text(state));
         json_bool(out, "ending", state->is_ending);

@@ -390,6 +390,12 @@ enum fs_status lab_return(const struct lab_return_options *options, struct err *
         return status != ST_OK ? status
                                : err_set(err, ST_INVALID, "the lab has no %s", options->region);
     }
+    if (layout_has_domains(&return_ctx.layout)) {
+        return err_set(err, ST_UNSUPPORTED,
+                       "across JetStream domains, the order of the servers does not matter: run "
+                       "`farshore lab fault start %s`, and the watchdog fences the old streams",
+                       options->region);
+    }
     return_ctx.region = &return_ctx.layout.regions[region];
     strbuf_init(&return_ctx.answer, alloc_heap());
     status = restart_region(&return_ctx);

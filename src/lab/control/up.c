@@ -74,7 +74,8 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
     const char *auth = options->auth != NULL ? options->auth : "password";
 
     if (options->topology != NULL && !layout_parse_topology(options->topology, &topology)) {
-        return err_set(err, ST_INVALID, "--topology: expected 3+3+1 or 3+3");
+        return err_set(err, ST_INVALID,
+                       "--topology: expected 3+3+1, 3+3, domains or domains-reversed");
     }
     if (rate < 0 || rate > FAULT_RATE_MAX) {
         return err_set(err, ST_INVALID, "--rate: expected 0 to %d messages per second",
@@ -90,15 +91,20 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
         return err_set(err, ST_INVALID, "--accounts: expected 1 to %d", LAB_ACCOUNTS_MAX);
     }
     layout_build(layout, topology);
+    bool has_domains = layout_has_domains(layout);
+    if (has_domains && options->has_single_replica) {
+        return err_set(err, ST_INVALID, "--single-replica needs a super-cluster, not --topology %s",
+                       options->topology);
+    }
     layout->rate_per_s = rate;
     layout->extra_streams = options->extra_streams.value;
     layout->extra_accounts = accounts - 1;
     layout->has_no_observer = options->has_no_observer;
     layout->has_operator = strcmp(auth, "operator") == 0;
     layout->has_tls = options->has_tls;
-    layout->keeps_names = options->keeps_names || options->has_single_replica;
+    layout->keeps_names = options->keeps_names || options->has_single_replica || has_domains;
     layout->has_single_replica = options->has_single_replica;
-    layout->has_gate = !options->has_no_gate;
+    layout->has_gate = !options->has_no_gate && !has_domains;
     layout->has_addon[LAB_ADDON_VELERO] = options->has_velero;
     layout->has_addon[LAB_ADDON_SECRETS] = options->has_secrets;
     layout->has_addon[LAB_ADDON_ARGOCD] = options->has_argocd;
@@ -158,6 +164,12 @@ static enum fs_status choose_programs(const struct lab_options *options, struct 
 
     if (status == ST_OK && up->layout.keeps_names &&
         server_compare_versions(up->version, "2.10.0") < 0) {
+        if (layout_has_domains(&up->layout)) {
+            return err_set(
+                err, ST_UNSUPPORTED,
+                "--topology %s needs nats-server 2.10 or later, and its failover 2.12; this is %s",
+                options->topology, up->version);
+        }
         up->layout.keeps_names = up->layout.has_single_replica = false;
         (void)snprintf(text, sizeof(text),
                        "nats-server %s cannot keep stream names (2.10 or later can): starting "
@@ -430,6 +442,21 @@ static enum fs_status wait_meta(struct up *up, struct err *err)
     return ST_OK;
 }
 
+/* A mirror that is created before the link exists would back off. */
+static enum fs_status wait_leaf_nodes(struct up *up, struct err *err)
+{
+    long long until_ms = clock_mono_ms() + META_MS;
+
+    for (int node; (node = monitor_find_unlinked(&up->layout)) >= 0; pause_ms(100)) {
+        if (clock_mono_ms() >= until_ms) {
+            return fail_timeout(up, node, "a leaf node is not connected to the hub", META_MS, err);
+        }
+    }
+    log_progress(up, layout_hub(&up->layout) == 0 ? "rg2 is connected as a leaf of rg1"
+                                                  : "rg1 is connected as a leaf of rg2");
+    return ST_OK;
+}
+
 static enum fs_status wait_mirrors(struct up *up, struct err *err)
 {
     long long until_ms = clock_mono_ms() + MIRROR_MS;
@@ -559,6 +586,9 @@ static enum fs_status make_usable(struct up *up, struct err *err)
 
     if (status == ST_OK) {
         status = wait_meta(up, err);
+    }
+    if (status == ST_OK && layout_has_domains(&up->layout)) {
+        status = wait_leaf_nodes(up, err);
     }
     if (status == ST_OK) {
         status = wait_dns(up, err);

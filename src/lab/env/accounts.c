@@ -12,7 +12,8 @@
 
 #define FURTHER_ACCOUNT(n)                                                                         \
     {                                                                                              \
-        .name = "APP" #n, .app_user = "app" #n, .observe_user = "observe" #n, .origin_count = 1,   \
+        .name = "APP" #n, .app_user = "app" #n, .observe_user = "observe" #n,                      \
+        .link_user = "link" #n, .origin_count = 1,                                                 \
         .origins = {{.stream = "EVENTS",                                                           \
                      .subject = "app" #n ".>",                                                     \
                      .published = "app" #n ".event",                                               \
@@ -25,6 +26,7 @@ const struct lab_account lab_accounts[LAB_ACCOUNTS_MAX] = {
     {.name = "APP",
      .app_user = "app",
      .observe_user = "observe",
+     .link_user = "link",
      .origin_count = 2,
      .origins = {{.stream = "AGENTESE",
                   .subject = LAB_SUBJECT_AGENTESE,
@@ -124,7 +126,12 @@ static struct lab_user observe_user(int number)
     return user;
 }
 
-size_t accounts_users(int account_count, struct lab_user out[LAB_USERS_MAX])
+/* All that a mirror needs. Nothing else crosses the link, which fences a region that returns. */
+#define LINK_SUBJECTS                                                                              \
+    "$JS." LAB_PRIMARY_DOMAIN ".API.CONSUMER.>", "$JS." LAB_STANDBY_DOMAIN ".API.CONSUMER.>",      \
+        "$JS.M.>", "$JSC.R.>", "$JS.FC.>"
+
+size_t accounts_users(int account_count, bool has_link_users, struct lab_user out[LAB_USERS_MAX])
 {
     size_t count = 0;
 
@@ -133,6 +140,12 @@ size_t accounts_users(int account_count, struct lab_user out[LAB_USERS_MAX])
     for (int i = 0; i < account_count; i++) {
         out[count++] = (struct lab_user){.name = lab_accounts[i].app_user, .account = i};
         out[count++] = observe_user(i);
+        if (has_link_users) {
+            out[count++] = (struct lab_user){.name = lab_accounts[i].link_user,
+                                             .account = i,
+                                             .publish = {LINK_SUBJECTS},
+                                             .subscribe = {LINK_SUBJECTS}};
+        }
     }
     return count;
 }

@@ -6,14 +6,19 @@
 #ifndef FARSHORE_LAB_ACCOUNTS_H
 #define FARSHORE_LAB_ACCOUNTS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #define LAB_ACCOUNTS_MAX 8
 #define LAB_SYSTEM_ACCOUNT (-1) /* in place of an application account's number */
 #define LAB_ORIGINS_MAX 2
 #define LAB_DURABLES_MAX 3
-#define LAB_USERS_MAX (2 + 2 * LAB_ACCOUNTS_MAX)
+#define LAB_USERS_MAX (2 + 3 * LAB_ACCOUNTS_MAX)
 #define LAB_SUBJECTS_MAX 20
+
+/* The JetStream domains differ from the regions' names, so that a confusion of the two fails. */
+#define LAB_PRIMARY_DOMAIN "east"
+#define LAB_STANDBY_DOMAIN "west"
 
 #define LAB_SUBJECT_AGENTESE "agentese.>"
 #define LAB_SUBJECT_EVENTS "events.>"
@@ -34,7 +39,7 @@
 #define LAB_LOCKS_STREAM "KV_LOCKS"
 #define LAB_LOCKS_PREFIX "$KV.LOCKS."
 
-/* An origin stream in rg1. Its mirror in rg2 is called STREAM_MIRROR. */
+/* An origin stream in rg1. Its mirror in rg2 is called STREAM_MIRROR, or STREAM across domains. */
 struct lab_origin {
     const char *stream;
     const char *subject;   /* what the stream captures */
@@ -54,6 +59,7 @@ struct lab_account {
     const char *name;
     const char *app_user; /* has no restrictions */
     const char *observe_user;
+    const char *link_user; /* of the leaf node connections between domains */
     size_t origin_count;
     struct lab_origin origins[LAB_ORIGINS_MAX];
     size_t durable_count;
@@ -75,7 +81,7 @@ struct lab_user {
 };
 
 /* The users of a lab with account_count application accounts. Returns their number. */
-size_t accounts_users(int account_count, struct lab_user out[LAB_USERS_MAX]);
+size_t accounts_users(int account_count, bool has_link_users, struct lab_user out[LAB_USERS_MAX]);
 
 /* Also of LAB_SYSTEM_ACCOUNT. */
 const char *accounts_name(int account);

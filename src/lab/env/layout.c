@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/file.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -28,6 +29,11 @@
 
 static const char *const addon_names[LAB_ADDONS] = {
     [LAB_ADDON_VELERO] = "velero", [LAB_ADDON_SECRETS] = "secrets", [LAB_ADDON_ARGOCD] = "argocd"};
+
+static const char *const topology_names[] = {[LAB_TOPOLOGY_3_3_1] = "3+3+1",
+                                             [LAB_TOPOLOGY_3_3] = "3+3",
+                                             [LAB_TOPOLOGY_DOMAINS] = "domains",
+                                             [LAB_TOPOLOGY_DOMAINS_REVERSED] = "domains-reversed"};
 
 void layout_build(struct lab_layout *layout, enum lab_topology topology)
 {
@@ -105,20 +111,37 @@ int layout_process_count(const struct lab_layout *layout)
 
 bool layout_parse_topology(const char *text, enum lab_topology *out)
 {
-    if (strcmp(text, "3+3+1") == 0) {
-        *out = LAB_TOPOLOGY_3_3_1;
-        return true;
-    }
-    if (strcmp(text, "3+3") == 0) {
-        *out = LAB_TOPOLOGY_3_3;
-        return true;
+    for (size_t i = 0; i < ARRAY_COUNT(topology_names); i++) {
+        if (strcmp(text, topology_names[i]) == 0) {
+            *out = (enum lab_topology)i;
+            return true;
+        }
     }
     return false;
 }
 
 const char *layout_topology_text(enum lab_topology topology)
 {
-    return topology == LAB_TOPOLOGY_3_3_1 ? "3+3+1" : "3+3";
+    return topology_names[topology];
+}
+
+bool layout_has_domains(const struct lab_layout *layout)
+{
+    return layout->topology == LAB_TOPOLOGY_DOMAINS ||
+           layout->topology == LAB_TOPOLOGY_DOMAINS_REVERSED;
+}
+
+int layout_hub(const struct lab_layout *layout)
+{
+    return layout->topology == LAB_TOPOLOGY_DOMAINS_REVERSED ? 1 : 0;
+}
+
+const char *layout_domain(const struct lab_layout *layout, int region)
+{
+    if (!layout_has_domains(layout)) {
+        return NULL;
+    }
+    return region == 0 ? LAB_PRIMARY_DOMAIN : LAB_STANDBY_DOMAIN;
 }
 
 int layout_account_count(const struct lab_layout *layout)

@@ -42,13 +42,15 @@
 enum lab_topology {
     LAB_TOPOLOGY_3_3_1,
     LAB_TOPOLOGY_3_3,
+    LAB_TOPOLOGY_DOMAINS,          /* 3+3 with a JetStream domain each; rg2 is a leaf of rg1 */
+    LAB_TOPOLOGY_DOMAINS_REVERSED, /* rg1 is a leaf of rg2 */
 };
 
 enum lab_port {
     LAB_PORT_CLIENT,
     LAB_PORT_MONITOR,
     LAB_PORT_ROUTE,
-    LAB_PORT_GATEWAY,
+    LAB_PORT_GATEWAY,     /* across domains: where the hub accepts leaf nodes */
     LAB_PORT_WAN_GATEWAY, /* the proxy's, where other regions reach the gateway */
     LAB_PORT_WAN_CLIENT,  /* the proxy's, where `here` reaches the client port */
 };
@@ -139,9 +141,18 @@ bool layout_is_gated(const struct lab_layout *layout, int node);
 /* The rows of nodes[]: the servers and the Kubernetes processes. */
 int layout_process_count(const struct lab_layout *layout);
 
-/* "3+3+1" or "3+3"; false for anything else. */
+/* The value of --topology; false for an unknown one. */
 bool layout_parse_topology(const char *text, enum lab_topology *out);
 const char *layout_topology_text(enum lab_topology topology);
+
+/* True if leaf nodes join the regions, and each region is a JetStream domain. */
+bool layout_has_domains(const struct lab_layout *layout);
+
+/* Across domains: the region that accepts the other's leaf node connections. */
+int layout_hub(const struct lab_layout *layout);
+
+/* The JetStream domain of a region; NULL in a super-cluster. */
+const char *layout_domain(const struct lab_layout *layout, int region);
 
 /* The number of application accounts. */
 int layout_account_count(const struct lab_layout *layout);

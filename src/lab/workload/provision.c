@@ -56,6 +56,26 @@ static enum fs_status connect_bounded(const struct lab_provision *provision, nat
     }
 }
 
+static enum fs_status create_items(natsConnection *nc, const struct lab_provision *provision,
+                                   const struct provision_item *items, size_t count,
+                                   struct err *err)
+{
+    size_t chosen_count = 0;
+    struct provision_item *chosen = calloc(count + 1, sizeof *chosen);
+    if (chosen == NULL) {
+        return err_set(err, ST_NO_MEMORY, "lab provision: out of memory");
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (provision->only_cluster == NULL ||
+            strcmp(items[i].cluster, provision->only_cluster) == 0) {
+            chosen[chosen_count++] = items[i];
+        }
+    }
+    enum fs_status status = provision_create(nc, chosen, chosen_count, err);
+    free(chosen);
+    return status;
+}
+
 static struct provision_item stream_item(const struct lab_provision *provision, const char *name,
                                          const char *subject)
 {
@@ -71,7 +91,9 @@ static struct provision_item mirror_item(const struct lab_provision *provision, 
 {
     struct provision_item item = stream_item(provision, "", "");
     item.cluster = provision->mirror_cluster;
-    snprintf(item.stream, sizeof item.stream, "%s_MIRROR", origin);
+    item.mirror_domain = provision->origin_domain;
+    snprintf(item.stream, sizeof item.stream, "%s%s", origin,
+             item.mirror_domain != NULL ? "" : "_MIRROR");
     snprintf(item.mirror, sizeof item.mirror, "%s", origin);
     return item;
 }
@@ -89,7 +111,8 @@ static struct provision_item state_item(const struct lab_provision *provision, c
                                         const char *subject, enum provision_kind kind)
 {
     struct provision_item item = stream_item(provision, name, subject);
-    item.cluster = provision->mirror_cluster;
+    item.cluster =
+        provision->only_cluster != NULL ? provision->only_cluster : provision->mirror_cluster;
     item.kind = kind;
     return item;
 }
@@ -112,7 +135,7 @@ static enum fs_status create_origins(natsConnection *nc, const struct lab_provis
         items[count++] =
             state_item(provision, "FARSHORE_JOURNAL", "farshore.journal.>", PROVISION_JOURNAL);
     }
-    return provision_create(nc, items, count, err);
+    return create_items(nc, provision, items, count, err);
 }
 
 static enum fs_status create_followers(natsConnection *nc, const struct lab_provision *provision,
@@ -133,7 +156,7 @@ static enum fs_status create_followers(natsConnection *nc, const struct lab_prov
             stream_item(provision, durable->stream, durable->filter == NULL ? "" : durable->filter);
         items[count++].durable = durable->name;
     }
-    return provision_create(nc, items, count, err);
+    return create_items(nc, provision, items, count, err);
 }
 
 /* On nats-server 2.10, a mirror that comes first takes a work queue's only unfiltered consumer slot. */
@@ -148,19 +171,23 @@ static enum fs_status create_apps(natsConnection *nc, const struct lab_provision
     };
     struct provision_item consumer = stream_item(provision, worker->stream, "");
     struct provision_item copies[2 * APP_STREAMS];
+    size_t count = 0;
     origins[0].kind = PROVISION_QUEUE;
     origins[1].kind = PROVISION_BUCKET;
     origins[2].kind = PROVISION_OBJECTS;
     consumer.durable = worker->name;
     for (size_t i = 0; i < APP_STREAMS; i++) {
-        copies[2 * i] = mirror_item(provision, origins[i].stream);
-        copies[2 * i].kind = origins[i].kind == PROVISION_QUEUE ? PROVISION_LOG : origins[i].kind;
-        copies[2 * i + 1] = tail_item(provision, origins[i].stream);
+        /* A mirror that is promoted in place cannot change its retention. */
+        bool is_log = origins[i].kind == PROVISION_QUEUE && provision->origin_domain == NULL;
+        copies[count] = mirror_item(provision, origins[i].stream);
+        copies[count++].kind = is_log ? PROVISION_LOG : origins[i].kind;
+        if (provision->has_tail_mirrors) {
+            copies[count++] = tail_item(provision, origins[i].stream);
+        }
     }
-    enum fs_status status = provision_create(nc, origins, APP_STREAMS, err);
-    status = status == ST_OK ? provision_create(nc, &consumer, 1, err) : status;
-    return status == ST_OK ? provision_create(nc, copies, sizeof copies / sizeof copies[0], err)
-                           : status;
+    enum fs_status status = create_items(nc, provision, origins, APP_STREAMS, err);
+    status = status == ST_OK ? create_items(nc, provision, &consumer, 1, err) : status;
+    return status == ST_OK ? create_items(nc, provision, copies, count, err) : status;
 }
 
 static enum fs_status create_single(natsConnection *nc, const struct lab_provision *provision,
@@ -181,8 +208,9 @@ static enum fs_status create_single(natsConnection *nc, const struct lab_provisi
     origins[1].kind = followers[1].kind = PROVISION_BUCKET;
     followers[2].durable = LAB_ORDERS_STEADY;
     followers[3].durable = LAB_ORDERS_ROAMING;
-    enum fs_status status = provision_create(nc, origins, ARRAY_COUNT(origins), err);
-    return status == ST_OK ? provision_create(nc, followers, ARRAY_COUNT(followers), err) : status;
+    enum fs_status status = create_items(nc, provision, origins, ARRAY_COUNT(origins), err);
+    return status == ST_OK ? create_items(nc, provision, followers, ARRAY_COUNT(followers), err)
+                           : status;
 }
 
 static enum fs_status create_extra(natsConnection *nc, const struct lab_provision *provision,
@@ -204,7 +232,7 @@ static enum fs_status create_extra(natsConnection *nc, const struct lab_provisio
         items[i] = stream_item(provision, name, subject);
         items[i].replicas = EXTRA_REPLICAS;
     }
-    enum fs_status status = provision_create(nc, items, count, err);
+    enum fs_status status = create_items(nc, provision, items, count, err);
     for (size_t i = 0; status == ST_OK && i < count; i++) {
         char origin[sizeof items[i].stream];
         memcpy(origin, items[i].stream, sizeof origin);
@@ -213,7 +241,8 @@ static enum fs_status create_extra(natsConnection *nc, const struct lab_provisio
         items[i].replicas = EXTRA_REPLICAS;
     }
     if (status == ST_OK) {
-        status = provision_create(nc, items, provision->has_tail_mirrors ? 2 * count : count, err);
+        status = create_items(nc, provision, items, provision->has_tail_mirrors ? 2 * count : count,
+                              err);
     }
     free(items);
     return status;
@@ -247,10 +276,12 @@ enum fs_status lab_provision_run(const struct lab_provision *provision, struct e
     return status;
 }
 
-enum fs_status lab_provision_accounts(const struct lab_layout *layout, struct err *err)
+static enum fs_status provision_through(const struct lab_layout *layout, int region,
+                                        struct err *err)
 {
     char urls[LOGIN_URLS_BYTES];
-    login_urls(layout, 0, 1, LAB_PORT_CLIENT, urls);
+    bool has_domains = layout_has_domains(layout);
+    login_urls(layout, region, 1, LAB_PORT_CLIENT, urls);
     for (int i = 0; i < layout_account_count(layout); i++) {
         struct lab_login login;
         struct err cause = {.status = ST_OK};
@@ -259,11 +290,13 @@ enum fs_status lab_provision_accounts(const struct lab_layout *layout, struct er
             .login = &login,
             .account = &lab_accounts[i],
             .has_own_streams = i == 0,
-            .has_tail_mirrors = layout->keeps_names,
+            .has_tail_mirrors = layout->keeps_names && !has_domains,
             .has_apps = layout->keeps_names && i == 0,
             .has_single_replica = layout->has_single_replica && i == 0,
             .origin_cluster = layout->regions[0].name,
             .mirror_cluster = layout->regions[1].name,
+            .origin_domain = layout_domain(layout, 0),
+            .only_cluster = has_domains ? layout->regions[region].name : NULL,
             .replicas = 3,
             .extra_streams = i == 0 ? layout->extra_streams : 0};
         login_of_user(layout, lab_accounts[i].app_user, &login);
@@ -273,4 +306,11 @@ enum fs_status lab_provision_accounts(const struct lab_layout *layout, struct er
         }
     }
     return ST_OK;
+}
+
+enum fs_status lab_provision_accounts(const struct lab_layout *layout, struct err *err)
+{
+    enum fs_status status = provision_through(layout, 0, err);
+    return status == ST_OK && layout_has_domains(layout) ? provision_through(layout, 1, err)
+                                                         : status;
 }

@@ -19,8 +19,11 @@ struct lab_provision {
     bool has_single_replica;    /* a stream and a KV bucket with one replica and no tail mirror */
     const char *origin_cluster; /* of the origins, such as rg1 */
     const char *mirror_cluster; /* of mirrors, buckets and journal, such as rg2 */
-    int replicas;               /* 1..5, of everything but the extra streams */
-    int extra_streams;          /* 0..10000: X0001, X0002 … each with a mirror, R1 */
+    /* Across domains, else NULL: the origins' domain, and the cluster of urls. Only that cluster's
+     * streams are created, and it gets buckets and a journal of its own. */
+    const char *origin_domain, *only_cluster;
+    int replicas;      /* 1..5, of everything but the extra streams */
+    int extra_streams; /* 0..10000: X0001, X0002 … each with a mirror, R1 */
 };
 
 /*

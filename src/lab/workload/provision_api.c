@@ -99,16 +99,32 @@ static void put_consumer(struct json_out *out, const struct provision_item *item
     json_close(out, '}');
 }
 
+/* Within a domain, a mirror must not name subjects or a duplicate window. */
+static void put_mirror(struct json_out *out, const struct provision_item *item)
+{
+    char api[64];
+    json_open(out, "mirror", '{');
+    json_text(out, "name", item->mirror);
+    if (item->mirror_domain == NULL) {
+        json_close(out, '}');
+        json_bool(out, "mirror_direct", true);
+        return;
+    }
+    snprintf(api, sizeof api, "$JS.%s.API", item->mirror_domain);
+    json_open(out, "external", '{');
+    json_text(out, "api", api);
+    json_close(out, '}');
+    json_close(out, '}');
+    json_int(out, "duplicate_window", 2 * NS_PER_MINUTE);
+}
+
 static void put_stream(struct json_out *out, const struct provision_item *item)
 {
     bool is_bucket = item->kind == PROVISION_BUCKET; /* with a history of 1 */
     bool is_store = is_bucket || item->kind == PROVISION_OBJECTS;
     json_text(out, "name", item->stream);
-    if (item->mirror[0] != '\0') { /* it must not name subjects or a duplicate window */
-        json_open(out, "mirror", '{');
-        json_text(out, "name", item->mirror);
-        json_close(out, '}');
-        json_bool(out, "mirror_direct", true);
+    if (item->mirror[0] != '\0') {
+        put_mirror(out, item);
     } else {
         json_open(out, "subjects", '[');
         if (item->kind == PROVISION_OBJECTS) {

@@ -25,8 +25,9 @@ enum provision_kind {
 struct provision_item {
     const char *durable; /* NULL: a stream */
     char stream[64];
-    char subject[64]; /* a stream's only subject, or a consumer's filter; "" for none */
-    char mirror[64];  /* the origin's name; "" for none */
+    char subject[64];          /* a stream's only subject, or a consumer's filter; "" for none */
+    char mirror[64];           /* the origin's name; "" for none */
+    const char *mirror_domain; /* the origin's JetStream domain; NULL: the mirror's own */
     const char *cluster;
     int replicas;
     enum provision_kind kind;

@@ -258,10 +258,12 @@ static bool open_workload(struct workload *workload, const struct lab_worker *wo
     if (workload->signal_fd < 0 || nats_Open(-1) != NATS_OK) {
         return false;
     }
-    workload->publish_link = worker_link_open("farshore-lab-publish", worker->urls, &worker->login,
-                                              worker->dns_ports[LAB_DNS_RESOLVER]);
-    workload->consume_link = worker_link_open("farshore-lab-consume", worker->urls, &worker->login,
-                                              worker->dns_ports[LAB_DNS_RESOLVER]);
+    workload->publish_link =
+        worker_link_open("farshore-lab-publish", worker->urls, &worker->login,
+                         worker->dns_ports[LAB_DNS_RESOLVER], worker->followed_subject);
+    workload->consume_link =
+        worker_link_open("farshore-lab-consume", worker->urls, &worker->login,
+                         worker->dns_ports[LAB_DNS_RESOLVER], worker->followed_subject);
     if (worker->watches_dns) {
         workload->leads = worker_leads_open(worker->dns_ports);
     }
@@ -346,6 +348,8 @@ void lab_worker_of_account(const struct lab_layout *layout, int account, struct 
     if (!layout_has_dns(layout)) {
         /* Clients prefer the primary's servers and go to the standby's when those are gone. */
         login_urls(layout, 0, 2, LAB_PORT_CLIENT, out->urls);
+        out->followed_subject =
+            layout_has_domains(layout) ? out->account->origins[0].subject : NULL;
         return;
     }
     put_public_urls(layout, out->urls);

@@ -15,7 +15,8 @@ struct lab_worker {
     char ledger_dir[LOGIN_PATH_BYTES]; /* for the acknowledgements: worker_ledger.h */
     /* Of each DNS server; 0: there is no DNS, and the hosts in urls are addresses, not a name. */
     int dns_ports[LAB_DNS_MAX];
-    bool watches_dns; /* reports `leads`; one worker of a lab does */
+    const char *followed_subject; /* across domains without DNS: see worker_link_open() */
+    bool watches_dns;             /* reports `leads`; one worker of a lab does */
     bool binds_by_name;
     /* The folder for the records of the work queue and the buckets; "": this worker has none. */
     char apps_dir[LOGIN_PATH_BYTES];

@@ -7,8 +7,9 @@
  *        the borrowers, destroys it, and starts again.
  * Rules: nats.c is never called with the mutex held, because its callbacks take the mutex. The
  *        first URL is "home": the link returns to it when it can, so that writes enter at the same
- *        server after an outage. With a resolver, DNS decides home's address. The default ping
- *        interval of 2 minutes would hold a connection to a frozen server for 4.
+ *        server after an outage. With a resolver, DNS decides home's address. Across domains
+ *        without one, the link leaves a region only when another one captures its subject instead.
+ *        The default ping interval of 2 minutes would hold a connection to a frozen server for 4.
  */
 #include "worker_link.h"
 
@@ -16,6 +17,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/json_decode.h"
 #include "lab/env/resolve.h"
 
 #include <stdio.h>
@@ -33,6 +35,7 @@
 #define WRITE_DEADLINE_MS 500
 #define CONNECT_PAUSE_MS 250
 #define HOME_CHECK_MS 3000
+#define DOMAIN_CHECK_MS 1000
 #define NAME_CHECK_MS 250 /* how often to check the connection and the TTL */
 #define RESOLVE_MS 1000
 #define URLS_BYTES 1024
@@ -42,7 +45,8 @@ struct worker_link {
     const char *name;
     const char *urls;
     const struct lab_login *login;
-    int resolver_port; /* 0: urls hold addresses */
+    int resolver_port;            /* 0: urls hold addresses */
+    const char *followed_subject; /* NULL: every server of urls serves every stream */
     /* Only the thread uses these: urls with the resolved address, its expiry, and the next home
      * check. */
     char urls_now[URLS_BYTES];
@@ -160,6 +164,48 @@ static bool should_go_home(const struct worker_link *link, natsConnection *nc)
     return status == NATS_OK;
 }
 
+/* How many streams in nc's domain capture the subject; -1 if that is unknown. */
+static int64_t count_streams(natsConnection *nc, const char *subject)
+{
+    natsMsg *msg = NULL;
+    char request[128];
+    int64_t count = -1;
+    (void)snprintf(request, sizeof request, "{\"subject\":\"%s\"}", subject);
+    if (natsConnection_RequestString(&msg, nc, "$JS.API.STREAM.NAMES", request, DOMAIN_CHECK_MS) ==
+        NATS_OK) {
+        struct json_span reply =
+            json_span(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg));
+        if (json_has(reply, "error") || !json_get_i64(reply, "total", &count)) {
+            count = -1;
+        }
+    }
+    natsMsg_Destroy(msg);
+    return count;
+}
+
+/* Does what a load balancer with a health check would. If true, urls_now starts with the new server. */
+static bool should_change_domain(struct worker_link *link, natsConnection *nc)
+{
+    char copy[URLS_BYTES];
+    const char *list[URLS_MAX];
+    if (count_streams(nc, link->followed_subject) != 0) {
+        return false;
+    }
+    text_copy(copy, sizeof copy, link->urls);
+    for (int i = 0, count = split_urls(copy, list); i < count; i++) {
+        natsConnection *probe = NULL;
+        bool is_serving = worker_link_connect(&probe, "farshore-lab-home", list[i], link->login,
+                                              NULL, NULL) == NATS_OK &&
+                          count_streams(probe, link->followed_subject) > 0;
+        natsConnection_Destroy(probe);
+        if (is_serving) {
+            (void)snprintf(link->urls_now, sizeof link->urls_now, "%s,%s", list[i], link->urls);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The host of the first of urls. */
 static bool host_of(const char *urls, char *out, size_t out_bytes)
 {
@@ -199,6 +245,9 @@ static bool should_follow_name(struct worker_link *link, natsConnection *nc)
 static bool should_leave(struct worker_link *link, natsConnection *nc)
 {
     bool has_name = link->resolver_port > 0;
+    if (link->followed_subject != NULL) {
+        return should_change_domain(link, nc);
+    }
     if (has_name && should_follow_name(link, nc)) {
         return true;
     }
@@ -213,7 +262,10 @@ static bool should_leave(struct worker_link *link, natsConnection *nc)
 static void wait_for_close(struct worker_link *link, natsConnection *nc)
 {
     bool is_leaving = false;
-    int64_t pause_ns = (link->resolver_port > 0 ? NAME_CHECK_MS : HOME_CHECK_MS) * NS_PER_MS;
+    int64_t pause_ns = (link->resolver_port > 0          ? NAME_CHECK_MS
+                        : link->followed_subject != NULL ? DOMAIN_CHECK_MS
+                                                         : HOME_CHECK_MS) *
+                       NS_PER_MS;
     struct timespec check = clock_after_ns(pause_ns);
     while (!link->is_closed && !link->should_stop && !is_leaving) {
         if (pthread_cond_timedwait(&link->changed, &link->mutex, &check) == 0) {
@@ -303,7 +355,8 @@ static void *run_link(void *argument)
 }
 
 struct worker_link *worker_link_open(const char *name, const char *urls,
-                                     const struct lab_login *login, int resolver_port)
+                                     const struct lab_login *login, int resolver_port,
+                                     const char *followed_subject)
 {
     struct worker_link *link = calloc(1, sizeof *link);
     pthread_condattr_t attributes;
@@ -314,6 +367,7 @@ struct worker_link *worker_link_open(const char *name, const char *urls,
     link->urls = urls;
     link->login = login;
     link->resolver_port = resolver_port;
+    link->followed_subject = followed_subject;
     text_copy(link->urls_now, sizeof link->urls_now, urls);
     pthread_mutex_init(&link->mutex, NULL);
     pthread_condattr_init(&attributes);

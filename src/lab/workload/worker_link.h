@@ -33,9 +33,13 @@ struct worker_link;
  * resolver_port is 0, or the loopback port of the resolver for the one host name in urls. The name
  * is resolved before each connection and when its TTL expires; a changed address closes the
  * connection.
+ *
+ * followed_subject is NULL, unless urls has the servers of two JetStream domains. The link then
+ * moves to the domain in which a stream captures that subject.
  */
 struct worker_link *worker_link_open(const char *name, const char *urls,
-                                     const struct lab_login *login, int resolver_port);
+                                     const struct lab_login *login, int resolver_port,
+                                     const char *followed_subject);
 
 /* The address that the last connection resolved; "" before that, and without a resolver. */
 void worker_link_address(struct worker_link *link, char out[WORKER_ADDRESS_BYTES]);

@@ -99,6 +99,29 @@ static void all_is_every_drill_that_has_a_lab(void **state)
     assert_int_equal(session.suite.count, count);
 }
 
+static enum fs_status choose(struct drill_session *session, const char *name, const char *topology)
+{
+    *session = (struct drill_session){.dir = NULL};
+    assert_int_equal(drill_choose(session, name, NULL), ST_OK);
+    return drill_choose_topology(session, topology, NULL);
+}
+
+static void two_drills_run_across_domains(void **state)
+{
+    struct drill_session session;
+    (void)state;
+    assert_int_equal(choose(&session, "all", "domains-reversed"), ST_OK);
+    assert_int_equal(session.suite.count, 2);
+    assert_string_equal(session.kinds[0]->name, "region-loss");
+    assert_string_equal(session.kinds[0]->phases[6].name, "fence");
+    assert_string_equal(session.kinds[1]->name, "split-brain");
+    assert_string_equal(session.settings.domains, "domains-reversed");
+    assert_int_equal(choose(&session, "mirror-lag", "domains"), ST_INVALID);
+    assert_int_equal(choose(&session, "region-loss", "3+3"), ST_INVALID);
+    assert_int_equal(choose(&session, "mirror-lag", "3+3+1"), ST_OK);
+    assert_null(session.settings.domains);
+}
+
 static void the_command_line_overrides_an_objective(void **state)
 {
     struct drill_session session = {.dir = NULL};
@@ -136,6 +159,7 @@ int main(void)
         cmocka_unit_test(a_missed_objective_fails_the_drill_and_does_not_end_it),
         cmocka_unit_test(a_phase_that_cannot_measure_is_inconclusive_unless_another_fails),
         cmocka_unit_test(all_is_every_drill_that_has_a_lab),
+        cmocka_unit_test(two_drills_run_across_domains),
         cmocka_unit_test(the_command_line_overrides_an_objective),
         cmocka_unit_test(a_cleanup_runs_after_a_signal),
     };
