@@ -197,6 +197,7 @@ static void inject_link(struct supervisor *supervisor, const struct fault *fault
                       (long long)fault->value);
     }
     proxy_apply(supervisor->proxy, fault->place_a, fault->place_b);
+    supervisor_update_ports(supervisor);
 }
 
 static void inject_app(struct supervisor *supervisor, const struct fault *fault,

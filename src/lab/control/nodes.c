@@ -116,6 +116,7 @@ static enum fs_status launch(struct supervisor *supervisor, int index, bool is_g
     node->grace.data = node;
     ev_child_start(supervisor->loop, &node->child);
     supervisor_save_processes(supervisor);
+    supervisor_update_ports(supervisor);
     return ST_OK;
 }
 
@@ -151,6 +152,7 @@ static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int events)
         log_write(LOG_LEVEL_ERROR, "lab", "%s", err.text);
     }
     supervisor_save_processes(supervisor);
+    supervisor_update_ports(supervisor);
     supervisor_child_gone(supervisor);
 }
 

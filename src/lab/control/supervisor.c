@@ -56,6 +56,19 @@ void supervisor_save_processes(struct supervisor *supervisor)
     }
 }
 
+void supervisor_update_ports(struct supervisor *supervisor)
+{
+    const struct lab_layout *layout = &supervisor->layout;
+
+    for (int i = 0; layout_has_domains(layout) && i < layout->node_count; i++) {
+        const struct wan_link *link =
+            wan_link(&supervisor->wan, layout_here(layout), layout->nodes[i].region);
+        bool is_reachable = !link->is_cut && !link->is_stalled;
+        proxy_set_refusing(supervisor->proxy, layout_node_port(layout, i, LAB_PORT_WAN_CLIENT),
+                           is_reachable && !node_is_alive(&supervisor->nodes[i]));
+    }
+}
+
 /* The region whose client port this is, behind the proxy; -1 for a gateway's port. */
 static int find_client_region(const struct lab_layout *layout, int port)
 {

@@ -122,6 +122,10 @@ void supervisor_end(struct supervisor *supervisor);
 void supervisor_child_gone(struct supervisor *supervisor);
 void supervisor_save_processes(struct supervisor *supervisor);
 
+/* Across domains, refused connections are evidence of a region's death. So the proxy's port of a
+ * dead server refuses them, unless a cut or stalled link hides the server. */
+void supervisor_update_ports(struct supervisor *supervisor);
+
 /* nodes.c: start, end and signal servers. */
 enum fs_status node_start(struct supervisor *supervisor, int index, struct err *err);
 void node_end(struct supervisor *supervisor, int index, int signal_number);

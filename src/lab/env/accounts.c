@@ -126,10 +126,12 @@ static struct lab_user observe_user(int number)
     return user;
 }
 
-/* All that a mirror needs. Nothing else crosses the link, which fences a region that returns. */
+/* What `farshore setup link` allows. Nothing else crosses, which fences a region that returns. */
+#define MIRROR_REQUESTS(domain)                                                                    \
+    "$JS." domain ".API.CONSUMER.CREATE.>", "$JS." domain ".API.CONSUMER.DELETE.>"
 #define LINK_SUBJECTS                                                                              \
-    "$JS." LAB_PRIMARY_DOMAIN ".API.CONSUMER.>", "$JS." LAB_STANDBY_DOMAIN ".API.CONSUMER.>",      \
-        "$JS.M.>", "$JSC.R.>", "$JS.FC.>"
+    MIRROR_REQUESTS(LAB_PRIMARY_DOMAIN), MIRROR_REQUESTS(LAB_STANDBY_DOMAIN), "$JS.M.>",           \
+        "$JSC.R.>", "$JS.FC.>"
 
 size_t accounts_users(int account_count, bool has_link_users, struct lab_user out[LAB_USERS_MAX])
 {

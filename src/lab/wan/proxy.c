@@ -18,6 +18,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
@@ -29,6 +30,7 @@
 #include "flow.h"
 
 #define ACCEPT_BUDGET 16
+#define BACKLOG 256
 #define SWEEP_S 1.
 #define READ_BUDGET_BYTES (4 * FLOW_BLOCK_BYTES)
 #define QUEUE_QUANTUM_BYTES 16384
@@ -684,7 +686,8 @@ static int listen_on(const char *host, int port)
     }
     (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof(bytes));
-    if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 || listen(fd, 256) != 0) {
+    if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 ||
+        listen(fd, BACKLOG) != 0) {
         int saved = errno;
         close(fd);
         errno = saved;
@@ -718,6 +721,23 @@ enum fs_status proxy_listen(struct proxy *proxy, const char *address, int port, 
     listener->next = proxy->listeners;
     proxy->listeners = listener;
     return ST_OK;
+}
+
+/* On Linux, a listening socket that is shut down keeps its port, and can listen again. */
+void proxy_set_refusing(struct proxy *proxy, int port, bool is_refusing)
+{
+    for (struct proxy_listener *at = proxy->listeners; at != NULL; at = at->next) {
+        bool was_refusing = !ev_is_active(&at->readable);
+        if (at->port != port || is_refusing == was_refusing) {
+            continue;
+        }
+        if ((is_refusing ? shutdown(at->fd, SHUT_RD) : listen(at->fd, BACKLOG)) == 0) {
+            watch(proxy->loop, &at->readable, !is_refusing);
+        } else {
+            log_write(LOG_LEVEL_ERROR, "lab", "port %d: cannot %s listening: %s", port,
+                      is_refusing ? "stop" : "resume", strerror(errno));
+        }
+    }
 }
 
 void proxy_apply(struct proxy *proxy, int place_a, int place_b)

@@ -28,6 +28,9 @@ struct proxy *proxy_open(struct ev_loop *loop, struct wan *wan, proxy_identify *
 enum fs_status proxy_listen(struct proxy *proxy, const char *address, int port, int from_place,
                             int to_place, int target_port, struct err *err);
 
+/* Make connect() to a port fail, as it does when no process listens there, or accept again. */
+void proxy_set_refusing(struct proxy *proxy, int port, bool is_refusing);
+
 /* Apply a link's changed faults to its connections. */
 void proxy_apply(struct proxy *proxy, int place_a, int place_b);
 

@@ -88,15 +88,28 @@ static void turn(struct fixture *fixture)
     (void)usleep(100);
 }
 
-static int dial(const struct fixture *fixture)
+/* -1 if the connection is refused. */
+static int try_dial(const struct fixture *fixture)
 {
     struct sockaddr_in address = {.sin_family = AF_INET,
                                   .sin_port = htons((uint16_t)fixture->port),
                                   .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof(address)), 0);
+    if (connect(fd, (struct sockaddr *)&address, sizeof(address)) != 0) {
+        assert_int_equal(errno, ECONNREFUSED);
+        close(fd);
+        return -1;
+    }
     (void)fcntl(fd, F_SETFL, O_NONBLOCK);
+    return fd;
+}
+
+static int dial(const struct fixture *fixture)
+{
+    int fd = try_dial(fixture);
+
+    assert_true(fd >= 0);
     return fd;
 }
 
@@ -329,6 +342,19 @@ static void a_stranger_and_a_dead_target_are_refused(void **state)
     close(orphan);
 }
 
+static void a_refusing_port_fails_the_connect_until_it_accepts_again(void **state)
+{
+    struct fixture *fixture = *state;
+
+    proxy_set_refusing(fixture->proxy, fixture->port, true);
+    turn(fixture);
+    assert_int_equal(try_dial(fixture), -1);
+    proxy_set_refusing(fixture->proxy, fixture->port, false);
+    int a = dial(fixture);
+    close(await_peer(fixture));
+    close(a);
+}
+
 static void a_slow_reader_holds_the_sender_back(void **state)
 {
     struct fixture *fixture = *state;
@@ -361,6 +387,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_cut_closes_and_refuses, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_stranger_and_a_dead_target_are_refused, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_refusing_port_fails_the_connect_until_it_accepts_again,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_slow_reader_holds_the_sender_back, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
