@@ -5,6 +5,8 @@
  *        leadership, and remove the old replicas. Meanwhile the group needs both regions: if one dies,
  *        the stream has no leader until that region returns or the move is cancelled. Before 2.15 a
  *        cancelled move leaves the new placement in the config, and only a changed placement starts a move.
+ *        Before 2.15 the old replicas also stay while a consumer is on one of them, and a consumer that is
+ *        created during the move gets random servers of both regions, and never moves.
  * Rules: a move is cancelled only while the old replicas are known to have every acknowledged message:
  *        the last leader that this step saw was one of them.
  * See:   src/core/plan/plan_relocate.c; docs/OPERATIONS.md "Switchover"
@@ -18,6 +20,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_record.h"
 #include "step.h"
 
@@ -30,6 +33,7 @@
 #define STALLED_NS (180 * NS_PER_S)
 #define LOSSES_MOST 120             /* leader losses, which take about 5 s each */
 #define HANDOVER_NS (30 * NS_PER_S) /* for an old replica to hand over after the copy */
+#define RELEASE_NS (3 * NS_PER_S)   /* for the old replicas to leave after the handover */
 
 /* ---- where a stream is ---- */
 
@@ -38,6 +42,7 @@ struct position {
     char status[NAME_BYTES];                     /* what the move waits for; from 2.15 on */
     bool is_placed;                              /* the config names the step's region */
     bool is_moving, has_quorum, is_in_memory, is_over_limit;
+    bool has_desired;  /* from 2.15 on, where the servers also move new consumers */
     uint64_t replicas; /* as configured */
     bool keeps_newest; /* only a client can remove its newest message in the next hour */
     uint64_t last_seq;
@@ -82,7 +87,8 @@ static void read_position(const struct step_ctx *ctx, struct json_span info, str
     }
     out->missing = out->missing < out->messages ? out->missing : out->messages;
     out->is_placed = json_is_text(info, "config.placement.cluster", ctx->step->expect);
-    out->is_moving = peers > out->replicas || json_has(info, "cluster.desired");
+    out->has_desired = json_has(info, "cluster.desired");
+    out->is_moving = peers > out->replicas || out->has_desired;
     out->has_quorum = 2 * current > peers;
 }
 
@@ -172,11 +178,14 @@ static enum fs_status check_server_space(struct step_ctx *ctx, const struct posi
 
 struct watch {
     int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led_ns: a leader's last response */
-    int64_t waiting_ns;            /* since when an old replica has led with nothing left to copy */
+    int64_t waiting_ns; /* since when an old replica has led with nothing left to copy */
+    int64_t held_ns;    /* since when a new replica has led, and the old ones have stayed */
     uint64_t first_copied, copied; /* messages */
     unsigned losses;               /* times that the stream lost its leader */
     bool is_begun, has_leader;
     bool is_led_from_source; /* the last leader was an old replica */
+    bool is_held;            /* for longer than RELEASE_NS */
+    char holder[NAME_BYTES]; /* a consumer in the old region that must not be deleted; "" if none */
 };
 
 static void report_progress(struct step_ctx *ctx, const struct watch *watch,
@@ -288,6 +297,93 @@ static void force_handover(struct step_ctx *ctx, struct watch *watch, const stru
     api_reply_end(&reply);
 }
 
+static bool is_stopping(const struct step_ctx *ctx)
+{
+    return ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
+}
+
+/* The config that client libraries give an ordered consumer, which also serves KV watchers and
+ * object reads. The server keeps no state for it: its client creates it again, and continues. */
+static bool is_ordered(struct json_span consumer)
+{
+    return !json_has(consumer, "config.durable_name") &&
+           json_is_text(consumer, "config.ack_policy", "none") &&
+           json_u64(consumer, "config.num_replicas") == 1;
+}
+
+static void delete_if_stranded(struct step_ctx *ctx, struct watch *watch, struct json_span consumer)
+{
+    char name[NAME_BYTES], region[NAME_BYTES], subject[STEP_SUBJECT_BYTES];
+    read_text(consumer, "name", name);
+    read_text(consumer, "cluster.name", region);
+    if (name[0] == '\0' || region[0] == '\0' || text_equal(region, ctx->step->expect)) {
+        return;
+    }
+    if (!is_ordered(consumer) || !stream_name_is_intact(name)) {
+        text_copy(watch->holder, sizeof(watch->holder), name);
+        return;
+    }
+    struct json_list peers = json_list(consumer, "cluster.replicas");
+    if (json_list_object(&peers)) { /* with a peer, it is moving */
+        return;
+    }
+    struct api_reply reply = {0};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.DELETE.%s.%s", ctx->step->stream,
+                   name);
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = subject, .wait_ns = NS_PER_S};
+    (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
+    api_reply_end(&reply);
+}
+
+/* Delete the ordered consumers that were created on an old replica during the move. Each read of an
+ * object creates one, so a bucket that is in use would keep its old replicas for ever. One that
+ * still delivers is not spared: the servers need a moment without any. */
+static void release_old_replicas(struct step_ctx *ctx, struct watch *watch,
+                                 const struct position *at)
+{
+    if (watch->is_led_from_source || !at->is_moving || at->has_desired) {
+        watch->held_ns = watch->led_ns;
+    }
+    watch->is_held = watch->led_ns - watch->held_ns >= RELEASE_NS;
+    if (!watch->is_held) {
+        return;
+    }
+    struct strbuf list;
+    bool is_named = false;
+    strbuf_init(&list, alloc_heap());
+    if (api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &list, &is_named,
+                           NULL) == ST_OK) {
+        int64_t until_ns = clock_mono_ns() + REPORT_NS;
+        watch->holder[0] = '\0';
+        for (struct json_list rows = json_list(json_span_buf(&list), "");
+             json_list_object(&rows) && clock_mono_ns() < until_ns;) {
+            delete_if_stranded(ctx, watch, rows.item);
+        }
+    }
+    strbuf_destroy(&list);
+    watch->led_ns = clock_mono_ns(); /* a slow list is not time without a leader */
+}
+
+static enum fs_status stop_waiting(const struct step_ctx *ctx, const struct watch *watch,
+                                   const char *source, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    if (is_stopping(ctx) || !watch->is_held) {
+        return err_set(err, ST_REFUSED,
+                       "%.100s has not arrived in %.100s%s. The servers continue the move; "
+                       "--resume waits for it",
+                       step->stream, step->expect,
+                       is_stopping(ctx) ? " yet" : ", and nothing was copied for 3 minutes");
+    }
+    return err_set(err, ST_REFUSED,
+                   "%.60s is led from %.40s, but keeps its old replicas while a consumer is in "
+                   "%.40s%s%.60s. Stop the clients that create consumers, delete those that `nats "
+                   "consumer report` shows there, and resume the run",
+                   step->stream, step->expect, source, watch->holder[0] != '\0' ? ", such as " : "",
+                   watch->holder);
+}
+
 static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -295,6 +391,7 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
     char source[NAME_BYTES];
     read_text(json_span_text(plan_step_value(step, PLAN_SOURCE)), "", source);
     watch->led_ns = watch->progress_ns = watch->reported_ns = watch->waiting_ns = clock_mono_ns();
+    watch->held_ns = watch->led_ns;
     for (;; clock_sleep_ns(POLL_NS)) {
         struct position at;
         ctx->step = &routed;
@@ -306,6 +403,7 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
         if (checked == STEP_CHECK_YES) {
             note_position(ctx, watch, &at);
             force_handover(ctx, watch, &at);
+            release_old_replicas(ctx, watch, &at);
         } else {
             routed.region = text_equal(routed.region, source) ? step->expect : source;
         }
@@ -315,13 +413,8 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
             return checked == STEP_CHECK_NO ? err_set(err, ST_REFUSED, "%s", ctx->text)
                                             : cancel_move(ctx, watch, source, err);
         }
-        bool is_stopping = ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
-        if (is_stopping || now_ns - watch->progress_ns >= STALLED_NS) {
-            return err_set(err, ST_REFUSED,
-                           "%.100s has not arrived in %.100s%s. The servers continue the move; "
-                           "--resume waits for it",
-                           step->stream, step->expect,
-                           is_stopping ? " yet" : ", and nothing was copied for 3 minutes");
+        if (is_stopping(ctx) || now_ns - watch->progress_ns >= STALLED_NS) {
+            return stop_waiting(ctx, watch, source, err);
         }
     }
 }
@@ -348,7 +441,7 @@ static enum fs_status await_compaction(struct step_ctx *ctx, const struct positi
         ctx->on_status(ctx->listener, text);
     }
     for (int64_t until_ns = clock_mono_ns() + left_ns; clock_mono_ns() < until_ns;) {
-        if (ctx->is_stopping != NULL && atomic_load(ctx->is_stopping)) {
+        if (is_stopping(ctx)) {
             return err_set(err, ST_REFUSED, "the run was stopped before %.200s began to move",
                            ctx->step->stream);
         }

@@ -115,6 +115,28 @@ def work_queues(farshore):
         print("every acknowledged job was delivered")
 
 
+def read_objects(farshore):
+    """Before 2.15, a consumer that is created during a move may land on an old replica, which then stays while the consumer exists."""
+    with Deployment(farshore, servers=2, origins={name: ORIGINS[name] for name in ("ORDERS", "OBJ_FILES")}) as site:
+        configs, apps = configs_of(site), site.start_apps("a")
+        apps.wait_until_working()
+        site.wait_until_observed()
+        process = start_verb(site, "switchover")
+        # As nats.js reads an object: it leaves the ordered consumer to expire.
+        reader = {"ack_policy": "none", "num_replicas": 1, "inactive_threshold": 300 * 10**9}
+        body = json.dumps({"stream_name": "OBJ_FILES", "config": reader})
+        while process.poll() is None:
+            client = site.client("SHOP", "west")
+            client.send(f"PUB $JS.API.CONSUMER.CREATE.OBJ_FILES _INBOX.unread {len(body)}\r\n{body}\r\n")
+            time.sleep(0.2)
+            client.close()
+        result = json.loads(process.communicate()[0].splitlines()[-1])
+        check("the switchover is DONE", result["result"] == "DONE", result)
+        apps.wait_until_working()
+        check_end(site, "west", configs)
+        site.audit(apps)
+
+
 def killed(farshore):
     with Deployment(farshore, origins=ORDERS) as site:
         configs, apps = configs_of(site), site.start_apps("a")
@@ -252,7 +274,8 @@ def main():
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    for part in parts.select([there_and_back, work_queues, killed, failback, demote, source_dies, source_dies_after_the_run, target_dies]):
+    for part in parts.select([there_and_back, work_queues, read_objects, killed, failback, demote, source_dies, source_dies_after_the_run,
+                              target_dies]):
         part(sys.argv[1])
 
 

@@ -30,6 +30,7 @@ static struct world {
     int64_t now_ns;
     const char *const *infos; /* one for each 2 s; the last one stays */
     const char *account;      /* its JetStream usage */
+    const char *consumers;    /* the reply to CONSUMER.LIST */
     int server_limit;
     bool is_lock_lost;
     char sent[1024], progress[1024];
@@ -73,6 +74,9 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
                       "9000000}}}\n{\"server\":{\"cluster\":\"west\"},\"data\":{\"storage\":"
                       "500000,\"config\":{\"max_storage\":%d}}}\n",
                       world.server_limit);
+    } else if (strcmp(request->subject, "$JS.API.CONSUMER.LIST.A") == 0) {
+        strbuf_printf(&reply->body, "{\"consumers\":[%s]}",
+                      world.consumers != NULL ? world.consumers : "");
     } else {
         bool is_account = strcmp(request->subject, "$JS.API.INFO") == 0;
         strbuf_put(&reply->body, is_account ? world.account : world.infos[0]);
@@ -255,6 +259,49 @@ static void nothing_is_sent_without_space(void **state)
     assert_string_equal(world.sent, "");
 }
 
+#define CONSUMER(name, config, rest) "{\"name\":\"" name "\",\"config\":{" config "}," rest "}"
+#define ORDERED "\"ack_policy\":\"none\",\"num_replicas\":1"
+#define IN(cluster) "\"cluster\":{" cluster "}"
+#define DESIRED INFO("west", WEST ",\"desired\":{}" PEER(0))
+
+static void ordered_consumers_on_old_replicas_are_deleted(void **state)
+{
+    (void)state;
+    world.consumers = CONSUMER("idle", ORDERED, IN(EAST)) "," CONSUMER(
+        "slow", ORDERED, "\"num_pending\":9," IN(EAST));
+    assert_int_equal(RUN(HANDED_OVER, HANDED_OVER, HANDED_OVER, ARRIVED), ST_OK);
+    assert_string_equal(world.sent,
+                        "$JS.API.CONSUMER.DELETE.A.idle \n$JS.API.CONSUMER.DELETE.A.slow \n");
+    assert_int_equal(RUN(COPYING(9), COPYING(8), COPYING(7), HANDED_OVER, ARRIVED), ST_OK);
+    assert_string_equal(world.sent, "");
+    assert_int_equal(RUN(DESIRED, DESIRED, DESIRED, ARRIVED), ST_OK);
+    assert_string_equal(world.sent, "");
+}
+
+static void other_consumers_are_kept_and_named(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *consumer;
+        bool is_named;
+    } cases[] = {
+        {CONSUMER("c", ORDERED, IN(WEST)), false},
+        {CONSUMER("c", ORDERED, IN("")), false},
+        {CONSUMER("c", ORDERED, IN(EAST PEER(0))), false},
+        {CONSUMER("c", ORDERED ",\"durable_name\":\"c\"", IN(EAST)), true},
+        {CONSUMER("c", "\"ack_policy\":\"explicit\",\"num_replicas\":1", IN(EAST)), true},
+        {CONSUMER("c", "\"ack_policy\":\"none\",\"num_replicas\":0", IN(EAST)), true},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        world.consumers = cases[i].consumer;
+        assert_int_equal(RUN(HANDED_OVER), ST_REFUSED);
+        assert_string_equal(world.sent, "");
+        assert_non_null(strstr(world.err.text, cases[i].is_named
+                                                   ? "a consumer is in east, such as c. "
+                                                   : "a consumer is in east. "));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -269,6 +316,8 @@ int main(void)
         cmocka_unit_test_setup(a_stalled_move_stops_the_run_and_goes_on, begin),
         cmocka_unit_test_setup(a_stream_above_its_own_limit_is_not_moved, begin),
         cmocka_unit_test_setup(a_stream_that_arrives_empty_stops_the_run, begin),
+        cmocka_unit_test_setup(ordered_consumers_on_old_replicas_are_deleted, begin),
+        cmocka_unit_test_setup(other_consumers_are_kept_and_named, begin),
         cmocka_unit_test_setup(nothing_is_sent_without_space, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
