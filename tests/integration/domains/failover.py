@@ -46,12 +46,15 @@ def state_folder(site, name):
 
 
 def take(site, stream, consumer, count, region):
-    """Fetches and acknowledges so many messages. Returns their numbers."""
+    """Fetches and acknowledges so many messages. Returns their bodies."""
     client, found = site.client(ACCOUNT, region), []
     for _ in range(count):
-        found.append(client.request(f"$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}", {"batch": 1}))
-        at = site.ask(f"CONSUMER.INFO.{stream}.{consumer}", region=region)["delivered"]
-        client.publish(f"$JS.ACK.{stream}.{consumer}.1.{at['stream_seq']}.{at['consumer_seq']}.0.0", "unread", "+ACK")
+        client.send(f"PUB $JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer} {client.inbox}.pull 1\r\n1\r\n")
+        while not (words := client.file.readline().decode().split()) or words[0] != "MSG":
+            pass
+        found.append(json.loads(client.file.read(int(words[-1]) + 2)))
+        client.send(f"PUB {words[3]} 0\r\n\r\n")
+    client.request("$JS.API.INFO", {})  # so that the acks have arrived
     client.close()
     return found
 
