@@ -1,0 +1,190 @@
+/*
+ * test_plan_takeover.c - the plans and guards of a failover and of a fence across JetStream domains.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/core/guard.h"
+#include "support/core/wired_world.h"
+
+#define FENCED "_FENCED.ORDERS.>"
+#define ASSERT_HAS(text, part) assert_non_null(strstr((text), (part)))
+
+static struct wired_world wired;
+static struct wired_stream *const origin = &wired.streams[0];
+static struct wired_stream *const copy = &wired.streams[1];
+static struct plan_facts facts;
+static struct plan *plan;
+
+static void begin(const char *mirror)
+{
+    wired_leaf_pair(&wired);
+    wired.names_domains = true;
+    *origin = (struct wired_stream){"APP", "ORDERS", 0, .last_seq = 100, .consumer = "worker"};
+    *copy = (struct wired_stream){"APP", mirror, 2, "ORDERS", "$JS.hub.API", .last_seq = 97};
+    facts = (struct plan_facts){0};
+    wired_begin(&wired);
+    wired_seconds(&wired, 8);
+}
+
+static int end(void **state)
+{
+    (void)state;
+    plan_destroy(plan);
+    plan = NULL;
+    world_end(&wired.world);
+    return 0;
+}
+
+static void lose_harbor(void)
+{
+    wired_kill(&wired, "harbor");
+    wired_seconds(&wired, 25);
+}
+
+/* Returns the ids of the plan's steps. */
+static const char *make(struct plan_request request)
+{
+    static char ids[1024];
+    size_t length = 0;
+    plan_destroy(plan);
+    plan = plan_make(wired.world.model, &facts, &request, alloc_heap());
+    ids[0] = '\0';
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        length += (size_t)snprintf(ids + length, sizeof(ids) - length, "%s%s", i > 0 ? " " : "",
+                                   plan->steps[i].id);
+    }
+    return ids;
+}
+
+static const struct plan_step *step_of(const char *id)
+{
+    assert_int_not_equal(plan_find_step(plan, id), SIZE_MAX);
+    return &plan->steps[plan_find_step(plan, id)];
+}
+
+static enum guard_state state_of(const char *id)
+{
+    struct guard_report report;
+    enum guard_state worst = GUARD_GO;
+    bool is_found = false;
+    guard_evaluate(wired.world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    for (uint32_t i = 0; i < report.count; i++) {
+        if (strcmp(report.rows[i].id, id) == 0) {
+            is_found = true;
+            worst = report.rows[i].state > worst ? report.rows[i].state : worst;
+        }
+    }
+    guard_report_end(&report);
+    assert_true(is_found);
+    return worst;
+}
+
+static void a_failover_changes_only_the_standby(void **state)
+{
+    (void)state;
+    begin("ORDERS");
+    lose_harbor();
+    assert_string_equal(
+        make((struct plan_request){.verb = VERB_FAILOVER}),
+        "unmirror.ORDERS consumer.ORDERS.worker promote.ORDERS verify.ORDERS watchdog");
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        assert_string_equal(plan->steps[i].region, "inland");
+    }
+    ASSERT_HAS(step_of("unmirror.ORDERS")->body, "[\"_RESTORED.ORDERS.>\"]");
+    ASSERT_HAS(step_of("promote.ORDERS")->body, "[\"orders.>\"]");
+    /* The consumer had acknowledged 100. */
+    assert_string_equal(plan_step_value(step_of("consumer.ORDERS.worker"), "ack_seq"), "97");
+    assert_int_equal(state_of("G21"), GUARD_GO); /* although harbor has no quorum */
+}
+
+static void a_mirror_with_another_name_is_copied_to_keep_the_name(void **state)
+{
+    (void)state;
+    begin("COPY");
+    lose_harbor();
+    (void)make((struct plan_request){.verb = VERB_FAILOVER});
+    assert_string_equal(step_of("promote.ORDERS")->stream, "COPY");
+    assert_string_equal(make((struct plan_request){.verb = VERB_FAILOVER, .keeps_names = true}),
+                        "rename.ORDERS unmirror.ORDERS consumer.ORDERS.worker promote.ORDERS "
+                        "verify.ORDERS watchdog drop-mirror.ORDERS");
+    assert_string_equal(step_of("promote.ORDERS")->stream, "ORDERS");
+    assert_string_equal(step_of("drop-mirror.ORDERS")->stream, "COPY");
+}
+
+static void an_unopened_stream_is_finished_from_its_record(void **state)
+{
+    char record[2048];
+    struct plan_move move = {.record = record};
+    (void)state;
+    begin("ORDERS");
+    lose_harbor();
+    (void)make((struct plan_request){.verb = VERB_FAILOVER});
+    (void)snprintf(record, sizeof(record), "%s", plan->streams[0].record);
+    assert_true(move_read_head(json_span_text(record), &move.head));
+    move.stream = move.mirror =
+        (struct move_side){MOVE_PRESENT, "{\"subjects\":[\"_RESTORED.ORDERS.>\"]}", ""};
+    facts.moves = (struct plan_moves){.rows = &move, .count = 1};
+    assert_string_equal(make((struct plan_request){.verb = VERB_FAILOVER}),
+                        "consumer.ORDERS.worker promote.ORDERS verify.ORDERS watchdog");
+    assert_true(plan_continues(&plan->streams[0]));
+}
+
+static void the_verbs_of_a_shared_meta_group_are_refused(void **state)
+{
+    static const enum plan_verb verbs[] = {VERB_RESCUE, VERB_REOPEN, VERB_RECLAIM, VERB_RETIRE,
+                                           VERB_LEADER};
+    (void)state;
+    begin("ORDERS");
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        (void)make((struct plan_request){.verb = verbs[i]});
+        ASSERT_HAS(plan->lack, "across JetStream domains");
+    }
+    (void)make((struct plan_request){.verb = VERB_FAILOVER, .recipe = RECIPE_RESTORE});
+    ASSERT_HAS(plan->lack, "leave out --recipe");
+}
+
+static enum guard_state judge(enum plan_verb verb, const char *region)
+{
+    static const char *const names[] = {"ORDERS"};
+    (void)make(
+        (struct plan_request){.verb = verb, .from = region, .streams = names, .stream_count = 1});
+    assert_null(plan->lack);
+    assert_string_equal(plan->steps[0].region, region);
+    return state_of("G61");
+}
+
+static void a_fence_leaves_one_writer(void **state)
+{
+    (void)state;
+    begin("ORDERS");
+    assert_int_equal(judge(VERB_FENCE, "harbor"), GUARD_STOP);
+    copy->origin = copy->external = NULL;
+    wired_seconds(&wired, 4);
+    assert_int_equal(judge(VERB_FENCE, "harbor"), GUARD_GO);
+    assert_int_equal(judge(VERB_FENCE, "inland"), GUARD_GO);
+    copy->subjects = FENCED;
+    wired_seconds(&wired, 4);
+    assert_int_equal(judge(VERB_FENCE, "harbor"), GUARD_STOP);
+    assert_int_equal(judge(VERB_UNFENCE, "inland"), GUARD_STOP);
+    origin->subjects = FENCED;
+    wired_seconds(&wired, 4);
+    assert_int_equal(judge(VERB_UNFENCE, "inland"), GUARD_GO);
+    lose_harbor();
+    assert_int_equal(judge(VERB_UNFENCE, "inland"), GUARD_WARN);
+    assert_int_equal(judge(VERB_UNFENCE, "harbor"), GUARD_STOP);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(a_failover_changes_only_the_standby, end),
+        cmocka_unit_test_teardown(a_mirror_with_another_name_is_copied_to_keep_the_name, end),
+        cmocka_unit_test_teardown(an_unopened_stream_is_finished_from_its_record, end),
+        cmocka_unit_test_teardown(the_verbs_of_a_shared_meta_group_are_refused, end),
+        cmocka_unit_test_teardown(a_fence_leaves_one_writer, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
