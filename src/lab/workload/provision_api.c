@@ -99,7 +99,7 @@ static void put_consumer(struct json_out *out, const struct provision_item *item
     json_close(out, '}');
 }
 
-/* Within a domain, a mirror must not name subjects or a duplicate window. */
+/* A mirror has no subjects, and the server drops its duplicate window. */
 static void put_mirror(struct json_out *out, const struct provision_item *item)
 {
     char api[64];
@@ -115,7 +115,6 @@ static void put_mirror(struct json_out *out, const struct provision_item *item)
     json_text(out, "api", api);
     json_close(out, '}');
     json_close(out, '}');
-    json_int(out, "duplicate_window", 2 * NS_PER_MINUTE);
 }
 
 static void put_stream(struct json_out *out, const struct provision_item *item)

@@ -39,7 +39,8 @@ def check_layout(lab, say, hub):
     for name in sorted(ORIGINS):
         origin, mirror = primary[name]["config"], standby[name]["config"]
         different = {key for key in {*origin, *mirror} if origin.get(key) != mirror.get(key)}
-        say.check(different == {"subjects", "mirror", "placement"} and mirror["mirror"]["external"]["api"] == "$JS.east.API",
+        say.check(different == {"subjects", "mirror", "placement", "duplicate_window"}
+                  and mirror["mirror"]["external"]["api"] == "$JS.east.API",
                   f"{name} has its origin's config, but for {sorted(different)}")
 
 
