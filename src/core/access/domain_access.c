@@ -34,8 +34,8 @@ void domain_put_link_subjects(const char *domain, const char *other, struct strb
 {
     const char *const domains[] = {domain, other};
     for (size_t i = 0; i < ARRAY_COUNT(domains); i++) {
-        strbuf_printf(out, "$JS.%s.API.CONSUMER.CREATE.>\n$JS.%s.API.CONSUMER.DELETE.>\n",
-                      domains[i], domains[i]);
+        STRBUF_PUT(out, "$JS.", domains[i], ".API.CONSUMER.CREATE.>\n");
+        STRBUF_PUT(out, "$JS.", domains[i], ".API.CONSUMER.DELETE.>\n");
     }
     strbuf_put(out, "$JSC.R.>\n$JS.M.>\n$JS.FC.>\n");
 }

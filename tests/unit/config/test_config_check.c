@@ -49,6 +49,19 @@ static void every_region_of_a_stretch_cluster_has_a_tag_of_its_own(void **state)
     assert_int_equal(count_errors(TAGGED("")), 1);
 }
 
+static void both_regions_have_a_domain_of_their_own_or_neither(void **state)
+{
+#define DOMAINS(second)                                                                            \
+    "version: 1\nregions:\n  - {name: a, role: primary, domain: A, nats: {urls: [nats://h]}}\n"    \
+    "  - {name: b, role: standby, nats: {urls: [nats://i]}" second "}\n"
+    (void)state;
+    assert_int_equal(count_errors(DOMAINS(", domain: B")), 0);
+    assert_int_equal(count_errors(DOMAINS(", domain: A")), 1);
+    assert_int_equal(count_errors(DOMAINS(", domain: $JS.B.API")), 1);
+    assert_int_equal(count_errors(DOMAINS("")), 1);
+    assert_non_null(strstr(problems.rows[0].text, "or neither"));
+}
+
 static void no_urls_at_all_is_one_error(void **state)
 {
     (void)state;
@@ -135,6 +148,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_region_with_urls_is_enough),
         cmocka_unit_test(every_region_of_a_stretch_cluster_has_a_tag_of_its_own),
+        cmocka_unit_test(both_regions_have_a_domain_of_their_own_or_neither),
         cmocka_unit_test(no_urls_at_all_is_one_error),
         cmocka_unit_test(creds_go_with_one_password_or_token),
         cmocka_unit_test(a_websocket_url_is_named),
