@@ -22,7 +22,7 @@ enum setup_role {
  * account  of SETUP_OBSERVE and SETUP_OPERATOR_APP; else NULL.
  */
 void setup_publish_subjects(enum setup_role role, const struct setup_account *account,
-                            struct strbuf *out);
+                            bool is_across_domains, struct strbuf *out);
 /* Append those of them that come from the account's streams. account may be NULL. */
 void setup_stream_subjects(enum setup_role role, const struct setup_account *account,
                            struct strbuf *out);

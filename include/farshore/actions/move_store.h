@@ -27,9 +27,10 @@ enum fs_status move_store_read(struct api *api, const char *region, struct strbu
 enum fs_status move_store_write(struct api *api, const struct permit *permit, const char *region,
                                 struct json_span moves, struct err *err);
 
-/* A stream and its mirror. The caller fills in the first four members, and zeroes the rest. */
+/* A stream and its mirror. The caller fills in the first five members, and zeroes the rest. */
 struct move_pair {
-    const char *region; /* whose connection to use */
+    const char *region;        /* whose connection to use */
+    const char *stream_region; /* across domains: that of `stream`, if not `region`; else NULL */
     const char *account_key, *stream, *mirror;
     struct move_side stream_now, mirror_now; /* their texts are in `texts` */
     struct strbuf texts[4];

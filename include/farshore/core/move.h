@@ -81,4 +81,9 @@ bool move_is_being_filled(struct json_span config);
 enum move_stage move_stage_of(const struct move_side *target, const struct move_side *source,
                               const char *source_name, const char *region);
 
+/* The stage of a swap across JetStream domains, where each stream is in its own. MOVE_SWAPPED includes
+ * a target that has stopped mirroring and has no subjects yet. */
+enum move_stage move_stage_across(const struct move_side *target, const struct move_side *source,
+                                  const char *source_name);
+
 #endif

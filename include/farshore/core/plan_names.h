@@ -98,7 +98,9 @@
     STEP_KIND(DO_ATTACH, attach, "ATTACH")                                                         \
     STEP_KIND(DO_REPAIR, repair, "REPAIR")                                                         \
     STEP_KIND(DO_UNMIRROR, unmirror, "UNMIRROR")                                                   \
-    STEP_KIND(DO_PURGE, purge, "PURGE")
+    STEP_KIND(DO_PURGE, purge, "PURGE")                                                            \
+    STEP_KIND(DO_HANDOVER, handover, "HANDOVER")                                                   \
+    STEP_KIND(DO_KICK, kick, "KICK")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -51,6 +51,8 @@
  *              settings in `body`
  *   UNMIRROR   STREAM.INFO: `stream` is not a mirror, and has a leader
  *   PURGE      `stream` has no message before the `seq` of `body` that matches its `filter`
+ *   HANDOVER   `stream` has the consumers in `body`, each at the floor of the paused one of `expect`
+ *   KICK       no client of the accounts in `body` has come back to its domain, or PLAN_WAIT_S is over
  *   FLIP       the provider `expect` and all its name servers return the records' `after` values
  *
  * Named values: outside JSON strings, {name} in a body is a placeholder for one JSON value, as in
@@ -121,6 +123,16 @@ struct plan_value {
 #define PLAN_PROMOTED_FROM "promoted_from"     /* a promotion: the region and the name of the */
 #define PLAN_PROMOTED_ORIGIN "promoted_origin" /* origin, for its record (promoted.h) */
 #define PLAN_WRITER "writer" /* FENCE: the other region's stream, which has the writes */
+
+/* Across domains: the JetStream domain that a STREAM.INFO of `stream`, or of `expect`, must name. */
+#define PLAN_DOMAIN "domain"
+#define PLAN_EXPECT_DOMAIN "expect_domain"
+#define PLAN_WAIT_S "wait_s" /* KICK: for how long clients may still use the old address */
+/* HANDOVER pauses the old consumers until this time, by which a later plan tells that pause from an owner's. */
+#define PLAN_HANDED_OVER "2200-01-01T00:00:00Z"
+/* Metadata keys on a fenced queue: how far its messages were copied to the stream that replaced it. */
+#define PLAN_COPIED_SEQ "farshore.copied_seq"
+#define PLAN_COPIED_NS "farshore.copied_ns"
 
 /* Streams with sources, and the other copies of an origin. */
 #define PLAN_COPIES "copies"           /* FILL, and a move record: those copies */

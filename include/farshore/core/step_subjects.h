@@ -39,6 +39,7 @@ struct step_subjects {
     bool probes;                     /* it sends a write probe to the step's `subject` */
     bool republishes;                /* it publishes messages to the stream's own subjects */
     bool deletes_stream;
+    bool is_only_across_domains; /* a super-cluster's logins do not need it */
 
     /* For `check`, which has no plan: the sets of subject_role that the step acts on. */
     unsigned failover; /* in every failover */

@@ -58,6 +58,7 @@ struct executor {
     size_t timeouts;     /* lanes that timed out since a step last succeeded */
     size_t halted;       /* the step whose failure keeps further batches from starting; RUN_NONE */
     bool has_left_dns;   /* a flip was left out because a stream or a Kubernetes step failed */
+    bool has_left_clients; /* a KICK was left out; written only between stages */
     struct run_kube kube;
 
     pthread_mutex_t announce_mutex;

@@ -9,7 +9,8 @@
  *        be deleted and not yet restored; it is then recreated as a mirror.
  * Rules: the fence stays if its region is dead or the promotion succeeded after all. It also stays
  *        if the origin has no leader: the region may have just died, and a failover starts with
- *        that fence.
+ *        that fence. Across JetStream domains no server refuses a second writer, so it also stays
+ *        once the mirror may have stopped mirroring.
  * See:   run_schedule.c; docs/OPERATIONS.md "Switchover"
  */
 #include <stdio.h>
@@ -297,7 +298,8 @@ static struct step_ctx ctx_of_copy(struct executor *exec, size_t fence,
 static bool origin_has_leader(struct executor *exec, size_t index, struct plan_step *fence)
 {
     const char *const own = fence->region;
-    const char *beside = api_route_beside(exec->options->api, own);
+    const char *beside =
+        api_has_domains(exec->options->api) ? NULL : api_route_beside(exec->options->api, own);
     int64_t until_ns = clock_mono_ns() + ROLLBACK_NS;
     struct api_reply reply = {0};
     enum step_check checked = STEP_CHECK_NO_RESPONSE;
@@ -312,6 +314,49 @@ static bool origin_has_leader(struct executor *exec, size_t index, struct plan_s
     }
     api_reply_end(&reply);
     return checked == STEP_CHECK_YES;
+}
+
+/* Across domains: is the drained stream still a mirror? If it is silent, this process must have run
+ * all of the stream's steps, and none after the one that ends the mirroring. */
+static bool is_still_mirror(struct executor *exec, size_t fence, size_t stopped)
+{
+    const struct run_options *options = exec->options;
+    const struct plan_step *drain = find_drain(options, fence, options->step_count);
+    struct api_reply reply = {0};
+    if (drain == NULL || drain->expect_region == NULL) {
+        return true;
+    }
+    struct step_ctx ctx = executor_step_ctx(exec, (size_t)(drain - options->steps));
+    enum step_check checked = step_query_expected(&ctx, &reply);
+    bool is_mirror = json_has(json_span_buf(&reply.body), "config.mirror");
+    api_reply_end(&reply);
+    if (checked != STEP_CHECK_NO_RESPONSE) {
+        return checked == STEP_CHECK_NO || is_mirror;
+    }
+    return options->logged == NULL &&
+           (&options->steps[stopped] <= drain || options->steps[stopped].kind == DO_UNMIRROR);
+}
+
+/* True, with the reason in note, if the fence stays. back: the fence step. */
+static bool keeps_fence(struct executor *exec, size_t fence, size_t stopped, struct plan_step *back,
+                        char note[ERR_TEXT_BYTES])
+{
+    if (!is_still_mirror(exec, fence, stopped)) {
+        (void)snprintf(
+            note, ERR_TEXT_BYTES,
+            "; WRITES TO %.100s ARE FAILING: its mirror may be half promoted, so it stays "
+            "fenced. Continue with --resume",
+            back->stream);
+        return true;
+    }
+    if (!origin_has_leader(exec, fence, back)) {
+        (void)snprintf(
+            note, ERR_TEXT_BYTES,
+            "; WRITES TO %.100s ARE FAILING: the stream does not respond. It %s", back->stream,
+            fence < stopped ? "stays fenced, as a failover requires" : "may not be fenced");
+        return true;
+    }
+    return false;
 }
 
 enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_sent,
@@ -329,12 +374,7 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
         return ROLLBACK_DONE;
     }
     struct plan_step back = options->steps[fence];
-    if (!origin_has_leader(exec, fence, &back)) {
-        (void)snprintf(note, ERR_TEXT_BYTES,
-                       "; WRITES TO %.100s ARE FAILING: the stream does not respond. It %s",
-                       options->steps[fence].stream,
-                       fence < stopped ? "stays fenced, as a failover requires"
-                                       : "may not be fenced");
+    if (keeps_fence(exec, fence, stopped, &back, note)) {
         return ROLLBACK_FAILED;
     }
     back.kind = DO_UNFENCE;

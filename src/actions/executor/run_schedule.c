@@ -130,6 +130,14 @@ static void skip(struct executor *exec, size_t index)
     }
 }
 
+/* The steps after a KICK delete streams, which would end the subscriptions of their clients. */
+static void note_left_out(struct executor *exec, size_t index)
+{
+    if (exec->options->steps[index].kind == DO_KICK) {
+        exec->has_left_clients = true;
+    }
+}
+
 static void run_batch(struct executor *exec, const struct run_batch *batch, bool is_halted)
 {
     const struct run_options *options = exec->options;
@@ -139,9 +147,11 @@ static void run_batch(struct executor *exec, const struct run_batch *batch, bool
         }
         if (run_is_skipped(options, i)) {
             skip(exec, i);
+            note_left_out(exec, i);
         } else if (is_passed_over(exec, i) || lane_of(exec, i)->stopped != RUN_NONE) {
-            continue;
-        } else if (is_halted || options->is_aborting || run_is_stopping(exec)) {
+            note_left_out(exec, i);
+        } else if (is_halted || exec->has_left_clients || options->is_aborting ||
+                   run_is_stopping(exec)) {
             leave_unstarted(exec, i);
         } else {
             struct run_step_result result;

@@ -15,6 +15,7 @@
 #include "farshore/actions/move_store.h"
 #include "farshore/actions/run_takeover.h"
 #include "farshore/base/text.h"
+#include "farshore/core/promoted.h"
 
 struct settle_ctx {
     struct journal *journal;
@@ -31,6 +32,8 @@ struct lane {
     size_t first;
     char interim[STREAM_NAME_BYTES]; /* "": the servers move the pair */
     const char *goal;                /* the stream's destination region */
+    /* Across domains: a step whose `stream` ends as the writer, or in a demotion as the mirror. */
+    const struct plan_step *target;
 };
 
 static void set_state(struct settle_ctx *ctx, size_t index, enum step_state state, const char *text)
@@ -110,6 +113,69 @@ static void settle_detached(struct settle_ctx *ctx, const struct lane *lane,
     }
 }
 
+static bool is_on_target(const struct lane *lane, const struct plan_step *step)
+{
+    return text_equal(step->stream, lane->target->stream) &&
+           text_equal(step->region, lane->target->region);
+}
+
+/* The kind of the last step on the target that its pair has passed; PLAN_KINDS if none. */
+static enum plan_kind find_passed(const struct lane *lane, const struct move_pair *pair)
+{
+    struct json_span config = json_span_text(pair->stream_now.config);
+    struct promoted record;
+    enum move_stage stage = move_stage_across(&pair->stream_now, &pair->mirror_now, pair->mirror);
+    if (stage == MOVE_ERASED || stage == MOVE_COPYING) {
+        return DO_REMOVE;
+    }
+    if (stage < MOVE_SWAPPED || lane->target->kind == DO_REMOVE) {
+        return PLAN_KINDS;
+    }
+    /* Without the record it may be the old origin, whose successor an operator has fenced. */
+    return move_is_half_restored(config)                             ? DO_UNMIRROR
+           : stage == MOVE_REMOVED || promoted_read(config, &record) ? DO_PROMOTE
+                                                                     : PLAN_KINDS;
+}
+
+/* Consumer steps may have been postponed, and are safe to repeat. */
+static void settle_swap(struct settle_ctx *ctx, const struct lane *lane,
+                        const struct move_pair *pair)
+{
+    enum plan_kind passed = find_passed(lane, pair);
+    size_t last = lane->first;
+    while (last != RUN_NONE &&
+           !(ctx->steps[last].kind == passed && is_on_target(lane, &ctx->steps[last]))) {
+        last = next_of(ctx, last);
+    }
+    for (size_t i = lane->first; last != RUN_NONE && i <= last; i = next_of(ctx, i)) {
+        if (!step_kind_has(ctx->steps[i].kind, STEP_CREATES_CONSUMER)) {
+            set_done(ctx, i);
+        }
+    }
+}
+
+/* True if the lane replaces a stream with a mirror of one in another domain. */
+static bool describe_swap(const struct settle_ctx *ctx, struct lane *lane, struct move_pair *pair)
+{
+    const struct plan_step *removal = NULL, *promotion = NULL;
+    for (size_t i = lane->first; i != RUN_NONE; i = next_of(ctx, i)) {
+        const struct plan_step *step = &ctx->steps[i];
+        removal = step->kind == DO_REMOVE && step->expect_region != NULL ? step : removal;
+        promotion = step->kind == DO_PROMOTE ? step : promotion;
+    }
+    if (removal == NULL || (promotion == NULL && plan_step_value(removal, PLAN_COMPARES) != NULL)) {
+        return false;
+    }
+    lane->target = promotion != NULL ? promotion : removal;
+    *pair =
+        (struct move_pair){.region = promotion != NULL ? removal->region : removal->expect_region,
+                           .stream_region = lane->target->region,
+                           .account_key = plan_step_key(removal),
+                           .stream = lane->target->stream,
+                           .mirror = promotion != NULL ? removal->stream : removal->expect};
+    return pair->stream != NULL && pair->mirror != NULL;
+}
+
 /* Fill in lane and pair. False if the lane's steps cannot undo one another. */
 static bool describe_lane(const struct settle_ctx *ctx, struct lane *lane, struct move_pair *pair)
 {
@@ -130,7 +196,7 @@ static bool describe_lane(const struct settle_ctx *ctx, struct lane *lane, struc
             return pair->stream != NULL;
         }
     }
-    return false;
+    return describe_swap(ctx, lane, pair);
 }
 
 static void settle_pairs(struct settle_ctx *ctx, struct api *api)
@@ -147,7 +213,9 @@ static void settle_pairs(struct settle_ctx *ctx, struct api *api)
     }
     move_pairs_query(api, pairs, count);
     for (size_t i = 0; i < count; i++) {
-        (lanes[i].interim[0] != '\0' ? settle_reclaim : settle_detached)(ctx, &lanes[i], &pairs[i]);
+        (lanes[i].target != NULL       ? settle_swap
+         : lanes[i].interim[0] != '\0' ? settle_reclaim
+                                       : settle_detached)(ctx, &lanes[i], &pairs[i]);
     }
     move_pairs_end(pairs, count);
     free(pairs);

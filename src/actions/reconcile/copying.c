@@ -51,6 +51,8 @@ struct copying *copying_new(const struct copying_options *options)
         (void)tail_mirror_name(options->successor, copying->old_tail);
         strbuf_init(&copying->config, alloc_heap());
         strbuf_init(&copying->headers, alloc_heap());
+        strbuf_init(&copying->own_config, alloc_heap());
+        strbuf_init(&copying->consumers, alloc_heap());
         copying->reported_ns = clock_mono_ns();
     }
     return copying;
@@ -69,12 +71,14 @@ struct copying *copying_for_step(const struct plan_step *step, const struct copy
     options.recorded_in = is_recorded ? mirror : NULL;
     options.imports = plan_step_value(step, PLAN_IMPORTS);
     options.stream = options.imports != NULL ? step->expect : step->stream;
-    options.region = home;
+    options.is_across_domains = step->expect_region != NULL;
+    options.region = options.is_across_domains ? step->region : home;
     options.successor = step->expect;
-    options.successor_region = step->region;
+    options.successor_region = options.is_across_domains ? step->expect_region : step->region;
     options.successor_seq = json_u64(json_span_text(plan_step_value(step, PLAN_SUCCESSOR_SEQ)), "");
     options.is_tail_mirror = step->kind == DO_COPY && plan_step_value(step, PLAN_TAIL) != NULL;
-    options.reads_queues = step_kind_has(step->kind, STEP_DELETES_ORIGIN);
+    options.reads_queues =
+        options.is_across_domains || step_kind_has(step->kind, STEP_DELETES_ORIGIN);
     return copying_new(&options);
 }
 
@@ -84,6 +88,8 @@ void copying_free(struct copying *copying)
         copying_forget(copying);
         strbuf_destroy(&copying->config);
         strbuf_destroy(&copying->headers);
+        strbuf_destroy(&copying->own_config);
+        strbuf_destroy(&copying->consumers);
         free(copying);
     }
 }
@@ -257,10 +263,13 @@ static enum fs_status add_own(struct copying *copying, const struct stream_messa
     const struct copying_options *options = &copying->options;
     uint64_t seq = options->is_tail_mirror ? tail_origin_seq(message) : message->seq;
     bool is_trusted = copying->is_successor_queue || options->assumed != NULL;
-    const struct copy_mark mark = {.origin_seq = seq,
-                                   .is_expired = is_expired(copying, message),
-                                   .is_there =
-                                       is_trusted && tail_record_covers(&copying->record, seq)};
+    bool is_recorded = copying->is_successor_queue && seq <= copying->progress.seq &&
+                       message->at_ns <= copying->progress.at_ns;
+    copying->newest_ns = message->at_ns > copying->newest_ns ? message->at_ns : copying->newest_ns;
+    const struct copy_mark mark = {
+        .origin_seq = seq,
+        .is_expired = is_expired(copying, message),
+        .is_there = is_recorded || (is_trusted && tail_record_covers(&copying->record, seq))};
     enum fs_status status = copying_identify(copying, dated, err);
     status = status == ST_OK ? copy_index_add(copying->index, dated, err) : status;
     if (status == ST_OK) {
@@ -298,6 +307,10 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
     if ((!copying_is_of_deleted(copying) && replayed_take(copying->replayed, message)) ||
         copy_is_by_server(message) || is_sourced(copying, message)) {
         copying->by_server++;
+        return ST_OK;
+    }
+    if (queue_is_finished(json_span_buf(&copying->consumers), message)) {
+        copying->finished++;
         return ST_OK;
     }
     return add_own(copying, message, &dated, err);
@@ -474,15 +487,19 @@ static enum fs_status read_new(struct copying *copying, uint64_t successor_last,
 enum fs_status copying_compare(struct copying *copying, struct err *err)
 {
     const struct copying_options *options = &copying->options;
-    struct stream_info own = {0}, successors = {.config = &copying->config};
-    copying->read_region = bulk_payload(options->api, options->region) > 0
-                               ? options->region
-                               : options->successor_region;
+    struct stream_info own = {.config = &copying->own_config},
+                       successors = {.config = &copying->config};
+    copying->read_region =
+        options->is_across_domains || bulk_payload(options->api, options->region) > 0
+            ? options->region
+            : options->successor_region;
     enum fs_status status = query_own(copying, &own, err);
     status = status == ST_OK ? query_record(copying, err) : status;
-    status = status == ST_OK ? query_info(copying, options->successor_region, options->successor,
-                                          copying_is_of_deleted(copying), &successors, err)
-                             : status;
+    status = status == ST_OK
+                 ? query_info(copying, options->successor_region, options->successor,
+                              copying_is_of_deleted(copying) || options->is_across_domains,
+                              &successors, err)
+                 : status;
     if (status == ST_OK && successors.is_mirror) {
         status = err_set(err, ST_REFUSED, "%s is a mirror: nothing can be written to it",
                          options->successor);
@@ -491,6 +508,11 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
         !(copying->is_fenced && own.is_fenced)) {
         /* not fenced: new messages may match skipped ones of the successor */
         copying_forget(copying);
+    }
+    if (status == ST_OK && options->is_across_domains) {
+        copying->progress = queue_progress_read(json_span_buf(&copying->own_config));
+        status =
+            copying->index == NULL ? copying_begin_across(copying, !own.keeps_all, err) : ST_OK;
     }
     if (status == ST_OK && copying->index == NULL) {
         status = begin(copying, &own, &successors, err);
@@ -546,6 +568,8 @@ void copying_state(const struct copying *copying, struct copying_state *out)
                                   .renamed = copying->renamed,
                                   .is_refused_by_config = copying->is_refused_by_config,
                                   .held = copying->state,
+                                  .finished = copying->finished,
+                                  .boundary = copying->boundary,
                                   .read = copying->read};
     if (copying->index != NULL) {
         copy_index_count(copying->index, &out->counts);

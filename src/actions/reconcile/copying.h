@@ -14,11 +14,13 @@
 #include <stdatomic.h>
 
 #include "actions/stream/stream_state.h"
+#include "boundary.h"
 #include "copy_index.h"
 #include "farshore/actions/api.h"
 #include "farshore/core/plan_recovery.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/tail_record.h"
+#include "queue_progress.h"
 
 #define COPYING_REGION_BYTES 64
 
@@ -32,6 +34,8 @@ struct copying_options {
     const char *recorded_in; /* the mirror that may have the record of the tail; or NULL */
     const struct tail_record *assumed; /* the record after an earlier step that has not run */
     bool reads_queues; /* allow a `stream` that deletes consumed messages; copy what is left */
+    /* The regions are JetStream domains. successor_seq is then found (boundary.h), and queues are copied. */
+    bool is_across_domains;
     const atomic_bool *is_stopping; /* set: stop between two messages; NULL never */
     void (*on_status)(void *context, const char *text); /* progress, each second; may be NULL */
     void *context;
@@ -77,6 +81,10 @@ struct copying_state {
     struct tail_record record, goal; /* with what is copied now, and with all that can be */
     bool is_record_stale;            /* the mirror has to be given `record` */
     struct plan_recovery recovery;   /* what is still missing at the goal */
+    uint64_t finished;        /* not in counts: a fenced queue's consumers acknowledged them */
+    struct boundary boundary; /* across domains */
+    struct queue_progress progress; /* with what is copied now */
+    bool is_progress_stale;         /* the fenced stream has to be given `progress` */
 };
 void copying_state(const struct copying *copying, struct copying_state *out);
 

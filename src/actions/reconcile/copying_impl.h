@@ -36,6 +36,12 @@ struct copying {
     bool is_full;              /* a tail mirror that has dropped its oldest messages */
     bool has_sources;          /* the old stream takes messages from other streams */
     struct tail_filter filter; /* of a tail mirror */
+    /* Across domains: */
+    struct boundary boundary;
+    struct strbuf own_config, consumers; /* of the fenced stream; consumers only of a queue */
+    struct queue_progress progress;      /* as own_config has it, if the successor is a queue */
+    int64_t newest_ns;                   /* of the indexed messages */
+    uint64_t finished;
 };
 
 /* Reads the fenced stream, its imported folders, or the successor. */
@@ -62,6 +68,9 @@ struct stream_state copying_imported(const struct copying *copying, bool *is_who
 
 /* Fill in the members of out that are about the record of the tail. */
 void copying_account(const struct copying *copying, struct copying_state *out);
+
+/* Across domains, before the first comparison: find the boundary, and a fenced queue's consumers. */
+enum fs_status copying_begin_across(struct copying *copying, bool is_queue, struct err *err);
 
 /* Report progress, at most once a second. */
 void copying_report_progress(struct copying *copying, const char *what, uint64_t done,

@@ -91,12 +91,36 @@ static bool is_same_record(const struct tail_record *a, const struct tail_record
            a->mirrored_first == b->mirrored_first && a->mirrored_last == b->mirrored_last;
 }
 
+enum fs_status copying_begin_across(struct copying *copying, bool is_queue, struct err *err)
+{
+    struct copying_options *options = &copying->options;
+    const struct boundary_side fenced = {options->region, options->stream};
+    const struct boundary_side successor = {options->successor_region, options->successor};
+    bool is_named = false; /* a consumer without a leader counts as having acknowledged nothing */
+    enum fs_status status =
+        boundary_find(options->api, &fenced, &successor, &copying->boundary, err);
+    options->successor_seq = copying->boundary.seq;
+    copying->finished = 0;
+    strbuf_reset(&copying->consumers);
+    return status == ST_OK && is_queue
+               ? api_list_consumers(options->api, options->region, options->stream,
+                                    &copying->consumers, &is_named, err)
+               : status;
+}
+
 void copying_account(const struct copying *copying, struct copying_state *out)
 {
+    uint64_t next = copy_index_next(copying->index, 0);
+    if (copying->options.is_across_domains && copying->is_successor_queue &&
+        out->counts.there > 0) {
+        out->progress =
+            (struct queue_progress){next > 0 ? next - 1 : copying->stream_read, copying->newest_ns};
+        out->is_progress_stale = out->progress.seq != copying->progress.seq ||
+                                 out->progress.at_ns != copying->progress.at_ns;
+    }
     if (!copying_is_of_deleted(copying)) {
         return;
     }
-    uint64_t next = copy_index_next(copying->index, 0);
     out->goal = record_after(copying, true, 0);
     out->record =
         next == 0 ? out->goal

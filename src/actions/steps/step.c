@@ -15,6 +15,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/stream_ref.h"
 
 #define MIRROR_MSG_SIZE_TOO_SMALL 10030
 #define INVALID_CONFIG 10052
@@ -112,31 +113,11 @@ enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct e
     return status;
 }
 
-enum step_check step_query_stream(struct step_ctx *ctx, const char *stream, struct api_reply *reply)
-{
-    char subject[NATS_SUBJECT_BYTES];
-    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", stream);
-    return step_query(ctx, subject, NULL, reply);
-}
-
-enum step_check step_query_state(struct step_ctx *ctx, const char *stream, struct stream_state *out)
-{
-    struct api_reply reply = {0};
-    enum step_check checked = step_query_stream(ctx, stream, &reply);
-    if (checked == STEP_CHECK_YES &&
-        !stream_state_read(json_get(json_span_buf(&reply.body), "state"), out)) {
-        text_copy(ctx->text, sizeof(ctx->text), "STREAM.INFO returned no state");
-        checked = STEP_CHECK_NO_RESPONSE;
-    }
-    api_reply_end(&reply);
-    return checked;
-}
-
-static enum step_check send_query(struct step_ctx *ctx, const char *subject, const char *body,
-                                  bool is_shared, struct api_reply *reply)
+static enum step_check send_query(struct step_ctx *ctx, const char *region, const char *subject,
+                                  const char *body, bool is_shared, struct api_reply *reply)
 {
     struct err err = {0};
-    const struct api_request request = {.region = ctx->step->region,
+    const struct api_request request = {.region = region,
                                         .is_system = ctx->step->account == NULL,
                                         .subject = subject,
                                         .body = body,
@@ -159,7 +140,76 @@ static enum step_check send_query(struct step_ctx *ctx, const char *subject, con
 enum step_check step_query(struct step_ctx *ctx, const char *subject, const char *body,
                            struct api_reply *reply)
 {
-    return send_query(ctx, subject, body, false, reply);
+    return send_query(ctx, ctx->step->region, subject, body, false, reply);
+}
+
+enum step_check step_query_in(struct step_ctx *ctx, const char *region, const char *subject,
+                              struct api_reply *reply)
+{
+    return send_query(ctx, region, subject, NULL, false, reply);
+}
+
+/* domain: the JSON string that the reply must have, or NULL. A region's URL may lead to the other
+ * region, where a stream of the same name would be mistaken for this one. */
+static enum step_check query_info(struct step_ctx *ctx, const char *region, const char *domain,
+                                  const char *stream, struct api_reply *reply)
+{
+    char subject[NATS_SUBJECT_BYTES], wanted[STREAM_NAME_BYTES] = "";
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", stream);
+    enum step_check checked = send_query(ctx, region, subject, NULL, false, reply);
+    if (checked == STEP_CHECK_YES && domain != NULL &&
+        !(json_get_text(json_span_text(domain), "", wanted, sizeof(wanted)) &&
+          json_is_text(json_span_buf(&reply->body), "domain", wanted))) {
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "the connection to %.100s does not lead to the JetStream domain %.100s: "
+                       "check that region's URLs",
+                       region, wanted);
+        return STEP_CHECK_NO_RESPONSE;
+    }
+    return checked;
+}
+
+enum step_check step_query_stream(struct step_ctx *ctx, const char *stream, struct api_reply *reply)
+{
+    return query_info(ctx, ctx->step->region, plan_step_value(ctx->step, PLAN_DOMAIN), stream,
+                      reply);
+}
+
+const char *step_expect_region(const struct plan_step *step)
+{
+    return step->expect_region != NULL ? step->expect_region : step->region;
+}
+
+enum step_check step_query_expected(struct step_ctx *ctx, struct api_reply *reply)
+{
+    const struct plan_step *step = ctx->step;
+    return query_info(ctx, step_expect_region(step), plan_step_value(step, PLAN_EXPECT_DOMAIN),
+                      step->expect, reply);
+}
+
+/* Ends the reply. */
+static enum step_check read_state(struct step_ctx *ctx, enum step_check checked,
+                                  struct api_reply *reply, struct stream_state *out)
+{
+    if (checked == STEP_CHECK_YES &&
+        !stream_state_read(json_get(json_span_buf(&reply->body), "state"), out)) {
+        text_copy(ctx->text, sizeof(ctx->text), "STREAM.INFO returned no state");
+        checked = STEP_CHECK_NO_RESPONSE;
+    }
+    api_reply_end(reply);
+    return checked;
+}
+
+enum step_check step_query_state(struct step_ctx *ctx, const char *stream, struct stream_state *out)
+{
+    struct api_reply reply = {0};
+    return read_state(ctx, step_query_stream(ctx, stream, &reply), &reply, out);
+}
+
+enum step_check step_query_expected_state(struct step_ctx *ctx, struct stream_state *out)
+{
+    struct api_reply reply = {0};
+    return read_state(ctx, step_query_expected(ctx, &reply), &reply, out);
 }
 
 enum step_check step_query_listed(struct step_ctx *ctx, const char *subject)
@@ -173,8 +223,9 @@ enum step_check step_query_listed(struct step_ctx *ctx, const char *subject)
         json_text_if_any(&out, "subject", subject);
         json_uint(&out, "offset", offset);
         json_close(&out, '}');
-        bool is_answered = !body.has_failed && send_query(ctx, "$JS.API.STREAM.NAMES", body.text,
-                                                          true, &reply) == STEP_CHECK_YES;
+        bool is_answered =
+            !body.has_failed && send_query(ctx, ctx->step->region, "$JS.API.STREAM.NAMES",
+                                           body.text, true, &reply) == STEP_CHECK_YES;
         struct json_span page = json_span_buf(&reply.body);
         uint64_t limit = json_u64(page, "limit");
         checked = !is_answered || limit == 0 ? STEP_CHECK_NO_RESPONSE
@@ -193,8 +244,8 @@ enum fs_status step_await_record(struct step_ctx *ctx, struct err *err)
     return ctx->await_record != NULL ? ctx->await_record(ctx->executor, err) : ST_OK;
 }
 
-enum step_check step_has_copied(struct step_ctx *ctx, const char *source, uint64_t copied,
-                                uint64_t goal)
+static enum step_check has_copied(struct step_ctx *ctx, const char *region, const char *source,
+                                  uint64_t copied, uint64_t goal)
 {
     struct stored_message next;
     struct api_reply reply = {0};
@@ -203,13 +254,24 @@ enum step_check step_has_copied(struct step_ctx *ctx, const char *source, uint64
         return STEP_CHECK_YES;
     }
     enum fs_status status =
-        stored_message_query(ctx->api, ctx->step->region, source, copied + 1, &reply, &next, &err);
+        stored_message_query(ctx->api, region, source, copied + 1, &reply, &next, &err);
     api_reply_end(&reply);
     if (status != ST_OK && status != ST_END) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
         return STEP_CHECK_NO_RESPONSE;
     }
     return status == ST_END || next.seq > goal ? STEP_CHECK_YES : STEP_CHECK_NO;
+}
+
+enum step_check step_has_copied(struct step_ctx *ctx, const char *source, uint64_t copied,
+                                uint64_t goal)
+{
+    return has_copied(ctx, ctx->step->region, source, copied, goal);
+}
+
+enum step_check step_has_copied_expected(struct step_ctx *ctx, uint64_t copied, uint64_t goal)
+{
+    return has_copied(ctx, step_expect_region(ctx->step), ctx->step->expect, copied, goal);
 }
 
 /* Compares decoded strings, because servers escape ">" and other writers do not. */

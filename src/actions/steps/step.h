@@ -109,6 +109,10 @@ enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct e
 enum step_check step_query(struct step_ctx *ctx, const char *subject, const char *body,
                            struct api_reply *reply);
 
+/* The same in another region, without a body. */
+enum step_check step_query_in(struct step_ctx *ctx, const char *region, const char *subject,
+                              struct api_reply *reply);
+
 /* Does STREAM.NAMES list the step's stream? subject filters the list and may be NULL. Concurrent
  * steps share the request. */
 enum step_check step_query_listed(struct step_ctx *ctx, const char *subject);
@@ -124,6 +128,12 @@ enum step_check step_query_state(struct step_ctx *ctx, const char *stream,
 enum step_check step_query_stream(struct step_ctx *ctx, const char *stream,
                                   struct api_reply *reply);
 
+/* The same for the stream `expect`, which across domains is in another region and may have the same name. */
+enum step_check step_query_expected(struct step_ctx *ctx, struct api_reply *reply);
+enum step_check step_query_expected_state(struct step_ctx *ctx, struct stream_state *out);
+/* That region. */
+const char *step_expect_region(const struct plan_step *step);
+
 /* Wait until the servers have the record of the stream's move (core/move.h). */
 enum fs_status step_await_record(struct step_ctx *ctx, struct err *err);
 
@@ -131,6 +141,8 @@ enum fs_status step_await_record(struct step_ctx *ctx, struct err *err);
  * `goal`? Comparing sequences is not enough, because the source's last messages may be deleted. */
 enum step_check step_has_copied(struct step_ctx *ctx, const char *source, uint64_t copied,
                                 uint64_t goal);
+/* The same for the source `expect`. */
+enum step_check step_has_copied_expected(struct step_ctx *ctx, uint64_t copied, uint64_t goal);
 
 /* Does the JSON array contain this string? */
 bool step_lists(struct json_span array, const char *wanted);
@@ -224,6 +236,10 @@ enum step_check step_is_untouched(struct step_ctx *ctx, uint64_t after, uint64_t
 /* Is `expect` a copy of the step's stream? Compares the timestamps of message last_seq. A stream
  * that has since consumed or replaced that message counts as a copy. */
 enum step_check step_is_copied(struct step_ctx *ctx, uint64_t last_seq);
+/* Across domains: the last sequence that the step's stream and `expect` have in common. is_successor:
+ * the step's stream has replaced `expect`, and not the reverse. */
+enum fs_status step_find_boundary(struct step_ctx *ctx, bool is_successor, uint64_t *out,
+                                  struct err *err);
 /* Refuse if the successor has less than its origin had at the promotion. */
 enum fs_status step_check_history(struct step_ctx *ctx, struct err *err);
 

@@ -27,16 +27,15 @@ static bool await_sequence(struct step_ctx *ctx, uint64_t seq)
 {
     struct stream_state copy = {0};
     int64_t until_ns = clock_mono_ns() + COPIED_NS;
-    while ((step_query_state(ctx, ctx->step->expect, &copy) != STEP_CHECK_YES ||
-            copy.last_seq < seq) &&
+    while ((step_query_expected_state(ctx, &copy) != STEP_CHECK_YES || copy.last_seq < seq) &&
            clock_mono_ns() < until_ns) {
         clock_sleep_ns(POLL_NS);
     }
     return copy.last_seq >= seq;
 }
 
-static enum fs_status purge(struct step_ctx *ctx, const char *stream, const char *parking,
-                            struct api_reply *reply, struct err *err)
+static enum fs_status purge(struct step_ctx *ctx, const char *region, const char *stream,
+                            const char *parking, struct api_reply *reply, struct err *err)
 {
     char subject[STEP_SUBJECT_BYTES];
     struct strbuf body;
@@ -45,8 +44,7 @@ static enum fs_status purge(struct step_ctx *ctx, const char *stream, const char
     json_text(&out, "filter", parking);
     json_close(&out, '}');
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.PURGE.%s", stream);
-    const struct api_request request = {
-        .region = ctx->step->region, .subject = subject, .body = body.text};
+    const struct api_request request = {.region = region, .subject = subject, .body = body.text};
     enum fs_status status = body.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : api_change(ctx->api, &ctx->right, &request, reply, err);
@@ -74,7 +72,7 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
     const struct plan_step *step = ctx->step;
     struct stored_message last;
     struct stream_state copy = {0};
-    if (step_query_state(ctx, step->expect, &copy) != STEP_CHECK_YES ||
+    if (step_query_expected_state(ctx, &copy) != STEP_CHECK_YES ||
         step_query_stream(ctx, step->stream, reply) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%s", ctx->text);
     }
@@ -114,11 +112,12 @@ static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *repl
         ending.last_seq += ending.has_marker ? 1 : 0;
     }
     if (status == ST_OK && ending.has_marker) {
-        status = await_sequence(ctx, ending.last_seq)
-                     ? purge(ctx, ctx->step->expect, parking, reply, err)
-                     : err_set(err, ST_REFUSED, "%.255s has stopped copying", ctx->step->expect);
+        status =
+            await_sequence(ctx, ending.last_seq)
+                ? purge(ctx, step_expect_region(ctx->step), ctx->step->expect, parking, reply, err)
+                : err_set(err, ST_REFUSED, "%.255s has stopped copying", ctx->step->expect);
         if (status == ST_OK && reply->outcome != OUTCOME_REFUSED && !ending.allows_ttl) {
-            status = purge(ctx, ctx->step->stream, parking, reply, err);
+            status = purge(ctx, ctx->step->region, ctx->step->stream, parking, reply, err);
         }
         if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
             return status;

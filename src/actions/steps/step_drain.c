@@ -76,6 +76,10 @@ bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_n
     json_text(&out, "account", plan_step_key(ctx->step)); /* JSZ filters by key */
     json_bool(&out, "streams", true);
     json_bool(&out, "config", true);
+    const char *domain = plan_step_value(ctx->step, PLAN_DOMAIN);
+    if (domain != NULL) { /* a link may carry the system account */
+        json_raw(&out, "domain", domain);
+    }
     if (server != NULL) {
         json_bool(&out, "exact_match", true);
         json_text(&out, "server_name", server);
@@ -177,6 +181,7 @@ enum step_check step_is_untouched(struct step_ctx *ctx, uint64_t after, uint64_t
                                        .stream = step->stream,
                                        .first = after + 1,
                                        .last = last,
+                                       .is_queue = step->expect_region != NULL, /* it may be */
                                        .is_bare = true};
     struct stream_reader *reader = NULL;
     struct stream_message message = {0};
@@ -219,12 +224,19 @@ enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state
 struct held {
     struct stream_state state;
     bool keeps_all, replaces;
+    bool is_outgrown; /* it deletes messages that its mirror in another domain keeps */
 };
 
-static enum step_check query_held(struct step_ctx *ctx, const char *stream, struct held *out)
+enum side {
+    ORIGIN,
+    MIRROR
+};
+
+static enum step_check query_held(struct step_ctx *ctx, enum side side, struct held *out)
 {
     struct api_reply reply = {0};
-    enum step_check checked = step_query_stream(ctx, stream, &reply);
+    enum step_check checked = side == MIRROR ? step_query_expected(ctx, &reply)
+                                             : step_query_stream(ctx, ctx->step->stream, &reply);
     struct json_span info = json_span_buf(&reply.body);
     if (checked == STEP_CHECK_YES && !stream_state_read(json_get(info, "state"), &out->state)) {
         text_copy(ctx->text, sizeof(ctx->text), "STREAM.INFO returned no state");
@@ -233,16 +245,23 @@ static enum step_check query_held(struct step_ctx *ctx, const char *stream, stru
     out->keeps_all = checked == STEP_CHECK_YES && json_is_text(info, "config.retention", "limits");
     out->replaces = out->keeps_all && (json_u64(info, "config.max_msgs_per_subject") > 0 ||
                                        json_is_true(info, "config.allow_rollup_hdrs"));
+    /* By its name, because a fenced object store has no subjects to tell by. */
+    out->is_outgrown = ctx->step->expect_region != NULL &&
+                       (!out->keeps_all || strncmp(ctx->step->stream, "OBJ_", 4) == 0);
     api_reply_end(&reply);
     return checked;
 }
 
 /* True if the stream has exactly other->messages messages from `first` on. */
-static bool has_count(struct step_ctx *ctx, const char *stream, uint64_t first,
+static bool has_count(struct step_ctx *ctx, enum side side, uint64_t first,
                       const struct stream_state *other, struct err *err)
 {
-    const struct stream_range range = {
-        .region = ctx->step->region, .stream = stream, .first = first, .last = other->last_seq};
+    const struct plan_step *step = ctx->step;
+    const struct stream_range range = {.region =
+                                           side == MIRROR ? step_expect_region(step) : step->region,
+                                       .stream = side == MIRROR ? step->expect : step->stream,
+                                       .first = first,
+                                       .last = other->last_seq};
     uint64_t count = 0;
     return first > other->last_seq ? other->messages == 0
                                    : stream_reader_count(ctx->api, &range, &count, err) == ST_OK &&
@@ -258,8 +277,8 @@ enum step_check step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
     enum fs_status status =
         stored_message_query(ctx->api, step->region, step->stream, last_seq, &reply, &ours, &err);
     if (status == ST_OK) {
-        status = stored_message_query(ctx->api, step->region, step->expect, ours.seq, &reply,
-                                      &theirs, &err);
+        status = stored_message_query(ctx->api, step_expect_region(step), step->expect, ours.seq,
+                                      &reply, &theirs, &err);
     }
     api_reply_end(&reply);
     if (status != ST_OK && status != ST_END) {
@@ -290,17 +309,21 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
     if (plan_step_value(step, PLAN_INTERIM) != NULL) {
         return step_is_copied(ctx, mirror->state.last_seq) == STEP_CHECK_YES;
     }
+    if (origin->is_outgrown) {
+        return origin->state.messages == 0 || (mirror->state.messages >= origin->state.messages &&
+                                               mirror->state.first_seq <= origin->state.first_seq);
+    }
     if (origin->state.first_seq == mirror->state.first_seq || !origin->keeps_all ||
         !mirror->keeps_all) {
         return origin->state.messages == mirror->state.messages;
     }
     if (origin->state.first_seq > mirror->state.first_seq) {
-        return has_count(ctx, step->expect, origin->state.first_seq, &origin->state, err);
+        return has_count(ctx, MIRROR, origin->state.first_seq, &origin->state, err);
     }
     /* The count is valid only if the origin has not expired more than the mirror meanwhile. */
     return origin->state.first_seq >= state_of(ctx)->mirror_first &&
-           has_count(ctx, step->stream, mirror->state.first_seq, &mirror->state, err) &&
-           query_held(ctx, step->stream, &again) == STEP_CHECK_YES &&
+           has_count(ctx, ORIGIN, mirror->state.first_seq, &mirror->state, err) &&
+           query_held(ctx, ORIGIN, &again) == STEP_CHECK_YES &&
            again.state.first_seq <= mirror->state.first_seq;
 }
 
@@ -363,13 +386,13 @@ static enum step_check check_before_fence(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct held origin = {0}, mirror = {0};
-    enum step_check checked = query_held(ctx, step->stream, &origin);
-    checked = checked == STEP_CHECK_YES ? query_held(ctx, step->expect, &mirror) : checked;
+    enum step_check checked = query_held(ctx, ORIGIN, &origin);
+    checked = checked == STEP_CHECK_YES ? query_held(ctx, MIRROR, &mirror) : checked;
     if (checked != STEP_CHECK_YES) {
         return checked;
     }
     bool is_reported = origin.state.first_seq == mirror.state.first_seq &&
-                       mirror.state.messages > 0 &&
+                       mirror.state.messages > 0 && !origin.is_outgrown &&
                        (!origin.replaces || origin.state.last_seq == mirror.state.last_seq);
     int64_t more = holes(&origin.state) - holes(&mirror.state);
     if (is_reported && more != 0) {
@@ -390,8 +413,8 @@ static enum step_check check_drained(struct step_ctx *ctx)
     struct held origin = {0}, mirror = {0};
     struct err err = {0};
     enum step_check checked = drain->is_shown ? STEP_CHECK_YES : check_fence(ctx);
-    checked = checked == STEP_CHECK_YES ? query_held(ctx, step->stream, &origin) : checked;
-    checked = checked == STEP_CHECK_YES ? query_held(ctx, step->expect, &mirror) : checked;
+    checked = checked == STEP_CHECK_YES ? query_held(ctx, ORIGIN, &origin) : checked;
+    checked = checked == STEP_CHECK_YES ? query_held(ctx, MIRROR, &mirror) : checked;
     if (checked != STEP_CHECK_YES) {
         return checked;
     }

@@ -14,6 +14,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "actions/reconcile/boundary.h"
 #include "actions/stream/bucket.h"
 #include "actions/stream/stream_reader.h"
 #include "farshore/base/clock.h"
@@ -30,6 +31,12 @@ struct history {
     bool keeps_newest; /* a bucket or rollup stream */
     bool has_limit;    /* max_msgs_per_subject: a new message may push out an old one */
     bool is_objects;   /* an object store, which purges replaced chunks */
+    bool is_queue;     /* it deletes consumed messages, so it has no history */
+};
+
+enum side {
+    ORIGIN,
+    SUCCESSOR
 };
 
 /* True if the oldest message is within 10 % of max_age. */
@@ -54,14 +61,18 @@ static void read_limits(struct json_span info, struct history *out)
         config_is_bucket(config.text, config.length) || json_is_true(config, "allow_rollup_hdrs");
     out->has_limit = json_u64(config, "max_msgs_per_subject") > 0;
     out->is_objects = config_is_objects(config.text, config.length);
+    out->is_queue = json_is_text(config, "retention", "workqueue") ||
+                    json_is_text(config, "retention", "interest");
 }
 
-static enum fs_status query_history(struct step_ctx *ctx, const char *stream, struct history *out,
+static enum fs_status query_history(struct step_ctx *ctx, enum side side, struct history *out,
                                     struct err *err)
 {
     struct api_reply reply = {0};
     enum fs_status status = ST_OK;
-    enum step_check checked = step_query_stream(ctx, stream, &reply);
+    const char *stream = side == SUCCESSOR ? ctx->step->expect : ctx->step->stream;
+    enum step_check checked = side == SUCCESSOR ? step_query_expected(ctx, &reply)
+                                                : step_query_stream(ctx, stream, &reply);
     struct json_span info = json_span_buf(&reply.body);
     if (checked != STEP_CHECK_YES || !json_has(info, "config") ||
         !stream_state_read(json_get(info, "state"), &out->state)) {
@@ -75,11 +86,15 @@ static enum fs_status query_history(struct step_ctx *ctx, const char *stream, st
 }
 
 /* Count messages from first to last with a consumer. Concurrent writes lower the result. */
-static enum fs_status count_by_consumer(struct step_ctx *ctx, const char *stream, uint64_t first,
+static enum fs_status count_by_consumer(struct step_ctx *ctx, enum side side, uint64_t first,
                                         uint64_t last, uint64_t *out, struct err *err)
 {
-    struct stream_range range = {
-        .region = ctx->step->region, .stream = stream, .first = first, .last = last};
+    const struct plan_step *step = ctx->step;
+    struct stream_range range = {.region =
+                                     side == SUCCESSOR ? step_expect_region(step) : step->region,
+                                 .stream = side == SUCCESSOR ? step->expect : step->stream,
+                                 .first = first,
+                                 .last = last};
     uint64_t all = 0, later = 0;
     enum fs_status status = stream_reader_count(ctx->api, &range, &all, err);
     range.first = last + 1;
@@ -117,13 +132,13 @@ static enum fs_status compare_messages(struct step_ctx *ctx, const struct histor
     uint64_t since = successor->state.last_seq > last ? successor->state.last_seq - last : 0;
     uint64_t dropped = successor->has_limit ? since : 0; /* an upper bound */
     uint64_t all = 0, found = 0;
-    enum fs_status status = count_by_consumer(ctx, step->stream, first, last, &all, err);
+    enum fs_status status = count_by_consumer(ctx, ORIGIN, first, last, &all, err);
     uint64_t reported = count_by_state(&origin->state, first, last);
     all = reported > all ? reported : all; /* the counting replica may lag */
     all = all > dropped ? all - dropped : 0;
     found = count_by_state(&successor->state, first, last);
     if (status == ST_OK && found < all) {
-        status = count_by_consumer(ctx, step->expect, first, last, &found, err);
+        status = count_by_consumer(ctx, SUCCESSOR, first, last, &found, err);
     }
     return status == ST_OK ? require_count(step, "messages", found, all, err) : status;
 }
@@ -133,13 +148,14 @@ static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *e
 {
     const struct plan_step *step = ctx->step;
     struct history origin = {0}, successor = {0};
-    enum fs_status status = query_history(ctx, step->stream, &origin, err);
-    status = status == ST_OK ? query_history(ctx, step->expect, &successor, err) : status;
+    enum fs_status status = query_history(ctx, ORIGIN, &origin, err);
+    status = status == ST_OK ? query_history(ctx, SUCCESSOR, &successor, err) : status;
     uint64_t first = origin.state.first_seq;
     if (successor.is_full && successor.state.first_seq > first) {
         first = successor.state.first_seq;
     }
-    if (status != ST_OK || first > last || successor.is_objects) {
+    if (status != ST_OK || first > last || successor.is_objects ||
+        (step->expect_region != NULL && (origin.is_queue || successor.is_queue))) {
         return status;
     }
     if (successor.keeps_newest || successor.has_limit) {
@@ -151,10 +167,27 @@ static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *e
                : status;
 }
 
+enum fs_status step_find_boundary(struct step_ctx *ctx, bool is_successor, uint64_t *out,
+                                  struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    const struct boundary_side own = {step->region, step->stream};
+    const struct boundary_side other = {step_expect_region(step), step->expect};
+    struct boundary boundary = {0};
+    enum fs_status status = boundary_find(ctx->api, is_successor ? &other : &own,
+                                          is_successor ? &own : &other, &boundary, err);
+    *out = boundary.seq;
+    return status;
+}
+
 enum fs_status step_check_history(struct step_ctx *ctx, struct err *err)
 {
-    uint64_t last = json_u64(json_span_text(plan_step_value(ctx->step, PLAN_SUCCESSOR_SEQ)), "");
-    enum fs_status status = last > 0 ? compare(ctx, last, err) : ST_OK;
+    const char *planned = plan_step_value(ctx->step, PLAN_SUCCESSOR_SEQ);
+    uint64_t last = json_u64(json_span_text(planned), "");
+    enum fs_status status = planned != NULL && ctx->step->expect_region != NULL
+                                ? step_find_boundary(ctx, false, &last, err)
+                                : ST_OK;
+    status = status == ST_OK && last > 0 ? compare(ctx, last, err) : status;
     for (int i = 1; status == ST_REFUSED && i < TRIES; i++) {
         clock_sleep_ns(RETRY_NS);
         status = compare(ctx, last, err);

@@ -13,11 +13,13 @@
 #include <string.h>
 
 #include "farshore/actions/mirror_link.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/listed.h"
+#include "farshore/core/promoted.h"
 #include "step.h"
 
 #define BAD_CONFIG 10052
@@ -29,10 +31,35 @@
 #define DROP_NS (3 * NS_PER_S)   /* for the promoted stream to expire the same messages */
 #define CREATES_MOST 3
 
+/* Across domains the mirror also gets the plan's retention, and loses the records of its time as a writer. */
+static enum fs_status renew_across(const char *fresh, const char *planned, struct strbuf *out,
+                                   struct err *err)
+{
+    static const struct edit records[] = {
+        {PROMOTED_KEY, NULL}, {PLAN_COPIED_SEQ, NULL}, {PLAN_COPIED_NS, NULL}};
+    struct strbuf mirror, retained;
+    strbuf_init(&mirror, alloc_heap());
+    strbuf_init(&retained, alloc_heap());
+    enum fs_status status =
+        plan_renew_mirror(fresh, strlen(fresh), planned, strlen(planned), &mirror, err);
+    status = status == ST_OK ? plan_renew_retention(mirror.text, mirror.length, planned,
+                                                    strlen(planned), &retained, err)
+                             : status;
+    status = status == ST_OK ? edit_metadata(retained.text, retained.length, records,
+                                             ARRAY_COUNT(records), out, err)
+                             : status;
+    strbuf_destroy(&retained);
+    strbuf_destroy(&mirror);
+    return status;
+}
+
 static enum fs_status fill_mirror(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
     const char *fresh = step_value(ctx, STEP_CONFIG);
     const char *planned = ctx->step->body;
+    if (fresh != NULL && ctx->step->expect_region != NULL) {
+        return renew_across(fresh, planned, out, err);
+    }
     return fresh != NULL
                ? plan_renew_mirror(fresh, strlen(fresh), planned, strlen(planned), out, err)
                : step_fill_later(ctx, out, err);
@@ -49,7 +76,7 @@ static bool has_all_replicas(const struct step_ctx *ctx, struct json_span info)
 static bool begins_with(struct step_ctx *ctx, uint64_t first_seq)
 {
     struct stream_state successor = {0};
-    return step_query_state(ctx, ctx->step->expect, &successor) == STEP_CHECK_YES &&
+    return step_query_expected_state(ctx, &successor) == STEP_CHECK_YES &&
            successor.first_seq >= first_seq;
 }
 
@@ -57,7 +84,7 @@ static bool begins_with(struct step_ctx *ctx, uint64_t first_seq)
 static bool keeps_older(struct step_ctx *ctx, uint64_t first_seq)
 {
     struct stream_state successor = {0};
-    return step_query_state(ctx, ctx->step->expect, &successor) == STEP_CHECK_YES &&
+    return step_query_expected_state(ctx, &successor) == STEP_CHECK_YES &&
            successor.first_seq < first_seq;
 }
 
@@ -67,7 +94,7 @@ static enum step_check check_mirrored(struct step_ctx *ctx)
     const struct plan_step *step = ctx->step;
     struct stream_state successor = {0}, copy = {0};
     struct api_reply reply = {0};
-    enum step_check checked = step_query_state(ctx, step->expect, &successor);
+    enum step_check checked = step_query_expected_state(ctx, &successor);
     checked = checked == STEP_CHECK_YES ? step_query_stream(ctx, step->stream, &reply) : checked;
     if (checked == STEP_CHECK_YES &&
         (!json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect) ||
@@ -76,9 +103,9 @@ static enum step_check check_mirrored(struct step_ctx *ctx)
                   "the stream is not a mirror of the promoted stream");
         checked = STEP_CHECK_NO;
     } else if (checked == STEP_CHECK_YES) {
-        bool is_whole = step_has_copied(ctx, step->expect, copy.last_seq, successor.last_seq) ==
-                            STEP_CHECK_YES &&
-                        (copy.messages >= successor.messages || begins_with(ctx, copy.first_seq));
+        bool is_whole =
+            step_has_copied_expected(ctx, copy.last_seq, successor.last_seq) == STEP_CHECK_YES &&
+            (copy.messages >= successor.messages || begins_with(ctx, copy.first_seq));
         ctx->progress = copy.last_seq;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%" PRIu64 " of %" PRIu64 " messages",
                        copy.messages, successor.messages);
@@ -101,7 +128,7 @@ static enum fs_status resend_promoted_config(struct step_ctx *ctx, struct err *e
     enum fs_status status = ST_OK;
     strbuf_init(&body, alloc_heap());
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", step->expect);
-    enum step_check checked = step_query_stream(ctx, step->expect, &reported);
+    enum step_check checked = step_query_expected(ctx, &reported);
     struct json_span config = json_get(json_span_buf(&reported.body), "config");
     if (checked != STEP_CHECK_YES || config.length == 0 || json_has(config, "mirror")) {
         status =
@@ -110,7 +137,7 @@ static enum fs_status resend_promoted_config(struct step_ctx *ctx, struct err *e
     status = status == ST_OK ? plan_read_config(config.text, config.length, &body, err) : status;
     if (status == ST_OK) {
         const struct api_request request = {
-            .region = step->region, .subject = subject, .body = body.text};
+            .region = step_expect_region(step), .subject = subject, .body = body.text};
         status = api_change(ctx->api, &ctx->right, &request, &reply, err);
     }
     api_reply_end(&reply);
@@ -140,7 +167,7 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
 static bool has_begun(struct step_ctx *ctx)
 {
     struct stream_state successor = {0}, copy = {0};
-    return step_query_state(ctx, ctx->step->expect, &successor) == STEP_CHECK_YES &&
+    return step_query_expected_state(ctx, &successor) == STEP_CHECK_YES &&
            step_query_state(ctx, ctx->step->stream, &copy) == STEP_CHECK_YES &&
            (copy.messages > 0 || successor.messages == 0);
 }
@@ -264,7 +291,7 @@ static enum fs_status create_and_scale(struct step_ctx *ctx, bool is_there, stru
 {
     struct stream_state successor = {0};
     if (json_u64(json_span_text(ctx->body), "num_replicas") <= 1 ||
-        (!is_there && step_query_state(ctx, ctx->step->expect, &successor) == STEP_CHECK_YES &&
+        (!is_there && step_query_expected_state(ctx, &successor) == STEP_CHECK_YES &&
          successor.first_seq <= 1)) {
         return step_create_mirror(ctx, reply, err);
     }

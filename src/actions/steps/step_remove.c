@@ -7,6 +7,7 @@
  *   with the promoted stream.
  * - The promoted stream has lost nothing since, has the origin's history, and accepts writes.
  * - It has each of the origin's durable consumers, except those that stay with the mirror.
+ * - Across domains, where both may have one name, each STREAM.INFO names the planned domain.
  * - Any snapshot that the run took is intact, and the meta group proves its quorum.
  * See:   core/plan_step.h; step_drain.c; step_mirror.c; docs/OPERATIONS.md "Switchover"
  */
@@ -54,11 +55,19 @@ static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *fou
     uint64_t by_server = 0;
     enum step_check checked =
         step_query_state(ctx, step->stream, found) == STEP_CHECK_YES &&
-                step_query_state(ctx, step->expect, &successor) == STEP_CHECK_YES
+                step_query_expected_state(ctx, &successor) == STEP_CHECK_YES
             ? step_is_copied(ctx, successor.first_seq > 0 ? successor.first_seq : 1)
             : STEP_CHECK_NO_RESPONSE;
-    if (checked == STEP_CHECK_YES && successor.last_seq < found->last_seq) {
-        checked = step_is_untouched(ctx, successor.last_seq, found->last_seq, &by_server);
+    uint64_t copied = successor.last_seq;
+    if (checked == STEP_CHECK_YES && step->expect_region != NULL) {
+        /* Nothing keeps two domains from accepting the same subjects, so there may have been no drain. */
+        enum fs_status status = step_find_boundary(ctx, false, &copied, err);
+        if (status != ST_OK) {
+            return status;
+        }
+    }
+    if (checked == STEP_CHECK_YES && copied < found->last_seq) {
+        checked = step_is_untouched(ctx, copied, found->last_seq, &by_server);
     }
     return checked == STEP_CHECK_YES
                ? ST_OK
@@ -119,7 +128,7 @@ static enum fs_status check_end(struct step_ctx *ctx, uint64_t successor_seq, st
 {
     const struct plan_step *step = ctx->step;
     struct stream_state successor = {0};
-    if (step_query_state(ctx, step->expect, &successor) != STEP_CHECK_YES) {
+    if (step_query_expected_state(ctx, &successor) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
     }
     if (successor.last_seq < successor_seq) { /* e.g. a memory stream whose servers restarted */
@@ -157,7 +166,7 @@ static enum fs_status check_writable(struct step_ctx *ctx, struct err *err)
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
     enum fs_status status = ST_OK;
-    enum step_check checked = step_query_stream(ctx, step->expect, &reply);
+    enum step_check checked = step_query_expected(ctx, &reply);
     struct json_span config = json_get(json_span_buf(&reply.body), "config");
     if (checked != STEP_CHECK_YES || config.length == 0) {
         status = err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
@@ -165,6 +174,13 @@ static enum fs_status check_writable(struct step_ctx *ctx, struct err *err)
                (!json_has(config, "subjects") && !json_has(config, "sources")) ||
                has_placeholder(json_get(config, "subjects"))) {
         status = err_set(err, ST_REFUSED, "%s does not accept writes", step->expect);
+    } else if (step->expect_region != NULL && json_is_text(config, "retention", "workqueue") &&
+               json_u64(json_span_buf(&reply.body), "state.consumer_count") == 0) {
+        status =
+            err_set(err, ST_REFUSED,
+                    "the work queue %.100s in %.60s has no consumer, so a mirror would consume "
+                    "its messages: create the consumer, then resume the run",
+                    step->expect, step->expect_region);
     }
     api_reply_end(&reply);
     return status;
@@ -172,14 +188,14 @@ static enum fs_status check_writable(struct step_ctx *ctx, struct err *err)
 
 /* ---- its consumers ---- */
 
-static enum step_check query_consumer(struct step_ctx *ctx, const char *stream, const char *name,
-                                      struct api_reply *reply)
+static enum step_check query_consumer(struct step_ctx *ctx, const char *region, const char *stream,
+                                      const char *name, struct api_reply *reply)
 {
     struct strbuf subject;
     strbuf_init(&subject, alloc_heap());
     strbuf_printf(&subject, "$JS.API.CONSUMER.INFO.%s.%s", stream, name);
-    enum step_check checked =
-        subject.has_failed ? STEP_CHECK_NO_RESPONSE : step_query(ctx, subject.text, NULL, reply);
+    enum step_check checked = subject.has_failed ? STEP_CHECK_NO_RESPONSE
+                                                 : step_query_in(ctx, region, subject.text, reply);
     strbuf_destroy(&subject);
     return checked;
 }
@@ -188,9 +204,10 @@ static enum step_check query_consumer(struct step_ctx *ctx, const char *stream, 
 static bool is_ephemeral(struct step_ctx *ctx, const char *name)
 {
     struct api_reply reply = {0};
-    bool is_it = query_consumer(ctx, ctx->step->stream, name, &reply) == STEP_CHECK_YES &&
-                 json_has(json_span_buf(&reply.body), "config") &&
-                 !consumer_outlives_client(json_get(json_span_buf(&reply.body), "config"));
+    bool is_it =
+        query_consumer(ctx, ctx->step->region, ctx->step->stream, name, &reply) == STEP_CHECK_YES &&
+        json_has(json_span_buf(&reply.body), "config") &&
+        !consumer_outlives_client(json_get(json_span_buf(&reply.body), "config"));
     api_reply_end(&reply);
     return is_it;
 }
@@ -208,7 +225,8 @@ static enum fs_status check_follower(struct step_ctx *ctx, const char *name, boo
 {
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
-    enum step_check checked = query_consumer(ctx, step->expect, name, &reply);
+    enum step_check checked =
+        query_consumer(ctx, step_expect_region(step), step->expect, name, &reply);
     api_reply_end(&reply);
     if (checked == STEP_CHECK_YES || (is_missing && is_ephemeral(ctx, name))) {
         return ST_OK;
@@ -225,9 +243,16 @@ static enum fs_status check_follower(struct step_ctx *ctx, const char *name, boo
                        "then resume the run",
                        name, step->stream, step->expect);
     }
+    if (checked == STEP_CHECK_NO && step->expect_region != NULL) {
+        return err_set(
+            err, ST_REFUSED,
+            "consumer %.120s of %.120s is in %.60s, but not in %.60s. Create it there or "
+            "delete it, then resume the run",
+            name, step->stream, step->region, step->expect_region);
+    }
     return err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT,
                    "consumer %s is missing on %s: create it with `farshore run consumers --to %s`",
-                   name, step->expect, step->region);
+                   name, step->expect, step_expect_region(step));
 }
 
 /* Check one consumer, unless it is ephemeral. starts receives each reader's next sequence. */
@@ -238,7 +263,8 @@ static enum fs_status check_consumer(struct step_ctx *ctx, struct json_span row,
     uint64_t done = 0;
     struct json_span config = json_get(row, "config");
     (void)consumer_read_name(config, name, sizeof(name));
-    if (!consumer_outlives_client(config)) {
+    if (!consumer_outlives_client(config) ||
+        (ctx->step->expect_region != NULL && consumer_is_of_mirror(config))) {
         return ST_OK;
     }
     /* A reader stays with the mirror that is created. */
@@ -248,8 +274,11 @@ static enum fs_status check_consumer(struct step_ctx *ctx, struct json_span row,
     if (!step_read_done(row, &done)) {
         return err_set(err, ST_TIMEOUT, "the ack floor of %s was not reported", name);
     }
-    json_uint(starts, name, done + 1);
-    return ST_OK;
+    uint64_t common = done; /* after the boundary, the new mirror has other messages */
+    enum fs_status status =
+        ctx->step->expect_region != NULL ? step_find_boundary(ctx, false, &common, err) : ST_OK;
+    json_uint(starts, name, (common < done ? common : done) + 1);
+    return status;
 }
 
 static enum fs_status check_list(struct step_ctx *ctx, struct err *err)

@@ -82,6 +82,10 @@ static void query_pair(struct api *api, struct move_pair *pair)
     api = api_in_account(api, pair->account_key);
     const char *region = api_route_to(api, pair->region);
     pair->mirror_now = query_info(api, region, pair->mirror, pair->texts);
+    if (pair->stream_region != NULL) {
+        pair->stream_now = query_info(api, pair->stream_region, pair->stream, pair->texts + 2);
+        return;
+    }
     pair->stream_now.presence = query_fence(api, region, pair->stream);
     if (pair->stream_now.presence == MOVE_PRESENT) {
         pair->stream_now = query_info(api, region, pair->stream, pair->texts + 2);

@@ -163,6 +163,16 @@ DECLARE(adopt,
 DECLARE(unmirror, LIST(UPDATES));
 DECLARE(purge, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "MSG.GET.{stream}"),
                     STREAM(REQUIRED, "PURGE.{stream}")));
+DECLARE(handover,
+        LIST(READS_BOTH, CONSUMER(REQUIRED, "INFO.{expect}.*"),
+             CONSUMER(REQUIRED, "PAUSE.{expect}.*"), CONSUMER(REQUIRED, "INFO.{stream}.*"),
+             CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"),
+             STREAM(SOMETIMES, "MSG.GET.{expect}"), STREAM(SOMETIMES, "MSG.GET.{stream}"),
+             STREAM(SOMETIMES, "PURGE.{stream}")),
+        .is_only_across_domains = true);
+DECLARE(kick,
+        LIST(SYS(REQUIRED, "$SYS.REQ.SERVER.PING.CONNZ"), SYS(REQUIRED, "$SYS.REQ.SERVER.*.KICK")),
+        .is_only_across_domains = true);
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
 DECLARE(create, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "CREATE.{stream}")));
 DECLARE(activate, LIST(UPDATES));

@@ -121,9 +121,10 @@ static void add_unmirror(struct plan_ctx *ctx, const struct plan_stream *stream,
     const char *parked = plan_quote(plan, JOIN(plan, PLAN_RESTORED, stream->successor, ".>"));
     const struct edit edits[] = {
         {"mirror", NULL}, {"subjects", JOIN(plan, "[", parked, "]")}, {"mirror_direct", "false"}};
-    struct plan_step *step = add_request(ctx, stream, DO_UNMIRROR, "unmirror", "UPDATE",
-                                         JOIN(plan, "end the mirroring of ", stream->successor,
-                                              " in ", plan->to, "; it accepts no writes yet"));
+    struct plan_step *step =
+        add_request(ctx, stream, DO_UNMIRROR, "unmirror", "UPDATE",
+                    JOIN(plan, "end the mirroring of ", stream->successor, " in ",
+                         stream->mirror_region, "; it accepts no writes yet"));
     step->body = plan_edit(plan, config, edits, ARRAY_COUNT(edits));
     plan_mark_promotion(plan, step, stream);
 }
@@ -163,6 +164,15 @@ static void add_purges(struct plan_ctx *ctx, const struct plan_stream *stream, s
     }
 }
 
+static void add_interest(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan_step *step =
+        add_request(ctx, stream, DO_RETAIN, "interest", "UPDATE",
+                    JOIN(ctx->plan, "give ", stream->successor, " its retention by interest"));
+    step->body = "{\"retention\":\"interest\"}";
+    step->undo = "set the retention to limits; acknowledged messages stay deleted";
+}
+
 /* A work queue's consumers must deliver all, so its finished jobs are purged instead of skipped. */
 static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
                           const struct plan_raws *raws)
@@ -180,11 +190,7 @@ static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *stream
     }
     if (text_equal(stream->retention, "interest") &&
         json_is_text(json_span_text(raws->copy), "retention", "limits")) {
-        struct plan_step *step =
-            add_request(ctx, stream, DO_RETAIN, "interest", "UPDATE",
-                        JOIN(plan, "give ", stream->successor, " its retention by interest"));
-        step->body = "{\"retention\":\"interest\"}";
-        step->undo = "set the retention to limits; acknowledged messages stay deleted";
+        add_interest(ctx, stream);
     }
 }
 
@@ -194,10 +200,10 @@ static void add_opening(struct plan_ctx *ctx, const struct plan_stream *stream,
                         const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
-    struct plan_step *step =
-        add_request(ctx, stream, DO_PROMOTE, "promote", "UPDATE",
-                    JOIN(plan, "promote ", stream->successor, " in ", plan->to,
-                         ": give it the subjects of ", stream->origin, " in ", plan->from));
+    struct plan_step *step = add_request(ctx, stream, DO_PROMOTE, "promote", "UPDATE",
+                                         JOIN(plan, "promote ", stream->successor, " in ",
+                                              stream->mirror_region, ": give it the subjects of ",
+                                              stream->origin, " in ", stream->origin_region));
     step->body = plan_promoted_config(ctx, stream, stream->subjects, raws);
     plan_mark_promotion(plan, step, stream);
 }
@@ -277,5 +283,9 @@ static void add_steps(struct plan_ctx *ctx)
     }
 }
 
-const struct plan_takeover_part plan_part_takeover = {
-    .record = record_stream, .recall = recall_stream, .add = add_steps};
+const struct plan_takeover_part plan_part_takeover = {.record = record_stream,
+                                                      .recall = recall_stream,
+                                                      .add = add_steps,
+                                                      .add_unmirror = add_unmirror,
+                                                      .add_interest = add_interest,
+                                                      .add_opening = add_opening};

@@ -109,6 +109,7 @@ struct guard {
     GUARD(calm)                                                                                    \
     GUARD(other_side)                                                                              \
     GUARD(in_place)                                                                                \
+    GUARD(clients)                                                                                 \
     GUARD(both_locks)
 
 #define GUARD(name) extern const struct guard guard_##name;

@@ -416,6 +416,9 @@ static void check_retention(struct guard_ctx *ctx)
         }
         if (stream->retention == NULL || strcmp(stream->retention, "limits") == 0) {
             unknown += stream->retention == NULL && stream->lack != NULL ? 1 : 0;
+        } else if (plan->is_across_domains && verb_has(plan->verb, VERB_MOVES_LIVE)) {
+            FIND(ctx, GUARD_GO, 0, stream->origin, " keeps its retention ", stream->retention,
+                 ": its consumers resume at their ack floors");
         } else if (stream->naming.is_reclaimed ||
                    (stream->record != NULL && plan->is_across_domains &&
                     plan->verb == VERB_FAILOVER && !plan_keeps_finished_jobs(ctx->model, stream))) {

@@ -119,3 +119,23 @@ enum move_stage move_stage_of(const struct move_side *target, const struct move_
            : source->presence == MOVE_FENCED ? MOVE_SWAPPED
                                              : MOVE_FOREIGN;
 }
+
+enum move_stage move_stage_across(const struct move_side *target, const struct move_side *source,
+                                  const char *source_name)
+{
+    if (source->presence == MOVE_SILENT || target->presence == MOVE_SILENT) {
+        return MOVE_UNKNOWN;
+    }
+    bool has_messages = !is_lost(source) && !is_mirror(source);
+    if (target->presence == MOVE_ABSENT) {
+        return has_messages ? MOVE_ERASED : MOVE_FOREIGN;
+    }
+    if (is_mirror(target)) {
+        bool is_copy = json_is_text(json_span_text(target->config), "mirror.name", source_name);
+        return is_copy && has_messages ? MOVE_COPYING : MOVE_FOREIGN;
+    }
+    if (target->presence == MOVE_FENCED || (has_messages && source->presence != MOVE_FENCED)) {
+        return has_messages ? MOVE_PROMOTED : MOVE_FOREIGN;
+    }
+    return has_messages ? MOVE_SWAPPED : is_lost(target) ? MOVE_FOREIGN : MOVE_REMOVED;
+}

@@ -278,6 +278,12 @@ struct plan_takeover_part {
     void (*record)(struct plan_ctx *ctx, struct plan_stream *stream);
     void (*recall)(struct plan_stream *stream);
     void (*add)(struct plan_ctx *ctx); /* the steps of failover, promote or consumers */
+    /* Its single steps, which a live move shares. config: the mirror's. */
+    void (*add_unmirror)(struct plan_ctx *ctx, const struct plan_stream *stream,
+                         const char *config);
+    void (*add_interest)(struct plan_ctx *ctx, const struct plan_stream *stream);
+    void (*add_opening)(struct plan_ctx *ctx, const struct plan_stream *stream,
+                        const struct plan_raws *raws);
 };
 extern const struct plan_takeover_part plan_part_takeover;
 
@@ -287,6 +293,30 @@ void plan_mark_promotion(struct plan *plan, struct plan_step *step,
 void plan_add_domain_watchdog(struct plan_ctx *ctx);
 /* True if the jobs that a work queue had finished cannot be purged from its mirror. */
 bool plan_keeps_finished_jobs(const struct model *model, const struct plan_stream *stream);
+
+/* ---- a switchover, demote or failback across JetStream domains; plan_move.c orders the steps ---- */
+
+struct plan_handover_part {
+    /* Why the pair cannot swap roles, or its origin cannot be demoted; NULL if it can. */
+    const char *(*obstacle)(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                            const struct plan_raws *raws);
+    /* Make a step check the domain of each STREAM.INFO, by its region and expect_region. */
+    void (*pin_domains)(struct plan_ctx *ctx, struct plan_step *step);
+    /* The config that makes the origin, whose config is raw, a mirror of its successor. */
+    const char *(*mirror_config)(struct plan_ctx *ctx, const struct plan_stream *pair,
+                                 const char *raw);
+    /* Give a drained mirror the consumers, and then the subjects. `now` is its config, if an earlier
+     * run has ended its mirroring. */
+    void (*add_promotion)(struct plan_ctx *ctx, const struct plan_stream *pair, const char *now);
+    /* Disconnect the clients of the region that has lost the writes. */
+    void (*add_kick)(struct plan_ctx *ctx);
+};
+extern const struct plan_handover_part plan_part_handover;
+
+/* Write the consumers that move with the writes as the member "consumers", and return their names as
+ * "a, b"; NULL if there is none (plan_readers.c). */
+const char *plan_put_followers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                               struct json_out *out);
 
 /* ---- streams that are created empty ---- */
 

@@ -72,6 +72,28 @@ static const char *lack_of_mirror(const struct plan_ctx *ctx, const struct plan_
     return NULL;
 }
 
+static const char *lack_after_failover(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                       const struct plan_raws *raws)
+{
+    uint32_t copy = plan_mirror_row(ctx->model, stream);
+    if (copy != ROW_NONE && ctx->model->streams[copy].is_restored) {
+        return "its failover is unfinished: run `farshore run failover` first";
+    }
+    if (!ctx->plan->is_across_domains &&
+        (json_is_text(json_span_text(raws->now), "retention", "workqueue") ||
+         json_is_text(json_span_text(raws->now), "retention", "interest"))) {
+        return "it deletes consumed messages, so it cannot be compared with its promoted stream: "
+               "leave it out with --streams";
+    }
+    if (!verb_has(ctx->request->verb, VERB_DEMOTES)) {
+        return NULL; /* no config is changed */
+    }
+    return raws->copy == NULL                 ? "its promoted stream's config was not reported yet"
+           : stream->subjects == NULL         ? "its promoted stream has no subjects"
+           : stream->has_unreported_consumers ? "its consumers were not reported yet"
+                                              : plan_obstacle_of_return(ctx, stream, raws);
+}
+
 const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                     const struct plan_raws *raws)
 {
@@ -105,25 +127,8 @@ const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct pla
                     " was restored but has no subjects yet, and may be empty: finish that run with "
                     "`farshore run --resume RUN`");
     }
-    if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) && copy != ROW_NONE &&
-        ctx->model->streams[copy].is_restored) {
-        return "its failover is unfinished: run `farshore run failover` first";
-    }
-    if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) &&
-        (json_is_text(json_span_text(raws->now), "retention", "workqueue") ||
-         json_is_text(json_span_text(raws->now), "retention", "interest"))) {
-        return "it deletes consumed messages, so it cannot be compared with its promoted stream: "
-               "leave it out with --streams";
-    }
-    if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) &&
-        !verb_has(ctx->request->verb, VERB_DEMOTES)) {
-        return NULL; /* no config is changed */
-    }
     if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER)) {
-        return raws->copy == NULL         ? "its promoted stream's config was not reported yet"
-               : stream->subjects == NULL ? "its promoted stream has no subjects"
-               : stream->has_unreported_consumers ? "its consumers were not reported yet"
-                                                  : plan_obstacle_of_return(ctx, stream, raws);
+        return lack_after_failover(ctx, stream, raws);
     }
     if (raws->own == NULL) {
         return "it is fenced, and farshore never saw its original subjects";

@@ -5,7 +5,8 @@
  * How:   fence, drain, promote and recreate consumers, one stream at a time, to keep each write
  *        outage short. The old origin is then deleted and recreated as a mirror of its successor,
  *        because servers cannot convert a stream into a mirror. A failback uses the same steps in
- *        the opposite direction.
+ *        the opposite direction. Across JetStream domains the origins are replaced last, once
+ *        their clients have left (plan_handover.c).
  * Rules: an origin is deleted only after a quorum check, and only if its successor has all its
  *        messages.
  * See:   plan.c; step_remove.c; tests/unit/core/plan/test_plan_move.c
@@ -51,7 +52,8 @@ const char *plan_obstacle_of_move(const struct plan_stream *stream, const struct
     if (plan_is_set(raws->own, own, "allow_msg_counter")) {
         return "it has counters, which a mirror cannot have";
     }
-    if (stream->retention != NULL && strcmp(stream->retention, "limits") != 0) {
+    if (stream->retention != NULL && strcmp(stream->retention, "limits") != 0 &&
+        stream->origin_region == NULL) {
         return "it deletes consumed messages, so farshore cannot verify that its mirror is "
                "complete";
     }
@@ -93,9 +95,8 @@ const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct pla
                                     const struct plan_raws *raws)
 {
     const struct model *model = ctx->model;
-    const struct stream_row *origin =
-        &model->streams[model_find_stream(model, stream->account, stream->origin)];
-    uint32_t successor = model_find_stream(model, stream->account, stream->mirror);
+    const struct stream_row *origin = &model->streams[plan_origin_row(model, stream)];
+    uint32_t successor = plan_mirror_row(model, stream);
     if (verb_has(ctx->request->verb, VERB_RETURNS_HOME) && stream->recipe == RECIPE_RESTORE &&
         json_is_text(json_span_text(raws->now), "storage", "memory")) {
         return "it is stored in memory, and a server before 2.12 cannot promote such a mirror: "
@@ -117,7 +118,8 @@ const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct pla
     }
     for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         const struct stream_row *other = &model->streams[model->mirrors[m].stream];
-        if (!model->mirrors[m].is_gone && other->last_seq > origin->successor_seq) {
+        if (!model->mirrors[m].is_gone && model->mirrors[m].stream != successor &&
+            other->last_seq > origin->successor_seq) {
             return JOIN(ctx->plan, "its mirror ", other->stream,
                         " is ahead of the promoted stream, and would get different messages under "
                         "the same sequences: delete that mirror first");
@@ -136,9 +138,16 @@ static bool is_swapped(const struct plan_stream *stream)
 
 void plan_record_swap(struct plan_ctx *ctx, struct plan_stream *stream)
 {
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
     struct strbuf text;
-    if (verb_has(ctx->plan->verb, VERB_MOVES_LIVE | VERB_DEMOTES) && is_swapped(stream) &&
-        plan_raws_of(ctx, stream).copy != NULL) {
+    if (!verb_has(ctx->plan->verb, VERB_MOVES_LIVE | VERB_DEMOTES) || !is_swapped(stream) ||
+        raws.copy == NULL) {
+        return;
+    }
+    if (ctx->plan->is_across_domains) {
+        stream->lack = plan_part_handover.obstacle(ctx, stream, &raws);
+    }
+    if (stream->lack == NULL) {
         struct json_out out = plan_begin_record(ctx, stream, MOVE_SWAP, &text);
         plan_put_readers(ctx, stream, false, "consumers", &out);
         plan_put_readers(ctx, stream, true, "mirror_consumers", &out);
@@ -174,12 +183,39 @@ const char *plan_mirror_config(struct plan *plan, const char *raw, const char *o
     return plan_edit_mark(plan, plan_edit(plan, raw, edits, count), NULL);
 }
 
+/* The config that makes the pair's origin, whose config is raw, a mirror of its successor. */
+static const char *demoted_config(struct plan_ctx *ctx, const struct plan_stream *pair,
+                                  const char *raw)
+{
+    return ctx->plan->is_across_domains ? plan_part_handover.mirror_config(ctx, pair, raw)
+                                        : plan_mirror_config(ctx->plan, raw, pair->successor);
+}
+
+/* A stream as titles name it: across domains with its region. */
+static const char *label_of(struct plan *plan, const char *name, const char *region)
+{
+    return region != NULL ? JOIN(plan, name, " in ", region) : name;
+}
+
+static const char *origin_label(struct plan *plan, const struct plan_stream *pair)
+{
+    return label_of(plan, pair->origin, pair->origin_region);
+}
+
+static const char *successor_label(struct plan *plan, const struct plan_stream *pair)
+{
+    return label_of(plan, pair->successor, pair->mirror_region);
+}
+
 static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream *stream,
                                   enum plan_kind kind, const char *id, const char *title)
 {
     struct plan_step *step = plan_add_step_of(ctx, stream, kind, id, title);
-    step->stream = stream->origin;
+    plan_aim_at_origin(step, stream);
     step->expect = stream->successor;
+    if (ctx->plan->is_across_domains) {
+        plan_part_handover.pin_domains(ctx, step);
+    }
     return step;
 }
 
@@ -190,9 +226,10 @@ DEFINE_STEP_KIND(drain, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .t
 static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    struct plan_step *step = add_step(ctx, stream, DO_DRAIN, "compare",
-                                      JOIN(plan, "check that ", stream->successor, " matches ",
-                                           stream->origin, " message by message"));
+    struct plan_step *step =
+        add_step(ctx, stream, DO_DRAIN, "compare",
+                 JOIN(plan, "check that ", successor_label(plan, stream), " matches ",
+                      origin_label(plan, stream), " message by message"));
     step->undo = "nothing changes";
     step->is_read = true;
     step->values[step->value_count++] = (struct plan_value){PLAN_BEFORE, "true"};
@@ -222,22 +259,28 @@ void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     plan_add_fence(ctx, stream, false);
     add_alignment(ctx, stream);
-    struct plan_step *step = add_step(
-        ctx, stream, DO_DRAIN, "drain",
-        JOIN(plan, "wait until ", stream->successor, " has all messages of ", stream->origin));
+    struct plan_step *step = add_step(ctx, stream, DO_DRAIN, "drain",
+                                      JOIN(plan, "wait until ", successor_label(plan, stream),
+                                           " has all messages of ", origin_label(plan, stream)));
     step->undo = "nothing changes";
     step->is_read = true;
     if (stream->recipe == RECIPE_RESTORE) {
         plan_add_snapshot(ctx, stream);
     }
-    plan_add_promotion(ctx, stream);
+    if (stream->origin_region != NULL) {
+        plan_part_handover.add_promotion(ctx, stream, NULL);
+    } else {
+        plan_add_promotion(ctx, stream);
+    }
 }
 
 /* Move the writes and the consumers to the successor. */
 static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     plan_add_swap(ctx, stream);
-    plan_add_followers(ctx, stream);
+    if (!ctx->plan->is_across_domains) { /* there, they precede the subjects */
+        plan_add_followers(ctx, stream);
+    }
 }
 
 /* STREAM.DELETE of an origin whose messages are all in its successor. */
@@ -254,12 +297,13 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
     struct plan *plan = ctx->plan;
     /* The restore recipe has already added the proof. In-place plans skip the slow search. */
     if (stream->recipe == RECIPE_IN_PLACE ||
-        plan_find_step(plan, JOIN(plan, "prove.", stream->name)) == SIZE_MAX) {
+        plan_find_step(plan, plan_step_id(plan, "prove", stream)) == SIZE_MAX) {
         plan_add_proof(ctx, stream);
     }
-    struct plan_step *step = add_step(
-        ctx, stream, DO_REMOVE, "remove",
-        JOIN(plan, "delete ", stream->origin, ", whose messages are all in ", stream->successor));
+    struct plan_step *step =
+        add_step(ctx, stream, DO_REMOVE, "remove",
+                 JOIN(plan, "delete ", origin_label(plan, stream), ", whose messages are all in ",
+                      successor_label(plan, stream)));
     step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
     if (had != NULL) {
         step->values[step->value_count++] = *had;
@@ -272,20 +316,24 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
 static void add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream, const char *raw)
 {
     struct plan *plan = ctx->plan;
-    struct plan_step *step =
-        add_step(ctx, stream, DO_MIRROR, "mirror",
-                 JOIN(plan, "recreate ", stream->origin, " as a mirror of ", stream->successor));
+    struct plan_step *step = add_step(ctx, stream, DO_MIRROR, "mirror",
+                                      JOIN(plan, "recreate ", origin_label(plan, stream),
+                                           " as a mirror of ", successor_label(plan, stream)));
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->origin);
-    step->body = plan_mirror_config(plan, raw, stream->successor);
+    step->body = demoted_config(ctx, stream, raw);
     step->undo = "delete the mirror; it is only a copy";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
 }
+
+/* Lets a REMOVE compare the streams itself, if another process ran the drain. */
+static const struct plan_value compares = {PLAN_COMPARES, "true"};
 
 /* Replace the old origin with a mirror of its successor. raw is the origin's config, fenced or not.
  * `had` is the successor's sequence at promotion, or NULL if a drain has compared the streams. */
 static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream, const char *raw,
                          const struct plan_value *had)
 {
+    had = had == NULL && ctx->plan->is_across_domains ? &compares : had;
     plan_add_removal(ctx, stream, had, plan_list_readers(ctx, stream));
     add_mirror(ctx, stream, raw);
     plan_add_readers(ctx, stream);
@@ -297,7 +345,7 @@ static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream,
 static struct plan_value successor_seq_value(const struct plan_ctx *ctx,
                                              const struct plan_stream *stream)
 {
-    uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
+    uint32_t origin = plan_origin_row(ctx->model, stream);
     char seq[NUMBER_TEXT_BYTES];
     number_print_u64(seq, origin != ROW_NONE ? ctx->model->streams[origin].successor_seq : 0);
     return (struct plan_value){PLAN_SUCCESSOR_SEQ, plan_keep(ctx->plan, seq)};
@@ -310,14 +358,13 @@ DEFINE_STEP_KIND(copy, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
 static void add_copy(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    struct plan_step *step = plan_add_step_of(
-        ctx, stream, DO_COPY, "copy",
-        JOIN(plan, "copy to ", stream->mirror, " the messages that only ", stream->origin, " has"));
-    step->stream = stream->origin;
+    struct plan_step *step =
+        add_step(ctx, stream, DO_COPY, "copy",
+                 JOIN(plan, "copy to ", label_of(plan, stream->mirror, stream->mirror_region),
+                      " the messages that only ", origin_label(plan, stream), " has"));
     step->expect = stream->mirror;
-    step->values[0] = successor_seq_value(ctx, stream);
-    step->values[1] = (struct plan_value){"home", plan_quote(plan, plan->from)};
-    step->value_count = 2;
+    step->values[step->value_count++] = successor_seq_value(ctx, stream);
+    step->values[step->value_count++] = (struct plan_value){"home", plan_quote(plan, plan->from)};
 }
 
 static void add_copies(struct plan_ctx *ctx)
@@ -340,6 +387,33 @@ static void add_copies(struct plan_ctx *ctx)
 
 /* ---- the verbs ---- */
 
+/* The two halves of a swap. Across domains, the clients are moved between them. */
+enum swap_part {
+    SWAP_WRITES = 1 << 0,
+    SWAP_MIRRORS = 1 << 1,
+    SWAP_ALL = SWAP_WRITES | SWAP_MIRRORS,
+};
+
+/* An object store's mirror keeps the chunks that its origin has purged. */
+static void add_pruning(struct plan_ctx *ctx, const struct plan_stream *pair)
+{
+    if (ctx->plan->is_across_domains && text_equal(pair->origin, pair->successor)) {
+        plan_add_prune(ctx, pair, "chunks");
+    }
+}
+
+static void add_old_origins(struct plan_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (is_swapped(stream)) {
+            add_pruning(ctx, stream);
+            add_demotion(ctx, stream, plan_raws_of(ctx, stream).own, NULL);
+        }
+    }
+}
+
 static void add_moves(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -354,12 +428,6 @@ static void add_moves(struct plan_ctx *ctx)
         }
     }
     plan_add_checks(ctx);
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        if (is_swapped(stream)) {
-            add_demotion(ctx, stream, plan_raws_of(ctx, stream).own, NULL);
-        }
-    }
 }
 
 /* Demote each origin, after saving a local snapshot in case any of its messages were not copied. */
@@ -373,7 +441,8 @@ static void add_demotions(struct plan_ctx *ctx)
         }
         struct plan_stream old = *stream;
         old.mirror = stream->origin; /* plan_add_snapshot() snapshots `mirror` */
-        ctx->way = plan->from;       /* a snapshot through a gateway starts 2 s late */
+        old.mirror_region = stream->origin_region;
+        ctx->way = plan->from; /* a snapshot through a gateway starts 2 s late */
         if (!json_is_text(json_span_text(plan_raws_of(ctx, stream).now), "storage", "memory")) {
             plan_add_snapshot(ctx, &old); /* servers cannot snapshot a memory stream */
         }
@@ -387,20 +456,12 @@ static void add_demotions(struct plan_ctx *ctx)
 static struct plan_stream reverse_roles(struct plan_ctx *ctx, const struct plan_stream *stream,
                                         struct plan_raws *raws)
 {
-    struct plan *plan = ctx->plan;
-    struct plan_stream back = *stream;
-    bool has_account = strcmp(stream->name, stream->origin) != 0;
     const struct plan_raws then = plan_raws_of(ctx, stream);
     *raws = (struct plan_raws){.now = then.copy,
                                .own = then.copy,
-                               .copy = plan_mirror_config(plan, then.now, stream->successor),
+                               .copy = demoted_config(ctx, stream, then.now),
                                .age_ns = then.age_ns};
-    back.origin = stream->successor;
-    back.mirror = back.successor = stream->origin;
-    back.name =
-        has_account ? JOIN(plan, stream->account, "/", stream->successor) : stream->successor;
-    back.is_promoted = false;
-    return back;
+    return plan_reverse_pair(ctx->plan, stream);
 }
 
 /* One pass of a failback: move the writes back or, if is_moved, demote the standby's stream. */
@@ -411,6 +472,7 @@ static void add_return(struct plan_ctx *ctx, const struct plan_stream *stream, b
     ctx->raws = &raws;
     ctx->way = ctx->plan->from;
     if (is_moved) {
+        add_pruning(ctx, &back);
         add_demotion(ctx, &back, raws.own, NULL);
     } else {
         add_move(ctx, &back);
@@ -420,14 +482,12 @@ static void add_return(struct plan_ctx *ctx, const struct plan_stream *stream, b
     ctx->raws = NULL;
 }
 
-static void add_returns(struct plan_ctx *ctx)
+static void add_returns(struct plan_ctx *ctx, bool is_moved)
 {
     const struct plan *plan = ctx->plan;
-    for (int pass = 0; pass < 2; pass++) {
-        for (uint32_t i = 0; i < plan->stream_count; i++) {
-            if (is_swapped(&plan->streams[i])) {
-                add_return(ctx, &plan->streams[i], pass == 1);
-            }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (is_swapped(&plan->streams[i])) {
+            add_return(ctx, &plan->streams[i], is_moved);
         }
     }
 }
@@ -435,63 +495,92 @@ static void add_returns(struct plan_ctx *ctx)
 /* ---- finishing an interrupted run ---- */
 
 /* Add the rest of a swap. pair->origin had the writes; record member `key` lists its readers. */
-static void add_rest_of_swap(struct plan_ctx *ctx, const struct plan_stream *pair, const char *key)
+static void add_rest_of_swap(struct plan_ctx *ctx, const struct plan_stream *pair, const char *key,
+                             enum swap_part parts)
 {
-    static const struct plan_value compares = {PLAN_COMPARES, "true"};
     enum move_stage stage = pair->earlier.stage;
-    if (stage < MOVE_SWAPPED) {
-        plan_add_swap(ctx, pair);
+    bool is_across = ctx->plan->is_across_domains;
+    if ((parts & SWAP_WRITES) != 0 && stage < MOVE_REMOVED) {
+        if (stage < MOVE_SWAPPED) {
+            add_move(ctx, pair);
+        } else if (is_across) {
+            const struct plan_earlier *earlier = &pair->earlier;
+            plan_part_handover.add_promotion(
+                ctx, pair, (pair->is_reversed ? earlier->stream : earlier->mirror).config);
+        } else {
+            plan_add_followers(ctx, pair);
+        }
+        plan_add_check(ctx, pair);
+    }
+    if ((parts & SWAP_MIRRORS) == 0) {
+        return;
     }
     if (stage < MOVE_REMOVED) {
-        plan_add_followers(ctx, pair);
-        plan_add_check(ctx, pair);
-        plan_add_removal(ctx, pair, stage == MOVE_SWAPPED ? &compares : NULL,
+        add_pruning(ctx, pair);
+        plan_add_removal(ctx, pair, stage == MOVE_SWAPPED || is_across ? &compares : NULL,
                          plan_list_readers(ctx, pair));
     }
     add_mirror(ctx, pair, ctx->raws->own);
     plan_add_recorded_readers(ctx, pair, key, pair->origin, "consumer");
 }
 
-static void add_rest(struct plan_ctx *ctx, const struct plan_stream *stream)
+static void add_rest(struct plan_ctx *ctx, const struct plan_stream *stream, enum swap_part parts)
 {
     struct plan *plan = ctx->plan;
     bool is_home = plan->verb != VERB_SWITCHOVER;
     struct plan_raws raws = plan_raws_of(ctx, stream), turned_raws;
     const struct plan_stream turned = reverse_roles(ctx, stream, &turned_raws);
-    if (stream->earlier.stage < MOVE_SWAPPED) { /* create the mirror that will be promoted */
+    bool needs_mirror = (parts & SWAP_WRITES) != 0 && stream->earlier.stage < MOVE_SWAPPED;
+    if (needs_mirror) { /* create the mirror that will be promoted */
         add_mirror(ctx, is_home ? stream : &turned, is_home ? raws.now : raws.copy);
     }
-    if (is_home && stream->earlier.stage < MOVE_SWAPPED) {
+    if (is_home && needs_mirror) {
         plan_add_recorded_readers(ctx, stream, "consumers", stream->origin, "consumer");
     }
     if (verb_has(plan->verb, VERB_MOVES_LIVE)) {
         ctx->raws = is_home ? &turned_raws : &raws;
         ctx->way = is_home ? plan->from : plan->to;
         add_rest_of_swap(ctx, is_home ? &turned : stream,
-                         is_home ? "mirror_consumers" : "consumers");
+                         is_home ? "mirror_consumers" : "consumers", parts);
         ctx->way = plan->to;
         ctx->raws = NULL;
     }
 }
 
-static void add_unfinished_swaps(struct plan_ctx *ctx)
+static void add_unfinished_swaps(struct plan_ctx *ctx, enum swap_part parts)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (plan_continues(stream) && !stream->is_relocated && plan_takes_over(stream)) {
-            add_rest(ctx, stream);
+            add_rest(ctx, stream, parts);
         }
     }
+}
+
+/* Across domains, an old stream is deleted only when its clients have been sent to the new one. */
+static void add_client_move(struct plan_ctx *ctx)
+{
+    plan_add_cutover(ctx);
+    plan_part_handover.add_kick(ctx);
+    add_unfinished_swaps(ctx, SWAP_MIRRORS);
 }
 
 static void add_switchover_steps(struct plan_ctx *ctx)
 {
     plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
-    add_unfinished_swaps(ctx);
+    if (ctx->plan->is_across_domains) {
+        add_unfinished_swaps(ctx, SWAP_WRITES);
+        add_moves(ctx);
+        add_client_move(ctx);
+        add_old_origins(ctx);
+        return;
+    }
+    add_unfinished_swaps(ctx, SWAP_ALL);
     if (!ctx->plan->keeps_names) {
         add_moves(ctx);
+        add_old_origins(ctx);
     }
     plan_add_relocations(ctx);
     plan_add_cutover(ctx); /* first, so that clients do not wait for farshore's own streams */
@@ -541,9 +630,11 @@ static void add_demote_steps(struct plan_ctx *ctx)
 {
     add_copies(ctx);
     add_demotions(ctx);
-    add_unfinished_swaps(ctx);
-    plan_add_relocations(ctx);
-    plan_add_follows(ctx);
+    add_unfinished_swaps(ctx, SWAP_ALL);
+    if (!ctx->plan->is_across_domains) {
+        plan_add_relocations(ctx);
+        plan_add_follows(ctx);
+    }
 }
 
 const struct verb verb_demote = {
@@ -557,14 +648,32 @@ const struct verb verb_demote = {
     .promoted_prefix = "becomes the mirror of ",
 };
 
+/* A failover across domains fences nothing, and its watchdog may not have done so since. */
+static void add_late_fences(struct plan_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count && plan->is_across_domains; i++) {
+        if (is_swapped(&plan->streams[i])) {
+            plan_add_fence(ctx, &plan->streams[i], false);
+        }
+    }
+}
+
 static void add_failback_steps(struct plan_ctx *ctx)
 {
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
+    add_late_fences(ctx);
     add_copies(ctx);
     add_demotions(ctx);
     plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
-    add_unfinished_swaps(ctx);
-    add_returns(ctx);
+    add_unfinished_swaps(ctx, ctx->plan->is_across_domains ? SWAP_WRITES : SWAP_ALL);
+    add_returns(ctx, false);
+    if (ctx->plan->is_across_domains) {
+        add_client_move(ctx);
+        add_returns(ctx, true);
+        return;
+    }
+    add_returns(ctx, true);
     plan_add_relocations(ctx);
     plan_add_cutover(ctx);
     plan_add_follows(ctx);

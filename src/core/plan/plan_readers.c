@@ -75,6 +75,32 @@ static int64_t read_mark(const struct plan_ctx *ctx, const struct plan_stream *s
                                                                                : INT64_MIN;
 }
 
+/* Was the origin, which is demoted, itself the mirror until a client promoted it? */
+static bool is_former_mirror(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct model *model = ctx->model;
+    if (stream->origin_region == NULL || !stream->is_promoted || plan_continues(stream)) {
+        return false;
+    }
+    uint32_t origin = plan_origin_row(model, stream), other = plan_mirror_row(model, stream);
+    return origin != ROW_NONE && other != ROW_NONE && model->streams[other].created_ns > 0 &&
+           model->streams[origin].created_ns > model->streams[other].created_ns;
+}
+
+/* Does this consumer of the origin stay with it when it becomes a mirror? */
+static bool is_reader(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                      const struct plan_consumer *row, int64_t mark_ns)
+{
+    if (row->created_ns <= mark_ns || !is_former_mirror(ctx, stream)) {
+        return row->created_ns <= mark_ns;
+    }
+    const struct plan_consumer *other = first_reader(ctx, stream);
+    while (other != NULL && strcmp(other->consumer, row->consumer) != 0) {
+        other = next_of(ctx->facts, other);
+    }
+    return other == NULL;
+}
+
 /* Collect the followers and check their fit. The caller calls consumer_set_end(). */
 static void fit_followers(const struct plan_ctx *ctx, const struct plan_stream *stream,
                           struct consumer_set *out)
@@ -85,7 +111,8 @@ static void fit_followers(const struct plan_ctx *ctx, const struct plan_stream *
                                        .origin_region = stream->origin_region,
                                        .mirror_region = stream->mirror_region,
                                        .mirror_config = plan_raws_of(ctx, stream).copy,
-                                       .is_promoted = stream->is_promoted};
+                                       .is_promoted = stream->is_promoted,
+                                       .is_adopted = stream->origin_region != NULL};
     int64_t mark_ns = read_mark(ctx, stream);
     consumer_set_begin(out, ctx->model, &pair, ctx->plan->alloc);
     for (const struct plan_consumer *row = first_consumer(ctx, stream); row != NULL;
@@ -205,6 +232,32 @@ void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream)
     consumer_set_end(&set);
 }
 
+const char *plan_put_followers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                               struct json_out *out)
+{
+    static const struct edit unpause = {"pause_until", NULL};
+    struct plan *plan = ctx->plan;
+    struct consumer_set set;
+    const char *names = NULL;
+    fit_followers(ctx, stream, &set);
+    json_open(out, "consumers", '[');
+    for (uint32_t i = 0; i < set.count; i++) {
+        const struct consumer_fit *row = &set.rows[i];
+        const char *config = plan_adapt_consumer(plan, &set, row);
+        if (json_is_text(json_span_text(config), "pause_until", PLAN_HANDED_OVER)) {
+            config = plan_edit(plan, config, &unpause, 1);
+        }
+        json_open(out, NULL, '{');
+        json_text(out, "name", row->name);
+        json_raw(out, "config", config);
+        json_close(out, '}');
+        names = JOIN(plan, names != NULL ? names : "", names != NULL ? ", " : "", row->name);
+    }
+    json_close(out, ']');
+    consumer_set_end(&set);
+    return names;
+}
+
 const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
@@ -212,7 +265,7 @@ const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *st
     const struct plan_consumer *row = first_consumer(ctx, stream);
     const char *list = NULL;
     for (; row != NULL; row = next_of(ctx->facts, row)) {
-        if (row->created_ns <= mark_ns) {
+        if (is_reader(ctx, stream, row, mark_ns)) {
             list = JOIN(plan, list != NULL ? list : "", list != NULL ? "," : "",
                         plan_quote(plan, row->consumer));
         }
@@ -225,7 +278,7 @@ void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
     int64_t mark_ns = read_mark(ctx, stream);
     const struct plan_consumer *row = first_consumer(ctx, stream);
     for (; row != NULL; row = next_of(ctx->facts, row)) {
-        if (row->created_ns <= mark_ns) {
+        if (is_reader(ctx, stream, row, mark_ns)) {
             struct plan_step *step =
                 plan_add_consumer(ctx, stream, stream->origin, row->consumer, row->raw);
             step->region = stream->origin_region != NULL ? stream->origin_region : step->region;
@@ -276,7 +329,8 @@ void plan_put_readers(struct plan_ctx *ctx, const struct plan_stream *stream, bo
     for (const struct plan_consumer *row = (is_mirror ? first_reader : first_consumer)(ctx, stream);
          row != NULL; row = next_of(ctx->facts, row)) {
         if (stream->naming.is_reclaimed ? is_interim_reader(ctx, stream, row)
-                                        : row->created_ns <= mark_ns) {
+            : is_mirror                 ? row->created_ns <= mark_ns
+                                        : is_reader(ctx, stream, row, mark_ns)) {
             json_open(out, NULL, '{');
             json_text(out, "name", row->consumer);
             json_raw(out, "config", row->raw);

@@ -117,7 +117,7 @@ uint32_t plan_find_displaced(const struct plan_ctx *ctx, uint32_t origin, uint32
 {
     const struct model *model = ctx->model;
     const struct stream_row *row = &model->streams[origin];
-    if (row->account == NULL || row->gone_mono_ns != NEVER) {
+    if (row->account == NULL || row->gone_mono_ns != NEVER || ctx->plan->is_across_domains) {
         return ROW_NONE;
     }
     uint32_t marker = moved_marker_of(model, row);
@@ -372,6 +372,9 @@ void plan_continue_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
 bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
+    if (plan->is_across_domains) { /* no server moves a stream to another domain */
+        return false;
+    }
     if (verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
         text_equal(pair_of(ctx, stream).origin.region, plan->to)) {
         stream->successor = stream->mirror;

@@ -121,7 +121,7 @@ static enum move_stage stage_of_takeover(const struct plan_move *move)
     return json_has(json_span_text(side->config), "mirror") ? MOVE_NOT_BEGUN : MOVE_PROMOTED;
 }
 
-static enum move_stage stage_of(const struct plan_move *move)
+static enum move_stage stage_of(const struct plan_ctx *ctx, const struct plan_move *move)
 {
     const struct move_head *head = &move->head;
     if (head->kind == MOVE_TAKEOVER) {
@@ -136,6 +136,11 @@ static enum move_stage stage_of(const struct plan_move *move)
         return is_silent                               ? MOVE_UNKNOWN
                : move->stream.presence == MOVE_PRESENT ? MOVE_COPYING
                                                        : MOVE_FOREIGN;
+    }
+    if (ctx->plan->is_across_domains) {
+        return head->verb == VERB_SWITCHOVER
+                   ? move_stage_across(&move->mirror, &move->stream, head->stream)
+                   : move_stage_across(&move->stream, &move->mirror, head->mirror);
     }
     if (head->verb == VERB_SWITCHOVER) {
         return move_stage_of(&move->mirror, &move->stream, head->stream, head->to);
@@ -179,7 +184,7 @@ static bool continues_reclaim(const struct plan_ctx *ctx, const struct plan_move
     if (verb != VERB_FAILOVER && verb != VERB_RECLAIM) {
         return false;
     }
-    switch (stage_of(move)) {
+    switch (stage_of(ctx, move)) {
     case MOVE_NEW:
         break;
     case MOVE_UNKNOWN: /* a dead origin that is not fenced yet never responds */
@@ -206,7 +211,7 @@ static bool continues_reclaim(const struct plan_ctx *ctx, const struct plan_move
 static bool continues_emptying(const struct plan_ctx *ctx, const struct plan_move *move)
 {
     enum plan_verb verb = ctx->request->verb;
-    enum move_stage stage = stage_of(move);
+    enum move_stage stage = stage_of(ctx, move);
     if (stage ==
         MOVE_UNKNOWN) { /* either the dead origin is not fenced, or the new stream is silent */
         uint32_t row = model_find_stream(ctx->model, account_of(ctx, move), move->head.stream);
@@ -221,7 +226,7 @@ static bool continues_emptying(const struct plan_ctx *ctx, const struct plan_mov
 /* True if this plan continues the move, and so plans the stream from its record. */
 static bool continues(const struct plan_ctx *ctx, const struct plan_move *move)
 {
-    enum move_stage stage = stage_of(move);
+    enum move_stage stage = stage_of(ctx, move);
     if (!is_asked(ctx, move)) {
         return false;
     }
@@ -336,7 +341,7 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
     stream->origin = plan_keep_clean(plan, move->head.stream);
     stream->mirror = plan_keep_clean(plan, move->head.mirror);
     stream->record = plan_keep(plan, move->record);
-    stream->earlier.stage = stage_of(move);
+    stream->earlier.stage = stage_of(ctx, move);
     stream->recipe = plan_recipe_of(ctx);
     stream->is_relocated = move->head.kind == MOVE_RELOCATE;
     stream->is_promoted = !stream->is_relocated && stream->earlier.stage != MOVE_NOT_BEGUN;
@@ -365,7 +370,7 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
  * nor its own yet. */
 static bool blocks(const struct plan_ctx *ctx, const struct plan_move *move)
 {
-    enum move_stage stage = stage_of(move);
+    enum move_stage stage = stage_of(ctx, move);
     return is_of_failover(move) && is_asked(ctx, move) &&
            verb_has(ctx->request->verb, VERB_MOVES_LIVE | VERB_AFTER_FAILOVER) &&
            stage >= MOVE_ERASED && (stage < MOVE_REMOVED || move->mirror.presence == MOVE_ABSENT);

@@ -122,7 +122,8 @@ static void test_entry(struct search *search, const struct step_subject *entry, 
 
 static unsigned roles_of(const struct search *search, const struct step_subjects *declared)
 {
-    if (declared->is_never_urgent) {
+    if (declared->is_never_urgent ||
+        (declared->is_only_across_domains && !ready_has_domains(search->ctx->facts))) {
         return 0;
     }
     if (!search->is_failover) {

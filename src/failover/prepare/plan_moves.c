@@ -29,10 +29,12 @@ static bool query_streams(struct api *api, struct plan_live_facts *received, siz
     }
     for (size_t i = 0; i < count; i++) {
         const struct move_head *head = &received->move_rows[i].head;
-        pairs[i] = (struct move_pair){.region = head->to,
-                                      .account_key = head->account_key,
-                                      .stream = head->stream,
-                                      .mirror = head->mirror};
+        pairs[i] = (struct move_pair){
+            .region = head->to,
+            .stream_region = api_has_domains(api) && head->kind == MOVE_SWAP ? head->from : NULL,
+            .account_key = head->account_key,
+            .stream = head->stream,
+            .mirror = head->mirror};
     }
     move_pairs_query(api, pairs, count);
     for (size_t i = 0; i < count && is_whole; i++) {

@@ -12,24 +12,24 @@
 
 /* The numbers of the guards: "6" is G6. */
 static const char *const by_verb[VERBS] = {
-    [VERB_FENCE] = "1 2 3 5 6 7 9 10 11 12 15 20 21 22 38 45 65",
-    [VERB_UNFENCE] = "6 7 8 9 10 11 12 13 15 20 21 22 38 65",
-    [VERB_REOPEN] = "1 2 3 5 6 7 9 10 11 12 15 20 21 22 38 45 65",
+    [VERB_FENCE] = "1 2 3 5 6 7 9 10 11 12 15 20 21 22 38 45 61 65",
+    [VERB_UNFENCE] = "6 7 8 9 10 11 12 13 15 20 21 22 38 61 65",
+    [VERB_REOPEN] = "1 2 3 5 6 7 9 10 11 12 15 20 21 22 38 45 61 65",
     /* Not 7: a rescue reads and writes no stream's config. */
     [VERB_RESCUE] = "1 2 3 6 9 10 11 12 13 15 20 22 38 65",
     [VERB_PROMOTE] =
-        ("1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 20 21 22 23 24 33 34 35 36 38 45 54 55 65"),
+        ("1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 20 21 22 23 24 33 34 35 36 38 45 54 55 62 65"),
     [VERB_CONSUMERS] = "6 7 9 10 11 12 13 15 17 20 21 22 25 38 57 65",
     [VERB_FAILOVER] = ("1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 20 21 22 23 24 25 29 30 31 32 "
-                       "33 34 35 36 38 39 40 41 42 43 44 45 46 47 54 55 57 65"),
+                       "33 34 35 36 38 39 40 41 42 43 44 45 46 47 54 55 57 62 65"),
     [VERB_RECLAIM] = ("1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 20 21 22 23 24 25 33 34 35 36 38 "
-                      "45 54 55 57 65"),
+                      "45 54 55 57 62 65"),
     [VERB_SWITCHOVER] = ("5 6 7 8 9 10 11 12 13 14 15 16 18 20 21 22 23 24 26 27 28 29 30 31 32 37 "
-                         "38 39 40 41 42 43 44 45 46 47 65"),
+                         "38 39 40 41 42 43 44 45 46 47 62 63 65"),
     [VERB_RECONCILE] = "6 7 9 10 11 12 13 15 20 21 22 26 38 65",
     [VERB_DEMOTE] = "6 7 9 10 11 12 13 15 20 21 22 24 26 38 45 48 53 65",
     [VERB_FAILBACK] = ("5 6 7 8 9 10 11 12 13 14 15 16 18 20 21 22 23 24 26 29 30 31 32 37 38 39 "
-                       "40 41 42 43 44 45 46 47 48 53 65"),
+                       "40 41 42 43 44 45 46 47 48 53 62 63 65"),
     [VERB_RETIRE] = "1 2 3 6 7 9 10 11 12 13 15 20 21 22 38 50 51 52 65",
     [VERB_REPAIR] = "6 9 10 11 12 15 20 21 22 38 58 59 65",
     [VERB_NUDGE] = "6 9 10 11 12 15 20 21 38 65",
@@ -47,7 +47,7 @@ static const char *const by_verb[VERBS] = {
 static const char *const by_kind[PLAN_KINDS] = {
     [DO_RESCUE] = "1 2 3 6 15 22",
     [DO_ANNOUNCE] = "1 2 3 6 15 22",
-    [DO_FENCE] = "1 2 3 5 6 15 21 22 26 27",
+    [DO_FENCE] = "1 2 3 5 6 15 21 22 26 27 61",
     [DO_WITHDRAW] = "6 15 22",
     [DO_KEEP] = "",
     [DO_SNAPSHOT] = "24",
@@ -62,7 +62,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_OPEN] = "1 2 3 4 5 6 8 15 17 21 22 23",
     [DO_CONSUMER] = "6 15 17 21 22",
     [DO_VERIFY] = "",
-    [DO_UNFENCE] = "6 8 15 21 22",
+    [DO_UNFENCE] = "6 8 15 21 22 61",
     [DO_DRAIN] = "",
     [DO_COPY] = "6 15 21 22 26",
     [DO_REMOVE] = "6 15 21 22 26",
@@ -95,6 +95,10 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_CREATE] = "6 15 21 22",
     [DO_ACTIVATE] = "6 15 21 22",
     [DO_SESSIONS] = "6 15 21 22",
+    [DO_UNMIRROR] = "1 2 3 4 5 6 8 15 17 21 22 23",
+    [DO_PURGE] = "6 15 21 22",
+    [DO_HANDOVER] = "6 15 17 21 22",
+    [DO_KICK] = "6 15 22",
     [DO_KUBE_FREEZE] = "6 15 22",
     [DO_KUBE_UNFREEZE] = "6 15 22",
     [DO_KUBE_READ_ONLY] = "6 15 22",

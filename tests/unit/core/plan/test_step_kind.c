@@ -73,6 +73,8 @@ static void planned_steps_agree_with_their_kind(void **state)
     /* test_plan_empty.c */
     is_seen[DO_CREATE] = is_seen[DO_ACTIVATE] = is_seen[DO_SESSIONS] = true;
     is_seen[DO_REPAIR] = true; /* test_plan_repair.c */
+    /* tests/unit/core/domains and tests/integration/domains */
+    is_seen[DO_UNMIRROR] = is_seen[DO_PURGE] = is_seen[DO_HANDOVER] = is_seen[DO_KICK] = true;
     facts.lock.state = LOCK_MISSING;
     plan_world_begin("2.15.2", 6);
     check_plans(&facts, is_seen);

@@ -1,0 +1,30 @@
+/*
+ * queue_progress.h - which messages of a fenced work queue or interest stream need no copy.
+ *
+ * A successor that deletes consumed messages cannot show what it has received, so the fenced stream's
+ * metadata records how far it was copied. From 2.14 on a queue also holds acknowledged messages until its
+ * mirror has them, and their jobs must not run again.
+ */
+#ifndef FARSHORE_ACTIONS_QUEUE_PROGRESS_H
+#define FARSHORE_ACTIONS_QUEUE_PROGRESS_H
+
+#include "actions/stream/stream_reader.h"
+
+/* The messages up to this sequence and time are copied. The time makes an outdated record harmless. */
+struct queue_progress {
+    uint64_t seq;
+    int64_t at_ns;
+};
+
+/* Read it from a stream's config; zero if there is none. */
+struct queue_progress queue_progress_read(struct json_span config);
+
+/* Append a config from STREAM.INFO with this record. As edit_metadata(). */
+enum fs_status queue_progress_store(const struct queue_progress *progress, struct json_span config,
+                                    struct strbuf *out, struct err *err);
+
+/* Has each of these consumers (api_list_consumers()) that receives the message acknowledged it? False
+ * if none receives it. */
+bool queue_is_finished(struct json_span consumers, const struct stream_message *message);
+
+#endif
