@@ -45,7 +45,7 @@ struct ready_check {
     uint32_t item_count, item_capacity;
 };
 
-#define READY_CHECKS_MOST 40
+#define READY_CHECKS_MOST 42
 
 struct ready_report {
     const struct fs_alloc *alloc;

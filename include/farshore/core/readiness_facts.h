@@ -20,6 +20,7 @@
 #include "farshore/core/queue_mirror.h"
 #include "farshore/core/readiness_account.h"
 #include "farshore/core/readiness_control_plane.h"
+#include "farshore/core/readiness_leaf.h"
 #include "farshore/core/readiness_plan.h"
 #include "farshore/core/readiness_replica.h"
 #include "farshore/core/rehearsal.h"
@@ -190,6 +191,7 @@ struct ready_facts {
     struct ready_subject *subjects;
     struct ready_account_name *names;
     struct ready_replicas replicas;
+    struct ready_leaf leaf;
     struct ready_consumer *consumers; /* sorted too, by account, stream and name */
     uint32_t region_count, stream_count, server_count, login_count, account_count, place_count,
         subject_count, name_count, consumer_count;

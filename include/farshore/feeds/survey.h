@@ -1,8 +1,9 @@
 /*
- * survey.h - a read-only, one-time scan of everything that a readiness check needs.
+ * survey.h - a one-time scan of everything that a readiness check needs.
  *
  * Unlike the feed, it sends large requests: every stream with its configuration and consumers,
- * stores and clocks. It also tests the operator's logins.
+ * stores and clocks. It also tests the operator's logins. Across JetStream domains it tests the link
+ * and stores that result (leaf_link.h); it writes nothing else.
  *
  * The account of each login is established by USER.INFO, else by CONNZ through a view connection.
  *

@@ -104,6 +104,7 @@ struct guard {
     GUARD(joined)                                                                                  \
     GUARD(emptied)                                                                                 \
     GUARD(mqtt)                                                                                    \
+    GUARD(closed_link)                                                                             \
     GUARD(features)                                                                                \
     GUARD(repairable)                                                                              \
     GUARD(calm)                                                                                    \

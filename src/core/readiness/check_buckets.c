@@ -34,12 +34,14 @@ struct found {
     const struct ready_stream *own, *other;
 };
 
-static struct found find_bucket(const struct ready_ctx *ctx, const char *name, const char *account)
+static struct found find_bucket(const struct ready_ctx *ctx, const char *region, const char *name,
+                                const char *account)
 {
     struct found found = {NULL, NULL};
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *row = &ctx->facts->streams[i];
-        if (strcmp(row->name, name) != 0) {
+        if (strcmp(row->name, name) != 0 ||
+            !text_equal(row->scope, ready_scope(ctx->facts, region))) {
             continue;
         }
         if (text_equal(row->account, account)) {
@@ -96,11 +98,10 @@ static void warn_of_second_lock(struct ready_ctx *ctx, const struct bucket *buck
                ready_account_name(ctx, other));
 }
 
-static void judge_bucket(struct ready_ctx *ctx, const struct bucket *bucket, const char *account,
-                         struct advice *advice)
+static void judge_bucket(struct ready_ctx *ctx, const struct bucket *bucket, const char *region,
+                         const char *account, struct advice *advice)
 {
-    const char *region = ready_lock_region(ctx);
-    const struct found found = find_bucket(ctx, bucket->stream, account);
+    const struct found found = find_bucket(ctx, region, bucket->stream, account);
     const char *other = found.other != NULL ? found.other->account : NULL;
     ctx->item_account = account;
     if (found.own != NULL) {
@@ -121,7 +122,8 @@ static void judge_bucket(struct ready_ctx *ctx, const struct bucket *bucket, con
         advice->listed = is_listed ? other : advice->listed;
         advice->is_missing = advice->is_missing || !is_listed;
     } else {
-        ITEM(ctx, bucket->missing, bucket->name, "missing; the bucket ", bucket->purpose);
+        ITEM(ctx, bucket->missing, bucket->name, "missing", ctx->is_across_domains ? " in " : "",
+             ctx->is_across_domains ? region : "", "; the bucket ", bucket->purpose);
         advice->is_missing = true;
     }
 }
@@ -169,9 +171,20 @@ static void check_buckets(struct ready_ctx *ctx)
     ready_note_age(ctx, ctx->facts_age_ns);
     const char *account = ready_own_account(ctx);
     for (size_t i = 0; i < ARRAY_COUNT(buckets); i++) {
-        judge_bucket(ctx, &buckets[i], account, &advice);
+        judge_bucket(ctx, &buckets[i], region, account, &advice);
     }
-    EVIDENCE(ctx, ready_print(&there, ready_count(ctx, READY_GO)), " of 3 buckets are in ", region);
+    uint32_t found = ready_count(ctx, READY_GO);
+    EVIDENCE(ctx, ready_print(&there, found), " of 3 buckets are in ", region);
+    if (ctx->is_across_domains && ctx->primary != NULL) {
+        /* A failover works without the primary's buckets, but the way back does not. */
+        for (size_t i = 0; i < ARRAY_COUNT(buckets); i++) {
+            struct bucket bucket = buckets[i];
+            bucket.missing = READY_WARN;
+            judge_bucket(ctx, &bucket, ctx->primary, account, &advice);
+        }
+        EVIDENCE(ctx, ", and ", ready_print(&there, ready_count(ctx, READY_GO) - found),
+                 " of 3 in ", ctx->primary);
+    }
     ready_report_unknown(ctx, ", ");
     if (advice.listed != NULL) {
         ADD_REMEDY(ctx, "list the login of account ", ready_account_name(ctx, advice.listed),

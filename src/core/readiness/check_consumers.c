@@ -18,6 +18,8 @@ void ready_fit_consumers(const struct ready_ctx *ctx, const struct ready_stream 
     const struct consumer_pair pair = {.account = view_account_name(ctx->model, origin->account),
                                        .origin = origin->name,
                                        .mirror = mirror->name,
+                                       .origin_region = origin->scope,
+                                       .mirror_region = mirror->scope,
                                        .keeps_name = keeps_name};
     consumer_set_begin(out, ctx->model, &pair, ctx->report->alloc);
     consumer_set_add_sampled(out);

@@ -132,7 +132,7 @@ static void report_primary(struct ready_ctx *ctx, const struct coverage *all)
     } else {
         ready_add_fate_remedies(ctx);
     }
-    if (all->has_unprotected) {
+    if (all->has_unprotected && !ctx->is_across_domains) {
         ADD_REMEDY(
             ctx, "move each mirror out of its origin's region: nats stream edit MIRROR --cluster ");
         strbuf_put_shell(&ctx->check->remedy, ctx->standby);

@@ -159,7 +159,8 @@ static void report_without(struct ready_ctx *ctx, const struct name_counts *coun
     }
     if (counts->consumers + counts->buckets > 0) {
         REMEDY(ctx, ready_is_before(ctx, 2, 10) ? "upgrade all servers to 2.10 or newer, " : "",
-               "set `failover: {keep_names: true}` and run `farshore setup --tail-mirrors`");
+               "set `failover: {keep_names: true}`",
+               ctx->is_across_domains ? "" : " and run `farshore setup --tail-mirrors`");
     }
 }
 
@@ -198,7 +199,7 @@ static void check_names(struct ready_ctx *ctx)
             judge_stream(ctx, origin, mirror, &counts);
         }
     }
-    if (ctx->facts->keeps_names) {
+    if (ctx->facts->keeps_names || (ctx->is_across_domains && counts.kept == counts.streams)) {
         report_with(ctx, &counts);
         ready_need_plan(ctx);
     } else {

@@ -20,7 +20,8 @@
 bool ready_keeps_name(const struct ready_ctx *ctx, const struct ready_stream *origin,
                       const struct ready_stream *mirror)
 {
-    return ctx->facts->keeps_names && mirror != NULL && origin->planned.name_obstacle == NULL;
+    return mirror != NULL && (text_equal(mirror->name, origin->name) ||
+                              (ctx->facts->keeps_names && origin->planned.name_obstacle == NULL));
 }
 
 const struct ready_finding *ready_find_finding(const struct ready_ctx *ctx,
@@ -326,5 +327,6 @@ static void check_reclaim(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_reclaim = {
     .id = "reclaim",
     .title = "the standby has space to restore the original stream names",
+    .is_within_domain = true,
     .run = check_reclaim,
 };

@@ -40,7 +40,8 @@ static int64_t estimate_outage_ns(const struct ready_stream *mirror, bool in_pla
 /* Clients cannot use a bucket under another name, so its mirror is left to serve reads. */
 static bool is_promoted(const struct ready_ctx *ctx, const struct ready_stream *mirror)
 {
-    return ctx->facts->keeps_names || !stream_is_bucket(mirror->origin);
+    return ctx->facts->keeps_names || !stream_is_bucket(mirror->origin) ||
+           text_equal(mirror->name, mirror->origin);
 }
 
 static void judge_recipe(struct ready_ctx *ctx, const struct ready_stream *mirror, bool in_place)
@@ -71,7 +72,8 @@ int64_t ready_snapshot_bytes(const struct ready_ctx *ctx, bool *is_certain)
     const char *text = NULL;
     int64_t bytes = 0;
     *is_certain = ready_lowest_version(ctx, &lowest, &text);
-    if (*is_certain && is_in_place(&lowest)) {
+    if (ctx->is_across_domains || (*is_certain && is_in_place(&lowest))) {
+        *is_certain = true;
         return 0;
     }
     if (!ready_has_region(ctx, ctx->standby)) {
@@ -124,6 +126,12 @@ static void check_promotion(struct ready_ctx *ctx)
         return;
     }
     bool in_place = is_in_place(&lowest);
+    if (ctx->is_across_domains && !in_place) {
+        ready_raise(ctx, READY_STOP);
+        EVIDENCE(ctx, ctx->standby, " runs ", text, ", which cannot promote a mirror in place");
+        REMEDY(ctx, "see the check `versions`");
+        return;
+    }
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *mirror = &ctx->facts->streams[i];
         if (ready_is_mirror(ctx, mirror)) {

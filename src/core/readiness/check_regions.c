@@ -159,12 +159,39 @@ static bool lowest_endpoint_version(const struct model *model, struct version *o
     return is_whole && *text != NULL;
 }
 
+/* Of a region that has a domain of its own. */
+static bool lowest_version_in(const struct ready_ctx *ctx, const char *region, struct version *out,
+                              const char **text)
+{
+    const struct model *model = ctx->model;
+    uint32_t index = model_find_region(model, region);
+    bool is_whole = ready_unknown_peers(ctx, region) == 0;
+    *text = NULL;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        struct version version;
+        if (row->name == NULL || row->region != index) {
+            continue;
+        }
+        if (!version_parse(row->version, &version)) {
+            is_whole = false;
+        } else if (*text == NULL || version_compare(&version, out) < 0) {
+            *out = version;
+            *text = row->version;
+        }
+    }
+    return is_whole && *text != NULL;
+}
+
 bool ready_lowest_version(const struct ready_ctx *ctx, struct version *out, const char **text)
 {
     bool is_whole = view_servers(ctx->model) > 0;
     struct meta_view meta;
     int64_t known = 0;
     *text = NULL;
+    if (ctx->is_across_domains) {
+        return lowest_version_in(ctx, ctx->standby, out, text);
+    }
     if (!view_has_system_account(ctx->model)) {
         return lowest_endpoint_version(ctx->model, out, text);
     }
@@ -228,12 +255,41 @@ static void judge_lowest(struct ready_ctx *ctx, const struct version *lowest)
     }
 }
 
+/* A mirror is promoted in place or not at all. Returns whether all of the region's versions are known. */
+static bool judge_domain(struct ready_ctx *ctx, const char *region, const char *verb,
+                         enum ready_result too_old)
+{
+    struct version lowest = {0};
+    const char *text = NULL;
+    bool is_whole = lowest_version_in(ctx, region, &lowest, &text);
+    if (text == NULL) {
+        return false;
+    }
+    EVIDENCE(ctx, ctx->check->evidence.length > 0 ? "; " : "", "the lowest in ", region, " is ",
+             text);
+    if (!is_at_least(&lowest, 2, 12, 0)) {
+        ready_raise(ctx, too_old);
+        EVIDENCE(ctx, ", and a ", verb, " across domains needs 2.12");
+    } else if (!is_at_least(&lowest, 2, 12, 7)) {
+        ready_raise(ctx, READY_WARN);
+        EVIDENCE(ctx, ", and before 2.12.7 a promotion can race with a stream leader change");
+    }
+    if (!is_at_least(&lowest, 2, 12, 7)) {
+        ADD_REMEDY(ctx, "upgrade the servers of ", region, " to 2.12.7 or newer");
+    }
+    return is_whole;
+}
+
 static void check_versions(struct ready_ctx *ctx)
 {
     struct version lowest = {0};
     const char *text = NULL;
     bool is_whole = ready_lowest_version(ctx, &lowest, &text);
-    if (text != NULL) {
+    if (ctx->is_across_domains) {
+        is_whole = judge_domain(ctx, ctx->primary, "failback", READY_WARN);
+        is_whole = judge_domain(ctx, ctx->standby, "failover", READY_STOP) && is_whole;
+        ready_note_age(ctx, oldest_answer(ctx, true));
+    } else if (text != NULL) {
         EVIDENCE(ctx, "the lowest is ", text, view_servers(ctx->model) > 0 ? ": " : "");
         report_servers_of(ctx, text);
         judge_lowest(ctx, &lowest);
@@ -241,7 +297,8 @@ static void check_versions(struct ready_ctx *ctx)
     }
     if (!is_whole) {
         ready_raise(ctx, READY_UNKNOWN);
-        EVIDENCE(ctx, text != NULL ? "; " : "", "not every server's version is known");
+        EVIDENCE(ctx, ctx->check->evidence.length > 0 ? "; " : "",
+                 "not every server's version is known");
     } else if (!view_has_system_account(ctx->model)) {
         ready_leave_unchecked(ctx, "the versions of the other servers are");
     }

@@ -33,34 +33,14 @@ static void judge_clock(struct ready_ctx *ctx, const struct ready_server *server
          ", give or take ", ready_print_time(&error, server->error_ns));
 }
 
-static bool is_surveyed(const struct ready_ctx *ctx, const char *name)
-{
-    for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
-        if (strcmp(ctx->facts->servers[i].name, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool has_reported_time(const struct ready_ctx *ctx, const char *name)
-{
-    for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
-        const struct ready_server *server = &ctx->facts->servers[i];
-        if (strcmp(server->name, name) == 0) {
-            return server->has_clock;
-        }
-    }
-    return false;
-}
-
 /* A known server that did not report its time is UNKNOWN, not in sync. */
 static void judge_silent_clocks(struct ready_ctx *ctx)
 {
     for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
         view_server(ctx->model, i, &server);
-        if (server.name != NULL && !has_reported_time(ctx, server.name)) {
+        const struct ready_server *row = ready_find_server(ctx, &server);
+        if (server.name != NULL && (row == NULL || !row->has_clock)) {
             ITEM(ctx, READY_UNKNOWN, server.name, "did not report its time");
         }
     }
@@ -71,6 +51,9 @@ static int64_t count_unnamed(const struct ready_ctx *ctx)
 {
     struct meta_view meta;
     int64_t named = 0;
+    if (ctx->is_across_domains) {
+        return ready_unknown_peers(ctx, ctx->primary) + ready_unknown_peers(ctx, ctx->standby);
+    }
     view_meta(ctx->model, &meta);
     for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
@@ -167,7 +150,7 @@ static void judge_silent_stores(struct ready_ctx *ctx)
         view_server(ctx->model, i, &server);
         bool may_store = server.has_jetstream || server.state != SERVER_UP;
         if (may_store && server.name != NULL && text_equal(server.region, ctx->standby) &&
-            !is_surveyed(ctx, server.name)) {
+            ready_find_server(ctx, &server) == NULL) {
             ITEM(ctx, READY_UNKNOWN, server.name,
                  "did not report its storage: the server does not respond");
         }

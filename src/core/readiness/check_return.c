@@ -162,6 +162,7 @@ static void check_gate(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_gate = {
     .id = "gate",
     .title = "a region that returns by itself harms no application",
+    .is_within_domain = true,
     .run = check_gate,
 };
 
@@ -317,5 +318,6 @@ static void check_tail_mirrors(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_tail_mirrors = {
     .id = "tails",
     .title = "unreplicated messages survive a failover that keeps names",
+    .is_within_domain = true,
     .run = check_tail_mirrors,
 };

@@ -96,7 +96,14 @@ static void check_own_groups(struct ready_ctx *ctx)
     }
     for (size_t i = 0; i < view_domains(ctx->model); i++) {
         view_domain(ctx->model, i, &domain);
+        if (ctx->is_across_domains && !text_equal(domain.region, ctx->primary) &&
+            !text_equal(domain.region, ctx->standby)) {
+            continue; /* a hub only forwards */
+        }
         put_group(ctx, domain.region, domain.is_standalone, domain.has_quorum);
+    }
+    if (ctx->check->result == READY_STOP) {
+        REMEDY(ctx, "restore servers until a majority of each meta group is up");
     }
 }
 
@@ -202,6 +209,9 @@ void ready_run_in_topology(struct ready_ctx *ctx, const struct ready_check_def *
     if (has_id(check, "regions") && refusal != NULL && !is_stretched) {
         ready_raise(ctx, READY_STOP);
         EVIDENCE(ctx, "; no failover is possible: ", refusal);
-        ADD_REMEDY(ctx, "a failover needs a primary and a standby cluster, joined by gateways");
+        ADD_REMEDY(ctx,
+                   ctx->is_across_domains
+                       ? "correct `domain` of the regions in the configuration"
+                       : "a failover needs a primary and a standby cluster, joined by gateways");
     }
 }

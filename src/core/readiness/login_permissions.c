@@ -134,7 +134,8 @@ static unsigned roles_of(const struct search *search, const struct step_subjects
     if (declared->recipe != RECIPE_BY_VERSION && declared->recipe != recipe) {
         return 0;
     }
-    return declared->failover | (search->ctx->facts->keeps_names ? declared->reclaim : 0);
+    bool reclaims = search->ctx->facts->keeps_names && !search->ctx->is_across_domains;
+    return declared->failover | (reclaims ? declared->reclaim : 0);
 }
 
 static bool is_sent_by(const struct ready_login *login, enum subject_login by)

@@ -17,12 +17,15 @@
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_subjects.h"
+#include "farshore/core/view_topology.h"
 #include "readiness_impl.h"
 
 /* Every check, in the order of the report. */
 #define READY_CHECKS(X)                                                                            \
     X(ready_check_regions)                                                                         \
     X(ready_check_quorum)                                                                          \
+    X(ready_check_link)                                                                            \
+    X(ready_check_updaters)                                                                        \
     X(ready_check_coverage)                                                                        \
     X(ready_check_priority)                                                                        \
     X(ready_check_accept)                                                                          \
@@ -368,6 +371,7 @@ void ready_evaluate(const struct model *model, const struct ready_facts *facts,
     if (facts->mono_ns > 0) {
         ctx.facts_age_ns = model_age_of_clock(model, facts->mono_ns);
     }
+    ctx.is_across_domains = view_is_across_domains(model);
     ctx.failover = fate_as_configured(model);
     ctx.primary = ctx.failover.from;
     ctx.standby = ctx.failover.to;
@@ -375,7 +379,8 @@ void ready_evaluate(const struct model *model, const struct ready_facts *facts,
     ctx.has_lowest = ready_lowest_version(&ctx, &ctx.lowest, &lowest);
     ready_contact_begin(&ctx);
     for (size_t i = 0; i < CHECKS; i++) {
-        if (checks[i]->applies != NULL && !checks[i]->applies(&ctx)) {
+        if ((checks[i]->applies != NULL && !checks[i]->applies(&ctx)) ||
+            (checks[i]->is_within_domain && ctx.is_across_domains)) {
             continue;
         }
         ctx.check = &out->checks[out->count++];

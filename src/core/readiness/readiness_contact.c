@@ -13,12 +13,16 @@
 #include "farshore/base/text.h"
 
 /* The remedy for a state; NULL if the mirror is in contact. */
-static const char *remedy_of(enum mirror_state state)
+static const char *remedy_of(const struct ready_ctx *ctx, enum mirror_state state)
 {
     switch (state) {
     case MIRROR_STALLED:
-        return "repair the gateways to the origin's region; if they are healthy, reconnect the "
-               "mirror with `farshore run nudge`";
+        return ctx->is_across_domains ? "repair the leaf node link or its permissions; if it is "
+                                        "healthy, reconnect the "
+                                        "mirror with `farshore run nudge`"
+                                      : "repair the gateways to the origin's region; if they are "
+                                        "healthy, reconnect the "
+                                        "mirror with `farshore run nudge`";
     case MIRROR_ASLEEP:
         return "the mirror reconnects by itself, or at once with `farshore run nudge`";
     case MIRROR_LAST_KNOWN:
@@ -133,7 +137,7 @@ static void add_group_remedy(struct ready_ctx *ctx, enum mirror_state state)
     if (group->count > READY_GROUP_NAMES) {
         REMEDY(ctx, " +", ready_print(&more, (int64_t)group->count - READY_GROUP_NAMES), " more");
     }
-    REMEDY(ctx, "): ", remedy_of(state));
+    REMEDY(ctx, "): ", remedy_of(ctx, state));
 }
 
 void ready_contact_remedy(struct ready_ctx *ctx)

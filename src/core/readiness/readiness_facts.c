@@ -45,6 +45,10 @@ void ready_facts_end(struct ready_facts *facts)
                       facts->plan.capacity * sizeof(*facts->plan.findings));
         alloc_release(facts->alloc, facts->replicas.rows,
                       facts->replicas.capacity * sizeof(*facts->replicas.rows));
+        alloc_release(facts->alloc, facts->leaf.crossings,
+                      facts->leaf.crossing_capacity * sizeof(*facts->leaf.crossings));
+        alloc_release(facts->alloc, facts->leaf.users,
+                      facts->leaf.user_capacity * sizeof(*facts->leaf.users));
     }
     texts_drop(facts->alloc, &facts->chunks);
     memset(facts, 0, sizeof(*facts));
@@ -139,6 +143,25 @@ void ready_name_account(struct ready_facts *facts, const char *key, const char *
 }
 
 /* ---- domains ---- */
+
+struct ready_crossing *ready_add_crossing(struct ready_facts *facts)
+{
+    struct ready_leaf *leaf = &facts->leaf;
+    struct ready_crossing *row =
+        table_add(facts->alloc, (void **)&leaf->crossings, &leaf->crossing_count,
+                  &leaf->crossing_capacity, sizeof(*row));
+    facts->has_failed = facts->has_failed || row == NULL;
+    return row;
+}
+
+struct ready_user *ready_add_user(struct ready_facts *facts)
+{
+    struct ready_leaf *leaf = &facts->leaf;
+    struct ready_user *row = table_add(facts->alloc, (void **)&leaf->users, &leaf->user_count,
+                                       &leaf->user_capacity, sizeof(*row));
+    facts->has_failed = facts->has_failed || row == NULL;
+    return row;
+}
 
 bool ready_has_domains(const struct ready_facts *facts)
 {

@@ -44,7 +44,8 @@ struct ready_ctx {
     struct ready_check *check;     /* the running check */
     const char *primary, *standby; /* by the configuration; NULL when it names none */
     const char *item_account;      /* key of the account that the next item concerns; NULL none */
-    int64_t facts_age_ns;          /* -1: no survey */
+    bool is_across_domains;
+    int64_t facts_age_ns; /* -1: no survey */
     struct fate_options failover;
     struct ready_contact contact;
     struct version lowest; /* of all servers */
@@ -60,6 +61,7 @@ struct ready_check_def {
     const char *title;       /* what GO means */
     bool affects_promotion;  /* a plan's guards repeat its WARN or STOP */
     bool is_of_any_topology; /* it does not depend on how the NATS servers are joined */
+    bool is_within_domain;   /* the report leaves it out across JetStream domains */
     /* False: the report leaves the check out. NULL: it always applies. */
     bool (*applies)(const struct ready_ctx *ctx);
     /* Fill ctx->check, which starts as GO. What could not be verified must raise UNKNOWN. */
@@ -138,7 +140,7 @@ const struct ready_stream *ready_failed_over_by(const struct ready_ctx *ctx,
 
 /* ---- check_plan.c: the plan for the primary's death, and its guards' findings ---- */
 
-/* Is keep_names set, and does the plan know no reason why the origin cannot keep its name? */
+/* Has the mirror the origin's name, or is keep_names set and the plan knows no obstacle to it? */
 bool ready_keeps_name(const struct ready_ctx *ctx, const struct ready_stream *origin,
                       const struct ready_stream *mirror);
 
@@ -177,9 +179,13 @@ bool ready_need_region(struct ready_ctx *ctx, const char *region);
 /* How many known servers of the region did not respond to the survey; *first is a name or NULL. */
 uint32_t ready_silent_servers(const struct ready_ctx *ctx, const char *region, const char **first);
 
-/* How many meta group peers are not known by name, and so may be in any region. 0 if a configured
+/* The survey's row of one of the model's servers; NULL if it did not respond. */
+const struct ready_server *ready_find_server(const struct ready_ctx *ctx,
+                                             const struct server_view *server);
+
+/* How many meta group peers are not known by name, and so may be in this region. 0 if a configured
  * region has no known server: they are assumed to be there. */
-int64_t ready_unknown_peers(const struct ready_ctx *ctx);
+int64_t ready_unknown_peers(const struct ready_ctx *ctx, const char *region);
 
 /* True if the survey has all streams of the region. Reports nothing. */
 bool ready_has_region(const struct ready_ctx *ctx, const char *region);
@@ -255,7 +261,7 @@ void ready_judge_ha_assets(struct ready_ctx *ctx, const struct ready_server *ser
 
 /* ---- versions ---- */
 
-/* The lowest version of all servers that count; false while one of them is not known. */
+/* The lowest version of all servers, or across domains of the standby's; false while one of them is not known. */
 bool ready_lowest_version(const struct ready_ctx *ctx, struct version *out, const char **text);
 
 /* Is a server known to be older than this release? */

@@ -22,14 +22,17 @@ static const struct ready_region *find_region(const struct ready_ctx *ctx, const
     return NULL;
 }
 
-static bool has_answered(const struct ready_ctx *ctx, const char *name)
+const struct ready_server *ready_find_server(const struct ready_ctx *ctx,
+                                             const struct server_view *server)
 {
     for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
-        if (strcmp(ctx->facts->servers[i].name, name) == 0) {
-            return true;
+        const struct ready_server *row = &ctx->facts->servers[i];
+        if (text_equal(row->name, server->name) &&
+            (!ctx->is_across_domains || text_equal(row->region, server->region))) {
+            return row;
         }
     }
-    return false;
+    return NULL;
 }
 
 uint32_t ready_silent_servers(const struct ready_ctx *ctx, const char *region, const char **first)
@@ -41,7 +44,7 @@ uint32_t ready_silent_servers(const struct ready_ctx *ctx, const char *region, c
         view_server(ctx->model, i, &server);
         bool may_hold = server.has_jetstream || server.state != SERVER_UP;
         if (may_hold && server.name != NULL && text_equal(server.region, region) &&
-            !has_answered(ctx, server.name)) {
+            ready_find_server(ctx, &server) == NULL) {
             *first = count++ == 0 ? server.name : *first;
         }
     }
@@ -61,10 +64,27 @@ static bool has_region_without_servers(const struct ready_ctx *ctx)
     return false;
 }
 
-int64_t ready_unknown_peers(const struct ready_ctx *ctx)
+static int64_t count_unknown_in_domain(const struct ready_ctx *ctx, const char *region)
+{
+    const char *silent = NULL;
+    int64_t size = 0, known = ready_silent_servers(ctx, region, &silent);
+    for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
+        const struct ready_server *server = &ctx->facts->servers[i];
+        if (server->has_jetstream && text_equal(server->region, region)) {
+            size = server->meta_size > size ? server->meta_size : size;
+            known++;
+        }
+    }
+    return size > known ? size - known : 0;
+}
+
+int64_t ready_unknown_peers(const struct ready_ctx *ctx, const char *region)
 {
     struct meta_view meta;
     int64_t known = 0;
+    if (ctx->is_across_domains) {
+        return count_unknown_in_domain(ctx, region);
+    }
     view_meta(ctx->model, &meta);
     if (has_region_without_servers(ctx)) {
         return 0;
@@ -86,7 +106,7 @@ bool ready_has_region(const struct ready_ctx *ctx, const char *region)
     const char *silent;
     return ctx->facts_age_ns >= 0 && row != NULL && row->servers > 0 &&
            row->listed >= row->servers && ready_silent_servers(ctx, region, &silent) == 0 &&
-           ready_unknown_peers(ctx) == 0 && ctx->facts->silent_streams == 0;
+           ready_unknown_peers(ctx, region) == 0 && ctx->facts->silent_streams == 0;
 }
 
 bool ready_has_listing(const struct ready_ctx *ctx, const char *region)
@@ -120,7 +140,8 @@ const char *ready_unknown_region(const struct ready_ctx *ctx)
 {
     for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
         const struct ready_region *region = &ctx->facts->regions[i];
-        if (!ready_has_region(ctx, region->name) && !has_no_jetstream(ctx, region)) {
+        bool is_hub = ctx->is_across_domains && region->domain == NULL;
+        if (!is_hub && !ready_has_region(ctx, region->name) && !has_no_jetstream(ctx, region)) {
             return region->name;
         }
     }
@@ -133,7 +154,7 @@ static void report_incomplete(struct ready_ctx *ctx, const struct ready_region *
     struct ready_number servers;
     const char *silent;
     uint32_t count = ready_silent_servers(ctx, row->name, &silent);
-    int64_t unknown_peers = ready_unknown_peers(ctx);
+    int64_t unknown_peers = ready_unknown_peers(ctx, row->name);
     ready_raise(ctx, READY_UNKNOWN);
     if (ctx->facts->silent_streams > 0) {
         EVIDENCE(ctx, ready_print(&listed, ctx->facts->silent_streams),

@@ -221,6 +221,7 @@ void plan_fetch(struct api *api, const struct plan *plan, const char *lock_regio
         plan_fetch_capacity(api, plan, out);
         plan_fetch_membership(api, plan, out);
         plan_fetch_copies(api, plan, out);
+        plan_fetch_link(api, plan, out);
         query_all_owners(api, plan, out);
     } else {
         /* Check every subject. Otherwise a stream with many subjects could be fenced, but then not
@@ -292,6 +293,7 @@ void plan_take_live_facts(const struct plan_live_facts *received, struct plan_fa
     facts->owner_count = received->owner_count;
     facts->logins = received->logins;
     facts->room = received->room;
+    facts->link_result = received->link_result;
     facts->moves = received->moves;
     facts->membership = received->membership;
     facts->copies = received->copies;

@@ -24,6 +24,7 @@ struct plan_live_facts {
     struct plan_origin *origins; /* origins that the model never saw; replan */
     size_t origin_count;
     struct plan_room room;
+    const char *link_result;
     struct plan_copies copies;          /* replan */
     struct plan_copy *copy_rows;        /* storage for `copies` */
     struct plan_moves moves;            /* unfinished moves; replan */
@@ -72,6 +73,9 @@ void plan_fetch_origins(struct api *api, const struct plan *plan, struct plan_li
 /* Fetch the standby's free capacity, if the plan keeps stream names. Part of plan_fetch(). */
 void plan_fetch_capacity(struct api *api, const struct plan *plan,
                          struct plan_live_facts *received);
+
+/* Fetch the stored test of the link, for a failover across domains. Part of plan_fetch(). */
+void plan_fetch_link(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
 /* Fetch the unfinished moves, if the verb changes the regions' roles. Part of plan_fetch(). */
 void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_region,

@@ -1,5 +1,5 @@
 /*
- * survey.c - a read-only, one-time scan of everything that a readiness check needs.
+ * survey.c - a one-time scan of everything that a readiness check needs.
  *
  * Why:   a check may take seconds and megabytes, which the feed's polls cannot afford.
  * How:   each login gets a connection. Pings and the logins' small requests go out together, then
@@ -64,7 +64,7 @@ static void take_error(struct survey_link *link, const struct nats_error *error)
     }
 }
 
-static bool is_stopping(const struct survey *survey)
+bool survey_is_stopping(const struct survey *survey)
 {
     return survey->facts->has_failed ||
            (survey->options->is_stopping != NULL && atomic_load(survey->options->is_stopping));
@@ -130,7 +130,7 @@ static void await_links(struct survey *survey)
 {
     int64_t limit_ns = survey->options->connect_ns > 0 ? survey->options->connect_ns : CONNECT_NS;
     int64_t end_ns = survey->begin_ns + limit_ns;
-    while (clock_mono_ns() < end_ns && !is_stopping(survey)) {
+    while (clock_mono_ns() < end_ns && !survey_is_stopping(survey)) {
         size_t open = 0;
         for (size_t i = 0; i < survey->options->login_count; i++) {
             const struct survey_link *link = &survey->links[i];
@@ -235,7 +235,7 @@ static void ping_round(struct survey *survey)
         is_over[i] = survey->options->has_no_system_account || !ping_region(survey, i);
     }
     survey_query_logins(survey, false);
-    while (!is_stopping(survey)) {
+    while (!survey_is_stopping(survey)) {
         int64_t now_ns = clock_mono_ns();
         bool have_logins =
             survey_have_logins_answered(survey) || now_ns - begin_ns >= SURVEY_TURN_NS;
@@ -264,7 +264,7 @@ static void query_sizes(struct survey *survey, size_t index, struct survey_link 
     }
     query_region(link, index, SURVEY_COUNTS, NULL);
     while ((sizes->replies < servers || sizes->max_pending_bytes == 0) &&
-           clock_mono_ns() < end_ns && !is_stopping(survey)) {
+           clock_mono_ns() < end_ns && !survey_is_stopping(survey)) {
         take_events(survey, end_ns);
     }
 }
@@ -279,7 +279,7 @@ static void query_servers(struct survey *survey, size_t index, struct survey_lin
     int64_t end_ns = clock_mono_ns() + limit_ns;
     query_region(link, index, SURVEY_JSZ, server);
     while (row->listed < row->servers && (server == NULL || row->listed == before) &&
-           clock_mono_ns() < end_ns && !is_stopping(survey)) {
+           clock_mono_ns() < end_ns && !survey_is_stopping(survey)) {
         take_events(survey, end_ns);
     }
 }
@@ -292,7 +292,7 @@ static void query_streams(struct survey *survey, size_t index, struct survey_lin
         query_servers(survey, index, link, NULL);
         return;
     }
-    for (uint32_t i = 0; i < facts->server_count && !is_stopping(survey); i++) {
+    for (uint32_t i = 0; i < facts->server_count && !survey_is_stopping(survey); i++) {
         const struct ready_server *server = &facts->servers[i];
         if (server->has_jetstream && !server->has_listed &&
             text_equal(server->region, facts->regions[index].name)) {
@@ -306,7 +306,7 @@ static void stream_round(struct survey *survey, size_t index)
 {
     const struct ready_region *row = &survey->facts->regions[index];
     struct survey_link *link = row->servers > 0 ? survey->asked[index].way : NULL;
-    while (link != NULL && row->listed == 0 && !is_stopping(survey)) {
+    while (link != NULL && row->listed == 0 && !survey_is_stopping(survey)) {
         query_streams(survey, index, link);
         link = survey_next_route(survey, index);
     }
@@ -321,7 +321,7 @@ static void resample_round(struct survey *survey)
         return;
     }
     facts->replicas.is_second = true;
-    while (clock_mono_ns() < end_ns && !is_stopping(survey)) {
+    while (clock_mono_ns() < end_ns && !survey_is_stopping(survey)) {
         take_events(survey, end_ns);
     }
     for (size_t i = 0; i < survey->options->region_count; i++) {
@@ -330,7 +330,8 @@ static void resample_round(struct survey *survey)
             query_region(survey->asked[i].way, i, SURVEY_RESAMPLE, NULL);
         }
         end_ns = clock_mono_ns() + SURVEY_TURN_NS;
-        while (survey->open_resamples > 0 && clock_mono_ns() < end_ns && !is_stopping(survey)) {
+        while (survey->open_resamples > 0 && clock_mono_ns() < end_ns &&
+               !survey_is_stopping(survey)) {
             take_events(survey, end_ns);
         }
     }
@@ -363,7 +364,7 @@ static void read_rehearsal(struct survey *survey)
     for (uint32_t i = 0; i < facts->stream_count && !has_bucket; i++) {
         has_bucket = strcmp(facts->streams[i].name, "KV_FARSHORE_STATE") == 0;
     }
-    if (!has_bucket) {
+    if (!has_bucket || ready_has_domains(facts)) { /* the drills need a super-cluster */
         return;
     }
     facts->rehearsal = facts->streams_rehearsal = READY_REHEARSAL_UNKNOWN;
@@ -374,7 +375,7 @@ static void read_rehearsal(struct survey *survey)
     while (survey->open_rehearsal_reads > 0 &&
            (facts->rehearsal == READY_REHEARSAL_UNKNOWN ||
             facts->streams_rehearsal == READY_REHEARSAL_UNKNOWN) &&
-           clock_mono_ns() < end_ns && !is_stopping(survey)) {
+           clock_mono_ns() < end_ns && !survey_is_stopping(survey)) {
         take_events(survey, end_ns);
     }
 }
@@ -428,7 +429,7 @@ enum fs_status survey_run(const struct survey_options *options, struct ready_fac
                           struct err *err)
 {
     const struct nats_client_options client = {
-        .name = "farshore check", .max_msgs = MAX_MSGS, .max_bytes = MAX_BYTES};
+        .name = SURVEY_CONNECTION_NAME, .max_msgs = MAX_MSGS, .max_bytes = MAX_BYTES};
     struct survey *survey = calloc(1, sizeof(*survey));
     if (survey == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
@@ -446,6 +447,10 @@ enum fs_status survey_run(const struct survey_options *options, struct ready_fac
         run_rounds(survey);
         facts->has_lost = survey->has_lost;
         ready_facts_settle(facts);
+        if (ready_has_domains(facts) && !options->has_no_system_account) {
+            survey_list_users(survey);
+            survey_test_link(survey);
+        }
         facts->mono_ns = clock_mono_ns();
     }
     nats_queue_close(survey->queue);

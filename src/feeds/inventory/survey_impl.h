@@ -10,10 +10,12 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/account.h"
+#include "farshore/core/json_out.h"
 #include "farshore/feeds/survey.h"
 #include "farshore/net/nats_queue.h"
 #include "survey_decode.h"
 
+#define SURVEY_CONNECTION_NAME "farshore check"
 #define SURVEY_REGIONS 16
 /* Above this many replicated streams and consumers on a server, followers are queried in turn. */
 #define SURVEY_MANY_ASSETS 2000
@@ -106,6 +108,8 @@ enum survey_listing {
 /* How to request the streams and consumers of the region in survey->sizes. */
 enum survey_listing survey_choose_listing(const struct survey *survey);
 
+bool survey_is_stopping(const struct survey *survey);
+
 /* Send a request; false when it was not queued. */
 bool survey_send(struct survey_link *link, const char *subject, const char *body,
                  const struct survey_request *request);
@@ -126,7 +130,29 @@ bool survey_have_logins_answered(const struct survey *survey);
 /* Without the system account: read the streams of every login's account. */
 void survey_scan_accounts(struct survey *survey);
 
+/* ---- across domains, on settled facts: survey_link.c, survey_users.c ---- */
+
+void survey_test_link(struct survey *survey);
+void survey_list_users(struct survey *survey);
+
+/* The connections of one account in one region. The texts live as long as the facts. */
+struct survey_users {
+    struct ready_facts *facts;
+    const char *account, *region;
+    const char *claims; /* the member `nats` of the account's JWT; NULL none */
+};
+
+/* Add the users of one server's reply to CONNZ with auth; it may be any bytes. context: survey_users. */
+void survey_take_users(void *context, struct json_span reply);
+
 /* ---- survey_route.c ---- */
+
+/*
+ * Send a request to the servers of a region that has a domain, and pass each reply to `take`.
+ * `body` is an open object, which is completed here. True if every server that is known has replied.
+ */
+bool survey_gather(struct survey *survey, size_t region, const char *subject, struct json_out *body,
+                   void (*take)(void *context, struct json_span reply), void *context);
 
 /* The region's own connection, else any other region's, that is up and was not tried; NULL none. */
 struct survey_link *survey_next_route(struct survey *survey, size_t region);

@@ -10,9 +10,11 @@
  * Rules: across domains there is no other route, because nothing is sent through the link.
  * See:   survey.c; tests/unit/feeds/inventory/test_survey_route.c
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "survey_impl.h"
 
 #define QUIET_NS (300 * NS_PER_MS) /* after the last reply; at least a round trip */
@@ -52,6 +54,38 @@ enum survey_outcome survey_ping_outcome(const struct survey *survey, size_t regi
     }
     int64_t quiet_ns = asked->trip_ns > QUIET_NS ? asked->trip_ns : QUIET_NS;
     return now_ns - asked->last_mono_ns < quiet_ns ? SURVEY_WAITING : SURVEY_QUIET;
+}
+
+bool survey_gather(struct survey *survey, size_t region, const char *subject, struct json_out *body,
+                   void (*take)(void *context, struct json_span reply), void *context)
+{
+    const struct ready_facts *facts = survey->facts;
+    const struct nats_request_options options = {.replies = NATS_REPLIES_MANY,
+                                                 .timeout_ns = SURVEY_TURN_NS};
+    struct survey_link *link = survey->asked[region].way;
+    struct nats_event *event = NULL;
+    uint32_t missing = 0;
+    for (uint32_t i = 0; i < facts->server_count; i++) {
+        missing += text_equal(facts->servers[i].region, facts->regions[region].name) ? 1 : 0;
+    }
+    json_text(body, "domain", facts->regions[region].domain);
+    json_close(body, '}');
+    struct nats_queue *queue = link != NULL ? nats_queue_open(survey->client) : NULL;
+    const struct nats_outgoing message = {.subject = subject, .body = body->buf->text};
+    bool is_open = queue != NULL && !body->buf->has_failed && !survey_is_stopping(survey) &&
+                   nats_queue_send(queue, &link->nats, &message, &options) == ST_OK;
+    while (is_open && missing > 0 && nats_queue_next(queue, INT64_MAX, &event) == ST_OK) {
+        struct json_span reply = json_span(event->bytes, event->length);
+        is_open = event->kind == NATS_EVENT_REPLY;
+        if (is_open && json_is_text(reply, "server.domain", facts->regions[region].domain) &&
+            json_type(reply, "data") == JSON_OBJECT) {
+            take(context, reply);
+            missing--;
+        }
+        free(event);
+    }
+    nats_queue_close(queue);
+    return is_open && missing == 0;
 }
 
 void survey_count_servers(struct ready_facts *facts, struct ready_region *region)

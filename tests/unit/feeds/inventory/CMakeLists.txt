@@ -1,2 +1,3 @@
 fs_test(survey)
 fs_test(survey_route)
+fs_test(survey_users)

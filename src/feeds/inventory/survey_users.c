@@ -1,0 +1,176 @@
+/*
+ * survey_users.c - list the users that are connected to each JetStream domain, with their permissions.
+ *
+ * Facts: CONNZ has a user's JWT unless it is a bearer token, and never the permissions of a user in a
+ *        configuration file. A scoped signing key's template, the account's defaults and an auth callout
+ *        replace what the user's JWT says (nats-server auth.go, accounts.go buildInternalNkeyUser).
+ * See:   src/core/leaf/check_leaf.c; tests/unit/feeds/inventory/test_survey_users.c
+ */
+#include <string.h>
+
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/leaf_link.h"
+#include "farshore/net/nats_secret.h"
+#include "survey_impl.h"
+
+#define CONNECTIONS_MOST 2048 /* of one server: with their JWTs, about 3 MB */
+
+/* ---- permissions ---- */
+
+static bool has_entries(struct json_span permissions, const char *path)
+{
+    struct json_list list = json_list(permissions, path);
+    return json_list_string(&list);
+}
+
+static bool restricts(struct json_span permissions)
+{
+    return has_entries(permissions, "pub.allow") || has_entries(permissions, "pub.deny") ||
+           has_entries(permissions, "sub.allow") || has_entries(permissions, "sub.deny") ||
+           json_type(permissions, "resp") == JSON_OBJECT;
+}
+
+/* The user's publish permissions; a missing value if they cannot be known. */
+static struct json_span find_publish(const struct survey_users *users, struct json_span claims)
+{
+    char issuer[SURVEY_TEXT_BYTES] = "";
+    struct json_span account = json_span_text(users->claims), own = json_get(claims, "nats");
+    bool is_of_account = json_is_text(claims, "iss", users->account) ||
+                         json_is_text(own, "issuer_account", users->account);
+    if (!is_of_account || account.length == 0 || has_entries(account, "authorization.auth_users")) {
+        return (struct json_span){0};
+    }
+    (void)json_get_text(claims, "iss", issuer, sizeof(issuer));
+    for (struct json_list keys = json_list(account, "signing_keys"); json_list_object(&keys);) {
+        own = json_is_text(keys.item, "key", issuer) ? json_get(keys.item, "template") : own;
+    }
+    own = restricts(own) ? own : json_get(account, "default_permissions");
+    if (json_type(own, "resp") == JSON_OBJECT && !has_entries(own, "pub.allow")) {
+        return json_span_text("{\"deny\":[\">\"]}"); /* such a user may only reply */
+    }
+    struct json_span publish = json_get(own, "pub");
+    if (publish.length == 0) {
+        return json_span_text("{}");
+    }
+    bool is_template = memmem(publish.text, publish.length, "{{", 2) != NULL;
+    return is_template ? (struct json_span){0} : publish;
+}
+
+/* Append the JWT's claims; nothing if the connection has none. */
+static void decode_claims(struct json_span connection, struct strbuf *out)
+{
+    struct json_span jwt = json_get(connection, "jwt");
+    const char *begin = jwt.length > 0 ? memchr(jwt.text, '.', jwt.length) : NULL;
+    const char *end =
+        begin != NULL ? memchr(begin + 1, '.', jwt.length - (size_t)(begin + 1 - jwt.text)) : NULL;
+    if (end != NULL && !nats_secret_decode(out, begin + 1, (size_t)(end - begin - 1))) {
+        strbuf_reset(out);
+    }
+}
+
+/* ---- CONNZ ---- */
+
+/* Two JWTs may have one name and different permissions. */
+static void add_user(const struct survey_users *users, const char *name, struct json_span publish)
+{
+    struct ready_facts *facts = users->facts;
+    for (uint32_t i = 0; i < facts->leaf.user_count; i++) {
+        const struct ready_user *row = &facts->leaf.users[i];
+        struct json_span known = json_span_text(row->publish);
+        if (text_equal(row->name, name) && text_equal(row->account, users->account) &&
+            text_equal(row->region, users->region) && known.length == publish.length &&
+            (known.length == 0 || memcmp(known.text, publish.text, known.length) == 0)) {
+            return;
+        }
+    }
+    const struct ready_user user = {.account = users->account,
+                                    .region = users->region,
+                                    .name = ready_text(facts, name),
+                                    .publish = survey_copy_json(facts, publish),
+                                    .has_jwt = users->claims != NULL};
+    struct ready_user *row = facts->has_failed ? NULL : ready_add_user(facts);
+    if (row != NULL) {
+        *row = user;
+    }
+}
+
+static void take_connection(const struct survey_users *users, struct json_span connection,
+                            bool may_show_token)
+{
+    char name[SURVEY_TEXT_BYTES] = "";
+    struct strbuf claims;
+    (void)json_get_text(connection, "name", name, sizeof(name));
+    if (strncmp(name, "farshore ", 9) == 0 || strncmp(name, "farshore/", 9) == 0 ||
+        json_is_text(connection, "kind", "Leafnode")) {
+        return;
+    }
+    strbuf_init(&claims, users->facts->alloc);
+    decode_claims(connection, &claims);
+    if (!json_get_text(json_span_buf(&claims), "name", name, sizeof(name)) && !may_show_token) {
+        (void)json_get_text(connection, "authorized_user", name, sizeof(name));
+    }
+    add_user(users, name[0] != '\0' ? name : "(unnamed)",
+             find_publish(users, json_span_buf(&claims)));
+    strbuf_destroy(&claims);
+}
+
+void survey_take_users(void *context, struct json_span reply)
+{
+    const struct survey_users *users = context;
+    char version[32] = "";
+    uint64_t listed = 0;
+    (void)json_get_text(reply, "server.ver", version, sizeof(version));
+    bool may_show_token = strverscmp(version, "2.12") < 0; /* as the name of the user */
+    for (struct json_list list = json_list(reply, "data.connections"); json_list_object(&list);) {
+        take_connection(users, list.item, may_show_token);
+        listed++;
+    }
+    if (listed >= CONNECTIONS_MOST) {
+        add_user(users, NULL, (struct json_span){0});
+    }
+}
+
+static void take_account(void *context, struct json_span reply)
+{
+    struct survey_users *users = context;
+    if (users->claims == NULL) {
+        users->claims =
+            survey_copy_json(users->facts, json_get(reply, "data.account_detail.decoded_jwt.nats"));
+    }
+}
+
+static void list_users(struct survey *survey, size_t region, const char *account)
+{
+    struct survey_users users = {
+        .facts = survey->facts, .account = account, .region = survey->facts->regions[region].name};
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "account", account);
+    (void)survey_gather(survey, region, "$SYS.REQ.SERVER.PING.ACCOUNTZ", &out, take_account,
+                        &users);
+    strbuf_reset(&body);
+    out = json_out_object(&body);
+    json_text(&out, "acc", account);
+    json_bool(&out, "auth", true);
+    json_int(&out, "limit", CONNECTIONS_MOST);
+    if (!survey_gather(survey, region, "$SYS.REQ.SERVER.PING.CONNZ", &out, survey_take_users,
+                       &users)) {
+        add_user(&users, NULL, (struct json_span){0});
+    }
+    strbuf_destroy(&body);
+}
+
+void survey_list_users(struct survey *survey)
+{
+    const struct ready_facts *facts = survey->facts;
+    const char *account = NULL;
+    for (uint32_t at = 0; (account = leaf_next_account(facts, &at)) != NULL;) {
+        for (size_t i = 0; i < facts->region_count; i++) {
+            if (facts->regions[i].domain != NULL) {
+                list_users(survey, i, account);
+            }
+        }
+    }
+}
