@@ -89,7 +89,7 @@ static uint64_t count_deleted(const struct samples *origin, const struct samples
 }
 
 /* Each overwritten object is a purge, so the mirror of an object store in use never matches by counts. */
-static bool is_object_store_in_use(const struct ready_ctx *ctx, const struct samples *origin)
+static bool is_pruned_by_failover(const struct ready_ctx *ctx, const struct samples *origin)
 {
     const char *name = origin->first->stream;
     return (ctx->facts->keeps_names || ctx->is_across_domains) && stream_is_bucket(name) &&
@@ -106,11 +106,10 @@ static void compare(struct ready_ctx *ctx, const struct samples *origin,
                                         mirror->last->is_second);
     uint64_t deleted = count_deleted(origin, mirror);
     excess = deleted > excess ? deleted : excess;
-    if (text.length == 0 && is_object_store_in_use(ctx, origin)) {
+    if (text.length == 0 && is_pruned_by_failover(ctx, origin)) {
         ITEM(ctx, READY_GO, name,
              "has its origin's limits; it keeps the chunks of replaced or deleted objects until a "
-             "repair",
-             ctx->is_across_domains ? "" : " or a failover", " purges them");
+             "repair or a failover purges them");
         strbuf_destroy(&text);
         return;
     }

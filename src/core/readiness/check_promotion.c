@@ -191,6 +191,13 @@ static void put_other_limits(const struct ready_limits *mirror, const struct rea
     }
 }
 
+/* Does the origin's config replace the mirror's? A mirror of the same name is promoted as it is. */
+static bool is_recreated(const struct ready_ctx *ctx, const struct ready_stream *origin,
+                         const struct ready_stream *mirror)
+{
+    return ready_keeps_name(ctx, origin, mirror) && !text_equal(origin->name, mirror->name);
+}
+
 /* What the check has found besides its items. */
 struct retention_notes {
     uint32_t deleting;                 /* origins that delete what is acknowledged */
@@ -206,7 +213,7 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
 {
     struct strbuf other;
     strbuf_init(&other, ctx->report->alloc);
-    if (!ready_keeps_name(ctx, origin, mirror) && is_promoted(ctx, mirror) &&
+    if (!is_recreated(ctx, origin, mirror) && is_promoted(ctx, mirror) &&
         !text_equal(origin->region, mirror->region)) {
         put_other_limits(&mirror->limits, &origin->limits, &other);
     }
@@ -264,7 +271,7 @@ static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mi
         judge_limits(ctx, name, origin, mirror, notes);
     } else {
         const struct ready_finding *finding = ready_find_finding(ctx, origin, "G23", NULL);
-        bool is_other = !ready_keeps_name(ctx, origin, mirror) && mirror->retention != NULL &&
+        bool is_other = !is_recreated(ctx, origin, mirror) && mirror->retention != NULL &&
                         !text_equal(mirror->retention, origin->retention);
         notes->deleting++;
         notes->keeping += is_other ? 0 : 1;
@@ -297,7 +304,7 @@ static void report_retention(struct ready_ctx *ctx, const struct retention_notes
         EVIDENCE(ctx, "; ", ready_print(&streams, notes->other_limits),
                  " would have other limits once promoted, such as ", notes->example.text);
         ADD_REMEDY(ctx, "give the mirrors their origins' limits with `nats stream edit`",
-                   ctx->facts->keeps_names ? "" : ", or set failover.keep_names");
+                   ctx->facts->keeps_names || ctx->is_across_domains ? "" : ", or set failover.keep_names");
     }
 }
 
