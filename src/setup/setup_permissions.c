@@ -11,6 +11,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/canary.h"
+#include "farshore/core/leaf_link.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/step_subjects.h"
 #include "farshore/core/view_coverage.h"
@@ -129,5 +130,16 @@ void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)
         strbuf_put(out, "$SYS.SERVER.*.STATSZ\n$SYS.SERVER.*.SHUTDOWN\n$SYS.SERVER.*.LAMEDUCK\n"
                         "$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED.>\n"
                         "$JS.EVENT.ADVISORY.STREAM.QUORUM_LOST.>\n");
+    }
+}
+
+void setup_link_test_subjects(const struct setup_facts *facts, const struct setup_account *account,
+                              struct strbuf *publish, struct strbuf *subscribe)
+{
+    strbuf_put(publish, account->is_first ? LEAF_RESULT_SUBJECT "\n" LEAF_RESULT_GET "\n" : "");
+    strbuf_put(subscribe, LEAF_PROBE_SUBJECTS("\n") "\n");
+    setup_stream_subjects(SETUP_OPERATOR_APP, account, subscribe);
+    if (facts->far != NULL) {
+        setup_stream_subjects(SETUP_OPERATOR_APP, setup_find_twin(facts->far, account), subscribe);
     }
 }

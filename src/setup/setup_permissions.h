@@ -27,5 +27,8 @@ void setup_publish_subjects(enum setup_role role, const struct setup_account *ac
 void setup_stream_subjects(enum setup_role role, const struct setup_account *account,
                            struct strbuf *out);
 void setup_subscribe_subjects(enum setup_role role, struct strbuf *out);
+/* Across domains: append what `check` needs of operator.app to test the link, and to store the result. */
+void setup_link_test_subjects(const struct setup_facts *facts, const struct setup_account *account,
+                              struct strbuf *publish, struct strbuf *subscribe);
 
 #endif

@@ -238,6 +238,9 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role,
         setup_stream_subjects(role, setup_find_twin(ctx->facts->far, account), &publish);
     }
     setup_subscribe_subjects(role, &subscribe);
+    if (role == SETUP_OPERATOR_APP && account != NULL && ctx->facts->domain != NULL) {
+        setup_link_test_subjects(ctx->facts, account, &publish, &subscribe);
+    }
     if (ctx->is_nsc) {
         put_nsc_user(ctx->out, account != NULL ? account->name : ctx->system, user, publish.text,
                      subscribe.text);

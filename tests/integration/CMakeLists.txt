@@ -211,7 +211,7 @@ add_test(NAME recorded_situations COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run
 set_tests_properties(recorded_situations PROPERTIES LABELS "golden;not-tsan" TIMEOUT 600 ENVIRONMENT FARSHORE_TEST_CUT=full)
 
 # ---- JetStream domains ----
-fs_lab_test(domains_check domains/check.py 90 RUNS farshore PARTS)
+fs_lab_test(domains_readiness domains/readiness.py 90 RUNS farshore PARTS)
 fs_lab_test(domains_verdict domains/verdict.py 70 RUNS farshore PARTS)
 fs_lab_test(domains_writers domains/writers.py 70 RUNS farshore PARTS)
 fs_lab_test(domains_failover domains/failover.py 120 RUNS farshore stop_at PARTS)

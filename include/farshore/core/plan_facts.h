@@ -142,8 +142,7 @@ struct plan_facts {
     struct plan_logins logins;
     struct plan_room room;
     struct plan_moves moves;
-    const char
-        *link_result; /* across domains: the stored test of the link (leaf_link.h), or NULL */
+    const char *link_result;              /* the stored test of the link (leaf_link.h), or NULL */
     struct plan_copies copies;            /* queried only for `repair` */
     struct plan_membership membership;    /* queried only for `retire` */
     const struct kube_facts *kube;        /* plan_kube_facts.h; NULL: no cluster was queried */

@@ -177,8 +177,7 @@ static void check_lag(struct ready_ctx *ctx)
     ready_report_counts(ctx, "mirrors are within their limits");
     if (ready_count(ctx, READY_WARN) > ctx->contact.groups[MIRROR_ASLEEP].count) {
         REMEDY(ctx, "find out what slows the ", ctx->is_across_domains ? "link" : "gateway",
-               " or the mirror; a failover now would lose the "
-               "messages not yet mirrored");
+               " or the mirror; a failover now would lose the messages not yet mirrored");
     }
     ready_contact_remedy(ctx);
 }

@@ -304,7 +304,9 @@ static void report_retention(struct ready_ctx *ctx, const struct retention_notes
         EVIDENCE(ctx, "; ", ready_print(&streams, notes->other_limits),
                  " would have other limits once promoted, such as ", notes->example.text);
         ADD_REMEDY(ctx, "give the mirrors their origins' limits with `nats stream edit`",
-                   ctx->facts->keeps_names || ctx->is_across_domains ? "" : ", or set failover.keep_names");
+                   ctx->facts->keeps_names || ctx->is_across_domains
+                       ? ""
+                       : ", or set failover.keep_names");
     }
 }
 

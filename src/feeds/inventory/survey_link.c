@@ -4,7 +4,7 @@
  * How:   for each account and direction, a connection of the operator's login holds the test's
  *        subscriptions for as long as the other region takes to show them in LEAFZ.
  * Rules: the result is the only thing that a survey writes. An unknown one never replaces a stored one.
- * See:   include/farshore/core/leaf_link.h; tests/integration/domains/check.py
+ * See:   include/farshore/core/leaf_link.h; tests/integration/domains/readiness.py
  */
 #include <stdatomic.h>
 #include <stdlib.h>
