@@ -104,10 +104,10 @@ struct guard {
     GUARD(joined)                                                                                  \
     GUARD(emptied)                                                                                 \
     GUARD(mqtt)                                                                                    \
-    GUARD(closed_link)                                                                             \
     GUARD(features)                                                                                \
     GUARD(repairable)                                                                              \
     GUARD(calm)                                                                                    \
+    GUARD(closed_link)                                                                             \
     GUARD(other_side)                                                                              \
     GUARD(in_place)                                                                                \
     GUARD(clients)                                                                                 \

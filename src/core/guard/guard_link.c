@@ -74,7 +74,10 @@ const struct guard guard_closed_link = {
     .id = "G60",
     .title = "Closed link",
     .judge = check_closed_link,
-    .day = {.check = "link"},
+    .day =
+        {.check = "link",
+         .remedy =
+             "run `farshore check` on a schedule, so that a failover knows the state of the link"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
     .remedy = "Before the old region returns, limit the leaf node's user to replication (`farshore "

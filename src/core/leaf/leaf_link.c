@@ -3,7 +3,8 @@
  *
  * Facts: a literal subject's interest passes the same permissions as its messages. A wildcard's passes an
  *        allow list if any part of it is allowed, and reaches a leaf although its deny_exports stop every
- *        message (nats-server leafnode.go processLeafSub, client.go canSubscribeInternal).
+ *        message (nats-server leafnode.go processLeafSub, client.go canSubscribeInternal). A hub sends the
+ *        sources of its mappings whatever the permissions, and $JS.DOMAIN.API.$KV.> is one of them.
  * How:   so each pattern is tested with literals, and a wildcard counts unless it arrived at a leaf over
  *        a link that also passes an arbitrary subject. The last subscriptions are on subjects of
  *        replication: until one arrives, the absence of the others proves nothing.
@@ -147,6 +148,9 @@ void leaf_test_begin(struct leaf_test *test, struct ready_facts *facts, const ch
         bool is_held = stream->leader != NULL && text_equal(stream->region, receiver->name);
         for (const char *list = stream->subjects; next_subject(&list, subject);) {
             add_pattern(test, is_held, TEXT_PARTS(subject));
+            if (permission_covers("$KV.>", subject)) {
+                add_pattern(test, true, TEXT_PARTS("$JS.", receiver->domain, ".API.", subject));
+            }
         }
         add_pattern(test, is_held, TEXT_PARTS("$JS.ACK.", stream->name, ".>"));
     }
@@ -240,20 +244,32 @@ static bool is_control(const struct leaf_test *test, const char *subject)
     return last != NULL && strcmp(last + 1, test->nonce) == 0;
 }
 
+/* What follows $JS.DOMAIN.API. of the receiving region; NULL for any other subject. */
+static const char *find_api_call(const struct leaf_test *test, const char *subject)
+{
+    size_t length = strlen(test->receiver->domain);
+    bool is_api = strncmp(subject, "$JS.", 4) == 0 &&
+                  strncmp(subject + 4, test->receiver->domain, length) == 0 &&
+                  strncmp(subject + 4 + length, ".API.", 5) == 0;
+    return is_api ? subject + 4 + length + 5 : NULL;
+}
+
 static void take_link(const struct leaf_test *test, struct json_span link,
                       struct leaf_sighting *out)
 {
     char subject[PERMISSION_SUBJECT_BYTES];
-    const char *literal = NULL, *wildcard = NULL, *domain = test->receiver->domain;
+    const char *literal = NULL, *wildcard = NULL;
     bool has_control = false, has_api = false, passes_anything = false;
     bool is_spoke = json_is_true(link, "is_spoke");
     for (struct json_list list = json_list(link, "subscriptions_list"); json_list_string(&list);) {
         (void)json_get_text(list.item, "", subject, sizeof(subject));
         has_control = has_control || is_control(test, subject);
         passes_anything = passes_anything || strcmp(subject, LEAF_PROBE) == 0;
-        has_api = has_api || (strncmp(subject, "$JS.", 4) == 0 &&
-                              strncmp(subject + 4, domain, strlen(domain)) == 0 &&
-                              strncmp(subject + 4 + strlen(domain), ".API.", 5) == 0);
+        const char *call = find_api_call(test, subject);
+        has_api = has_api || call != NULL;
+        if (is_spoke && text_equal(call, "$KV.>")) {
+            continue;
+        }
         const char **found = subject[count_literal_bytes(subject)] == '\0' ? &literal : &wildcard;
         *found = *found != NULL ? *found : find_pattern(test, subject);
     }

@@ -1,15 +1,18 @@
 #!/usr/bin/env python3
 """`check` across JetStream domains: healthy layouts are GO, and each kind of open link is found without harm.
 
-Usage: check.py FARSHORE
+Usage: readiness.py FARSHORE
 """
 import json
+import os
+import subprocess
 import sys
 
 import parts
-from leaf_deployment import ACCOUNT, DOMAINS, ORIGINS, REPLICATION, Domains, check, require_domains
+from leaf_deployment import ACCOUNT, DOMAINS, ORIGINS, REPLICATION, Domains, check, server_version
 from operator_mode import ApiError, retry, write_private
-from servers import Client
+from servers import Client, die_with_parent
+from setup import Printed
 
 DENIED = ["orders.>", "$O.>", "$JS.ACK.>", "$JS.*.API.$KV.>"]
 STREAMS = {name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS", "OBJ_FILES")}
@@ -31,6 +34,7 @@ LINKS = [
     ([*REPLICATION, "orders.new"], {}, BOTH),
     ([*REPLICATION, "$JS.ACK.>"], {}, BOTH),
     ([*REPLICATION, "$JS.EAST.API.>"], {}, {"east"}),
+    ([*REPLICATION, "$JS.EAST.API.$KV.PREFS.>"], {}, {"east"}),
     (None, without("$O.>"), BOTH),
     (None, without("orders.>", "orders.*"), BOTH),
     (None, {"deny_exports": DENIED}, {"west"}),
@@ -56,37 +60,87 @@ class Site(Domains):
         self.wait_for_meta_leader()
         self.wait_for_link()
 
-    def read_checks(self):
-        return {row["id"]: row for row in self.json("check")["checks"]}
-
     def snapshot(self):
         """What a check must leave as it is: the links, and the streams' messages."""
         links = {name: [leaf["id"] for leaf in self.monitor(name, "leafz")["leafs"] or ()] for name in self.servers.running}
         return links, [self.info(name, "east")["state"]["last_seq"] for name in self.origins]
 
 
+def read_checks(site):
+    return {row["id"]: row for row in json.loads(site.farshore("check", "--json").stdout)["checks"]}
+
+
 def is_healthy(site):
-    checks = site.read_checks()
+    checks = read_checks(site)
     if bad := [row for row in checks.values() if row["result"] != "GO"]:
         raise ApiError(bad)
     return checks
 
 
 def read_g60(site):
+    """From a fresh state folder, as on another machine."""
+    site.env["XDG_STATE_HOME"] = os.path.join(site.dir, "fresh")
     return next(guard for guard in site.plan("failover")["guards"] if guard["id"] == "G60")
 
 
+def set_up(site, contexts):
+    for words in (("config", "init", "--force", "--primary", contexts[0], *(word for name in contexts[1:] for word in ("--context", name))),
+                  ("setup", "--mirrors", "--yes")):
+        done = site.farshore(*words)
+        check(" ".join(words[:2]), done.returncode == 0, done.stdout + done.stderr)
+
+
+def play_printed(farshore, hub):
+    """Config mode, with the link and the mapping that `setup` prints."""
+    site = Printed(hub, has_nsc=False)
+    for name, config in STREAMS.items():
+        site.ask("east", "STREAM.CREATE." + name, {"name": name, **config})
+    set_up(site, ["EAST", "sys-east", "app-east", "sys-west", "app-west"])
+    observer = subprocess.Popen([farshore, "--config", site.config, "observe"], env=site.env, stdout=subprocess.DEVNULL,
+                                preexec_fn=die_with_parent)
+    try:
+        retry("every check to be GO", lambda: is_healthy(site), 30)
+        check(f"config mode, {hub} is the hub: check exits with 0", site.farshore("check").returncode == 0)
+        client = site.client("west")
+        row = read_checks(site)["updaters"]
+        check("a user whose permissions are not reported is named, with the permission",
+              row["check"] != "CHECKED" and "app in WEST" in row["evidence"] and "STREAM.UPDATE" in row["remedy"], row)
+        client.close()
+    finally:
+        observer.kill()
+        observer.wait()
+        site.servers.end()
+
+
+def play_unseen(farshore):
+    with Site(farshore, origins=STREAMS) as site:
+        site.wait_until_observed()
+        site.lose("east")
+        guard = read_g60(site)
+        check("a link that was never tested is a risk", guard["state"] == "WARN" and "no test of the link" in guard["text"], guard)
+        check("the phrase names it", "G60" in site.plan("failover")["confirm"])
+        site.finish("failover")
+
+
+def play_old(farshore):
+    with Site(farshore, origins=STREAMS) as site:
+        row = read_checks(site)["versions"]
+        check("a standby before 2.12 is STOP", row["result"] == "STOP" and "needs 2.12" in row["evidence"], row)
+
+
 def play_healthy(farshore, hub, servers):
-    with Site(farshore, servers=servers, hub=hub, origins=STREAMS) as site:
+    with Site(farshore, servers=servers, hub=hub, origins=STREAMS, suffix=None, is_set_up=False) as site:
+        set_up(site, ["east" if servers > 1 else "EAST", *(site.context(account, region) for region in DOMAINS for account in site.accounts)])
+        site.start_observer()
         site.publish("orders.x", [1, 2], "east")
         site.wait_until_observed()
         before = site.snapshot()
-        checks = retry("every check to be GO", lambda: is_healthy(site), 60)
+        checks = retry("every check to be GO", lambda: is_healthy(site), 30)
         check(f"{hub} is the hub, {servers} a region: every check is GO, and none is about a super-cluster",
               "link" in checks and not {"tails", "gate", "reclaim"} & set(checks), list(checks))
         check("the test of the link closed no connection and stored no message", site.snapshot() == before)
         site.lose("east")
-        check("without the primary the link is UNKNOWN", site.read_checks()["link"]["result"] == "UNKNOWN")
+        check("without the primary the link is UNKNOWN", read_checks(site)["link"]["result"] == "UNKNOWN")
         guard = read_g60(site)
         check("the failover knows that it was closed, and needs no waiver for it", guard["state"] == "GO" and "was closed" in guard["text"], guard)
 
@@ -96,12 +150,12 @@ def play_links(farshore, hub):
         for allow, remote, receivers in LINKS if hub == "east" else LINKS[:4]:
             site.relink(allow, remote)
             before = site.snapshot()
-            link = site.read_checks()["link"]
+            link = read_checks(site)["link"]
             found = {item["name"].partition("/")[2] for item in link["items"] if item["result"] == "STOP"}
             check(f"{hub} is the hub, allowed {allow and allow[len(REPLICATION):]}, {remote}: messages cross to {sorted(receivers)}",
                   found == receivers and link["result"] == ("STOP" if receivers else "GO") and site.snapshot() == before, link)
         site.relink(None, {})
-        site.read_checks()
+        read_checks(site)
         site.wait_until_observed()
         site.stall_link()
         site.lose("east")
@@ -117,7 +171,7 @@ def play_users(farshore):
             return Client(site.ports[site.regions[region][0]]["client"], creds=account.user(name, **permissions), ca=site.ca)
 
         clients = [connect("west", "careful", deny_publish=["$JS.API.STREAM.UPDATE.>"])]
-        row = site.read_checks()["updaters"]
+        row = read_checks(site)["updaters"]
         check("a user that may not update streams is GO", row["result"] == "GO" and len(row["items"]) == 1, row)
         clients += [connect("west", "web"), connect("east", "batch")]
         site.wait_until_observed()
@@ -128,20 +182,22 @@ def play_users(farshore):
               and "--deny-pub" in row["remedy"] and "waive" not in report["confirm"], report)
 
         site.stall_link()
-        check("a stalled link is UNKNOWN", site.read_checks()["link"]["result"] == "UNKNOWN")
+        check("a stalled link is UNKNOWN", read_checks(site)["link"]["result"] == "UNKNOWN")
         site.heal_link()
         site.settings["nats"]["operator"]["app"] = {"creds_file": account.user("blind", deny_subscribe=["orders.>"])}
         write_private(site.config, json.dumps(site.settings))
-        row = site.read_checks()["link"]
+        row = read_checks(site)["link"]
         check("so is one that the login may not test", row["result"] == "UNKNOWN" and "may not subscribe" in str(row["items"]), row)
         for client in clients:
             client.close()
 
 
 if __name__ == "__main__":
-    PLAYS = {"healthy": play_healthy, "links": play_links, "users": play_users}
+    PLAYS = {"healthy": play_healthy, "links": play_links, "users": play_users, "printed": play_printed, "unseen": play_unseen}
     jobs = parts.select([("healthy", "east", 1), ("healthy", "west", 3), ("healthy", "third", 1), ("links", "east"), ("links", "west"),
-                         ("links", "third"), ("users",)])
-    require_domains()
+                         ("links", "third"), ("users",), ("unseen",), *(("printed", hub) for hub in ("east", "west", "third"))])
+    if server_version() < (2, 12):
+        play_old(sys.argv[1])
+        sys.exit(0)
     for play, *arguments in jobs:
         PLAYS[play](sys.argv[1], *arguments)

@@ -70,6 +70,8 @@ static void replaced_objects_warn_only_if_a_failover_keeps_their_chunks(void **s
 {
     (void)state;
     stream("AGENTESE_MIRROR")->origin = "OBJ_FILES";
+    stream("AGENTESE")->name = "OBJ_FILES";
+    ready_facts_settle(&facts);
     PUT("OBJ_FILES", "a", PLAIN, 2, 100, 2, 110);
     PUT("AGENTESE_MIRROR", "b", MIRROR(""), 51, 100, 56, 110);
     expect("copies", READY_WARN);

@@ -70,6 +70,7 @@ static void the_test_takes_no_traffic_and_asks_for_nothing_that_a_hub_denies(voi
         assert_int_equal(subscribes(i, "one\n"), i == 1);
         assert_int_equal(subscribes(i, "$JS.ACK.AGENTESE.>\n"), i == 1);
         assert_int_equal(subscribes(i, "$JS.W.API.$KV.farshore-probe\n"), i == 1);
+        assert_int_equal(subscribes(i, "$JS.W.API.$KV.B.farshore-probe\n"), i == 1);
         assert_false(subscribes(i, "$KV.") || subscribes(i, "farshore.journal"));
     }
 }
@@ -94,6 +95,8 @@ static void a_wildcard_crosses_unless_a_deny_list_may_stop_it(void **state)
         {AT_LEAF(CONTROL "," ANYTHING ",\"agentese.>\""), ""},
         {AT_LEAF(CONTROL "," ANYTHING ",\"agentese.x.y\""), "agentese.>"},
         {AT_LEAF(CONTROL "," ANYTHING ",\"one\""), "one"},
+        {AT_LEAF(CONTROL ",\"$JS.W.API.$KV.>\""), ""}, /* the hub's own mapping */
+        {AT_LEAF(CONTROL ",\"$JS.W.API.$KV.B.farshore-probe\""), "$JS.W.API.$KV.>"},
         {AT_LEAF(CONTROL ",\"a.x.b\""), "a.*.b"},
         {AT_LEAF(CONTROL ",\"$JS.ACK.AGENTESE.w.*.*\""), "$JS.ACK.AGENTESE.>"},
         {AT_HUB(CONTROL "," ANYTHING) "," AT_HUB("\"$JS.W.API.$KV.>\""), "$JS.W.API.$KV.>"},
