@@ -80,7 +80,7 @@ def is_healthy(site):
 def read_g60(site):
     """From a fresh state folder, as on another machine."""
     site.env["XDG_STATE_HOME"] = os.path.join(site.dir, "fresh")
-    return next(guard for guard in site.plan("failover")["guards"] if guard["id"] == "G60")
+    return next(guard for guard in site.json("plan", "failover")["guards"] if guard["id"] == "G60")
 
 
 def set_up(site, contexts):
