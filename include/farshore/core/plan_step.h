@@ -195,6 +195,11 @@ enum fs_status plan_read_config(const char *reported, size_t reported_bytes, str
 enum fs_status plan_renew(const char *reported, size_t reported_bytes, const char *config,
                           size_t config_bytes, struct strbuf *out, struct err *err);
 
+/* Like plan_renew(), for the settings that a promotion across domains takes from the origin. None
+ * of them removes a message. */
+enum fs_status plan_renew_settings(const char *reported, size_t reported_bytes, const char *config,
+                                   size_t config_bytes, struct strbuf *out, struct err *err);
+
 /* Like plan_renew(), to recreate an origin as a mirror. Keeps the origin's last config, except for
  * `mirror` and the members that a mirror cannot have. */
 enum fs_status plan_renew_mirror(const char *reported, size_t reported_bytes, const char *config,

@@ -188,7 +188,7 @@ static enum fs_status send_recorded(struct step_ctx *ctx, struct json_span info,
 {
     struct json_span config = json_get(info, "config");
     struct promoted record = {.seq = json_u64(info, "state.last_seq"), .at_ns = clock_wall_ns()};
-    struct strbuf value, marked;
+    struct strbuf value, renewed, marked;
     if (!json_has(config, "mirror") && !move_is_half_restored(config)) {
         return step_send_renewed(ctx, plan_renew, config, reply, err);
     }
@@ -197,16 +197,21 @@ static enum fs_status send_recorded(struct step_ctx *ctx, struct json_span info,
     (void)json_get_text(json_span_text(plan_step_value(ctx->step, PLAN_PROMOTED_ORIGIN)), "",
                         record.origin, sizeof(record.origin));
     strbuf_init(&value, alloc_heap());
+    strbuf_init(&renewed, alloc_heap());
     strbuf_init(&marked, alloc_heap());
     promoted_put_value(&record, &value);
     const struct edit edit = {PROMOTED_KEY, value.text};
     enum fs_status status = value.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_metadata(config.text, config.length, &edit, 1, &marked, err);
+                                : plan_renew_settings(config.text, config.length, ctx->body,
+                                                      strlen(ctx->body), &renewed, err);
+    status = status == ST_OK ? edit_metadata(renewed.text, renewed.length, &edit, 1, &marked, err)
+                             : status;
     status = status == ST_OK
                  ? step_send_renewed(ctx, plan_renew, json_span_buf(&marked), reply, err)
                  : status;
     strbuf_destroy(&marked);
+    strbuf_destroy(&renewed);
     strbuf_destroy(&value);
     return status;
 }

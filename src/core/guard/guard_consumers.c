@@ -116,15 +116,16 @@ static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream
                          struct tally *tally)
 {
     struct consumer_set set;
+    bool keeps_policies = stream->naming.is_reclaimed || ctx->plan->is_across_domains;
     plan_fit_consumers(ctx->model, stream, ctx->report->alloc, &set);
     tally->is_all_ok = check_consumers_known(ctx, stream, set.count) && tally->is_all_ok;
     for (enum consumer_issue issue = 0; issue < CONSUMER_ISSUES; issue++) {
         /* For renamed streams, CONSUMER_POLICY is reported once, in the summary. */
-        if (issue != CONSUMER_POLICY || stream->naming.is_reclaimed) {
+        if (issue != CONSUMER_POLICY || keeps_policies) {
             tally->is_all_ok = !find_issue(ctx, stream, &set, issue) && tally->is_all_ok;
         }
     }
-    for (uint32_t i = 0; i < set.count && !stream->naming.is_reclaimed; i++) {
+    for (uint32_t i = 0; i < set.count && !keeps_policies; i++) {
         tally->renamed += consumer_has(&set.rows[i], CONSUMER_POLICY) ? 1 : 0;
     }
     tally->created += set.count;

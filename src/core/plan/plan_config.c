@@ -128,6 +128,23 @@ enum fs_status plan_renew(const char *reported, size_t reported_bytes, const cha
     return renew(reported, reported_bytes, config, config_bytes, edits, count, out, err);
 }
 
+const char *const plan_settings[PLAN_SETTINGS] = {"deny_delete", "deny_purge",     "description",
+                                                  "metadata",    "compression",    "allow_direct",
+                                                  "first_seq",   "consumer_limits"};
+
+enum fs_status plan_renew_settings(const char *reported, size_t reported_bytes, const char *config,
+                                   size_t config_bytes, struct strbuf *out, struct err *err)
+{
+    struct edit edits[PLAN_SETTINGS];
+    size_t count = 0;
+    for (size_t i = 0; i < PLAN_SETTINGS; i++) {
+        if (i >= PLAN_LASTING_SETTINGS || plan_is_set(config, config_bytes, plan_settings[i])) {
+            edits[count++] = (struct edit){plan_settings[i], NULL};
+        }
+    }
+    return renew(reported, reported_bytes, config, config_bytes, edits, count, out, err);
+}
+
 size_t plan_mirror_edits(struct edit edits[PLAN_MIRROR_EDITS])
 {
     static const char *const members[PLAN_MIRROR_EDITS - PLAN_PRIMARY_MEMBERS] = {

@@ -14,6 +14,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
+#include "farshore/base/text.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/plan_pending.h"
 #include "plan_impl.h"
@@ -64,6 +65,22 @@ static const char *window_of(struct plan *plan, const struct plan_raws *raws)
     return plan_keep(plan, text);
 }
 
+/* No later step recreates a stream that is promoted under its origin's name. */
+static const char *with_settings(struct plan *plan, const char *config, const char *origin)
+{
+    struct edit edits[PLAN_SETTINGS];
+    size_t count = 0;
+    for (size_t i = 0; i < PLAN_SETTINGS; i++) {
+        const char *name = plan_settings[i], *value = plan_read_set(plan, origin, name);
+        bool is_refused = i < PLAN_LASTING_SETTINGS && value == NULL;
+        if (!is_refused && !(text_equal(name, "deny_purge") &&
+                             plan_is_set(config, strlen(config), "allow_rollup_hdrs"))) {
+            edits[count++] = (struct edit){name, value};
+        }
+    }
+    return plan_edit(plan, config, edits, count);
+}
+
 /* Keep the edited members in step with plan_renew(), which repeats these edits at run time. */
 const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                  const char *subjects, const struct plan_raws *raws)
@@ -82,7 +99,11 @@ const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream 
             edits[count++] = (struct edit){name, value};
         }
     }
-    return plan_mark_readers(ctx, stream, plan_edit(plan, raws->copy, edits, count));
+    const char *config = plan_edit(plan, raws->copy, edits, count);
+    if (plan->is_across_domains && text_equal(stream->successor, stream->origin)) {
+        config = with_settings(plan, config, raws->own);
+    }
+    return plan_mark_readers(ctx, stream, config);
 }
 
 /* ---- snapshots ---- */
