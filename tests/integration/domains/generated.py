@@ -5,8 +5,19 @@ import time
 from leaf_deployment import DOMAINS, Domains, require_domains  # isort: skip (it puts keep_names on the path)
 
 import matrix
+from matrix_compare import EXCUSES, OTHER_LIMITS
 from matrix_lab import Lab
 from operator_mode import ApiError, retry
+
+NO_COUNTERS = ("plan", r"without its counters")
+# A mirror is promoted in place, so it keeps its own limits, and cannot get what no update adds.
+IN_PLACE = {
+    "limits": (OTHER_LIMITS,),
+    "limit-raised": (OTHER_LIMITS,),
+    "config-of-renamed": (OTHER_LIMITS, NO_COUNTERS),
+    "write-refused": (NO_COUNTERS,),
+    "consumer-policy": (("names", r"cannot keep its deliver policy.*(would skip|needs nats-server 2.14)"),),
+}
 
 
 class DomainLab(Domains, Lab):
@@ -61,4 +72,5 @@ class DomainTrial(matrix.Trial):
 
 if __name__ == "__main__":
     require_domains()
+    EXCUSES.update({kind: EXCUSES.get(kind, ()) + excuses for kind, excuses in IN_PLACE.items()})
     matrix.main(DomainLab, DomainTrial)

@@ -8,13 +8,16 @@ from matrix_generate import SHORT_AGE, SHORT_TTL
 from operator_mode import ApiError
 
 NO_MESSAGE, NO_CONSUMER = 10037, 10014
+LIMITS = {"max_age", "max_msgs", "max_bytes", "max_msgs_per_subject", "max_msg_size", "discard", "discard_new_per_subject",
+          "duplicate_window"}  # max_age caps the last
 START = {"deliver_policy", "opt_start_seq", "opt_start_time"}
 
 Difference = collections.namedtuple("Difference", "kind text consumer", defaults=[None])
 Position = collections.namedtuple("Position", "config waiting")  # waiting: the sequences that are not acknowledged yet
 
 RENAMED = ("names", r"^becomes \S+, because")
-LEFT_OUT = (("names", r"stays down after a failover"), ("coverage", r"is left out"))
+NO_MIRROR = ("coverage", r"has no mirror")
+LEFT_OUT = (("names", r"stays down after a failover"), ("coverage", r"is left out"), NO_MIRROR)
 EMPTIED = ("coverage", r"is left out: its mirror uses memory storage")  # no run touches it, and its servers have restarted
 INCOMPLETE = (("complete", r"lacks"), ("fresh", r"STALLED"))
 BROUGHT_BACK = ("complete", r"still has")  # GO for a queue, whose finished jobs look the same
@@ -22,11 +25,13 @@ NOT_ERASED = ("copies", r"still has")
 BEHIND = ("lag", r"(?<!^0 messages )behind")  # GO within the objective; a queue's last job may be finished before its mirror has it
 NEW_POLICY = ("names", r"cannot keep its deliver policy.*(in memory|max_consumers|start sequence is after)")
 REPLACED = ("fit", r"including replaced values")  # GO: no message is missed
+OTHER_LIMITS = ("retention", r"once promoted, it has .*(max_|discard)")  # the check is WARN, and its item GO
 # Maps a kind of difference to the checks, and the evidence, that announce it. Nothing excuses a kind that is not listed.
 # An item counts if it is about the stream or its mirror; for a consumer's difference, it must name the consumer, or be RENAMED.
 EXCUSES = {
     "name": (RENAMED, *LEFT_OUT),
     "region": (RENAMED, *LEFT_OUT),
+    "no-copy": (NO_MIRROR,),
     "mirror": (RENAMED, *LEFT_OUT),
     "left-out-of-failback": (("retention", r"once promoted, it has the retention limits"), ("names", r"cannot fail back")),
     "write-refused": (*LEFT_OUT, ("names", r"because it has counters")),
@@ -154,7 +159,8 @@ def compare(before, after, region):
     if fields := changed_fields(without_starts(before.config), without_starts(after.config)):
         is_raised = all(field in ("max_msgs", "max_bytes") and new > old > 0 for field, (old, new) in fields.items())
         is_renamed = set(fields) <= {"allow_msg_counter", "duplicate_window", "max_msg_size", "first_seq"}  # it was a mirror
-        yield Difference("limit-raised" if is_raised else "config-of-renamed" if is_renamed else "config", describe(fields))
+        kind = "limit-raised" if is_raised else "config-of-renamed" if is_renamed else "limits" if set(fields) <= LIMITS else "config"
+        yield Difference(kind, describe(fields))
     yield from compare_messages(before, after)
     if after.last_seq < before.last_seq:
         yield Difference("last-seq", f"last_seq went back from {before.last_seq} to {after.last_seq}")
@@ -204,7 +210,7 @@ class Announcements:
             for item in self.items[stream]:
                 is_about_it = (difference.consumer is None or excuse in (RENAMED, *LEFT_OUT) or item["consumer"] == difference.consumer
                                or re.search(rf"\b{difference.consumer}\b", item["evidence"]))
-                is_noticed = item["result"] != "GO" or excuse in (BROUGHT_BACK, BEHIND, REPLACED)
+                is_noticed = item["result"] != "GO" or excuse in (BROUGHT_BACK, BEHIND, REPLACED, OTHER_LIMITS)
                 if item["id"] == excuse[0] and is_noticed and re.search(excuse[1], item["evidence"]) and is_about_it:
                     return excuse
         return None
