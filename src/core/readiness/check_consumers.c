@@ -20,7 +20,8 @@ void ready_fit_consumers(const struct ready_ctx *ctx, const struct ready_stream 
                                        .mirror = mirror->name,
                                        .origin_region = origin->scope,
                                        .mirror_region = mirror->scope,
-                                       .keeps_name = keeps_name};
+                                       .keeps_name = keeps_name,
+                                       .is_adopted = origin->scope != NULL};
     consumer_set_begin(out, ctx->model, &pair, ctx->report->alloc);
     consumer_set_add_sampled(out);
     consumer_set_fit(out);

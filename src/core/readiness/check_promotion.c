@@ -217,8 +217,12 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
         !text_equal(origin->region, mirror->region)) {
         put_other_limits(&mirror->limits, &origin->limits, &other);
     }
-    ITEM(ctx, READY_GO, name, "limits", other.length > 0 ? "; once promoted, it has " : "",
-         other.text);
+    if (text_equal(origin->retention, "limits")) {
+        ITEM(ctx, READY_GO, name, "limits", other.length > 0 ? "; once promoted, it has " : "",
+             other.text);
+    } else if (other.length > 0) { /* `copies` compares no queue */
+        ITEM(ctx, READY_WARN, name, "once promoted, it has ", other.text);
+    }
     if (other.length > 0 && notes->other_limits++ == 0) {
         STRBUF_PUT(&notes->example, name, " with ", other.text);
     }
@@ -280,6 +284,9 @@ static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mi
              finding != NULL ? "" : " has the retention ", finding != NULL ? "" : origin->retention,
              is_other ? "; once promoted, it has the retention " : "",
              is_other ? mirror->retention : "");
+        if (text_equal(origin->name, mirror->name)) {
+            judge_limits(ctx, name, origin, mirror, notes);
+        }
     }
 }
 

@@ -25,7 +25,7 @@ NOT_ERASED = ("copies", r"still has")
 BEHIND = ("lag", r"(?<!^0 messages )behind")  # GO within the objective; a queue's last job may be finished before its mirror has it
 NEW_POLICY = ("names", r"cannot keep its deliver policy.*(in memory|max_consumers|start sequence is after)")
 REPLACED = ("fit", r"including replaced values")  # GO: no message is missed
-OTHER_LIMITS = ("retention", r"once promoted, it has .*(max_|discard)")  # the check is WARN, and its item GO
+OTHER_LIMITS = ("retention", r"once promoted, it has .*(max_|discard)")  # GO unless it is a queue: a mirror may be an archive
 # Maps a kind of difference to the checks, and the evidence, that announce it. Nothing excuses a kind that is not listed.
 # An item counts if it is about the stream or its mirror; for a consumer's difference, it must name the consumer, or be RENAMED.
 EXCUSES = {
