@@ -334,8 +334,11 @@ static enum fs_status recreate_by_sequence(const struct adoption *adoption)
 static enum fs_status create(const struct adoption *adoption, bool is_begun)
 {
     enum fs_status status = is_begun ? send_request(adoption, "DELETE", NULL) : ST_OK;
-    if (status == ST_OK && adoption->is_parked && adoption->floor >= adoption->state.last_seq &&
-        json_is_text(adoption->config, "deliver_policy", "new")) {
+    bool is_at_end = adoption->floor >= adoption->state.last_seq &&
+                     json_is_text(adoption->config, "deliver_policy", "new");
+    if (status == ST_OK && adoption->is_parked &&
+        (is_at_end || (adoption->state.messages == 0 && !has_fixed_start(adoption) &&
+                       !json_has(adoption->config, "opt_start_seq")))) {
         return put(adoption, NULL, 0);
     }
     if (status != ST_OK || !has_fixed_start(adoption)) {

@@ -37,6 +37,7 @@
 #define DELETE_NS NS_PER_S
 #define NAME_BYTES 128
 #define INACTIVE_NS (30 * NS_PER_S)
+#define TOO_MANY_CONSUMERS 10026
 #define NO_TIER 10120
 #define OTHER_REPLICAS 10134
 #define TOO_INACTIVE 10153
@@ -172,7 +173,10 @@ static enum fs_status create_consumer(struct stream_reader *reader,
            fit_limits(reader, reply.code, &limits)) {
         status = send_create(reader, range, &limits, &reply, err);
     }
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+    if (status == ST_OK && reply.code == TOO_MANY_CONSUMERS && reader->bulk != NULL &&
+        range->filters_of.length == 0) {
+        reader->is_queue = true; /* slower, but it needs no consumer */
+    } else if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         status = err_set(err, reply.outcome == OUTCOME_UNKNOWN ? ST_TIMEOUT : ST_REFUSED,
                          "%s cannot be read: %.300s", range->stream, reply.text);
     } else if (status == ST_OK && !take_consumer(reader, range, &reply)) {

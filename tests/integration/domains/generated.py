@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The generated streams and consumers of keep_names/matrix.py, across two JetStream domains. It takes the same arguments."""
+import dataclasses
 import time
 
 from leaf_deployment import DOMAINS, Domains, require_domains  # isort: skip (it puts keep_names on the path)
@@ -15,6 +16,7 @@ IN_PLACE = {
     "limits": (OTHER_LIMITS,),
     "limit-raised": (OTHER_LIMITS,),
     "config-of-renamed": (OTHER_LIMITS, NO_COUNTERS),
+    "left-out-of-failback": (OTHER_LIMITS,),
     "write-refused": (NO_COUNTERS,),
     "consumer-policy": (("names", r"cannot keep its deliver policy.*(would skip|needs nats-server 2.14)"),),
 }
@@ -65,6 +67,12 @@ class DomainLab(Domains, Lab):
 
 
 class DomainTrial(matrix.Trial):
+    def compare_all(self, verb, cases, expected, region):
+        """A failback promotes a new mirror, whose sequences end with the newest message that still exists."""
+        if verb == "failback":
+            expected = {name: dataclasses.replace(state, last_seq=max(state.messages, default=0)) for name, state in expected.items()}
+        return super().compare_all(verb, cases, expected, region)
+
     def return_east(self):
         self.lab.bring_back("east")
         retry("east's verdict", lambda: all(region["verdict"] == "OK" for region in self.lab.json("status")["regions"]))
