@@ -119,29 +119,6 @@ class Drill(unittest.TestCase):
         self.assertGreater(lost, 0)
         self.assertEqual(report["messages"]["missing_at_end"], lost)
 
-    def lose_a_domain(self, *options):
-        if any(old in os.path.basename(SERVERS[-1]) for old in ("2.9.", "2.10.")):
-            parts.skip("a failover across domains needs nats-server 2.12")
-        report = self.finish(0, *options)
-        released.check_output("drill", report)
-        self.assertEqual([(row["phase"], row["state"]) for row in report["phases"]],
-                         [(phase, "done") for phase in (*PHASES[:6], "fence", *PHASES[6:])])
-        messages = report["messages"]
-        self.assertGreater(messages["missing"], 0)
-        self.assertEqual((messages["missing_at_end"], messages["twice"]), (0, 0))
-
-    def test_domains_quick_with_the_primary_as_hub(self):
-        self.lose_a_domain("--topology", "domains")
-
-    def test_domains_with_the_standby_as_hub(self):
-        self.lose_a_domain("--topology", "domains-reversed", *labs.PRODUCTION)
-
-    def test_domains_with_a_stalled_link(self):
-        for options in (("domains", *labs.PRODUCTION), ("domains-reversed",)):
-            with self.subTest(topology=options[0]):
-                report = self.finish(0, "--topology", *options, name="split-brain")
-                self.assertEqual([row["value"] for row in report["measurements"] if row["name"] == "false DOWN"], [0])
-
     def test_a_region_dies_and_the_objectives_are_met(self):
         """With each server that is tested."""
         for server in SERVERS if labs.CUT == "full" else SERVERS[-1:]:

@@ -1,0 +1,50 @@
+"""The drills across JetStream domains, with each region as the hub: no acknowledged message is lost or stored twice.
+
+Usage: test_domain_drills.py FARSHORE
+"""
+import json
+import os
+import subprocess
+import sys
+
+import labs
+import parts
+import released
+
+PHASES = ["kill", "verdict", "failover", "dns", "verify", "return", "fence", "reconcile", "failback", "count"]
+DRILLS = {
+    "quick": ("region-loss", "domains"),
+    "loss-reversed": ("region-loss", "domains-reversed", *labs.PRODUCTION),
+    "split": ("split-brain", "domains", *labs.PRODUCTION),
+    "split-reversed": ("split-brain", "domains-reversed"),
+}
+
+
+def check_drill(say, server, name, *options):
+    # DNS makes each move wait for a TTL, so the quick drill runs without it.
+    environment = os.environ if len(options) > 1 else {**os.environ, "FARSHORE_DNS_SERVERS": ""}
+    done = subprocess.run([sys.argv[1], "drill", name, "--no-kubernetes", "--json", "--server", server, "--topology", *options],
+                          check=False, timeout=900 * labs.SLOWER, stdout=subprocess.PIPE, text=True, env=environment)
+    say.check(done.returncode == 0, f"{name} passes" if done.returncode == 0 else done.stdout)
+    report = json.loads(done.stdout)
+    released.check_output("drill", report)
+    messages = report["messages"]
+    say.check(messages["acknowledged"] > 0 and (messages["missing_at_end"], messages["twice"]) == (0, 0), f"stored once: {messages}")
+    if name == "region-loss":
+        say.check([(row["phase"], row["state"]) for row in report["phases"]] == [(phase, "done") for phase in PHASES], "every phase ran")
+        say.check(messages["missing"] > 0, "the primary died with unreplicated messages")
+    else:
+        say.check([row["value"] for row in report["measurements"] if row["name"] == "false DOWN"] == [0], "the primary was never DOWN")
+
+
+def main():
+    server = labs.nats_servers()[-1]
+    if any(old in os.path.basename(server) for old in ("2.9.", "2.10.")):
+        print("a failover across domains needs nats-server 2.12")
+        sys.exit(77)
+    for part in parts.select(list(DRILLS)):
+        check_drill(labs.Say(part), server, *DRILLS[part])
+
+
+if __name__ == "__main__":
+    main()
