@@ -155,7 +155,8 @@ def switch_queues(farshore, _stop_at, **layout):
         check_queues(site)
         site.finish("switchover")
         check_roles(site, "east")
-        check("the work queue has only its open jobs again", site.payloads("MAIL", "east") == ["7", "3", "5", "9"], site.payloads("MAIL", "east"))
+        jobs = site.payloads("MAIL", "east")
+        check("the work queue has only its open jobs again", jobs == ["7", "3", "5", "9"], jobs)
         check("the interest stream delivers only what was unread", take(site, "NEWS", "reader", 1, "east") == [9])
 
 
@@ -174,7 +175,8 @@ def undo_accident(farshore, _stop_at, **layout):
         site.finish("demote", *loser)
         check_roles(site, "east")
         wanted = [str(number) for number in range(1, 8)]
-        check("both regions have each message once", site.payloads("ORDERS", "east") == site.payloads("ORDERS") == wanted, site.payloads("ORDERS"))
+        stored = [site.payloads("ORDERS", region) for region in ("east", "west")]
+        check("both regions have each message once", stored == [wanted, wanted], stored)
         check("the consumer is where it was", take(site, "ORDERS", "worker", 1, "east") == [2])
 
 
@@ -209,7 +211,7 @@ def kill_failbacks(farshore, stop_at, steps, is_resumed=False, **layout):
         for step in steps:
             env = state_folder(site, step)
             killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}"', "FS_STOP_WHERE": "before"}
-            result = site.act("failback", "--parallel", "1", env={**env, **killer})
+            result = site.act("failback", env={**env, **killer})
             check(f"a run is killed at {step}", result["returncode"] == -9, result)
             for region in ("east", "west"):
                 site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"}, region)
