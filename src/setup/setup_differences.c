@@ -50,33 +50,58 @@ static void put_differences(const struct ready_stream *origin, const struct read
     }
 }
 
-void setup_report_differences(const struct setup_facts *facts, const struct config_list *archives,
-                              struct strbuf *out)
+/* The stream that it mirrors in another region; NULL none. `far` is the other domain, or NULL. */
+static const struct ready_stream *find_origin(const struct setup_facts *facts,
+                                              const struct setup_facts *far,
+                                              const struct setup_account *account,
+                                              const struct ready_stream *mirror)
+{
+    const struct setup_account *twin = far != NULL ? setup_find_twin(far, account) : account;
+    if (twin == NULL || mirror->origin == NULL ||
+        !setup_is_mirror_in(mirror, mirror->origin, far != NULL ? far->domain : NULL)) {
+        return NULL;
+    }
+    const struct ready_stream *origin =
+        ready_find_stream(&(far != NULL ? far : facts)->inventory, twin->key, mirror->origin);
+    return origin != NULL && !text_equal(origin->region, mirror->region) ? origin : NULL;
+}
+
+static void put_mirrors(const struct setup_facts *facts, const struct setup_facts *far,
+                        const struct config_list *archives, struct strbuf *out)
 {
     struct strbuf text;
-    size_t before = out->length;
     strbuf_init(&text, out->alloc);
     for (size_t i = 0; i < facts->account_count; i++) {
         const struct setup_account *account = &facts->accounts[i];
         for (size_t k = 0; k < account->stream_count; k++) {
             const struct ready_stream *mirror = &account->streams[k];
-            const struct ready_stream *origin =
-                ready_find_stream(&facts->inventory, mirror->account, mirror->origin);
+            const struct ready_stream *origin = find_origin(facts, far, account, mirror);
             strbuf_reset(&text);
-            if (origin != NULL && !text_equal(origin->region, mirror->region) &&
-                !is_archive(archives, account->name, mirror->name) &&
+            if (origin != NULL && !is_archive(archives, account->name, mirror->name) &&
                 !is_archive(archives, account->key, mirror->name)) {
                 put_differences(origin, mirror, &text);
             }
             if (text.length > 0) {
-                strbuf_printf(out, "%sThe mirror %s/%s differs from %s: %s.\n",
-                              out->length == before ? "\n" : "", account->name, mirror->name,
-                              origin->name, text.text);
+                STRBUF_PUT(out, "The mirror ", account->name, "/", mirror->name, " differs from ",
+                           origin->name, far != NULL ? " in " : "", far != NULL ? far->region : "",
+                           ": ", text.text, ".\n");
             }
         }
     }
-    if (out->length > before) {
-        strbuf_put(out, "`farshore setup --repair` shows how to repair that.\n");
-    }
     strbuf_destroy(&text);
+}
+
+void setup_report_differences(const struct setup_facts *facts, const struct config_list *archives,
+                              struct strbuf *out)
+{
+    struct strbuf lines;
+    strbuf_init(&lines, out->alloc);
+    put_mirrors(facts, facts->far, archives, &lines);
+    if (facts->far != NULL) { /* after a switchover, the mirrors are in the primary */
+        put_mirrors(facts->far, facts, archives, &lines);
+    }
+    if (lines.length > 0) {
+        STRBUF_PUT(out, "\n", lines.text, "`farshore setup --repair` shows how to repair that.\n");
+    }
+    strbuf_destroy(&lines);
 }

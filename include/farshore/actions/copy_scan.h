@@ -25,9 +25,16 @@ struct seq_set {
     bool has_failed; /* out of memory */
 };
 
+/* Across JetStream domains a name alone is not enough: the other region has its own stream of it. */
+struct copy_stream {
+    const char *region; /* whose connection reaches the stream */
+    const char *name;
+};
+
 struct copy_pair {
     struct api *api; /* in the streams' account */
-    const char *region, *account_key, *origin, *mirror;
+    const char *account_key;
+    struct copy_stream origin, mirror;
     bool with_tail;
 };
 

@@ -24,7 +24,7 @@ struct copy_state {
 /* From a STREAM.INFO reply, or a stream of a JSZ reply. False unless it has a consistent state. */
 bool copy_state_read(struct json_span info, struct copy_state *out);
 
-/* False for the copy of a queue, which keeps consumed messages, and for a filtered or external mirror. */
+/* False for the copy of a queue, which keeps consumed messages, and for a filtered mirror. */
 bool copy_is_comparable(struct json_span origin_config, struct json_span mirror_config);
 
 /* Does a stream with this config remove messages by itself: anywhere, or also from its middle? */
@@ -60,7 +60,8 @@ bool copy_is_of_predecessor(const struct copy_state *origin, const struct copy_s
 
 /*
  * Why what the origin lacks proves nothing, or the mirror must stay as it is, as a clause; NULL if
- * neither. Both are STREAM.INFO replies, and the origin's must be the later one.
+ * neither. Both are STREAM.INFO replies, and the origin's must be the later one. They may be
+ * from two JetStream domains.
  */
 const char *copy_find_obstacle(struct json_span origin_info, struct json_span mirror_info);
 

@@ -22,15 +22,15 @@
     "its origin has other messages under the same sequences, so it was rolled back or lost its "   \
     "disks"
 
-static enum fs_status query_time(const struct copy_pair *pair, const char *stream, uint64_t seq,
-                                 int64_t *at_ns, struct err *err)
+static enum fs_status query_time(const struct copy_pair *pair, struct copy_stream stream,
+                                 uint64_t seq, int64_t *at_ns, struct err *err)
 {
     struct api_reply reply = {0};
     char body[48];
     (void)snprintf(body, sizeof(body), "{\"seq\":%" PRIu64 "}", seq);
     enum fs_status status = copy_query(pair, "MSG.GET", stream, body, &reply, err);
     if (status == ST_OK && !json_get_time(json_span_buf(&reply.body), "message.time", at_ns)) {
-        status = err_set(err, ST_TIMEOUT, "%.255s returned a message without a time", stream);
+        status = err_set(err, ST_TIMEOUT, "%.255s returned a message without a time", stream.name);
     }
     api_reply_end(&reply);
     return status;
@@ -95,9 +95,11 @@ static void take_stream(void *context, const struct jsz_account *account, struct
     }
 }
 
-static struct follower query_follower(const struct copy_pair *pair, const char *server)
+static struct follower query_follower(const struct copy_scan *scan, const char *server)
 {
-    struct follower follower = {.stream = pair->origin};
+    const struct copy_pair *pair = &scan->pair;
+    struct json_span domain = json_get(json_span_buf(&scan->origin_info.body), "domain");
+    struct follower follower = {.stream = pair->origin.name};
     const struct jsz_visitor visitor = {
         .context = &follower, .on_account = wants_account, .on_stream = take_stream};
     struct jsz_summary summary;
@@ -109,8 +111,11 @@ static struct follower query_follower(const struct copy_pair *pair, const char *
     json_bool(&out, "streams", true);
     json_bool(&out, "exact_match", true);
     json_text(&out, "server_name", server);
+    if (api_has_domains(pair->api) && domain.length > 0) { /* a link may carry the system account */
+        json_raw_span(&out, "domain", domain);
+    }
     json_close(&out, '}');
-    const struct api_request request = {.region = pair->region,
+    const struct api_request request = {.region = pair->origin.region,
                                         .is_system = true,
                                         .is_shared = true,
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
@@ -140,7 +145,7 @@ enum fs_status copy_prove_replicas(const struct copy_scan *scan, struct err *err
         char server[JSZ_NAME_BYTES] = "";
         (void)json_get_text(peers.item, "name", server, sizeof(server));
         int64_t until_ns = clock_mono_ns() + AGREE_NS;
-        struct follower follower = query_follower(&scan->pair, server);
+        struct follower follower = query_follower(scan, server);
         while (!(follower.is_found && agrees(scan, &follower.state))) {
             if (clock_mono_ns() >= until_ns) {
                 return follower.is_found
@@ -152,7 +157,7 @@ enum fs_status copy_prove_replicas(const struct copy_scan *scan, struct err *err
                                      server);
             }
             clock_sleep_ns(AGAIN_NS);
-            follower = query_follower(&scan->pair, server);
+            follower = query_follower(scan, server);
         }
     }
     return ST_OK;

@@ -26,29 +26,32 @@
 #define EXPIRY_NS (2 * NS_PER_S) /* by which a mirror's expiry may follow its origin's */
 #define GAPS_MOST 200000         /* in one reply; a stream with more is read instead */
 
-enum fs_status copy_query(const struct copy_pair *pair, const char *verb, const char *stream,
+enum fs_status copy_query(const struct copy_pair *pair, const char *verb, struct copy_stream stream,
                           const char *body, struct api_reply *reply, struct err *err)
 {
     char subject[NATS_SUBJECT_BYTES];
-    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", verb, stream);
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", verb, stream.name);
     const struct api_request request = {
-        .region = pair->region, .subject = subject, .body = body, .wait_ns = ANSWER_NS};
+        .region = stream.region, .subject = subject, .body = body, .wait_ns = ANSWER_NS};
     enum fs_status status = api_read(pair->api, &request, reply, err);
     if (status != ST_OK || reply->outcome == OUTCOME_OK) {
         return status;
     }
     return reply->code == (strcmp(verb, "INFO") == 0 ? API_NO_STREAM : REPAIR_NO_MESSAGE)
                ? ST_END
-               : err_set(err, ST_TIMEOUT, "%.200s cannot be queried: %.200s", stream, reply->text);
+               : err_set(err, ST_TIMEOUT, "%.200s cannot be queried: %.200s", stream.name,
+                         reply->text);
 }
 
-static enum fs_status query_info(const struct copy_pair *pair, const char *stream, const char *body,
-                                 struct api_reply *reply, struct copy_state *state, struct err *err)
+static enum fs_status query_info(const struct copy_pair *pair, struct copy_stream stream,
+                                 const char *body, struct api_reply *reply,
+                                 struct copy_state *state, struct err *err)
 {
     enum fs_status status = copy_query(pair, "INFO", stream, body, reply, err);
     if (status == ST_END ||
         (status == ST_OK && !copy_state_read(json_span_buf(&reply->body), state))) {
-        return err_set(err, ST_REFUSED, "%.255s does not exist, or has no valid state", stream);
+        return err_set(err, ST_REFUSED, "%.255s does not exist, or has no valid state",
+                       stream.name);
     }
     return status;
 }
@@ -88,19 +91,19 @@ static uint64_t source_of(const struct stream_message *message, const char *orig
     return number_parse_u64(value, strcspn(value, " "), &seq) ? seq : 0;
 }
 
-static enum fs_status open_reader(const struct copy_pair *pair, const char *stream,
+static enum fs_status open_reader(const struct copy_pair *pair, struct copy_stream stream,
                                   const struct copy_state *state, struct stream_reader **out,
                                   struct err *err)
 {
-    const struct stream_range range = {.region = pair->region,
-                                       .stream = stream,
+    const struct stream_range range = {.region = stream.region,
+                                       .stream = stream.name,
                                        .first = state->first_seq,
                                        .last = state->last_seq,
                                        .is_bare = true};
     return stream_reader_open(out, pair->api, &range, err);
 }
 
-static enum fs_status list_sequences(const struct copy_pair *pair, const char *stream,
+static enum fs_status list_sequences(const struct copy_pair *pair, struct copy_stream stream,
                                      struct copy_state *state, struct seq_set *out, struct err *err)
 {
     struct api_reply reply = {0};
@@ -136,8 +139,8 @@ static enum fs_status await_mirror(struct copy_scan *scan, struct err *err)
     while (status == ST_OK &&
            (status = query_info(pair, pair->mirror, NULL, &reply, &mirror, err)) == ST_OK &&
            mirror.last_seq < goal.last_seq) {
-        status = stored_message_query(pair->api, pair->region, pair->origin, mirror.last_seq + 1,
-                                      &reply, &next, err);
+        status = stored_message_query(pair->api, pair->origin.region, pair->origin.name,
+                                      mirror.last_seq + 1, &reply, &next, err);
         if (status == ST_OK && next.seq > goal.last_seq) {
             break;
         }
@@ -161,7 +164,7 @@ static bool is_expiring(const struct copy_scan *scan)
     int64_t age_ns = 0;
     bool is_due =
         json_get_i64(copy_config_of(&scan->mirror_info), "max_age", &age_ns) && age_ns > 0 &&
-        stored_message_query(pair->api, pair->region, pair->mirror,
+        stored_message_query(pair->api, pair->mirror.region, pair->mirror.name,
                              scan->excess.ranges[scan->excess.count - 1].last, &reply, &newest,
                              NULL) == ST_OK &&
         newest.at_ns <= (scan->origin.at_ns > 0 ? scan->origin.at_ns : clock_wall_ns()) - age_ns;
@@ -211,9 +214,9 @@ static enum fs_status read_tail(struct copy_scan *scan, const struct seq_set *or
     }
     struct stream_reader *reader = NULL;
     struct stream_message message;
-    enum fs_status status = open_reader(&scan->pair, scan->tail, tail, &reader, err);
+    enum fs_status status = open_reader(&scan->pair, copy_tail_of(scan), tail, &reader, err);
     while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
-        uint64_t seq = source_of(&message, scan->pair.origin);
+        uint64_t seq = source_of(&message, scan->pair.origin.name);
         if (is_gapless && seq >= scan->origin.first_seq) {
             break;
         }
@@ -230,11 +233,12 @@ static enum fs_status find_tail_excess(struct copy_scan *scan, const struct seq_
 {
     struct api_reply reply = {0};
     struct copy_state tail;
-    enum fs_status status = scan->pair.with_tail && tail_mirror_name(scan->pair.origin, scan->tail)
-                                ? copy_query(&scan->pair, "INFO", scan->tail, NULL, &reply, err)
-                                : ST_END;
+    enum fs_status status =
+        scan->pair.with_tail && tail_mirror_name(scan->pair.origin.name, scan->tail)
+            ? copy_query(&scan->pair, "INFO", copy_tail_of(scan), NULL, &reply, err)
+            : ST_END;
     /* A held tail mirror has no source, and the only copy of what it holds. */
-    if (status == ST_OK && tail_mirror_has_source(copy_config_of(&reply), scan->pair.origin) &&
+    if (status == ST_OK && tail_mirror_has_source(copy_config_of(&reply), scan->pair.origin.name) &&
         copy_state_read(json_span_buf(&reply.body), &tail) &&
         !copy_is_of_predecessor(&scan->origin, &tail)) {
         status = read_tail(scan, origin, &tail, err);

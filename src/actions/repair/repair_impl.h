@@ -23,7 +23,7 @@ void seq_set_end(struct seq_set *set);
 /* ---- copy_scan.c ---- */
 
 /* A read-only "$JS.API.STREAM.VERB.STREAM". ST_END: no such message or stream; ST_TIMEOUT: another failure. */
-enum fs_status copy_query(const struct copy_pair *pair, const char *verb, const char *stream,
+enum fs_status copy_query(const struct copy_pair *pair, const char *verb, struct copy_stream stream,
                           const char *body, struct api_reply *reply, struct err *err);
 
 /* Query both streams again. ST_REFUSED if there is an obstacle now, or the origin has gone back. */
@@ -36,6 +36,11 @@ enum fs_status copy_prove_history(const struct copy_scan *scan, const struct seq
                                   struct err *err);
 /* ST_OK if no follower of the origin has a message that its leader lacks. */
 enum fs_status copy_prove_replicas(const struct copy_scan *scan, struct err *err);
+
+static inline struct copy_stream copy_tail_of(const struct copy_scan *scan)
+{
+    return (struct copy_stream){scan->pair.origin.region, scan->tail};
+}
 
 static inline struct json_span copy_config_of(const struct api_reply *info)
 {

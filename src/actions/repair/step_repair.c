@@ -24,7 +24,7 @@
 struct eraser {
     struct step_ctx *ctx;
     struct copy_scan *scan;
-    const char *stream;
+    struct copy_stream stream;
     const struct seq_set *excess;
     bool may_delete, may_purge;
     bool is_exact; /* a purge of a subject removes nothing but excess */
@@ -46,7 +46,7 @@ static void put_body(struct strbuf *body, uint64_t seq, const char *key, struct 
 }
 
 /* Get the stream's first message on the subject from that sequence on. ST_END: there is none. */
-static enum fs_status query_next(struct eraser *eraser, const char *stream, uint64_t from,
+static enum fs_status query_next(struct eraser *eraser, struct copy_stream stream, uint64_t from,
                                  struct json_span subject, struct api_reply *reply)
 {
     struct strbuf body;
@@ -75,14 +75,14 @@ static enum fs_status prove_absent(struct eraser *eraser, struct json_span subje
                                                : status;
 }
 
-static enum fs_status send_change(struct step_ctx *ctx, const char *verb, const char *stream,
+static enum fs_status send_change(struct step_ctx *ctx, const char *verb, struct copy_stream stream,
                                   const struct strbuf *body, struct api_reply *reply,
                                   struct err *err)
 {
     char subject[STEP_SUBJECT_BYTES];
-    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", verb, stream);
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", verb, stream.name);
     const struct api_request request = {
-        .region = ctx->step->region, .subject = subject, .body = body->text};
+        .region = stream.region, .subject = subject, .body = body->text};
     if (ctx->is_stopping != NULL && atomic_load(ctx->is_stopping)) {
         return err_set(err, ST_REFUSED, "the repair was interrupted");
     }
@@ -114,7 +114,7 @@ static enum fs_status delete_one(struct eraser *eraser, uint64_t seq, uint64_t o
         return err_set(eraser->err, ST_REFUSED,
                        "%.255s denies deletes, and no purge names only its message %" PRIu64
                        ". Delete the mirror, and run `farshore setup --mirrors`",
-                       eraser->stream, seq);
+                       eraser->stream.name, seq);
     }
     enum fs_status status = prove_absent(eraser, json_span_text("\">\""), origin_seq, origin_seq);
     put_body(&body, seq, NULL, json_span(NULL, 0));
@@ -204,7 +204,7 @@ static enum fs_status update_mirror(struct step_ctx *ctx, struct copy_scan *scan
         status = err_set(err, ST_INVALID, "the mirror's config cannot be edited");
     }
     if (status == ST_OK) {
-        status = send_change(ctx, "UPDATE", ctx->step->stream, &body, reply, err);
+        status = send_change(ctx, "UPDATE", scan->pair.mirror, &body, reply, err);
     }
     strbuf_destroy(&body);
     strbuf_destroy(&config);
@@ -218,14 +218,14 @@ static enum fs_status check_scan(const struct copy_scan *scan, const char *most,
     uint64_t excess = scan->excess.total, tail_excess = scan->tail_excess.total;
     uint64_t found = excess > tail_excess ? excess : tail_excess;
     if (scan->obstacle.status != ST_OK && (most != NULL || !scan->is_trusted)) {
-        return err_set(err, ST_REFUSED, "%.100s is not repaired: %.380s", scan->pair.mirror,
+        return err_set(err, ST_REFUSED, "%.100s is not repaired: %.380s", scan->pair.mirror.name,
                        scan->obstacle.text);
     }
     if (most != NULL ? found > json_u64(json_span_text(most), "") : scan->keeps_more) {
         return err_set(err, ST_REFUSED,
                        "%.255s would now lose %" PRIu64 " messages, which is more than was "
                        "confirmed: plan again, with a higher --max-erase if its origin is busy",
-                       scan->pair.mirror, found);
+                       scan->pair.mirror.name, found);
     }
     return ST_OK;
 }
@@ -235,16 +235,16 @@ static enum fs_status execute_repair(struct step_ctx *ctx, struct api_reply *rep
     const struct plan_step *step = ctx->step;
     const char *most = plan_step_value(step, PLAN_ERASES_MOST);
     const struct copy_pair pair = {.api = ctx->api,
-                                   .region = step->region,
                                    .account_key = plan_step_key(step),
-                                   .origin = step->expect,
-                                   .mirror = step->stream,
+                                   .origin = {step_expect_region(step), step->expect},
+                                   .mirror = {step->region, step->stream},
                                    .with_tail = plan_step_value(step, PLAN_TAIL) != NULL};
     struct copy_scan scan;
     copy_scan(&pair, &scan);
     struct json_span config = copy_config_of(&scan.mirror_info);
-    struct eraser mirror = {ctx, &scan, step->stream, &scan.excess, .reply = reply, .err = err};
-    struct eraser tail = {ctx, &scan, scan.tail, &scan.tail_excess, .reply = reply, .err = err};
+    struct eraser mirror = {ctx, &scan, pair.mirror, &scan.excess, .reply = reply, .err = err};
+    struct eraser tail = {ctx,       &scan, copy_tail_of(&scan), &scan.tail_excess, .reply = reply,
+                          .err = err};
     mirror.may_delete = !json_is_true(config, "deny_delete");
     mirror.may_purge = !json_is_true(config, "deny_purge") &&
                        (!mirror.may_delete || scan.excess.total > DELETES_MOST);
@@ -260,9 +260,13 @@ static enum fs_status execute_repair(struct step_ctx *ctx, struct api_reply *rep
     if (status == ST_OK) {
         reply->outcome = OUTCOME_OK;
         reply->code = 0;
-        (void)snprintf(reply->text, sizeof(reply->text),
-                       "%" PRIu64 " erased from the mirror, and %" PRIu64 " from the tail mirror%s",
-                       mirror.erased, tail.erased,
+        char of_tail[64] = "";
+        if (step->expect_region == NULL) { /* across domains there are no tail mirrors */
+            (void)snprintf(of_tail, sizeof(of_tail), ", and %" PRIu64 " from the tail mirror",
+                           tail.erased);
+        }
+        (void)snprintf(reply->text, sizeof(reply->text), "%" PRIu64 " erased from the mirror%s%s",
+                       mirror.erased, of_tail,
                        updates ? "; the mirror has its origin's limits" : "");
     }
     copy_scan_end(&scan);

@@ -107,7 +107,8 @@ static uint32_t count_ahead(struct ready_ctx *ctx, const struct ready_stream *st
         struct ready_number position, last;
         if (consumers[i].delivered_seq > leader->state.last_seq) {
             ITEM(ctx, READY_WARN, ready_name_item(ctx, name, stream->account, stream->name),
-                 "the consumer ", consumers[i].name, " is at sequence ",
+                 "the consumer ", consumers[i].name, stream->scope != NULL ? " in " : "",
+                 stream->scope != NULL ? stream->scope : "", " is at sequence ",
                  ready_print(&position, (int64_t)consumers[i].delivered_seq),
                  ", but the stream ends at ", ready_print(&last, (int64_t)leader->state.last_seq),
                  ", so it skips new messages");

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/health/origin_break.h"
+#include "core/model/wiring.h"
 #include "core/plan/plan_accounts.h"
 #include "core/plan/plan_select.h"
 #include "core/util/store.h"
@@ -50,6 +51,19 @@ static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
         .lack = find_known_obstacle(ctx, mirror),
         .config_age_ns = -1};
     stream->successor = stream->mirror;
+    if (plan->is_across_domains) {
+        stream->origin_region = plan->from;
+        stream->mirror_region = plan->to;
+    }
+}
+
+/* Is the mirror's origin one that the run can read: in the same JetStream, or in the other domain? */
+static bool has_origin_in_reach(const struct plan_ctx *ctx, const struct mirror_row *mirror)
+{
+    return ctx->plan->is_across_domains
+               ? mirror->external != NULL &&
+                     wiring_region_of_api(ctx->model, mirror->external) == ctx->from
+               : mirror->external == NULL;
 }
 
 static bool is_before(const void *rows, uint32_t a, uint32_t b)
@@ -63,18 +77,14 @@ static void take_mirrors(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
     struct plan *plan = ctx->plan;
-    if (plan->is_across_domains) {
-        plan->lack = "repair does not work across JetStream domains: change a mirror that differs "
-                     "with the nats CLI, or delete it and run `farshore setup --mirrors`";
-        return;
-    }
     for (uint32_t i = 0; i < model->shown_count; i++) {
         const struct mirror_row *mirror = &model->mirrors[model->shown[i]];
         const struct stream_row *row = &model->streams[mirror->stream];
         const struct stream_row *origin = &model->streams[mirror->origin];
         /* A queue lacks what is finished, and its limits would push waiting jobs out of a mirror. */
         if (row->region == ctx->to && origin->region != ctx->to && row->gone_mono_ns == NEVER &&
-            !origin->traits.drops_consumed && row->account != NULL && mirror->external == NULL &&
+            !origin->traits.drops_consumed && row->account != NULL &&
+            has_origin_in_reach(ctx, mirror) &&
             !priority_lists(model, &ctx->request->repair.archives, row->account, row->stream) &&
             (plan_is_asked(ctx, row) || plan_is_asked(ctx, origin))) {
             add_mirror(ctx, mirror);
@@ -151,11 +161,13 @@ static void add_step(struct plan_ctx *ctx, struct plan_stream *stream, const str
     struct plan *plan = ctx->plan;
     bool erases = stream->lack == NULL;
     stream->note = describe(plan, copy, erases);
+    const char *label =
+        plan->is_across_domains ? JOIN(plan, stream->mirror, " in ", plan->to) : stream->mirror;
     struct plan_step *step = plan_add_step(ctx, DO_REPAIR, JOIN(plan, "repair.", stream->name),
-                                           JOIN(plan, stream->mirror, ": ", stream->note));
+                                           JOIN(plan, label, ": ", stream->note));
     step->account = stream->account;
     step->stream = stream->mirror;
-    step->expect = stream->origin;
+    plan_expect_origin(step, stream);
     step->region = plan->to;
     if (copy->settings != NULL) {
         step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);

@@ -12,6 +12,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/jsz.h"
@@ -69,8 +70,7 @@ bool copy_is_comparable(struct json_span origin_config, struct json_span mirror_
     struct jsz_config mirror;
     return json_is_text(origin_config, "retention", "limits") &&
            jsz_decode_config(mirror_config, &mirror) && strcmp(mirror.retention, "limits") == 0 &&
-           mirror.mirror.name[0] != '\0' && !mirror.mirror.is_filtered &&
-           !mirror.mirror.is_external;
+           mirror.mirror.name[0] != '\0' && !mirror.mirror.is_filtered;
 }
 
 bool copy_drops_inside(struct json_span config)
@@ -243,6 +243,19 @@ static bool is_settled(struct json_span info)
            (placed[0] == '\0' || json_is_text(info, "cluster.name", placed));
 }
 
+/* Does the mirror copy from the domain that replied for the origin? Any other has its own streams. */
+static bool is_from_domain_of(struct json_span origin_info, struct json_span mirror_info)
+{
+    char domain[JSZ_NAME_BYTES] = "", own[JSZ_NAME_BYTES] = "";
+    char api[JSZ_NAME_BYTES + sizeof("$JS..API")] = "$JS.";
+    (void)json_get_text(origin_info, "domain", domain, sizeof(domain));
+    (void)json_get_text(mirror_info, "domain", own, sizeof(own));
+    text_copy(api + strlen(api), sizeof(api) - strlen(api), domain);
+    text_copy(api + strlen(api), sizeof(api) - strlen(api), ".API");
+    return strcmp(domain, own) == 0 ? !json_has(mirror_info, "config.mirror.external")
+                                    : json_is_text(mirror_info, "config.mirror.external.api", api);
+}
+
 const char *copy_find_obstacle(struct json_span origin_info, struct json_span mirror_info)
 {
     struct json_span origin_config = json_get(origin_info, "config");
@@ -255,6 +268,10 @@ const char *copy_find_obstacle(struct json_span origin_info, struct json_span mi
     }
     if (!json_is_text(mirror_config, "mirror.name", name)) {
         return "it is no longer a mirror of its origin";
+    }
+    if (!is_from_domain_of(origin_info, mirror_info)) {
+        return "it mirrors another JetStream domain or account than the one that replied for its "
+               "origin";
     }
     if (json_has(origin_config, "mirror") ||
         config_is_fenced(origin_config.text, origin_config.length)) {

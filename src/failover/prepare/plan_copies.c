@@ -18,17 +18,18 @@ static bool is_first_mirror(const struct plan *plan, const struct plan_stream *s
 
 static bool scan_mirror(struct plan_each *each, uint32_t at)
 {
-    const struct plan_stream *stream = &each->plan->streams[at];
+    const struct plan *plan = each->plan;
+    const struct plan_stream *stream = &plan->streams[at];
     struct copy_scan *scan = &((struct copy_scan *)each->context)[at];
     if (stream->lack != NULL) {
         return true;
     }
-    const struct copy_pair pair = {.api = api_in_account(each->api, stream->account_key),
-                                   .region = each->plan->to,
-                                   .account_key = stream->account_key,
-                                   .origin = stream->origin,
-                                   .mirror = stream->mirror,
-                                   .with_tail = is_first_mirror(each->plan, stream)};
+    const struct copy_pair pair = {
+        .api = api_in_account(each->api, stream->account_key),
+        .account_key = stream->account_key,
+        .origin = {plan->is_across_domains ? plan->from : plan->to, stream->origin},
+        .mirror = {plan->to, stream->mirror},
+        .with_tail = !plan->is_across_domains && is_first_mirror(plan, stream)};
     copy_scan(&pair, scan);
     return scan->obstacle.status != ST_TIMEOUT;
 }

@@ -61,7 +61,7 @@ def check_mirrors(site):
 
 
 def check_refusals(site):
-    for words in (("plan", "repair"), ("setup", "--repair", "--yes"), ("drill", "canary"), ("drill", "streams")):
+    for words in (("drill", "canary"), ("drill", "streams")):
         code, said = run(site, *words)
         check(f"{' '.join(words)} refuses", code != 0 and "does not work across JetStream domains" in said, (code, said))
 

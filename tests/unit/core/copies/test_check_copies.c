@@ -58,6 +58,29 @@ static void limits_and_removed_messages_warn_unless_it_is_an_archive(void **stat
     expect("copies", READY_GO);
 }
 
+static void a_mirror_is_compared_with_the_stream_of_its_name_in_the_other_domain(void **state)
+{
+    (void)state;
+    PUT("AGENTESE", "a", PLAIN, 99, 100, 99, 100);
+    PUT("AGENTESE", "b",
+        "{\"retention\":\"limits\",\"mirror\":{\"name\":\"AGENTESE\",\"external\":{\"api\":"
+        "\"$JS.A.API\"}}}",
+        100, 100, 100, 100);
+    stream("AGENTESE_MIRROR")->external = "$JS.A.API";
+    stream("AGENTESE_MIRROR")->name = "AGENTESE";
+    facts.regions[0].domain = "A";
+    facts.regions[1].domain = "B";
+    for (uint32_t i = 0; i < facts.stream_count; i++) {
+        facts.streams[i].scope = facts.streams[i].region;
+    }
+    for (uint32_t i = 0; i < facts.replicas.count; i++) {
+        struct ready_replica *row = &facts.replicas.rows[i];
+        row->scope = facts.regions[row->server[0] == 'a' ? 0 : 1].name;
+    }
+    ready_facts_settle(&facts);
+    expect_text("copies", READY_WARN, "at least 1 message that");
+}
+
 static void a_delete_shows_in_a_busy_stream_with_limits(void **state)
 {
     (void)state;
@@ -146,6 +169,8 @@ static void a_consumer_is_ahead_only_of_the_later_sample(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            a_mirror_is_compared_with_the_stream_of_its_name_in_the_other_domain, begin, end),
         cmocka_unit_test_setup_teardown(limits_and_removed_messages_warn_unless_it_is_an_archive,
                                         begin, end),
         cmocka_unit_test_setup_teardown(a_delete_shows_in_a_busy_stream_with_limits, begin, end),

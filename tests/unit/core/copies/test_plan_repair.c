@@ -7,6 +7,7 @@
 
 #include "farshore/core/guard.h"
 #include "support/core/plan_world.h"
+#include "support/core/wired_world.h"
 
 static struct plan *plan;
 static struct plan_facts facts;
@@ -117,6 +118,40 @@ static void an_outage_stops_the_next_step(void **state)
     assert_int_equal(state_of("G59", 1), GUARD_STOP);
 }
 
+static void across_domains_only_a_mirror_of_the_other_domain_is_changed(void **state)
+{
+    (void)state;
+    static struct wired_world wired;
+    wired_leaf_pair(&wired);
+    wired.names_domains = true;
+    const struct wired_stream streams[WIRED_STREAMS] = {
+        {"APP", "ORDERS", 0, .last_seq = 100},
+        {"APP", "ORDERS", 2, "ORDERS", "$JS.hub.API", .last_seq = 100},
+        {"APP", "AUDIT", 0, .last_seq = 100, .subjects = "audit.>"},
+        {"APP", "FOREIGN", 2, "AUDIT", "$JS.other.API", .last_seq = 100},
+        {"APP", "LOCAL", 2, "AUDIT", .last_seq = 100}};
+    memcpy(wired.streams, streams, sizeof(streams));
+    wired_begin(&wired);
+    wired_seconds(&wired, 8);
+    copies[0] = (struct plan_copy){"APP", "ORDERS", .excess = 2, .is_trusted = true};
+    facts = (struct plan_facts){.copies = {true, copies, 1}};
+    const struct plan_request request = {.verb = VERB_REPAIR};
+    struct plan *made = plan_make(wired.world.model, &facts, &request, alloc_heap());
+    assert_int_equal(made->stream_count, 1);
+    assert_int_equal(made->step_count, 1);
+    assert_string_equal(made->steps[0].region, "inland");
+    assert_string_equal(made->steps[0].expect_region, "harbor");
+    assert_non_null(strstr(made->steps[0].title, "ORDERS in inland: erase 2"));
+    plan_destroy(made);
+
+    wired.streams[1].origin = wired.streams[1].external = NULL; /* an application has promoted it */
+    wired_seconds(&wired, 8);
+    made = plan_make(wired.world.model, &facts, &request, alloc_heap());
+    assert_int_equal(made->stream_count + made->step_count, 0);
+    plan_destroy(made);
+    world_end(&wired.world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -129,6 +164,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_mirror_of_a_queue_is_neither_repaired_nor_reported,
                                         begin, end),
         cmocka_unit_test_setup_teardown(an_outage_stops_the_next_step, begin, end),
+        cmocka_unit_test(across_domains_only_a_mirror_of_the_other_domain_is_changed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -102,6 +102,39 @@ static void a_doubtful_origin_is_an_obstacle(void **state)
     }
 }
 
+/* A STREAM.INFO of a single server in that domain. */
+#define INFO_IN(domain, members)                                                                   \
+    json_span_text("{\"domain\":\"" domain "\",\"config\":{" ORIGIN members                        \
+                   "},\"created\":\"2026-01-01T00:00:00Z\",\"cluster\":{\"leader\":\"n1\"},"       \
+                   "\"state\":{\"messages\":0,\"first_seq\":0,\"last_seq\":0}}")
+#define MIRROR_OF(api) ",\"mirror\":{\"name\":\"S\",\"external\":{\"api\":\"" api "\"}}"
+
+static void a_stream_of_the_same_name_in_another_domain_is_not_the_origin(void **state)
+{
+    (void)state;
+    const struct json_span origin = INFO_IN("A", ""), mirror = INFO_IN("B", MIRROR_OF("$JS.A.API"));
+    const struct {
+        struct json_span origin, mirror;
+        const char *part;
+    } cases[] = {
+        {INFO_IN("C", ""), mirror, "another JetStream domain"},
+        {INFO_IN("B", ""), mirror, "another JetStream domain"},
+        {mirror, mirror, "another JetStream domain"},
+        {origin, INFO_IN("B", ",\"mirror\":{\"name\":\"S\"}"), "another JetStream domain"},
+        {origin, INFO_IN("A", MIRROR_OF("$JS.A.API")), "another JetStream domain"},
+        {origin, INFO_IN("B", MIRROR_OF("imported.API")), "or account"},
+        {origin, INFO_IN("B", ""), "no longer a mirror"},
+        {origin, origin, "no longer a mirror"},
+        {INFO_IN("A", MIRROR_OF("$JS.B.API")), mirror, "a mirror itself"},
+    };
+    assert_true(copy_is_comparable(CONFIG(""), CONFIG(MIRROR_OF("$JS.A.API"))));
+    assert_null(copy_find_obstacle(origin, mirror));
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const char *found = copy_find_obstacle(cases[i].origin, cases[i].mirror);
+        assert_true(found != NULL && strstr(found, cases[i].part) != NULL);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -109,6 +142,7 @@ int main(void)
         cmocka_unit_test(an_update_keeps_all_other_members),
         cmocka_unit_test(lag_and_limits_are_no_excess),
         cmocka_unit_test(a_doubtful_origin_is_an_obstacle),
+        cmocka_unit_test(a_stream_of_the_same_name_in_another_domain_is_not_the_origin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
