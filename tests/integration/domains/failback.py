@@ -7,7 +7,7 @@ The options replace the layout of each part. The deployment is always in operato
 import base64
 import collections
 import json
-import os
+import pathlib
 import sys
 import time
 
@@ -192,13 +192,15 @@ def rename(farshore, _stop_at, **layout):
         for region in ("west", "east"):
             site.finish("switchover", "--no-keep-names")
             check_roles(site, region)
+        take(site, "ORDERS", "worker", 1, "east")
+        site.wait_until_observed('"ack_seq":2')  # of the new consumer
         fail_over_with_tail(site, lambda: site.publish("orders.x", [3], "east"))
         site.publish("orders.x", [4])
         bring_back_east(site)
         site.finish("failback")
         check_roles(site, "east")
         check("each message is stored once", site.payloads("ORDERS", "east") == ["1", "2", "4", "3"], site.payloads("ORDERS", "east"))
-        check("the consumer is where it was", take(site, "ORDERS", "worker", 1, "east") == [2])
+        check("the consumer is where it was", take(site, "ORDERS", "worker", 1, "east") == [4])
 
 
 def kill_failbacks(farshore, stop_at, steps, is_resumed=False, **layout):
@@ -216,8 +218,8 @@ def kill_failbacks(farshore, stop_at, steps, is_resumed=False, **layout):
             for region in ("east", "west"):
                 site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"}, region)
         if is_resumed:
-            (journal,) = os.listdir(os.path.join(env["XDG_STATE_HOME"], "farshore", "runs"))
-            result = site.json("run", "--resume", journal.removesuffix(".jsonl"), "--reason", "a test", env=env)
+            (journal,) = pathlib.Path(env["XDG_STATE_HOME"], "farshore", "runs").glob("*.jsonl")
+            result = site.json("run", "--resume", journal.stem, "--reason", "a test", env=env)
         else:
             result = site.act("failback", env=state_folder(site, "last"))
         check("the failback is finished", result.get("result") == "DONE", result)
