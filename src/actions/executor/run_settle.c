@@ -206,6 +206,9 @@ static void settle_pairs(struct settle_ctx *ctx, struct api *api)
     struct move_pair *pairs = calloc(ctx->graph.lane_count, sizeof(*pairs));
     if (lanes == NULL || pairs == NULL) {
         ctx->status = err_set(ctx->err, ST_NO_MEMORY, "out of memory");
+        free(pairs);
+        free(lanes);
+        return;
     }
     for (size_t i = RUN_LANE + 1; ctx->status == ST_OK && i < ctx->graph.lane_count; i++) {
         lanes[count] = (struct lane){.first = ctx->graph.lane_first[i]};
