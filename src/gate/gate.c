@@ -69,7 +69,9 @@ static bool awaits_snapshot(const struct gate *gate)
 static const char *find_obstacle(const struct gate *gate)
 {
     if (gate_replies_count_others(&gate->replies) == 0) {
-        return "no other region responds";
+        return gate->replies.has_other_domain ? "only servers of another JetStream domain respond "
+                                                "(a failover across domains needs no gate)"
+                                              : "no other region responds";
     }
     if (gate->is_stale && !gate_replies_have_quorum(&gate->replies)) {
         return "this region was failed over, and the others have no meta quorum without it";
@@ -87,6 +89,7 @@ static bool query_once(struct gate *gate, int64_t round_ns)
 {
     struct gate_replies replies;
     gate_replies_begin(&replies, gate->region, gate->options->name);
+    replies.own_peers = gate->store.are_peers_known ? &gate->store.peers : NULL;
     gate_query_round(gate->query, clock_mono_ns() + round_ns, &replies);
     bool has_news = gate_replies_count_others(&replies) > 0;
     if (!has_news && gate->is_stale) {

@@ -26,8 +26,10 @@ struct gate_mirror {
 };
 
 struct gate_replies {
-    const char *region, *name; /* of the gate's server; borrowed, and name may be NULL */
-    struct ready_facts others; /* the streams of the other regions; it also owns all texts */
+    const char *region, *name;      /* of the gate's server; borrowed, and name may be NULL */
+    const struct strbuf *own_peers; /* optional, borrowed: gate_store's `peers` */
+    bool has_other_domain;          /* a reply from outside that meta group was ignored */
+    struct ready_facts others;      /* the streams of the other regions; it also owns all texts */
     struct gate_server *servers;
     struct gate_mirror *mirrors;
     size_t server_count, mirror_count;

@@ -15,6 +15,7 @@
 #include "farshore/base/duration.h"
 #include "store/store.h"
 
+#define PEERS_BYTES_MOST 65536
 #define SKEW_NS (10 * NS_PER_S) /* between a file's time and the meta leader's clock */
 
 static bool is_folder(const char *path, struct stat *info)
@@ -28,6 +29,7 @@ enum fs_status gate_store_locate(struct gate_store *store, const char *dir, stru
     struct stat outer, inner;
     *store = (struct gate_store){0};
     ready_facts_begin(&store->texts, alloc_heap());
+    strbuf_init(&store->peers, alloc_heap());
     if (!is_folder(dir, &outer)) {
         return err_set(err, ST_NOT_FOUND,
                        "--store %.300s is not a folder; give the store_dir of the server's "
@@ -145,6 +147,7 @@ static enum fs_status take_account(struct listing *listing, const char *folder)
         return err_set(listing->err, ST_NO_MEMORY, "out of memory");
     }
     enum fs_status status = list_below(listing, folder, "streams", take_stream);
+    store->has_raft_folder = store->has_raft_folder || modified_ns(folder, "_js_") != 0;
     if (status == ST_OK && modified_ns(folder, "_js_/_meta_") != 0) {
         (void)path_join(store->meta, sizeof(store->meta), folder, "_js_/_meta_", NULL);
         status = list_below(listing, store->meta, "msgs", take_meta_file);
@@ -157,12 +160,21 @@ static enum fs_status take_account(struct listing *listing, const char *folder)
 enum fs_status gate_store_read(struct gate_store *store, const char *key, struct err *err)
 {
     struct listing listing = {.store = store, .key = key, .err = err};
-    return list(&listing, store->root, take_account);
+    char path[FILE_PATH_BYTES];
+    enum fs_status status = list(&listing, store->root, take_account);
+    store->are_peers_known =
+        store->meta[0] == '\0'
+            ? !store->has_raft_folder
+            : path_join(path, sizeof(path), store->meta, "peers.idx", NULL) == ST_OK &&
+                  file_read(path, FILE_ANY, PEERS_BYTES_MOST, &store->peers, NULL) == ST_OK &&
+                  store->peers.length > 0;
+    return status;
 }
 
 void gate_store_end(struct gate_store *store)
 {
     free(store->streams);
+    strbuf_destroy(&store->peers);
     ready_facts_end(&store->texts);
     *store = (struct gate_store){0};
 }

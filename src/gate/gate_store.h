@@ -30,6 +30,9 @@ struct gate_store {
     char aside[FILE_PATH_BYTES]; /* where folders are set aside; it may not exist yet */
     bool has_other_files;        /* there is no root, but STORE is not empty */
     int64_t meta_ns;             /* the last write of the meta state; 0 if there is none */
+    struct strbuf peers;         /* the meta group's peers.idx; empty for a single server */
+    bool are_peers_known;
+    bool has_raft_folder;
     struct gate_stream *streams;
     size_t stream_count;
     size_t encrypted_count; /* streams whose config needs the key, or another one */

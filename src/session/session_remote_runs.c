@@ -10,6 +10,7 @@
 
 #include <stdlib.h>
 
+#include "config/config.h"
 #include "connect/logins.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -87,7 +88,12 @@ static void login_done(void *context, const struct login *login,
     struct remote_runs *runs = context;
     struct nats_endpoint region = login_shared_region(login, source);
     bool is_first = login->region == session_lock_region(runs->env->config);
-    if (login->status == ST_OK) { /* other feeds with this login report a failure */
+    if (login->status != ST_OK || !session_reaches_buckets(runs->env->config, login->region)) {
+        return; /* other feeds with this login report a failure */
+    }
+    if (!is_first && config_has_domains(runs->env->config)) {
+        (void)run_watch_add_domain(runs->watch, &region, runs->is_view, NULL);
+    } else {
         (void)run_watch_connect(runs->watch, &region, runs->is_view, is_first, NULL);
     }
 }

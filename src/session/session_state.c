@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/config.h"
 #include "config/version.h"
 #include "connect/logins.h"
 #include "farshore/feeds/state_store.h"
@@ -36,6 +37,11 @@ const struct config_region *session_lock_region(const struct config *config)
         }
     }
     return NULL;
+}
+
+bool session_reaches_buckets(const struct config *config, const struct config_region *region)
+{
+    return region->domain != NULL || !config_has_domains(config);
 }
 
 struct state_store *session_state_store(void *state)
@@ -63,7 +69,8 @@ static void login_done(void *context, const struct login *login,
     bool is_first = login->region == session_lock_region(state->env->config);
     if (login->status != ST_OK) { /* the write probes report this login's failure */
         state->is_ready = state->is_ready || is_first;
-    } else if (state_store_connect(state->store, &region, is_first, &err) != ST_OK) {
+    } else if (session_reaches_buckets(state->env->config, login->region) &&
+               state_store_connect(state->store, &region, is_first, &err) != ST_OK) {
         note(state, err.text);
     }
 }
@@ -101,6 +108,7 @@ static enum fs_status open_state(const struct feed_env *env, void **out, struct 
                                         .host = env->host,
                                         .version = FARSHORE_VERSION,
                                         .is_view = is_view,
+                                        .has_domains = config_has_domains(env->config),
                                         .has_kubernetes =
                                             env->config->kubernetes.clusters.count > 0};
     struct logins_options logins = {.loop = env->loop,

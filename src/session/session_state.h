@@ -13,6 +13,9 @@
 /* The region that hosts farshore's buckets: lock.region, else the standby, else NULL. */
 const struct config_region *session_lock_region(const struct config *config);
 
+/* False for a hub that only joins two JetStream domains. */
+bool session_reaches_buckets(const struct config *config, const struct config_region *region);
+
 struct session;
 struct state_store;
 

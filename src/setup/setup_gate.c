@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/config.h"
 #include "config/version.h"
 #include "connect/login.h"
 #include "farshore/base/array.h"
@@ -315,6 +316,11 @@ enum fs_status setup_gate_check(const struct setup_gate *gate, struct err *err)
 {
     const struct config_region *regions = gate->config->regions.rows;
     bool is_known = gate->region == NULL;
+    if (config_has_domains(gate->config)) {
+        return err_set(err, ST_INVALID,
+                       "JetStream domains need no gate: a region returns with its streams, and the "
+                       "watchdog fences them");
+    }
     for (size_t i = 0; i < gate->config->regions.count; i++) {
         is_known = is_known || text_equal(regions[i].name, gate->region);
     }

@@ -39,6 +39,11 @@ enum fs_status run_watch_open(struct run_watch **out, struct ev_loop *loop,
 enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_endpoint *region,
                                  bool is_view, bool is_first, struct err *err);
 
+/* Also watch the buckets of the other JetStream domain. Of two values that were there already, the
+ * later one counts; the lock is unknown only if neither domain returns it. Call it once at most. */
+enum fs_status run_watch_add_domain(struct run_watch *watch, const struct nats_endpoint *region,
+                                    bool is_view, struct err *err);
+
 /* Has the bucket returned the last run, or that there was none? */
 bool run_watch_knows_run(const struct run_watch *watch);
 

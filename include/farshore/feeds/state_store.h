@@ -9,6 +9,8 @@
  *         outage never overwrites what an earlier one knew.
  * Roles:  the observer that started last writes. The others report that they stand by, and take
  *         over after 30 s of silence.
+ * Domains: each has a bucket. An observer writes all of them, and has its role in each separately.
+ *         Other processes read one.
  * Errors: a region that is down, or a missing bucket or permission, is reported once and retried.
  * Thread: the loop's; events reach the sink there too.
  * See:   docs/SETUP.md "The observer" for keys and values
@@ -39,6 +41,7 @@ struct state_store_options {
     /* The login is `view`: it reads through subjects that the servers map to direct gets. */
     bool is_view;
     bool has_kubernetes; /* the clusters' workloads are read and written too */
+    bool has_domains;    /* each region that is connected has a bucket of its own */
 };
 
 /* Start without a connection, after nats_lib_open(). The options and their strings are copied.
@@ -54,7 +57,7 @@ enum fs_status state_store_connect(struct state_store *store, const struct nats_
 /* Record a change of verdict in the history. Other events are ignored. */
 void state_store_note(struct state_store *store, const struct event *event);
 
-/* What the bucket says about this observer. */
+/* What the bucket says about this observer. Across domains, it is active if any bucket accepts it. */
 struct state_role {
     bool is_standing_by;     /* another observer is active, and was seen within the last 30 s */
     int64_t confirmed_at_ns; /* UTC: when the bucket last accepted it as the active one; 0 never */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cli/commands.h"
+#include "config/config.h"
 #include "config/secret.h"
 #include "farshore/base/duration.h"
 #include "gate/gate.h"
@@ -93,8 +94,12 @@ static int pass_gate(const struct options *options, const char *key)
                                       .is_strict = args->strict,
                                       .out = stdout};
     int code = load_config(options, &config);
-    code = code == 0 ? check_regions(&config, args->region) : code;
-    if (code == 0 && gate_run(&gate, &err) != ST_OK) {
+    bool is_needless = code == 0 && config_has_domains(&config);
+    code = code == 0 && !is_needless ? check_regions(&config, args->region) : code;
+    if (is_needless) {
+        (void)puts("farshore gate: across JetStream domains the gate changes nothing, and the "
+                   "watchdog fences the old origins; the server may start");
+    } else if (code == 0 && gate_run(&gate, &err) != ST_OK) {
         code = command_fail(err.status == ST_INVALID ? EXIT_CONFIG : EXIT_REFUSED, "gate: %s",
                             err.text);
     }

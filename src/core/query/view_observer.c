@@ -15,6 +15,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_run.h"
+#include "farshore/core/view_topology.h"
 #include "farshore/core/wide.h"
 
 static const char *const state_words[] = {
@@ -27,13 +28,24 @@ static const char *const state_words[] = {
 const struct name_table names_observer_state = {state_words, ARRAY_COUNT(state_words)};
 
 /* The bucket as the servers of its region list it; NULL while none does. */
-static const struct stream_row *bucket_of(const struct model *model)
+static const struct stream_row *listed_bucket(const struct model *model, uint32_t bucket)
 {
-    uint32_t bucket = model->observer.bucket;
     const struct stream_row *row = bucket != ROW_NONE ? &model->streams[bucket] : NULL;
     bool is_there = row != NULL && row->account != NULL && text_equal(row->stream, STATE_BUCKET) &&
                     row->sample_mono_ns != NEVER && row->gone_mono_ns == NEVER;
     return is_there ? row : NULL;
+}
+
+/* Each JetStream domain has one, and the one that was written last counts. */
+static const struct stream_row *bucket_of(const struct model *model)
+{
+    const struct stream_row *best = listed_bucket(model, model->observer.bucket);
+    uint32_t count = view_is_across_domains(model) ? model->stream_count : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct stream_row *row = listed_bucket(model, i);
+        best = row != NULL && (best == NULL || row->last_ts_ns > best->last_ts_ns) ? row : best;
+    }
+    return best;
 }
 
 static enum observer_state state_of(const struct model *model, const struct stream_row *bucket,

@@ -10,6 +10,7 @@
  */
 #include "farshore/feeds/run_watch.h"
 
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,6 +51,7 @@ struct key_poll {
     const char *subject;
     atomic_uint_fast64_t seen;   /* sequence of the last reported value; 0 none */
     atomic_int_fast64_t read_ns; /* when a value last arrived; 0 never */
+    atomic_int_fast64_t at_ns;   /* UTC: when the last value was written; 0 none */
     enum answer answer;          /* this and the rest belong to the loop */
     int64_t contact_ns, denied_ns;
 };
@@ -69,7 +71,11 @@ struct run_watch {
     bool is_stopped, is_up, is_view;
     unsigned turn;
     struct key_poll polls[RUN_QUESTIONS];
+    struct run_watch *_Atomic twin; /* the other domain's watch; the first one owns the second */
 };
+
+/* Twins get replies on two threads, and must post values in the order in which they compared them. */
+static pthread_mutex_t twins_mutex = PTHREAD_MUTEX_INITIALIZER;
 
 /* Indexed by whether the login is `view`. */
 static const char *const subjects[2][RUN_QUESTIONS] = {
@@ -207,6 +213,12 @@ static void report_lock_answer(struct run_watch *watch, enum answer answer)
     }
 }
 
+/* Higher for an answer that says more about the lock. */
+static int rank_answer(enum answer answer)
+{
+    return answer == ANSWER_VALUE ? 2 : answer == ANSWER_ABSENT ? 1 : 0;
+}
+
 static void take_answer(struct run_watch *watch, enum run_question which, enum answer answer)
 {
     struct key_poll *key_poll = &watch->polls[which];
@@ -219,8 +231,18 @@ static void take_answer(struct run_watch *watch, enum run_question which, enum a
     if (answer != ANSWER_VALUE) {
         atomic_store(&key_poll->seen, 0); /* report the next value again */
     }
-    if (which == ASK_LOCK) {
+    if (which != ASK_LOCK || answer == ANSWER_VALUE) {
+        return;
+    }
+    struct run_watch *twin = watch->twin;
+    enum answer other = twin != NULL ? twin->polls[ASK_LOCK].answer : ANSWER_NONE;
+    atomic_store(&key_poll->at_ns, 0);
+    if (rank_answer(other) <= rank_answer(answer)) {
         report_lock_answer(watch, answer);
+    } else if (other == ANSWER_VALUE) {
+        atomic_store(&twin->polls[ASK_LOCK].seen, 0); /* its value replaces this domain's */
+    } else {
+        report_lock_answer(twin, other);
     }
 }
 
@@ -312,7 +334,24 @@ static void (*const readers[RUN_QUESTIONS])(const char *text, size_t length, int
     [ASK_LOCK] = run_watch_read_lock,
     [ASK_ENDS] = run_watch_read_ends};
 
-/* Post a new value to the bridge as events. */
+/* Record when a value was written. True if the other domain has a later one. `ends` has no such
+ * time, because the findings of both domains count. */
+static bool is_outdated(struct run_watch *watch, unsigned index, const struct nats_message *message)
+{
+    struct run_watch *twin = watch->twin;
+    struct state_head head;
+    const char *body = NULL;
+    int64_t at_ns = 0;
+    if (index != ASK_RUN) {
+        (void)json_get_time(json_span(message->data, message->length), "at", &at_ns);
+    } else if (state_read_head(message->data, message->length, &head, &body, NULL) == ST_OK) {
+        at_ns = head.at_ns;
+    }
+    atomic_store(&watch->polls[index].at_ns, at_ns);
+    return twin != NULL && at_ns < atomic_load(&twin->polls[index].at_ns);
+}
+
+/* Post a new value to the bridge as events. One that changes while it is watched is new by any clock. */
 static void on_reply(void *context, const struct nats_reply *reply)
 {
     struct run_watch *watch = context;
@@ -320,6 +359,7 @@ static void on_reply(void *context, const struct nats_reply *reply)
     unsigned index = 0;
     memcpy(&index, reply->request->tag, sizeof(index));
     struct key_poll *key_poll = &watch->polls[index];
+    pthread_mutex_lock(&twins_mutex);
     const struct reply_summary summary = {.which = (enum run_question)index,
                                           .answer = message->status == 0 ? ANSWER_VALUE
                                                     : message->status == NOT_FOUND
@@ -331,12 +371,15 @@ static void on_reply(void *context, const struct nats_reply *reply)
         int64_t read_ns = atomic_exchange(&key_poll->read_ns, now_ns);
         const struct event_sink out = bridge_writer_sink(reply->writer);
         if (message->stored_seq > summary.seen) {
-            readers[index](message->data, message->length, clock_wall_ns(),
-                           summary.seen != 0 ? now_ns - read_ns : INT64_MAX, &out);
+            if (!is_outdated(watch, index, message) || summary.seen != 0) {
+                readers[index](message->data, message->length, clock_wall_ns(),
+                               summary.seen != 0 ? now_ns - read_ns : INT64_MAX, &out);
+            }
             atomic_store(&key_poll->seen, message->stored_seq);
         }
     }
     nats_reply_post(reply, &summary, sizeof(summary));
+    pthread_mutex_unlock(&twins_mutex);
 }
 
 /* ---- open and close ---- */
@@ -387,16 +430,46 @@ enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_endp
     return own_route_connect(&watch->route, region, is_first, err);
 }
 
-bool run_watch_knows_run(const struct run_watch *watch)
+enum fs_status run_watch_add_domain(struct run_watch *watch, const struct nats_endpoint *region,
+                                    bool is_view, struct err *err)
+{
+    struct run_watch *twin = NULL;
+    if (watch->is_stopped || watch->twin != NULL) {
+        return err_set(err, ST_INVALID, "region %s: cannot watch another domain", region->name);
+    }
+    enum fs_status status = run_watch_open(&twin, watch->loop, &watch->sink, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    twin->twin = watch;
+    watch->twin = twin;
+    return run_watch_connect(twin, region, is_view, true, err);
+}
+
+static bool has_read_run(const struct run_watch *watch)
 {
     enum answer answer = watch->polls[ASK_RUN].answer;
     return (answer == ANSWER_VALUE || answer == ANSWER_ABSENT) &&
            watch->polls[ASK_MOVES].answer != ANSWER_NONE;
 }
 
+static bool is_awaited(const struct run_watch *watch)
+{
+    return watch->is_up && (watch->polls[ASK_RUN].answer == ANSWER_NONE ||
+                            watch->polls[ASK_MOVES].answer == ANSWER_NONE);
+}
+
+bool run_watch_knows_run(const struct run_watch *watch)
+{
+    const struct run_watch *twin = watch->twin;
+    return twin == NULL ? has_read_run(watch)
+                        : (has_read_run(watch) || has_read_run(twin)) && !is_awaited(watch) &&
+                              !is_awaited(twin);
+}
+
 void run_watch_stop(struct run_watch *watch)
 {
-    if (watch != NULL && !watch->is_stopped) {
+    for (; watch != NULL && !watch->is_stopped; watch = watch->twin) {
         watch->is_stopped = true;
         ev_timer_stop(watch->loop, &watch->ticker);
         nats_client_stop(watch->route.client);
@@ -408,8 +481,11 @@ enum fs_status run_watch_close(struct run_watch *watch, int wait_ms)
     if (watch == NULL) {
         return ST_OK;
     }
+    struct run_watch *twin = watch->twin;
     run_watch_stop(watch);
     enum fs_status status = nats_client_close(watch->route.client, wait_ms);
+    enum fs_status other = twin != NULL ? nats_client_close(twin->route.client, wait_ms) : ST_OK;
+    free(twin);
     free(watch);
-    return status;
+    return status != ST_OK ? status : other;
 }

@@ -94,7 +94,9 @@ struct state_store {
     char host[STATE_WRITER_BYTES], version[64];
     int64_t started_ns; /* UTC */
     bool is_view;       /* it reads through the subject mapping */
-    bool has_kubernetes;
+    bool has_kubernetes, has_domains;
+    struct state_store *next;        /* an observer's store for another domain; owned */
+    char region[STATE_WRITER_BYTES]; /* of such an observer's bucket; else "" */
     struct own_route route;
     ev_timer ticker;
     bool is_stopped, is_up, is_ready_reported;

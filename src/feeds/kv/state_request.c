@@ -100,10 +100,13 @@ void state_note(struct state_store *store, enum severity severity, const char *t
 {
     uint64_t hash = text != NULL ? hash_finish(hash_text(HASH_SEED, text)) | 1 : 0;
     if (hash != 0 && hash != store->trouble) {
+        char line[ERR_TEXT_BYTES];
+        (void)snprintf(line, sizeof(line), "%s%s%s", store->region,
+                       store->region[0] != '\0' ? ": " : "", text);
         store->sink.put(
             store->sink.context,
             &(struct event){.type = EVT_NOTE,
-                            .u.note = {.severity = severity, .source = SOURCE, .text = text}});
+                            .u.note = {.severity = severity, .source = SOURCE, .text = line}});
     }
     store->trouble = hash;
 }
@@ -286,6 +289,12 @@ static void on_change(void *context, bool is_up, int64_t max_payload)
     }
     if (max_payload > 0 && (size_t)max_payload < store->limit) {
         store->limit = (size_t)max_payload;
+    }
+    if (store->has_domains &&
+        store->model == NULL) { /* it may be another bucket, with an old heartbeat */
+        pthread_mutex_lock(&store->mutex);
+        store->word = (struct state_heartbeat){0};
+        pthread_mutex_unlock(&store->mutex);
     }
     nats_client_expire_all(store->route.client); /* requests on the lost link are never answered */
     store->other_ns =

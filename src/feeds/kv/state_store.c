@@ -2,6 +2,7 @@
  * state_store.c - open, connect and close the state store, and run its timer.
  *
  * Each tick runs state_read.c and then, in an observer, state_write.c. Thread: the loop's.
+ * Across JetStream domains an observer has a list of stores, one for each region's bucket.
  *
  * See:   include/farshore/feeds/state_store.h; src/feeds/kv/state_impl.h
  */
@@ -74,6 +75,7 @@ enum fs_status state_store_open(struct state_store **out, const struct state_sto
     store->model = options->model;
     store->is_view = options->is_view;
     store->has_kubernetes = options->has_kubernetes;
+    store->has_domains = options->has_domains;
     text_copy(store->host, sizeof(store->host), options->host);
     text_copy(store->version, sizeof(store->version), options->version);
     store->started_ns = clock_wall_ns();
@@ -93,16 +95,47 @@ enum fs_status state_store_open(struct state_store **out, const struct state_sto
     return ST_OK;
 }
 
+/* The stores of one observer share its start time, which identifies it in every bucket. */
+static enum fs_status add_store(struct state_store *first, struct err *err)
+{
+    const struct state_store_options options = {.loop = first->loop,
+                                                .sink = first->sink,
+                                                .ready = first->ready,
+                                                .context = first->context,
+                                                .model = first->model,
+                                                .host = first->host,
+                                                .version = first->version,
+                                                .has_kubernetes = first->has_kubernetes,
+                                                .has_domains = true};
+    struct state_store *store = NULL;
+    enum fs_status status = state_store_open(&store, &options, err);
+    if (status == ST_OK) {
+        store->started_ns = first->started_ns;
+        store->next = first->next;
+        first->next = store;
+    }
+    return status;
+}
+
 enum fs_status state_store_connect(struct state_store *store, const struct nats_endpoint *region,
                                    bool is_first, struct err *err)
 {
-    return store->is_stopped
-               ? err_set(err, ST_INVALID, "region %s: cannot connect during shutdown", region->name)
-               : own_route_connect(&store->route, region, is_first, err);
+    if (store->is_stopped) {
+        return err_set(err, ST_INVALID, "region %s: cannot connect during shutdown", region->name);
+    }
+    if (!store->has_domains || store->model == NULL) {
+        return own_route_connect(&store->route, region, is_first, err);
+    }
+    if (!is_first && add_store(store, err) != ST_OK) {
+        return ST_NO_MEMORY;
+    }
+    struct state_store *own = is_first ? store : store->next;
+    text_copy(own->region, sizeof(own->region), region->name);
+    return own_route_connect(&own->route, region, true, err);
 }
 
 /* The history has the oldest lines first, and drops them when it is full. */
-void state_store_note(struct state_store *store, const struct event *event)
+static void note_event(struct state_store *store, const struct event *event)
 {
     struct strbuf *history = &store->history;
     if (event->type == EVT_RUN && event->u.run.state != ACT_RUNNING) {
@@ -121,43 +154,63 @@ void state_store_note(struct state_store *store, const struct event *event)
     store->has_new_history = true;
 }
 
+void state_store_note(struct state_store *store, const struct event *event)
+{
+    for (; store != NULL; store = store->next) {
+        note_event(store, event);
+    }
+}
+
 struct state_role state_store_role(const struct state_store *store)
 {
-    return (struct state_role){.is_standing_by =
-                                   store->is_standing_by &&
-                                   clock_mono_ns() - store->other_ns <= STATE_SILENT_NS,
-                               .confirmed_at_ns = store->own_at_ns,
-                               .started_at_ns = store->started_ns};
+    struct state_role role = {.started_at_ns = store->started_ns};
+    bool is_active = false;
+    for (; store != NULL; store = store->next) {
+        role.is_standing_by =
+            role.is_standing_by ||
+            (store->is_standing_by && clock_mono_ns() - store->other_ns <= STATE_SILENT_NS);
+        is_active = is_active || (!store->is_standing_by && store->is_up &&
+                                  clock_wall_ns() - store->own_at_ns <= STATE_SILENT_NS);
+        if (store->own_at_ns > role.confirmed_at_ns) {
+            role.confirmed_at_ns = store->own_at_ns;
+        }
+    }
+    role.is_standing_by = role.is_standing_by && !is_active;
+    return role;
 }
 
 void state_store_confirm_role(struct state_store *store)
 {
-    if (!store->is_writing && !store->is_standing_by) {
-        store->round_ns = 0;
+    for (; store != NULL; store = store->next) {
+        if (!store->is_writing && !store->is_standing_by) {
+            store->round_ns = 0;
+        }
     }
 }
 
 void state_store_stop(struct state_store *store)
 {
-    if (store == NULL || store->is_stopped) {
-        return;
+    for (; store != NULL && !store->is_stopped; store = store->next) {
+        store->is_stopped = true;
+        ev_timer_stop(store->loop, &store->ticker);
+        nats_client_stop(store->route.client);
     }
-    store->is_stopped = true;
-    ev_timer_stop(store->loop, &store->ticker);
-    nats_client_stop(store->route.client);
 }
 
 enum fs_status state_store_close(struct state_store *store, int wait_ms)
 {
-    if (store == NULL) {
-        return ST_OK;
-    }
+    enum fs_status status = ST_OK;
     state_store_stop(store);
-    enum fs_status status = nats_client_close(store->route.client, wait_ms);
-    state_parts_end(&store->parts);
-    strbuf_destroy(&store->history);
-    free(store->history_read);
-    pthread_mutex_destroy(&store->mutex);
-    free(store);
+    while (store != NULL) {
+        struct state_store *next = store->next;
+        enum fs_status own = nats_client_close(store->route.client, wait_ms);
+        status = status == ST_OK ? own : status;
+        state_parts_end(&store->parts);
+        strbuf_destroy(&store->history);
+        free(store->history_read);
+        pthread_mutex_destroy(&store->mutex);
+        free(store);
+        store = next;
+    }
     return status;
 }

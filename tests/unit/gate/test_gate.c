@@ -27,6 +27,9 @@
            "\"farshore.tail\":\"{\\\"after_seq\\\":41,\\\"lost_at_least\\\":0}\"}")
 #define PROMOTED_JOBS STREAM("JOBS_MIRROR", OLD, "\"subjects\":[\"jobs.*\"]")
 #define PEER(name, active) "{\"name\":\"" name "\",\"active\":" active "}"
+#define EAST_2_ID "prDk1ikP"
+#define WEST_1_ID "TWOmTRhU"
+#define WEST_2_ID "2eapBaq0"
 #define ASIDE "set-aside/streams/SHOP/ORDERS/20260201T000000.000Z-1"
 
 struct scene {
@@ -297,6 +300,44 @@ static void a_process_with_an_open_file_is_found(void **state)
     assert_int_equal(waitpid(child, NULL, 0), child);
 }
 
+/* west-1 has a newer ORDERS. Returns whether the gate would set the store's own aside. */
+static bool is_superseded_by(struct scene *scene, const char *domain, const char *leader)
+{
+    char text[1024];
+    (void)compare(scene);
+    gate_replies_end(&scene->replies);
+    gate_replies_begin(&scene->replies, "east", "east-1");
+    scene->replies.own_peers = scene->store.are_peers_known ? &scene->store.peers : NULL;
+    int length = snprintf(
+        text, sizeof(text),
+        "{\"server\":{\"name\":\"west-1\",\"cluster\":\"west\",\"domain\":\"%s\"},\"data\":{"
+        "\"meta_cluster\":{\"leader\":\"%s\",\"cluster_size\":3},"
+        "\"account_details\":[{\"name\":\"SHOP\",\"id\":\"SHOP\",\"stream_detail\":[%s]}]}}",
+        domain, leader, NEW_ORDERS);
+    gate_replies_take(&scene->replies, text, (size_t)length);
+    return compare(scene);
+}
+
+static void another_domain_supersedes_nothing(void **state)
+{
+    struct scene *scene = *state;
+    put(scene, "SYS/_js_/_meta_/peers.idx", EAST_2_ID);
+    assert_false(is_superseded_by(scene, "WEST", "west-1"));
+    assert_true(scene->replies.has_other_domain);
+    assert_true(is_superseded_by(scene, "", "west-1"));
+    assert_int_equal(dir_remove_tree(scene->store.root, "SYS", NULL), ST_OK); /* a single server */
+    assert_false(is_superseded_by(scene, "WEST", "west-1"));
+}
+
+static void a_super_cluster_may_have_a_domain(void **state)
+{
+    struct scene *scene = *state;
+    put(scene, "SYS/_js_/_meta_/peers.idx", EAST_2_ID WEST_1_ID);
+    assert_true(is_superseded_by(scene, "HUB", ""));
+    put(scene, "SYS/_js_/_meta_/peers.idx", WEST_2_ID); /* west-1 has joined since */
+    assert_true(is_superseded_by(scene, "HUB", "west-2"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -305,6 +346,8 @@ int main(void)
         TEST(all_servers_but_one_are_enough_without_a_leader),
         TEST(a_peer_in_contact_with_the_leader_is_awaited),
         TEST(dead_peers_are_not_awaited),
+        TEST(another_domain_supersedes_nothing),
+        TEST(a_super_cluster_may_have_a_domain),
         TEST(mirrors_moves_and_the_own_region_supersede_nothing),
         TEST(a_failover_since_the_last_write_outdates_the_meta_state),
         TEST(a_gate_that_ends_at_any_rename_is_finished_by_the_next),

@@ -1,6 +1,7 @@
 fs_test(account)
 fs_test(copy_compare)
 fs_test(jsz)
+fs_test(lock_value)
 fs_test(monitor)
 fs_test(promoted)
 fs_test(tail_mirror)

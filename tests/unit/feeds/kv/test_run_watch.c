@@ -12,6 +12,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/core/view_run.h"
 #include "farshore/feeds/run_watch.h"
 #include "farshore/net/nats_conn.h"
@@ -247,6 +248,71 @@ static void a_silence_that_lasts_has_the_reason_of_the_moment(void **state)
     ev_loop_destroy(loop);
 }
 
+/* ---- two JetStream domains ---- */
+
+static char holder[64];
+
+static void keep_holder(void *context, const struct event *event)
+{
+    (void)context;
+    text_copy(holder, sizeof(holder),
+              event->u.lock.state == LOCK_OTHERS ? event->u.lock.run : "none");
+}
+
+/* Answer a domain's next poll of the lock. run NULL: no responders. */
+static void answer_lock(struct ev_loop *loop, size_t conn, uint64_t seq, const char *run,
+                        int64_t age_ns)
+{
+    char at[64], value[256];
+    const struct fake_message *poll = NULL;
+    for (size_t i = fake_nats.message_count; poll == NULL;) {
+        ev_run(loop, EVRUN_ONCE);
+        for (; i < fake_nats.message_count; i++) {
+            const struct fake_message *sent = &fake_nats.messages[i];
+            poll = sent->conn == conn && strstr(sent->subject, "LOCK.lock") != NULL ? sent : poll;
+        }
+    }
+    (void)time_print_iso(at, clock_wall_ns() - age_ns);
+    (void)snprintf(value, sizeof(value), "{\"is_held\":true,\"run\":\"%s\",\"at\":\"%s\"}",
+                   run != NULL ? run : "", at);
+    const struct nats_message message = {.subject = poll->reply,
+                                         .data = value,
+                                         .length = run != NULL ? strlen(value) : 0,
+                                         .mono_ns = clock_mono_ns(),
+                                         .stored_seq = seq,
+                                         .status = run != NULL ? 0 : NATS_STATUS_NO_RESPONDERS};
+    const struct nats_conn_handler *handler = &fake_nats.conns[conn].handler;
+    handler->on_message(handler->context, 0, &message);
+    ev_run(loop, EVRUN_ONCE);
+}
+
+static void of_two_domains_the_later_value_counts(void **state)
+{
+    struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
+    struct run_watch *watch = NULL;
+    (void)state;
+    fake_nats_reset();
+    assert_int_equal(run_watch_open(&watch, loop, &(struct event_sink){NULL, keep_holder}, NULL),
+                     ST_OK);
+    assert_int_equal(
+        run_watch_connect(watch, &(struct nats_endpoint){.name = "rg2"}, false, true, NULL), ST_OK);
+    assert_int_equal(
+        run_watch_add_domain(watch, &(struct nats_endpoint){.name = "rg1"}, false, NULL), ST_OK);
+    fake_set_state(0, CONN_UP);
+    fake_set_state(1, CONN_UP);
+    answer_lock(loop, 1, 1, "later", 0);
+    answer_lock(loop, 0, 9, "earlier", 60 * NS_PER_S);
+    assert_string_equal(holder, "later");
+    answer_lock(loop, 0, 10, "slow clock", 50 * NS_PER_S);
+    assert_string_equal(holder, "slow clock");
+    answer_lock(loop, 0, 0, NULL, 0);
+    assert_string_equal(holder, "slow clock");
+    answer_lock(loop, 1, 1, "later", 0);
+    assert_string_equal(holder, "later");
+    (void)run_watch_close(watch, 0);
+    ev_loop_destroy(loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -256,6 +322,7 @@ int main(void)
         cmocka_unit_test(what_one_keeper_found_stays_beside_the_others),
         cmocka_unit_test(the_lock_is_held_while_its_holder_is_heard),
         cmocka_unit_test(a_silence_that_lasts_has_the_reason_of_the_moment),
+        cmocka_unit_test(of_two_domains_the_later_value_counts),
     };
     return cmocka_run_group_tests_name("feeds_run_watch", tests, NULL, NULL);
 }

@@ -245,10 +245,41 @@ static void the_workloads_skip_rounds_until_they_are_due(void **state)
     assert_true(store->kube_due_ns > store->round_ns);
 }
 
+static void each_domain_is_written_and_has_its_own_role(void **state)
+{
+    (void)state;
+    store->has_domains = true;
+    assert_int_equal(
+        state_store_connect(store, &(struct nats_endpoint){.name = "rg1"}, false, NULL), ST_OK);
+    struct state_store *other = store->next;
+    assert_non_null(other);
+    assert_int_equal(other->started_ns, store->started_ns);
+    ev_timer_stop(loop, &other->ticker);
+    other->is_reading = false;
+    fake_set_state(1, CONN_UP);
+    while (!other->is_up) {
+        ev_run(loop, EVRUN_ONCE);
+    }
+    pass(NS_PER_S);
+    state_write_tick(other, clock_mono_ns());
+    assert_int_equal(count_requests(PUT), 2);
+    assert_int_equal(fake_nats.messages[fake_nats.message_count - 1].conn, 1);
+    store->is_standing_by = true;
+    store->other_ns = clock_mono_ns();
+    assert_true(state_store_role(store).is_standing_by);
+    state_write_answered(
+        other, &(struct state_answer){.request = {.key = STATE_OBSERVER, .is_put = true}});
+    assert_false(state_store_role(store).is_standing_by);
+    assert_int_equal(state_store_role(store).confirmed_at_ns, other->own_at_ns);
+    nats_client_expire_all(other->route.client);
+    assert_non_null(strstr(said, "rg1: bucket FARSHORE_STATE does not respond"));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_new_connection_is_used_at_once, begin, end),
+        cmocka_unit_test_setup_teardown(each_domain_is_written_and_has_its_own_role, begin, end),
         cmocka_unit_test_setup_teardown(who_may_not_write_the_bucket_is_told_so, begin, end),
         cmocka_unit_test_setup_teardown(a_bucket_that_does_not_answer_may_be_down, begin, end),
         cmocka_unit_test_setup_teardown(who_was_away_reads_before_it_writes, begin, end),
