@@ -8,14 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <openssl/evp.h>
-
 #include "farshore/base/duration.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/feeds/survey.h"
+#include "store/store.h"
 
-#define PEER_ID_BYTES 8
 #define IN_CONTACT_NS (3 * NS_PER_S) /* the meta leader sends a heartbeat each second */
 
 void gate_replies_begin(struct gate_replies *replies, const char *region, const char *name)
@@ -91,29 +89,14 @@ static void take_leader(struct gate_replies *replies, const struct jsz_server *s
     free(text);
 }
 
-/* A peer's id is a hash of its name: getHash() in nats-server's events.go. */
-static bool is_own_peer(const struct gate_replies *replies, const char *name)
-{
-    static const char digits[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-    unsigned char digest[EVP_MAX_MD_SIZE];
-    char id[PEER_ID_BYTES];
-    if (EVP_Digest(name, strlen(name), digest, NULL, EVP_sha256(), NULL) != 1) {
-        return false;
-    }
-    for (size_t i = 0; i < sizeof(id); i++) {
-        id[i] = digits[digest[i] % (sizeof(digits) - 1)];
-    }
-    return memmem(replies->own_peers->text, replies->own_peers->length, id, sizeof(id)) != NULL;
-}
-
 /* A stream of the same name in another JetStream domain replaces nothing in this one. */
 static bool is_in_other_domain(const struct gate_replies *replies, const struct jsz_reply *reply)
 {
     struct jsz_summary summary;
     return replies->own_peers != NULL && reply->server.domain[0] != '\0' &&
-           !is_own_peer(replies, reply->server.name) &&
+           !store_has_peer(replies->own_peers, reply->server.name) &&
            jsz_decode(reply->data, &(struct jsz_visitor){0}, &summary) && !summary.is_disabled &&
-           !(summary.has_meta && is_own_peer(replies, summary.meta.leader));
+           !(summary.has_meta && store_has_peer(replies->own_peers, summary.meta.leader));
 }
 
 void gate_replies_take(struct gate_replies *replies, const char *text, size_t length)

@@ -31,4 +31,7 @@ enum fs_status store_read_groups(const char *meta_folder, const char *key,
                                               const char *stream, const char *group),
                                  void *context, struct err *err);
 
+/* True if the bytes of a Raft group's peers.idx list the server of this name. */
+bool store_has_peer(const struct strbuf *peers, const char *name);
+
 #endif

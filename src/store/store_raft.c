@@ -9,7 +9,10 @@
 
 #include <string.h>
 
+#include <openssl/evp.h>
+
 #include "farshore/base/file.h"
+#include "store.h"
 #include "store_block.h"
 #include "store_checksum.h"
 
@@ -93,4 +96,19 @@ enum fs_status store_raft_visit(const char *folder, const char *group, const cha
     return status == ST_OK && walk.is_malformed
                ? err_set(err, ST_CORRUPT, "the Raft log in %s has a malformed entry", folder)
                : status;
+}
+
+/* A peer's id is a hash of its name: getHash() in nats-server's events.go. */
+bool store_has_peer(const struct strbuf *peers, const char *name)
+{
+    static const char digits[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    char id[8];
+    if (EVP_Digest(name, strlen(name), digest, NULL, EVP_sha256(), NULL) != 1) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof(id); i++) {
+        id[i] = digits[digest[i] % (sizeof(digits) - 1)];
+    }
+    return memmem(peers->text, peers->length, id, sizeof(id)) != NULL;
 }
