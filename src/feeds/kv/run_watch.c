@@ -438,7 +438,7 @@ enum fs_status run_watch_add_domain(struct run_watch *watch, const struct nats_e
         return err_set(err, ST_INVALID, "region %s: cannot watch another domain", region->name);
     }
     enum fs_status status = run_watch_open(&twin, watch->loop, &watch->sink, err);
-    if (status != ST_OK) {
+    if (twin == NULL) {
         return status;
     }
     twin->twin = watch;

@@ -109,7 +109,7 @@ static enum fs_status add_store(struct state_store *first, struct err *err)
                                                 .has_domains = true};
     struct state_store *store = NULL;
     enum fs_status status = state_store_open(&store, &options, err);
-    if (status == ST_OK) {
+    if (store != NULL) {
         store->started_ns = first->started_ns;
         store->next = first->next;
         first->next = store;
