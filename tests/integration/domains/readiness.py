@@ -62,7 +62,7 @@ class Site(Domains):
 
     def snapshot(self):
         """What a check must leave as it is: the links, and the streams' messages."""
-        links = {name: [leaf["id"] for leaf in self.monitor(name, "leafz")["leafs"] or ()] for name in self.servers.running}
+        links = {name: sorted(leaf["id"] for leaf in self.monitor(name, "leafz")["leafs"] or ()) for name in self.servers.running}
         return links, [self.info(name, "east")["state"]["last_seq"] for name in self.origins]
 
 
@@ -83,8 +83,8 @@ def read_g60(site):
     return next(guard for guard in site.json("plan", "failover")["guards"] if guard["id"] == "G60")
 
 
-def set_up(site, contexts):
-    for words in (("config", "init", "--force", "--primary", contexts[0], *(word for name in contexts[1:] for word in ("--context", name))),
+def set_up(site, primary, contexts):
+    for words in (("config", "init", "--force", "--primary", primary, *(word for name in contexts for word in ("--context", name))),
                   ("setup", "--mirrors", "--yes")):
         done = site.farshore(*words)
         check(" ".join(words[:2]), done.returncode == 0, done.stdout + done.stderr)
@@ -95,7 +95,7 @@ def play_printed(farshore, hub):
     site = Printed(hub, has_nsc=False)
     for name, config in STREAMS.items():
         site.ask("east", "STREAM.CREATE." + name, {"name": name, **config})
-    set_up(site, ["EAST", "sys-east", "app-east", "sys-west", "app-west"])
+    set_up(site, "EAST", ["sys-east", "app-east", "sys-west", "app-west"])
     observer = subprocess.Popen([farshore, "--config", site.config, "observe"], env=site.env, stdout=subprocess.DEVNULL,
                                 preexec_fn=die_with_parent)
     try:
@@ -130,7 +130,8 @@ def play_old(farshore):
 
 def play_healthy(farshore, hub, servers):
     with Site(farshore, servers=servers, hub=hub, origins=STREAMS, suffix=None, is_set_up=False) as site:
-        set_up(site, ["east" if servers > 1 else "EAST", *(site.context(account, region) for region in DOMAINS for account in site.accounts)])
+        contexts = [site.context(account, region) for region in DOMAINS for account in site.accounts]
+        set_up(site, "east" if servers > 1 else "EAST", contexts)
         site.start_observer()
         site.publish("orders.x", [1, 2], "east")
         site.wait_until_observed()
@@ -138,11 +139,12 @@ def play_healthy(farshore, hub, servers):
         checks = retry("every check to be GO", lambda: is_healthy(site), 30)
         check(f"{hub} is the hub, {servers} a region: every check is GO, and none is about a super-cluster",
               "link" in checks and not {"tails", "gate", "reclaim"} & set(checks), list(checks))
-        check("the test of the link closed no connection and stored no message", site.snapshot() == before)
+        check("the test of the link closed no connection and stored no message", site.snapshot() == before, (before, site.snapshot()))
         site.lose("east")
         check("without the primary the link is UNKNOWN", read_checks(site)["link"]["result"] == "UNKNOWN")
         guard = read_g60(site)
-        check("the failover knows that it was closed, and needs no waiver for it", guard["state"] == "GO" and "was closed" in guard["text"], guard)
+        check("the failover knows that it was closed, and needs no waiver for it",
+              guard["state"] == "GO" and "was closed" in guard["text"], guard)
 
 
 def play_links(farshore, hub):
