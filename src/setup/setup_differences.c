@@ -81,7 +81,7 @@ static void put_mirrors(const struct setup_facts *facts, const struct setup_fact
                 !is_archive(archives, account->key, mirror->name)) {
                 put_differences(origin, mirror, &text);
             }
-            if (text.length > 0) {
+            if (origin != NULL && text.length > 0) {
                 STRBUF_PUT(out, "The mirror ", account->name, "/", mirror->name, " differs from ",
                            origin->name, far != NULL ? " in " : "", far != NULL ? far->region : "",
                            ": ", text.text, ".\n");
