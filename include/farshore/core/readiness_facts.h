@@ -165,7 +165,6 @@ struct ready_facts {
     /* From the configuration; borrowed. */
     const char *lock_region;
     int64_t lag_warn_ns, stream_rto_ns;
-    bool keeps_names;
     struct stream_priority priority;
     struct stream_priority archives; /* copies.archives */
     struct accept_list accept;
@@ -177,6 +176,7 @@ struct ready_facts {
     struct ready_plan plan;
     enum ready_rehearsal streams_rehearsal;
     struct rehearsal_result last_streams_rehearsal;
+    bool keeps_names;           /* from the configuration */
     bool has_rehearsal_streams; /* the rows leave them out */
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */
     struct ready_region *regions;
@@ -186,7 +186,6 @@ struct ready_facts {
     struct ready_account *accounts;
     struct ready_place *places;
     struct ready_record *records;
-    uint32_t record_count;
     const char *flip_region; /* that the records were tested for; NULL none */
     struct ready_subject *subjects;
     struct ready_account_name *names;
@@ -194,7 +193,7 @@ struct ready_facts {
     struct ready_leaf leaf;
     struct ready_consumer *consumers; /* sorted too, by account, stream and name */
     uint32_t region_count, stream_count, server_count, login_count, account_count, place_count,
-        subject_count, name_count, consumer_count;
+        record_count, subject_count, name_count, consumer_count;
     uint32_t capacities[10];
     struct text_chunk *chunks; /* texts */
     bool has_failed, has_lost; /* something is missing: memory ran out; a queue was full */
