@@ -59,7 +59,7 @@ static enum fs_status query_info(const struct copy_pair *pair, struct copy_strea
 enum fs_status copy_prove_intact(struct copy_scan *scan, struct err *err)
 {
     const struct copy_pair *pair = &scan->pair;
-    struct copy_state origin, mirror;
+    struct copy_state origin = {0}, mirror = {0};
     enum fs_status status = query_info(pair, pair->mirror, NULL, &scan->mirror_info, &mirror, err);
     if (status != ST_OK || (status = query_info(pair, pair->origin, NULL, &scan->origin_info,
                                                 &origin, err)) != ST_OK) {
