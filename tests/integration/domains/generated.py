@@ -36,7 +36,7 @@ class DomainLab(Domains, Lab):
         def set_up():
             done = self.farshore("setup", "--mirrors", "--yes")
             if done.returncode != 0:
-                raise ApiError(done.stdout[-2000:] + done.stderr)
+                raise ApiError(done.stdout + done.stderr)
             return True
 
         retry("setup", set_up, 60)

@@ -90,7 +90,7 @@ class Domains(Deployment):
         text = f'server_name: "{name}"\nlisten: "127.0.0.1:{ports["client"]}"\nhttp: "127.0.0.1:{ports["monitor"]}"\n'
         if region in DOMAINS:
             text += f'server_tags: ["region:{region}"]\n'
-            text += f'jetstream {{domain: {DOMAINS[region]}, store_dir: "{self.dir}/{name}", max_mem: 64MB, max_file: 2GB}}\n'
+            text += f'jetstream {{domain: {DOMAINS[region]}, store_dir: "{self.dir}/{name}", max_mem: 512MB, max_file: 4GB}}\n'
         if len(self.regions[region]) > 1:
             text += (f'cluster {{name: "{region}", listen: "127.0.0.1:{ports["route"]}", no_advertise: true, '
                      f'routes: {json.dumps(self.urls(region, "route"))}}}\n')
