@@ -89,7 +89,7 @@ static bool is_answering(const struct feed_region *region, const struct feed_lis
     return region->contact_ns - server->reply_ns < SILENT_NS + region->feed->interval_ns;
 }
 
-void feed_consumers_plan(struct feed_region *region, struct feed_request *request)
+void feed_consumers_plan(struct feed_region *region, struct feed_request *request, bool is_due)
 {
     struct feed_listing *listing = &region->listing;
     enum feed_consumers wanted = region->feed->consumers;
@@ -107,7 +107,7 @@ void feed_consumers_plan(struct feed_region *region, struct feed_request *reques
     if (consumers == 0 || bytes <= budget_bytes(&region->feed->regions[via])) {
         request->has_consumers = true;
         request->needs_followers = consumers > 0;
-    } else if (listing->left == 0 && listing->asked_ns == 0) {
+    } else if (is_due && listing->left == 0 && listing->asked_ns == 0) {
         listing->left = listing->server_count;
     }
 }

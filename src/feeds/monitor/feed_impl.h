@@ -214,8 +214,9 @@ struct feed_sizes {
     int64_t max_pending_bytes; /* 0: it is no VARZ reply */
 };
 
-/* A due request for configs is about to leave: add the consumers to it, or begin a round for them. */
-void feed_consumers_plan(struct feed_region *region, struct feed_request *request);
+/* A request for configs is about to leave: add the consumers to it, or if it is a due one, begin a
+ * round for them. */
+void feed_consumers_plan(struct feed_region *region, struct feed_request *request, bool is_due);
 /* Ask the next server of the round, unless a reply is still awaited. */
 void feed_consumers_continue(struct feed_region *region);
 void feed_consumers_note_reply(struct feed_region *region, const struct feed_request *request,

@@ -105,7 +105,7 @@ static int64_t window_for(const struct feed_region *region, enum ask_kind kind)
 
 enum request_reason {
     REASON_DUE,
-    REASON_EXTRA,    /* between two that are due, for configs alone */
+    REASON_EXTRA,    /* between two that are due */
     REASON_IDENTIFY, /* to all servers */
 };
 
@@ -124,8 +124,10 @@ static bool send_request(struct feed_region *region, int via, enum ask_kind kind
         .is_to_all = reason == REASON_IDENTIFY,
         .busy_ns = atomic_load(&route->busy_ns),
     };
-    if (reason == REASON_DUE && kind == ASK_CONFIGS) {
-        feed_consumers_plan(region, &request);
+    /* Across domains, any request can be the first to show a mirror as an origin. Without its
+     * consumers, a failover would take it for a stream that has none. */
+    if (kind == ASK_CONFIGS && (reason == REASON_DUE || feed->has_domains)) {
+        feed_consumers_plan(region, &request, reason == REASON_DUE);
     }
     const struct nats_request_options options = {
         .replies = NATS_REPLIES_MANY,

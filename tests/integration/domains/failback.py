@@ -16,6 +16,8 @@ from failover import CONSUMERS, QUEUES, check_queues, config_of, is_fenced, prep
 from leaf_deployment import ORIGINS, Domains, check, other_of, require_domains
 from operator_mode import retry, write_private
 
+STATE_STREAMS = "$KV.FARSHORE_STATE.streams"
+
 
 def add_front_steps(site):
     """A custom step changes the clients' address, as DNS would."""
@@ -139,6 +141,20 @@ def switch_over(farshore, _stop_at, **layout):
         check("an application can declare its consumers as before", later.wait_until_working())
 
 
+def lose_new_origin(farshore, _stop_at, **layout):
+    """West dies as soon as the observer has seen the stream that a switchover opened there."""
+    with add_front_steps(Domains(farshore, origins={"ORDERS": ORIGINS["ORDERS"]}, **layout)) as site:
+        site.publish("orders.x", [1, 2], "east")
+        take(site, "ORDERS", "worker", 1, "east")
+        site.wait_until_mirrored()
+        site.wait_until_observed('"ack_seq":1')
+        site.finish("switchover")
+        retry("the observer's copy of west's config", lambda: "farshore.promoted" in last_value(site, "KV_FARSHORE_STATE", STATE_STREAMS))
+        site.lose("west")
+        site.finish("failover", "--from", "west")
+        check("the consumer is where it was", take(site, "ORDERS", "worker", 1, "east") == [2])
+
+
 def open_queues(farshore, **layout):
     site = Domains(farshore, origins=QUEUES, consumers=CONSUMERS, **{**layout, "suffix": None})
     site.suffix = ""
@@ -234,6 +250,7 @@ PARTS = {
     "reconciled": (round_trip, {"verbs": ("reconcile", "failback"), "hub": "third"}),
     "demoted": (round_trip, {"hub": "west"}),
     "switchover": (switch_over, {}),
+    "lost": (lose_new_origin, {}),
     "queues": (switch_queues, {}),
     "accident": (undo_accident, {}),
     "renamed": (rename, {}),

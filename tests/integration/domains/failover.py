@@ -126,7 +126,7 @@ def kill_runs(farshore, stop_at, **layout):
         for step in steps:
             env = state_folder(site, step)
             killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}"', "FS_STOP_WHERE": "before"}
-            result = site.act("failover", "--parallel", "1", env={**env, **killer})
+            result = site.act("failover", env={**env, **killer})
             check(f"a run is killed at {step}", result["returncode"] == -9, result)
             site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
         (journal,) = os.listdir(os.path.join(env["XDG_STATE_HOME"], "farshore", "runs"))
