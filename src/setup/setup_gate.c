@@ -163,7 +163,10 @@ static enum fs_status put_config(const struct config *config, struct strbuf *out
     const struct config_region *regions = config->regions.rows;
     size_t count = config->regions.count;
     struct login *logins = calloc(count, sizeof(*logins));
-    enum fs_status status = logins != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
+    if (logins == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    enum fs_status status = ST_OK;
     for (size_t i = 0; status == ST_OK && i < count; i++) {
         logins[i] = (struct login){.region = &regions[i], .cancel_fd = -1};
         if (config_region_has_urls(&regions[i])) {
@@ -192,7 +195,7 @@ static enum fs_status put_config(const struct config *config, struct strbuf *out
             put_region(logins, i, out);
         }
     }
-    for (size_t i = 0; logins != NULL && i < count; i++) {
+    for (size_t i = 0; i < count; i++) {
         login_forget(&logins[i]);
     }
     free(logins);
