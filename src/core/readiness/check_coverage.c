@@ -115,6 +115,26 @@ static uint32_t judge_outside_primary(struct ready_ctx *ctx)
     return ctx->check->item_count - before;
 }
 
+/* Across domains the standby's clients reach no stream of the primary, so they need its mirrors too.
+ * Returns how many they lack. */
+static uint32_t judge_local_mirrors(struct ready_ctx *ctx)
+{
+    uint32_t before = ctx->check->item_count;
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        char name[READY_NAME_BYTES];
+        const struct ready_stream *row = &ctx->facts->streams[i];
+        if (text_equal(row->region, ctx->primary) && row->origin != NULL && row->external == NULL &&
+            !coverage_is_own(row->name) &&
+            ready_find_stream_in(ctx->facts, ctx->standby, row->account, row->name) == NULL &&
+            !judge_is_loss_accepted(ctx->model, ready_account_name(ctx, row->account), row->name)) {
+            ITEM(ctx, READY_WARN, ready_name_item(ctx, name, row->account, row->name),
+                 "it is left out: it mirrors ", row->origin, " inside ", ctx->primary, ", and ",
+                 ctx->standby, " has no stream of this name");
+        }
+    }
+    return ctx->check->item_count - before;
+}
+
 static void report_primary(struct ready_ctx *ctx, const struct coverage *all)
 {
     struct ready_number count, stops;
@@ -149,7 +169,12 @@ static void check_coverage(struct ready_ctx *ctx)
         (void)ready_need_region(ctx, ctx->standby);
     } else {
         judge_primary(ctx, &all);
+        uint32_t lacking = ctx->is_across_domains ? judge_local_mirrors(ctx) : 0;
         report_primary(ctx, &all);
+        if (lacking > 0) {
+            ADD_REMEDY(ctx, "create each mirror that is left out in ", ctx->standby,
+                       " too, with the same configuration");
+        }
     }
     uint32_t count = ctx->primary != NULL ? judge_outside_primary(ctx) : 0;
     if (count > 0) {

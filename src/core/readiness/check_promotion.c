@@ -216,6 +216,9 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
     if (!is_recreated(ctx, origin, mirror) && is_promoted(ctx, mirror) &&
         !text_equal(origin->region, mirror->region)) {
         put_other_limits(&mirror->limits, &origin->limits, &other);
+        if (ctx->is_across_domains) {
+            put_limit(&other, "num_replicas", mirror->replicas, origin->replicas, ready_print);
+        }
     }
     if (text_equal(origin->retention, "limits")) {
         ITEM(ctx, READY_GO, name, "limits", other.length > 0 ? "; once promoted, it has " : "",

@@ -6,13 +6,18 @@ import time
 from leaf_deployment import DOMAINS, Domains, require_domains  # isort: skip (it puts keep_names on the path)
 
 import matrix
-from matrix_compare import EXCUSES, OTHER_LIMITS
+from matrix_compare import EXCUSES, OTHER_LIMITS, OTHER_REPLICAS
 from matrix_lab import Lab
 from operator_mode import ApiError, retry
 
 NO_COUNTERS = ("plan", r"without its counters")
-# A mirror is promoted in place, so it keeps its own limits, and cannot get what no update adds.
+NO_SOURCES = ("plan", r"without its sources")
+LOCAL_MIRROR = ("coverage", r"is left out: it mirrors")
+# A mirror is promoted in place, so it keeps its own limits and replicas, and cannot get what no update adds.
 IN_PLACE = {
+    "replicas": (OTHER_REPLICAS,),
+    "sources": (NO_SOURCES,),
+    "no-copy": (LOCAL_MIRROR,),
     "limits": (OTHER_LIMITS,),
     "limit-raised": (OTHER_LIMITS,),
     "config-of-renamed": (OTHER_LIMITS, NO_COUNTERS),

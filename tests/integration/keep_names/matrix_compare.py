@@ -26,6 +26,7 @@ BEHIND = ("lag", r"(?<!^0 messages )behind")  # GO within the objective; a queue
 NEW_POLICY = ("names", r"cannot keep its deliver policy.*(in memory|max_consumers|start sequence is after)")
 REPLACED = ("fit", r"including replaced values")  # GO: no message is missed
 OTHER_LIMITS = ("retention", r"once promoted, it has .*(max_|discard)")  # GO unless it is a queue: a mirror may be an archive
+OTHER_REPLICAS = ("retention", r"once promoted, it has .*num_replicas")  # GO too: a standby may be smaller
 # Maps a kind of difference to the checks, and the evidence, that announce it. Nothing excuses a kind that is not listed.
 # An item counts if it is about the stream or its mirror; for a consumer's difference, it must name the consumer, or be RENAMED.
 EXCUSES = {
@@ -156,7 +157,11 @@ def without_starts(config):
 def compare(before, after, region):
     if after.region != region:
         yield Difference("region", f"it is in {after.region}")
-    if fields := changed_fields(without_starts(before.config), without_starts(after.config)):
+    fields = changed_fields(without_starts(before.config), without_starts(after.config))
+    for field, kind in (("num_replicas", "replicas"), ("sources", "sources")):
+        if field in fields:
+            yield Difference(kind, describe({field: fields.pop(field)}))
+    if fields:
         is_raised = all(field in ("max_msgs", "max_bytes") and new > old > 0 for field, (old, new) in fields.items())
         is_renamed = set(fields) <= {"allow_msg_counter", "duplicate_window", "max_msg_size", "first_seq"}  # it was a mirror
         kind = "limit-raised" if is_raised else "config-of-renamed" if is_renamed else "limits" if set(fields) <= LIMITS else "config"
@@ -210,7 +215,7 @@ class Announcements:
             for item in self.items[stream]:
                 is_about_it = (difference.consumer is None or excuse in (RENAMED, *LEFT_OUT) or item["consumer"] == difference.consumer
                                or re.search(rf"\b{difference.consumer}\b", item["evidence"]))
-                is_noticed = item["result"] != "GO" or excuse in (BROUGHT_BACK, BEHIND, REPLACED, OTHER_LIMITS)
+                is_noticed = item["result"] != "GO" or excuse in (BROUGHT_BACK, BEHIND, REPLACED, OTHER_LIMITS, OTHER_REPLICAS)
                 if item["id"] == excuse[0] and is_noticed and re.search(excuse[1], item["evidence"]) and is_about_it:
                     return excuse
         return None
