@@ -65,6 +65,12 @@ static const char *obstacle_of_return(const struct plan_ctx *ctx, const struct p
         return JOIN(plan, "it still accepts writes: first run `farshore run fence --from ",
                     plan->from, "`");
     }
+    int64_t per_subject = plan_read_number(raws->now, "max_msgs_per_subject");
+    int64_t promoted = plan_read_number(raws->copy, "max_msgs_per_subject");
+    if (per_subject > 0 && (promoted <= 0 || promoted > per_subject)) {
+        return "its promoted stream has a higher max_msgs_per_subject, so a mirror could not hold "
+               "its messages: first give both the same limit";
+    }
     return NULL;
 }
 
@@ -76,6 +82,11 @@ static const char *find_obstacle(const struct plan_ctx *ctx, const struct plan_s
         (json_is_true(json_span_text(raws->now), "deny_purge") ||
          json_is_true(json_span_text(raws->copy), "deny_purge"))) {
         return "it is a work queue with deny_purge, so every finished job would be delivered again";
+    }
+    if (json_u64(json_span_text(raws->copy), "consumer_limits.max_ack_pending") > 0) {
+        return JOIN(ctx->plan, "the consumer_limits of ", stream->mirror, " in ", ctx->plan->to,
+                    " set max_ack_pending, so the servers would leave its mirror empty: first "
+                    "remove that limit");
     }
     return (verb_has(verb, VERB_DEMOTES) ? obstacle_of_return : obstacle_of_switchover)(ctx, stream,
                                                                                         raws);

@@ -135,6 +135,11 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
              "has reached its max_consumers, so a server older than 2.12 refuses a new mirror: "
              "it is unprotected after a failover");
     }
+    if (ctx->is_across_domains && origin->has_schedules && ready_is_before(ctx, 2, 15)) {
+        ITEM(ctx, READY_WARN, name,
+             "allows message schedules, at which a mirror stalls before nats-server 2.15: it "
+             "cannot fail back");
+    }
     const struct ready_limits *limits = &origin->limits;
     if (limits->discards_new && ((limits->msgs > 0 && origin->msgs > limits->msgs) ||
                                  (limits->bytes > 0 && origin->bytes > limits->bytes))) {

@@ -21,7 +21,7 @@ IN_PLACE = {
     "limits": (OTHER_LIMITS,),
     "limit-raised": (OTHER_LIMITS,),
     "config-of-renamed": (OTHER_LIMITS, NO_COUNTERS),
-    "left-out-of-failback": (OTHER_LIMITS,),
+    "left-out-of-failback": (OTHER_LIMITS, ("fresh", r"STALLED.*max ack pending")),
     "write-refused": (NO_COUNTERS,),
     "consumer-policy": (("names", r"cannot keep its deliver policy.*(would skip|needs nats-server 2.14)"),),
 }
@@ -72,6 +72,16 @@ class DomainLab(Domains, Lab):
 
 
 class DomainTrial(matrix.Trial):
+    def keep(self, name, report):
+        super().keep(name, report)
+        if name == "run-failback":
+            self.handovers = {line["step"]: line.get("text", "") for line in report["lines"] if "outcome" in line}
+
+    def judge(self, verb, name, differences):
+        """Whether a consumer keeps its policy depends on its backlog at that moment, so only the run can say."""
+        is_reported = verb == "failback" and "DELIVER POLICY" in getattr(self, "handovers", {}).get(f"handover.{name}.back", "")
+        super().judge(verb, name, [each for each in differences if not (is_reported and each.kind == "consumer-policy")])
+
     def compare_all(self, verb, cases, expected, region):
         """A failback promotes a new mirror, whose sequences end with the newest message that still exists."""
         if verb == "failback":

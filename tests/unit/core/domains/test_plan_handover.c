@@ -143,6 +143,26 @@ static void only_a_fenced_stream_is_demoted(void **state)
     assert_string_equal(make((struct plan_request){.verb = VERB_RECONCILE}), "copy.ORDERS@h");
 }
 
+static void an_origin_whose_mirror_could_not_catch_up_is_not_deleted(void **state)
+{
+    static const struct {
+        const char *origin, *promoted, *lack; /* the metadata, and more members after it */
+    } cases[] = {
+        {"{},\"max_msgs_per_subject\":1", "{},\"max_msgs_per_subject\":5", "max_msgs_per_subject"},
+        {"{},\"max_msgs_per_subject\":1", "{}", "max_msgs_per_subject"},
+        {"{}", "{},\"consumer_limits\":{\"max_ack_pending\":9}", "max_ack_pending"},
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        begin_returned(FENCED);
+        origin->metadata = cases[i].origin;
+        copy->metadata = cases[i].promoted;
+        wired_seconds(&wired, 4);
+        assert_string_equal(make((struct plan_request){.verb = VERB_DEMOTE}), "");
+        ASSERT_HAS(plan->streams[0].lack, cases[i].lack);
+        (void)end(state);
+    }
+}
+
 static void a_failback_fences_the_old_origin_first_and_demotes_the_standby_last(void **state)
 {
     (void)state;
@@ -189,6 +209,7 @@ int main(void)
         cmocka_unit_test_teardown(clients_that_nothing_moves_are_a_warning, end),
         cmocka_unit_test_teardown(a_switchover_renames_no_stream_unasked, end),
         cmocka_unit_test_teardown(only_a_fenced_stream_is_demoted, end),
+        cmocka_unit_test(an_origin_whose_mirror_could_not_catch_up_is_not_deleted),
         cmocka_unit_test_teardown(
             a_failback_fences_the_old_origin_first_and_demotes_the_standby_last, end),
         cmocka_unit_test(the_two_streams_show_the_stage_of_a_swap),
