@@ -27,11 +27,12 @@
 struct history {
     struct stream_state state;
     uint64_t subjects;
-    bool is_full;      /* its limits drop the oldest messages */
-    bool keeps_newest; /* a bucket or rollup stream */
-    bool has_limit;    /* max_msgs_per_subject: a new message may push out an old one */
-    bool is_objects;   /* an object store, which purges replaced chunks */
-    bool is_queue;     /* it deletes consumed messages, so it has no history */
+    bool is_full;           /* its limits drop the oldest messages */
+    bool keeps_newest;      /* a bucket or rollup stream */
+    bool has_limit;         /* max_msgs_per_subject: a new message may push out an old one */
+    bool is_objects;        /* an object store, which purges replaced chunks */
+    bool is_queue;          /* it deletes consumed messages, so it has no history */
+    bool has_all_consumers; /* max_consumers leaves room for none that counts */
 };
 
 enum side {
@@ -79,6 +80,8 @@ static enum fs_status query_history(struct step_ctx *ctx, enum side side, struct
         status = err_set(err, ST_TIMEOUT, "%s: %.300s", stream, ctx->text);
     } else {
         out->subjects = json_u64(info, "state.num_subjects");
+        uint64_t most = json_u64(info, "config.max_consumers");
+        out->has_all_consumers = most > 0 && json_u64(info, "state.consumer_count") >= most;
         read_limits(info, out);
     }
     api_reply_end(&reply);
@@ -132,7 +135,8 @@ static enum fs_status compare_messages(struct step_ctx *ctx, const struct histor
     uint64_t since = successor->state.last_seq > last ? successor->state.last_seq - last : 0;
     uint64_t dropped = successor->has_limit ? since : 0; /* an upper bound */
     uint64_t all = 0, found = 0;
-    enum fs_status status = count_by_consumer(ctx, ORIGIN, first, last, &all, err);
+    enum fs_status status =
+        origin->has_all_consumers ? ST_OK : count_by_consumer(ctx, ORIGIN, first, last, &all, err);
     uint64_t reported = count_by_state(&origin->state, first, last);
     all = reported > all ? reported : all; /* the counting replica may lag */
     all = all > dropped ? all - dropped : 0;

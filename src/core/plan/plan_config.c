@@ -128,9 +128,9 @@ enum fs_status plan_renew(const char *reported, size_t reported_bytes, const cha
     return renew(reported, reported_bytes, config, config_bytes, edits, count, out, err);
 }
 
-const char *const plan_settings[PLAN_SETTINGS] = {"deny_delete", "deny_purge",     "description",
-                                                  "metadata",    "compression",    "allow_direct",
-                                                  "first_seq",   "consumer_limits"};
+const char *const plan_settings[PLAN_SETTINGS] = {
+    "deny_delete",  "deny_purge", "description",     "metadata",         "compression",
+    "allow_direct", "first_seq",  "consumer_limits", "allow_rollup_hdrs"};
 
 enum fs_status plan_renew_settings(const char *reported, size_t reported_bytes, const char *config,
                                    size_t config_bytes, struct strbuf *out, struct err *err)

@@ -24,7 +24,7 @@ bool plan_drops_member(const char *mirror, size_t mirror_bytes, const char *name
 
 /* Members that a mirror also inherits when it is promoted under its origin's name. No update can
  * unset the first PLAN_LASTING_SETTINGS. */
-#define PLAN_SETTINGS 8
+#define PLAN_SETTINGS 9
 #define PLAN_LASTING_SETTINGS 2
 extern const char *const plan_settings[PLAN_SETTINGS];
 

@@ -72,9 +72,11 @@ static const char *with_settings(struct plan *plan, const char *config, const ch
     size_t count = 0;
     for (size_t i = 0; i < PLAN_SETTINGS; i++) {
         const char *name = plan_settings[i], *value = plan_read_set(plan, origin, name);
-        bool is_refused = i < PLAN_LASTING_SETTINGS && value == NULL;
-        if (!is_refused && !(text_equal(name, "deny_purge") &&
-                             plan_is_set(config, strlen(config), "allow_rollup_hdrs"))) {
+        /* Roll-ups need purges, which a mirror that denies them can never allow. */
+        bool is_refused = (i < PLAN_LASTING_SETTINGS && value == NULL) ||
+                          (text_equal(name, "allow_rollup_hdrs") &&
+                           plan_is_set(config, strlen(config), "deny_purge"));
+        if (!is_refused) {
             edits[count++] = (struct edit){name, value};
         }
     }

@@ -20,7 +20,7 @@ IN_PLACE = {
     "no-copy": (LOCAL_MIRROR,),
     "limits": (OTHER_LIMITS,),
     "limit-raised": (OTHER_LIMITS,),
-    "config-of-renamed": (OTHER_LIMITS, NO_COUNTERS),
+    "config-of-renamed": (OTHER_LIMITS, NO_COUNTERS, NO_SOURCES),
     "left-out-of-failback": (OTHER_LIMITS, ("fresh", r"STALLED.*max ack pending")),
     "write-refused": (NO_COUNTERS,),
     "consumer-policy": (("names", r"cannot keep its deliver policy.*(would skip|needs nats-server 2.14)"),),
@@ -84,13 +84,22 @@ class DomainTrial(matrix.Trial):
 
     def compare_all(self, verb, cases, expected, region):
         """A failback promotes a new mirror, whose sequences end with the newest message that still exists."""
-        if verb == "failback":
+        if verb == "failover":
+            self.buckets = {name: state for name, state in expected.items() if name.startswith("KV_")}
+        else:
             expected = {name: dataclasses.replace(state, last_seq=max(state.messages, default=0)) for name, state in expected.items()}
         return super().compare_all(verb, cases, expected, region)
 
     def return_east(self):
         self.lab.bring_back("east")
         retry("east's verdict", lambda: all(region["verdict"] == "OK" for region in self.lab.json("status")["regions"]))
+        self.lab.each("east", self.purge_revived, [case for case in self.cases if case.name in self.buckets])
+
+    def purge_revived(self, connection, case):
+        """A killed 2.15.3 can bring back the value of a purged key. farshore rightly refuses to delete its only copy."""
+        info = retry("a leader", lambda: connection.api("STREAM.INFO." + case.name, {"subjects_filter": ">"}))
+        for subject in set(info["state"].get("subjects", ())) - {message[0] for message in self.buckets[case.name].messages.values()}:
+            connection.api("STREAM.PURGE." + case.name, {"filter": subject})
 
 
 if __name__ == "__main__":
