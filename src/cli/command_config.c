@@ -133,8 +133,7 @@ static void print_report(const struct discovery *found, const struct options *op
         discovery_put_account_warnings(found, &out);
     }
     strbuf_put(&out, kube_report->text);
-    if (found->region_count > 0 && found->old_version[0] == '\0' &&
-        !discovery_is_across_domains(found)) {
+    if (found->region_count > 0 && found->old_version[0] == '\0' && !found->is_by_domain) {
         strbuf_put(&out, "keep_names is on: a failover gives streams their names back, and deletes "
                          "the dead origins.\n");
     }

@@ -196,6 +196,11 @@ void discovery_put_domain_warnings(const struct discovery *found, struct strbuf 
                           "and its URLs and logins are not verified. If its NATS cluster has "
                           "another name, the region must get that name in a configuration file\n",
                           region->name);
+        } else if (region->urls.count * 2 <= region->servers) {
+            strbuf_printf(out,
+                          "warning: `urls` of %s reaches %zu of its %zu servers. Add the others or "
+                          "a third-party probe, or its death stays SUSPECT\n",
+                          region->name, region->urls.count, region->servers);
         }
     }
 }

@@ -195,8 +195,8 @@ enum fs_status plan_read_config(const char *reported, size_t reported_bytes, str
 enum fs_status plan_renew(const char *reported, size_t reported_bytes, const char *config,
                           size_t config_bytes, struct strbuf *out, struct err *err);
 
-/* Like plan_renew(), for the settings that a promotion across domains takes from the origin. None
- * of them removes a message. */
+/* Like plan_renew(), for the settings that a promotion across domains takes from the origin. It
+ * raises limits and never lowers one, so it removes no message. */
 enum fs_status plan_renew_settings(const char *reported, size_t reported_bytes, const char *config,
                                    size_t config_bytes, struct strbuf *out, struct err *err);
 

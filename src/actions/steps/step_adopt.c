@@ -259,6 +259,15 @@ static enum fs_status skip_old(const struct adoption *adoption, struct position 
                                  .needs_acks =
                                      !json_is_text(adoption->config, "ack_policy", "none")};
     enum fs_status status = count_old(adoption, position.delivered + 1, &skip.count);
+    if (status == ST_REFUSED && position.deliveries == 0 &&
+        text_equal(adoption->interim, ctx->step->stream)) {
+        /* It may have taken the last of max_consumers, and a count needs one too. */
+        err_reset(adoption->err);
+        status = send_request(adoption, "DELETE", NULL);
+        status =
+            status == ST_OK ? count_old(adoption, position.delivered + 1, &skip.count) : status;
+        status = status == ST_OK ? put_closed(adoption) : status;
+    }
     if (status != ST_OK || skip.count == 0) {
         return status;
     }

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/move.h"
@@ -210,6 +211,19 @@ static enum fs_status send_recorded(struct step_ctx *ctx, struct json_span info,
     status = status == ST_OK
                  ? step_send_renewed(ctx, plan_renew, json_span_buf(&marked), reply, err)
                  : status;
+    uint64_t most_bytes = json_u64(config, "max_bytes");
+    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED &&
+        most_bytes != json_u64(json_span_buf(&marked), "max_bytes")) {
+        /* The standby may lack the space for the origin's limit. Writes matter more. */
+        char number[NUMBER_TEXT_BYTES];
+        number_print_u64(number, most_bytes);
+        strbuf_reset(&renewed);
+        status = edit_object(marked.text, marked.length, &(struct edit){"max_bytes", number}, 1,
+                             &renewed, err);
+        status = status == ST_OK
+                     ? step_send_renewed(ctx, plan_renew, json_span_buf(&renewed), reply, err)
+                     : status;
+    }
     strbuf_destroy(&marked);
     strbuf_destroy(&renewed);
     strbuf_destroy(&value);

@@ -51,6 +51,9 @@ static void record_stream(struct plan_ctx *ctx, struct plan_stream *stream)
               origin != ROW_NONE && model->streams[origin].last_seq > 0 &&
                   model->streams[origin].last_seq <= replicated);
     json_bool(&out, "keeps_jobs", plan_keeps_finished_jobs(model, stream));
+    if (stream->retention != NULL && !text_equal(stream->retention, "limits")) {
+        json_uint(&out, "open_seq", plan_first_copied(ctx, stream, config));
+    }
     if (stream->naming.is_copied) {
         json_uint(&out, "first_seq", plan_first_copied(ctx, stream, config));
         json_int(&out, "replicas", stream->naming.replicas);
@@ -131,6 +134,13 @@ static void add_unmirror(struct plan_ctx *ctx, const struct plan_stream *stream,
 
 /* ---- consumers ---- */
 
+/* A queue's first sequence is sampled more often than its ack floors, and nothing before it is open. */
+static uint64_t floor_of(const struct plan_stream *stream, struct json_span row)
+{
+    uint64_t floor = json_u64(row, "ack_seq"), open = json_u64(record_of(stream), "open_seq");
+    return open > floor + 1 ? open - 1 : floor;
+}
+
 /* STREAM.PURGE of the jobs that a consumer had finished, which a work queue's mirror keeps. */
 DEFINE_STEP_KIND(purge, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE, .traits = 0);
 
@@ -146,7 +156,7 @@ static void add_purge(struct plan_ctx *ctx, const struct plan_stream *stream, st
         JOIN(plan, "purge the jobs that ", name, " had finished from ", stream->successor));
     step->id = JOIN(plan, step->id, ".", name, index > 0 ? "." : "", index > 0 ? number : "");
     step->body = JOIN(plan, "{\"filter\":", filter, ",\"seq\":{seq}}");
-    plan_add_number(plan, step, "seq", json_u64(row, "ack_seq") + 1);
+    plan_add_number(plan, step, "seq", floor_of(stream, row) + 1);
 }
 
 static void add_purges(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_span row)
@@ -173,6 +183,23 @@ static void add_interest(struct plan_ctx *ctx, const struct plan_stream *stream)
     step->undo = "set the retention to limits; acknowledged messages stay deleted";
 }
 
+/* A consumer that starts after these messages would never acknowledge them, so they would stay. */
+static void add_purge_of_read(struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const char *config)
+{
+    uint64_t open = json_u64(record_of(stream), "open_seq");
+    if (open > 1 && !json_is_true(json_span_text(config), "deny_purge")) {
+        struct plan_step *step =
+            add_request(ctx, stream, DO_PURGE, "purge", "PURGE",
+                        JOIN(ctx->plan,
+                             "purge the messages that every consumer had acknowledged "
+                             "from ",
+                             stream->successor));
+        step->body = "{\"filter\":\">\",\"seq\":{seq}}";
+        plan_add_number(ctx->plan, step, "seq", open);
+    }
+}
+
 /* A work queue's consumers must deliver all, so its finished jobs are purged instead of skipped. */
 static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
                           const struct plan_raws *raws)
@@ -185,11 +212,12 @@ static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *stream
             add_purges(ctx, stream, rows.item);
         }
         struct plan_step *step = plan_add_adoption(ctx, stream, stream->successor, rows.item,
-                                                   is_queue ? 0 : json_u64(rows.item, "ack_seq"));
+                                                   is_queue ? 0 : floor_of(stream, rows.item));
         add_value(step, PLAN_INTERIM, plan_quote(plan, stream->successor));
     }
     if (text_equal(stream->retention, "interest") &&
         json_is_text(json_span_text(raws->copy), "retention", "limits")) {
+        add_purge_of_read(ctx, stream, raws->copy);
         add_interest(ctx, stream);
     }
 }

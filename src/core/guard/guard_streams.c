@@ -532,8 +532,10 @@ static bool needs_no_probe(const struct plan *plan, const struct plan_step *step
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (plan_is_about(step, stream) &&
-            (stream->is_relocated || ((stream->naming.is_reclaimed || stream->naming.has_name) &&
-                                      stream_is_bucket(stream->origin)))) {
+            (stream->is_relocated ||
+             ((stream->naming.is_reclaimed ||
+               (plan->is_across_domains && text_equal(stream->origin, stream->successor))) &&
+              stream_is_bucket(stream->origin)))) {
             return true;
         }
     }

@@ -128,18 +128,32 @@ enum fs_status plan_renew(const char *reported, size_t reported_bytes, const cha
     return renew(reported, reported_bytes, config, config_bytes, edits, count, out, err);
 }
 
-const char *const plan_settings[PLAN_SETTINGS] = {
-    "deny_delete",  "deny_purge", "description",     "metadata",         "compression",
-    "allow_direct", "first_seq",  "consumer_limits", "allow_rollup_hdrs"};
-
 enum fs_status plan_renew_settings(const char *reported, size_t reported_bytes, const char *config,
                                    size_t config_bytes, struct strbuf *out, struct err *err)
 {
-    struct edit edits[PLAN_SETTINGS];
-    size_t count = 0;
-    for (size_t i = 0; i < PLAN_SETTINGS; i++) {
-        if (i >= PLAN_LASTING_SETTINGS || plan_is_set(config, config_bytes, plan_settings[i])) {
-            edits[count++] = (struct edit){plan_settings[i], NULL};
+    static const char *const limits[] = {"max_age", "max_msgs", "max_bytes", "max_msg_size",
+                                         "max_msgs_per_subject"};
+    struct json_span own = json_span(reported, reported_bytes);
+    struct json_span wanted = json_span(config, config_bytes);
+    struct edit edits[MEMBERS_MOST] = {{"description", NULL}, {"metadata", NULL},
+                                       {"compression", NULL}, {"allow_direct", NULL},
+                                       {"first_seq", NULL},   {"consumer_limits", NULL},
+                                       {"discard", NULL}};
+    size_t count = 7;
+    if (json_is_true(wanted, "deny_delete")) { /* no update can unset it, or deny_purge */
+        edits[count++] = (struct edit){"deny_delete", NULL};
+    }
+    if (!json_is_true(own, "deny_purge")) { /* which excludes roll-ups */
+        edits[count++] = (struct edit){"deny_purge", NULL};
+        edits[count++] = (struct edit){"allow_rollup_hdrs", NULL};
+    }
+    if (json_u64(own, "max_msgs_per_subject") > 0) {
+        edits[count++] = (struct edit){"discard_new_per_subject", NULL};
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(limits); i++) {
+        uint64_t has = json_u64(own, limits[i]), most = json_u64(wanted, limits[i]);
+        if (has > 0 && (most == 0 || most > has)) {
+            edits[count++] = (struct edit){limits[i], NULL};
         }
     }
     return renew(reported, reported_bytes, config, config_bytes, edits, count, out, err);

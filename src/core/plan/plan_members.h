@@ -22,12 +22,6 @@ bool plan_wants_member(const char *mirror, const char *name);
 /* Must a promoted mirror lose this member if its origin lacks it? With no_ack, publishers would time out. */
 bool plan_drops_member(const char *mirror, size_t mirror_bytes, const char *name);
 
-/* Members that a mirror also inherits when it is promoted under its origin's name. No update can
- * unset the first PLAN_LASTING_SETTINGS. */
-#define PLAN_SETTINGS 9
-#define PLAN_LASTING_SETTINGS 2
-extern const char *const plan_settings[PLAN_SETTINGS];
-
 /* List the edits that turn a config into a mirror's, and return their number. The caller sets the
  * value of edits[0], `mirror`. */
 #define PLAN_MIRROR_EDITS (7 + PLAN_PRIMARY_MEMBERS)

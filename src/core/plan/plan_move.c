@@ -107,7 +107,9 @@ const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct pla
         return "it allows message schedules, at which its new mirror would stall before "
                "nats-server 2.15: upgrade the servers, or leave it out with --streams";
     }
-    if (has_stricter_limits(raws->copy, raws->now) &&
+    bool is_queue = ctx->plan->is_across_domains && stream->retention != NULL &&
+                    !text_equal(stream->retention, "limits"); /* its first sequence says nothing */
+    if (!is_queue && has_stricter_limits(raws->copy, raws->now) &&
         model->streams[successor].first_seq > origin->first_seq) {
         return "its promoted stream has smaller limits, so its oldest messages exist nowhere else: "
                "if they are not needed, first lower its limits to match";

@@ -68,26 +68,26 @@ static const char *window_of(struct plan *plan, const struct plan_raws *raws)
 /* No later step recreates a stream that is promoted under its origin's name. */
 static const char *with_settings(struct plan *plan, const char *config, const char *origin)
 {
-    struct edit edits[PLAN_SETTINGS];
-    size_t count = 0;
-    for (size_t i = 0; i < PLAN_SETTINGS; i++) {
-        const char *name = plan_settings[i], *value = plan_read_set(plan, origin, name);
-        /* Roll-ups need purges, which a mirror that denies them can never allow. */
-        bool is_refused = (i < PLAN_LASTING_SETTINGS && value == NULL) ||
-                          (text_equal(name, "allow_rollup_hdrs") &&
-                           plan_is_set(config, strlen(config), "deny_purge"));
-        if (!is_refused) {
-            edits[count++] = (struct edit){name, value};
-        }
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    if (plan_renew_settings(config, strlen(config), origin, strlen(origin), &text, NULL) != ST_OK) {
+        strbuf_destroy(&text);
+        return config;
     }
-    return plan_edit(plan, config, edits, count);
+    return plan_keep_end(plan, &text);
 }
 
 /* Keep the edited members in step with plan_renew(), which repeats these edits at run time. */
 const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                 const char *subjects, const struct plan_raws *raws)
+                                 const char *subjects, const struct plan_raws *sampled)
 {
     struct plan *plan = ctx->plan;
+    struct plan_raws settled = *sampled;
+    const struct plan_raws *raws = &settled;
+    if (plan->is_across_domains && text_equal(stream->successor, stream->origin) &&
+        sampled->own != NULL && sampled->copy != NULL) {
+        settled.copy = with_settings(plan, sampled->copy, sampled->own);
+    }
     struct edit edits[4 + PLAN_PRIMARY_MEMBERS] = {{"mirror", NULL},
                                                    {"subjects", subjects},
                                                    {"duplicate_window", window_of(plan, raws)},
@@ -101,11 +101,7 @@ const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream 
             edits[count++] = (struct edit){name, value};
         }
     }
-    const char *config = plan_edit(plan, raws->copy, edits, count);
-    if (plan->is_across_domains && text_equal(stream->successor, stream->origin)) {
-        config = with_settings(plan, config, raws->own);
-    }
-    return plan_mark_readers(ctx, stream, config);
+    return plan_mark_readers(ctx, stream, plan_edit(plan, raws->copy, edits, count));
 }
 
 /* ---- snapshots ---- */

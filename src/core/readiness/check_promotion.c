@@ -191,6 +191,24 @@ static void put_other_limits(const struct ready_limits *mirror, const struct rea
     }
 }
 
+static int64_t looser(int64_t limit, int64_t other)
+{
+    return limit <= 0 || (other > 0 && other < limit) ? limit : other;
+}
+
+/* As plan_renew_settings() does. */
+static struct ready_limits raise_limits(const struct ready_limits *mirror,
+                                        const struct ready_limits *origin)
+{
+    return (struct ready_limits){.msgs = looser(mirror->msgs, origin->msgs),
+                                 .bytes = looser(mirror->bytes, origin->bytes),
+                                 .age_ns = looser(mirror->age_ns, origin->age_ns),
+                                 .msgs_per_subject =
+                                     looser(mirror->msgs_per_subject, origin->msgs_per_subject),
+                                 .msg_bytes = looser(mirror->msg_bytes, origin->msg_bytes),
+                                 .discards_new = origin->discards_new};
+}
+
 /* Does the origin's config replace the mirror's? A mirror of the same name is promoted as it is. */
 static bool is_recreated(const struct ready_ctx *ctx, const struct ready_stream *origin,
                          const struct ready_stream *mirror)
@@ -215,7 +233,11 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
     strbuf_init(&other, ctx->report->alloc);
     if (!is_recreated(ctx, origin, mirror) && is_promoted(ctx, mirror) &&
         !text_equal(origin->region, mirror->region)) {
-        put_other_limits(&mirror->limits, &origin->limits, &other);
+        const struct ready_limits limits =
+            ctx->is_across_domains && text_equal(origin->name, mirror->name)
+                ? raise_limits(&mirror->limits, &origin->limits)
+                : mirror->limits;
+        put_other_limits(&limits, &origin->limits, &other);
         if (ctx->is_across_domains) {
             put_limit(&other, "num_replicas", mirror->replicas, origin->replicas, ready_print);
         }
@@ -279,7 +301,9 @@ static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mi
     } else {
         const struct ready_finding *finding = ready_find_finding(ctx, origin, "G23", NULL);
         bool is_other = !is_recreated(ctx, origin, mirror) && mirror->retention != NULL &&
-                        !text_equal(mirror->retention, origin->retention);
+                        !text_equal(mirror->retention, origin->retention) &&
+                        !(ctx->is_across_domains && text_equal(origin->retention, "interest") &&
+                          text_equal(mirror->retention, "limits"));
         notes->deleting++;
         notes->keeping += is_other ? 0 : 1;
         ITEM(ctx, finding != NULL ? finding->result : READY_GO, name,

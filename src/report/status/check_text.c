@@ -103,8 +103,7 @@ static void print_details(const struct ready_report *report, struct strbuf *out)
                 (check->remedy.length == 0 && count_notable(check) == 0)) {
                 continue;
             }
-            strbuf_printf(out, "\n%s %s: %s%s\n", name_of(&names_ready_result, check->result),
-                          check->id, check->title,
+            strbuf_printf(out, "\n%s %s: %s%s\n", ready_check_word(check), check->id, check->title,
                           check->is_waivable ? " (may be waived by name)" : "");
             print_items(check, out);
             if (check->remedy.length > 0) {

@@ -136,6 +136,31 @@ def kill_runs(farshore, stop_at, **layout):
         check("no other mirror is left", {name for name in site.names() if "FARSHORE" not in name} == set(QUEUES), site.names())
 
 
+def fit_settings(farshore, _stop_at):
+    """A queue whose mirror has lower limits, and a stream without room for another consumer."""
+    origins = {"TASKS": {"subjects": ["tasks.>"], "retention": "workqueue", "max_msgs": 50, "discard": "new"},
+               "FULL": {"subjects": ["full.>"], "max_consumers": 1}, "HUGE": {"subjects": ["huge.>"], "max_bytes": 4 << 20}}
+    with Domains(farshore, origins=origins, consumers={("TASKS", "worker"): {}}, suffix=None) as site:
+        site.suffix = ""
+        for name, config in origins.items():
+            site.add_mirror("west", name, name, {**config, "max_bytes": 1 << 20, "discard": "old"})
+        for subject in ("tasks.x", "full.x"):
+            site.publish(subject, [1, 2, 3], "east")
+        site.wait_until_mirrored()
+        site.add_consumer("FULL", "worker")  # earlier, a single server would refuse the mirror's own consumer
+        take(site, "FULL", "worker", 2, "east")
+        site.wait_until_observed('"ack_seq":2')
+        take(site, "TASKS", "worker", 2, "east")
+        site.wait_until_observed('"first_seq":3')
+        site.lose("east")
+        site.finish("failover")
+        limits = {name: [config_of(site, name)[key] for key in ("max_bytes", "discard")] for name in origins}
+        check("the streams have their origins' limits", limits == {"TASKS": [-1, "new"], "FULL": [-1, "old"], "HUGE": [4 << 20, "old"]}, limits)
+        check("the work queue has only its open job", site.payloads("TASKS") == ["3"], site.payloads("TASKS"))
+        check("the last possible consumer keeps its policy and its position",
+              site.ask("CONSUMER.INFO.FULL.worker")["config"]["deliver_policy"] == "all" and take(site, "FULL", "worker", 1, "west") == [3])
+
+
 def promote_by_hand(farshore, _stop_at):
     """promote and consumers, of mirrors with other names. Then the watchdog of a machine without the journal."""
     with open_queues(farshore, suffix="_M") as site:
@@ -213,6 +238,7 @@ PARTS = {
     "renamed": (fail_over_applications, {"suffix": "_M", "hub": "third"}),
     "killed": (kill_runs, {}),
     "killed_renamed": (kill_runs, {"suffix": "_M"}),
+    "settings": (fit_settings, {}),
     "by_hand": (promote_by_hand, {}),
     "fence": (fence_either, {}),
     "unobserved": (fail_over_unobserved, {}),

@@ -6,7 +6,7 @@ import time
 from leaf_deployment import DOMAINS, Domains, require_domains  # isort: skip (it puts keep_names on the path)
 
 import matrix
-from matrix_compare import EXCUSES, OTHER_LIMITS, OTHER_REPLICAS
+from matrix_compare import EXCUSES, OTHER_LIMITS, OTHER_REPLICAS, State
 from matrix_lab import Lab
 from operator_mode import ApiError, retry
 
@@ -85,7 +85,7 @@ class DomainTrial(matrix.Trial):
     def compare_all(self, verb, cases, expected, region):
         """A failback promotes a new mirror, whose sequences end with the newest message that still exists."""
         if verb == "failover":
-            self.buckets = {name: state for name, state in expected.items() if name.startswith("KV_")}
+            self.expected, self.at_death = expected, dict(expected)
         else:
             expected = {name: dataclasses.replace(state, last_seq=max(state.messages, default=0)) for name, state in expected.items()}
         return super().compare_all(verb, cases, expected, region)
@@ -93,13 +93,18 @@ class DomainTrial(matrix.Trial):
     def return_east(self):
         self.lab.bring_back("east")
         retry("east's verdict", lambda: all(region["verdict"] == "OK" for region in self.lab.json("status")["regions"]))
-        self.lab.each("east", self.purge_revived, [case for case in self.cases if case.name in self.buckets])
+        # Killed servers can bring back removed messages, and lose others. farshore answers only for what it changes.
+        returned = {name: state for name, state in self.lab.read(self.cases, "east").items() if isinstance(state, State)}
+        self.expected |= {name: state for name, state in returned.items() if self.announced.is_left_out(name)}
 
-    def purge_revived(self, connection, case):
-        """A killed 2.15.3 can bring back the value of a purged key. farshore rightly refuses to delete its only copy."""
-        info = retry("a leader", lambda: connection.api("STREAM.INFO." + case.name, {"subjects_filter": ">"}))
-        for subject in set(info["state"].get("subjects", ())) - {message[0] for message in self.buckets[case.name].messages.values()}:
-            connection.api("STREAM.PURGE." + case.name, {"filter": subject})
+        def purge_revived(connection, case):
+            """farshore rightly refuses to delete their only copy."""
+            messages, known = returned[case.name].messages, self.at_death[case.name].messages
+            for seq in sorted(set(messages) - set(known)):
+                if not any(earlier < seq and message[0] == messages[seq][0] for earlier, message in known.items()):
+                    self.lab.attempt(connection, "STREAM.PURGE." + case.name, {"filter": messages[seq][0], "seq": seq + 1})
+
+        self.lab.each("east", purge_revived, [case for case in self.cases if case.name in returned and not self.announced.is_left_out(case.name)])
 
 
 if __name__ == "__main__":
