@@ -38,7 +38,7 @@ struct api_login {
     struct nats_login_source source; /* as in nats_conn_options */
     const char *inbox_prefix;        /* NULL: _INBOX */
     const char *failure; /* if set, why the credentials are unreadable; it never connects */
-    bool is_hub; /* its region only joins two domains, and has none of farshore's streams */
+    bool is_hub;         /* its region only joins two domains, and has none of farshore's streams */
 };
 
 struct api_options {

@@ -18,7 +18,7 @@
 /* Across JetStream domains: the runs that held this region's lock, but not the other's. Each holder
  * carries the mark forward, until a run holds both locks. */
 struct lock_mark {
-    uint64_t count;                                                            /* 0 none */
+    uint64_t count;                                                               /* 0 none */
     char run[LOCK_WORD_BYTES], operator_[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES]; /* the last one */
 };
 
@@ -35,7 +35,8 @@ struct lock_value {
 void lock_value_read(const char *text, size_t length, struct lock_value *out);
 
 /* Add a run, unless it is the last one already. */
-void lock_mark_add(struct lock_mark *mark, const char *run, const char *operator_, const char *host);
+void lock_mark_add(struct lock_mark *mark, const char *run, const char *operator_,
+                   const char *host);
 
 /* True if two regions' marks show runs that did not know of each other; out then names them, else it is "". */
 bool lock_marks_split(const struct lock_mark *marks, const char *const *regions, size_t count,

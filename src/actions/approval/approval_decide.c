@@ -183,7 +183,8 @@ enum fs_status approval_decide(struct api *api, const char *region,
     if (status != ST_OK) {
         return status;
     }
-    struct decide_ctx ctx = {.key = {api, find_region(api, region, request), permit}, .decided = *request};
+    struct decide_ctx ctx = {.key = {api, find_region(api, region, request), permit},
+                             .decided = *request};
     int64_t until_ns = clock_mono_ns() + ACKNOWLEDGE_NS;
     ctx.decided.decision = *decision;
     ctx.decided.decision.at_ns = clock_wall_ns();

@@ -103,7 +103,7 @@ enum fs_status api_change(struct api *api, const struct api_right *right,
 {
     struct request context = {api, request};
     const struct api_passing passing = {.region = request->region,
-.needs_own_lock = api_has_domains(api),
+                                        .needs_own_lock = api_has_domains(api),
                                         .subject = request->subject,
                                         .body = request->body,
                                         .send = send_request,

@@ -88,7 +88,8 @@ struct api_passing {
     enum fs_status (*send)(void *context, struct api_reply *reply, struct err *err);
     void *context;
     bool is_nats; /* subject and body are a NATS request; a limited permit allows no other kind */
-    bool needs_own_lock; /* it changes a JetStream domain, so the lock of that region must be held */
+    bool
+        needs_own_lock; /* it changes a JetStream domain, so the lock of that region must be held */
 };
 
 /* The gate: api_change() for any transport. Returns as api_change(). */

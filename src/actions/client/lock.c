@@ -170,8 +170,8 @@ static bool may_take(const struct lock *lock, const struct lock_view *view)
 {
     bool is_ours = strcmp(view->run, lock->run) == 0 && strcmp(view->host, lock->host) == 0;
     int64_t needed_ns = view->age_ns > ABANDONED_NS ? ABANDONED_WATCH_NS : LOCK_SILENCE_NS;
-    bool is_still =
-        lock->seen_ns != 0 && view->revision == lock->seen_revision && clock_boot_ns() - lock->seen_ns >= needed_ns;
+    bool is_still = lock->seen_ns != 0 && view->revision == lock->seen_revision &&
+                    clock_boot_ns() - lock->seen_ns >= needed_ns;
     return !view->is_held || is_ours || is_still;
 }
 
@@ -278,7 +278,9 @@ enum fs_status lock_take(struct lock **out, const struct lock_options *options, 
         return err_set(err, ST_NO_MEMORY, "lock: out of memory");
     }
     (void)snprintf(lock->holding, sizeof(lock->holding), "%016" PRIx64, random);
-    enum fs_status status = api_has_domains(options->api) ? lock_set_take(lock, options, err) : lock_acquire(lock, options->permit, err);
+    enum fs_status status = api_has_domains(options->api)
+                                ? lock_set_take(lock, options, err)
+                                : lock_acquire(lock, options->permit, err);
     if (status == ST_OK && lock->set == NULL) {
         status = thread_start(&lock->thread, run_heartbeat, lock, err);
         lock->has_thread = status == ST_OK;
@@ -366,7 +368,8 @@ static enum fs_status check_followed(struct lock *lock, struct err *err)
     /* A domain that was dead during the run still has an earlier run's value. Run ids sort by time. */
     bool is_earlier = api_has_domains(lock->api) && lock->confirmed_ns == 0 && !view.is_held &&
                       strcmp(view.run, lock->run) < 0;
-    if (view.epoch != lock->epoch && !is_own && !is_earlier && (was_away || !leaves_fences(view.run))) {
+    if (view.epoch != lock->epoch && !is_own && !is_earlier &&
+        (was_away || !leaves_fences(view.run))) {
         return err_set(err, ST_REFUSED, "the lock was taken by %s on %s, run %s", view.operator_,
                        view.host, view.run);
     }

@@ -31,11 +31,12 @@ struct lock {
     int64_t changed_ns;            /* if followed: when the revision last changed */
     int64_t confirmed_ns;          /* when the last successful write, or read if followed, began */
     char lost[ERR_TEXT_BYTES / 2]; /* why the lock was lost; "" while it is ours */
-    int retries;           /* of a write that takes it */
-    uint64_t seen_revision; /* of another holder, unchanged since seen_ns */
+    int retries;                   /* of a write that takes it */
+    uint64_t seen_revision;        /* of another holder, unchanged since seen_ns */
     int64_t seen_ns;
     struct lock_mark mark; /* written with each value */
-    struct lock_set *set;  /* across domains it has the regions' locks, and this one only the epoch */
+    struct lock_set
+        *set; /* across domains it has the regions' locks, and this one only the epoch */
 };
 
 /* lock_read() for the key with this subject. */

@@ -35,7 +35,7 @@ struct own_regions own_regions_all(struct api *api, const char *region)
 {
     struct own_regions all = {.names = {region}};
     for (size_t i = 0; api_has_domains(api) && i < api->pool->link_count; i++) {
- const struct api_link *link = &api->pool->links[i];
+        const struct api_link *link = &api->pool->links[i];
         if (has_own_streams(link) && all.count < OWN_REGIONS_MOST) {
             all.names[all.count++] = link->region;
         }

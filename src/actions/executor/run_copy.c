@@ -288,7 +288,7 @@ static void destroy(struct run_copy *copy)
 }
 
 static enum fs_status begin_one(struct run_copy **out, const struct run_copy_options *options,
-                              struct err *err)
+                                struct err *err)
 {
     pthread_condattr_t clock;
     struct run_copy *copy = calloc(1, sizeof(*copy));

@@ -37,11 +37,12 @@ static bool has_last_piece(struct run_source *source)
     struct strbuf own, last;
     strbuf_init(&own, alloc_heap());
     strbuf_init(&last, alloc_heap());
-    bool is_so = name_subject(source, subject) &&
-                 (api_has_domains(source->api) || access(source->path, F_OK) == 0) &&
-                 journal_stream_newest(source->api, &source->region, subject, &last, NULL) == ST_OK &&
-                 file_read(source->path, FILE_ANY, BYTES_MOST, &own, NULL) == ST_OK &&
-                 last.length > 0 && memmem(own.text, own.length, last.text, last.length) != NULL;
+    bool is_so =
+        name_subject(source, subject) &&
+        (api_has_domains(source->api) || access(source->path, F_OK) == 0) &&
+        journal_stream_newest(source->api, &source->region, subject, &last, NULL) == ST_OK &&
+        file_read(source->path, FILE_ANY, BYTES_MOST, &own, NULL) == ST_OK && last.length > 0 &&
+        memmem(own.text, own.length, last.text, last.length) != NULL;
     strbuf_destroy(&own);
     strbuf_destroy(&last);
     return is_so;

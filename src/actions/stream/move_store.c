@@ -160,7 +160,8 @@ static void put_summary(const struct writer *writer, struct json_span moves, str
     json_close(&out, '}');
 }
 
-static enum fs_status write_copy(const struct writer *writer, struct json_span moves, struct err *err)
+static enum fs_status write_copy(const struct writer *writer, struct json_span moves,
+                                 struct err *err)
 {
     struct strbuf value;
     enum fs_status status = ST_OK;

@@ -598,7 +598,10 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
     }
     add_custom(&summary);
     bool is_takeover = plan->is_across_domains && !plan->is_virtual && plan->verb == VERB_FAILOVER;
-    strbuf_put(&summary.text, is_takeover ? "not possible after the first promotion; a failback moves the writes back" : verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
+    strbuf_put(&summary.text,
+               is_takeover
+                   ? "not possible after the first promotion; a failback moves the writes back"
+                   : verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
     end_row(&summary, SUMMARY_FACT, SEV_INFO, "Undo");
     add_guards(&summary, report);
     add_phases(&summary);

@@ -71,7 +71,8 @@ def fail_over_applications(farshore, _stop_at, **layout):
         site.lose("east")
         plan = site.plan("failover")
         kinds = {step["id"].partition(".")[0] for step in plan["steps"]}
-        check("the plan fences and deletes no origin", not kinds & {"fence", "erase", "remove"} and "delete-origins" not in plan["confirm"], plan)
+        check("the plan fences and deletes no origin",
+              not kinds & {"fence", "erase", "remove"} and "delete-origins" not in plan["confirm"], plan)
         site.finish("failover")
         site.point_clients("west")
         later = site.start_apps("b")
@@ -83,9 +84,11 @@ def fail_over_applications(farshore, _stop_at, **layout):
         check("the consumer keeps its deliver policy", site.ask("CONSUMER.INFO.ORDERS.worker")["config"]["deliver_policy"] == "all")
         record = record_of(site, "ORDERS")
         check("the promotion is recorded", (record["from"], record["origin"], record["seq"]) == ("east", "ORDERS", boundary), record)
-        check("a second failover is refused", retry("a refusal", lambda: "already failed over" in (site.json("plan", "failover").get("lack") or "")))
+        check("a second failover is refused",
+              retry("a refusal", lambda: "already failed over" in (site.json("plan", "failover").get("lack") or "")))
         site.bring_back("east")
-        check("the watchdog fences the returned origins", retry("the fences", lambda: all(is_fenced(site, name) for name in site.origins), 20))
+        check("the watchdog fences the returned origins",
+              retry("the fences", lambda: all(is_fenced(site, name) for name in site.origins), 20))
         set_subjects(site, "ORDERS", "east")
         check("it fences again what an application has unfenced", retry("the fence", lambda: is_fenced(site, "ORDERS"), 10))
 
@@ -95,7 +98,8 @@ def prepare_queues(site):
     site.add_consumer("ORDERS", "late", deliver_policy="new")
     for subject, bodies in (("mail.idle", [7]), ("mail.red", [1, 2, 3]), ("mail.blue", [4]), ("mail.navy", [5]), ("news.x", [1, 2, 3])):
         site.publish(subject, bodies, "east")
-    retry("the mirrors", lambda: site.info("MAIL" + site.suffix)["state"]["last_seq"] == 6 and site.info("NEWS" + site.suffix)["state"]["last_seq"] == 3)
+    retry("the mirrors",
+          lambda: site.info("MAIL" + site.suffix)["state"]["last_seq"] == 6 and site.info("NEWS" + site.suffix)["state"]["last_seq"] == 3)
     for stream, consumer, count in (("MAIL", "red", 2), ("MAIL", "blue", 1), ("NEWS", "reader", 2)):
         take(site, stream, consumer, count, "east")
     site.wait_until_observed("late", '"ack_seq":2', '"ack_seq":3', '"ack_seq":5')
@@ -122,7 +126,8 @@ def kill_runs(farshore, stop_at, **layout):
     with open_queues(farshore, **layout) as site:
         prepare_queues(site)
         site.lose("east")
-        steps = ["rename.MAIL"] * bool(site.suffix) + ["unmirror.MAIL", "purge.MAIL.blue", "consumer.MAIL.red", "promote.MAIL", "interest.NEWS"]
+        steps = ["rename.MAIL"] * bool(site.suffix) + ["unmirror.MAIL", "purge.MAIL.blue", "consumer.MAIL.red", "promote.MAIL",
+                                                       "interest.NEWS"]
         for step in steps:
             env = state_folder(site, step)
             killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}"', "FS_STOP_WHERE": "before"}
@@ -155,7 +160,8 @@ def fit_settings(farshore, _stop_at):
         site.lose("east")
         site.finish("failover")
         limits = {name: [config_of(site, name)[key] for key in ("max_bytes", "discard")] for name in origins}
-        check("the streams have their origins' limits", limits == {"TASKS": [-1, "new"], "FULL": [-1, "old"], "HUGE": [4 << 20, "old"]}, limits)
+        check("the streams have their origins' limits", limits == {"TASKS": [-1, "new"], "FULL": [-1, "old"], "HUGE": [4 << 20, "old"]},
+              limits)
         check("the work queue has only its open job", site.payloads("TASKS") == ["3"], site.payloads("TASKS"))
         check("the last possible consumer keeps its policy and its position",
               site.ask("CONSUMER.INFO.FULL.worker")["config"]["deliver_policy"] == "all" and take(site, "FULL", "worker", 1, "west") == [3])
@@ -204,7 +210,8 @@ def fence_either(farshore, _stop_at):
         site.ask("STREAM.UPDATE.ORDERS", {**config_of(site, "ORDERS", "east"), "subjects": ["_FENCED.ORDERS.>"]}, "east")
         site.finish("unfence", *west)
         time.sleep(2)
-        check("once the other side is fenced, it is unfenced for good", config_of(site, "ORDERS")["subjects"] == ORDERS["ORDERS"]["subjects"])
+        check("once the other side is fenced, it is unfenced for good",
+              config_of(site, "ORDERS")["subjects"] == ORDERS["ORDERS"]["subjects"])
 
 
 def fail_over_unobserved(farshore, _stop_at):
@@ -229,7 +236,8 @@ def create_empty(farshore, _stop_at):
         site.publish("bare.x", [3])
         check("the empty stream has its consumer, and accepts writes", take(site, "BARE", "bare_reader", 1, "west") == [3])
         site.bring_back("east")
-        check("its origin is fenced, with its messages", retry("the fence", lambda: is_fenced(site, "BARE"), 20) and site.payloads("BARE", "east") == ["1", "2"])
+        check("its origin is fenced, with its messages",
+              retry("the fence", lambda: is_fenced(site, "BARE"), 20) and site.payloads("BARE", "east") == ["1", "2"])
 
 
 PARTS = {

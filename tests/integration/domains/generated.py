@@ -104,7 +104,8 @@ class DomainTrial(matrix.Trial):
                 if not any(earlier < seq and message[0] == messages[seq][0] for earlier, message in known.items()):
                     self.lab.attempt(connection, "STREAM.PURGE." + case.name, {"filter": messages[seq][0], "seq": seq + 1})
 
-        self.lab.each("east", purge_revived, [case for case in self.cases if case.name in returned and not self.announced.is_left_out(case.name)])
+        self.lab.each("east", purge_revived,
+                      [case for case in self.cases if case.name in returned and not self.announced.is_left_out(case.name)])
 
 
 if __name__ == "__main__":
