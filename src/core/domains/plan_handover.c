@@ -85,8 +85,8 @@ static const char *find_obstacle(const struct plan_ctx *ctx, const struct plan_s
     }
     if (json_u64(json_span_text(raws->copy), "consumer_limits.max_ack_pending") > 0) {
         return JOIN(ctx->plan, "the consumer_limits of ", stream->mirror, " in ", ctx->plan->to,
-                    " set max_ack_pending, so the servers would leave its mirror empty: first "
-                    "remove that limit");
+                    " set max_ack_pending, so the servers would leave its mirror empty: ",
+                    "first remove that limit");
     }
     return (verb_has(verb, VERB_DEMOTES) ? obstacle_of_return : obstacle_of_switchover)(ctx, stream,
                                                                                         raws);

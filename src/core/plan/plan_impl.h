@@ -211,7 +211,7 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
                       const struct plan_value *had, const char *readers);
 /* Build the config of a promoted mirror, and the config that makes a stream a mirror of `of`. */
 const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                 const char *subjects, const struct plan_raws *raws);
+                                 const char *subjects, const struct plan_raws *sampled);
 const char *plan_mirror_config(struct plan *plan, const char *raw, const char *of);
 void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_proof(struct plan_ctx *ctx, const struct plan_stream *stream);

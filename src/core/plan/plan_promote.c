@@ -85,7 +85,7 @@ const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream 
     struct plan_raws settled = *sampled;
     const struct plan_raws *raws = &settled;
     if (plan->is_across_domains && text_equal(stream->successor, stream->origin) &&
-        sampled->own != NULL && sampled->copy != NULL) {
+        sampled->own != NULL) {
         settled.copy = with_settings(plan, sampled->copy, sampled->own);
     }
     struct edit edits[4 + PLAN_PRIMARY_MEMBERS] = {{"mirror", NULL},
