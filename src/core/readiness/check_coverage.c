@@ -172,8 +172,8 @@ static void check_coverage(struct ready_ctx *ctx)
         uint32_t lacking = ctx->is_across_domains ? judge_local_mirrors(ctx) : 0;
         report_primary(ctx, &all);
         if (lacking > 0) {
-            ADD_REMEDY(ctx, "create each mirror that is left out in ", ctx->standby,
-                       " too, with the same configuration");
+            ADD_REMEDY(ctx, "give ", ctx->standby,
+                       " the mirrors that are left out, with the same names and configuration");
         }
     }
     uint32_t count = ctx->primary != NULL ? judge_outside_primary(ctx) : 0;
