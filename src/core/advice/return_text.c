@@ -230,8 +230,7 @@ static void put_domain_procedure(const struct return_view *view, struct strbuf *
         " starts with its old subjects,\nand accepts writes on them until it is fenced.\n\n",
         "1. Keep clients, DNS and load balancers away from ", view->region,
         ", also the clients that run there.\n",
-        "2. Make sure that the failover's fence watchdog runs, or start one with `farshore "
-        "keep`.\n",
+        "2. Make sure that the failover's fence watchdog runs. `farshore keep` starts one.\n",
         "3. Start all servers, in any order. A stream can be fenced only once it has a leader.\n",
         "4. Run this command again until each server shows the fence. Without a watchdog, run\n",
         "   `farshore plan fence --from ", view->region, "`.\n",

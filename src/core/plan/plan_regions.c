@@ -106,8 +106,7 @@ static const char *refusal_across_domains(const struct plan_request *request)
     static const char *const refusals[VERBS] = {
         [VERB_RESCUE] = "across JetStream domains there is nothing to rescue: each region has its "
                         "own meta quorum",
-        [VERB_REOPEN] = "across JetStream domains there is no fence window to reopen: a failover "
-                        "fences nothing",
+        [VERB_REOPEN] = "across JetStream domains a failover opens no fence window to reopen",
         [VERB_RECLAIM] =
             "across JetStream domains there is no name to reclaim: a failover deletes no origin",
         [VERB_RETIRE] = "across JetStream domains there is nothing to retire: no meta group counts "
