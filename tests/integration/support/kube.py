@@ -71,7 +71,19 @@ CUSTOM = {
     "VirtualService": ("networking.istio.io", "v1", "virtualservices", True, True),
     "Stream": ("jetstream.nats.io", "v1beta2", "streams", True, True),
 }
-KINDS = {**BUILT_IN, **CUSTOM}
+# Kinds that tests use only with the operator's own CRDs (kube_operators.py), so install_crds() leaves them out.
+WITH_OWN_CRDS = {
+    "AppProject": ("argoproj.io", "v1alpha1", "appprojects", True, False),
+    "Rollout": ("argoproj.io", "v1alpha1", "rollouts", True, True),
+    "ScaledObject": ("keda.sh", "v1alpha1", "scaledobjects", True, True),
+    "ExternalMetricValue": ("external.metrics.k8s.io", "v1beta1", "requests", True, False),
+    "GitRepository": ("source.toolkit.fluxcd.io", "v1", "gitrepositories", True, True),
+    "Kustomization": ("kustomize.toolkit.fluxcd.io", "v1", "kustomizations", True, True),
+    "Consumer": ("jetstream.nats.io", "v1beta2", "consumers", True, True),
+    "KeyValue": ("jetstream.nats.io", "v1beta2", "keyvalues", True, True),
+    "ObjectStore": ("jetstream.nats.io", "v1beta2", "objectstores", True, True),
+}
+KINDS = {**WITH_OWN_CRDS, **BUILT_IN, **CUSTOM}
 OPERATOR_GROUPS = ("velero.io", "argoproj.io", "external-secrets.io", "networking.istio.io")
 
 READ_RULES = [{"apiGroups": [""], "resources": ["nodes", "namespaces"], "verbs": ["get", "list", "watch"]},

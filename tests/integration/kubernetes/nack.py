@@ -1,0 +1,129 @@
+"""Moves that keep the streams' names, while the real NACK controller enforces their placement in the primary.
+
+Usage: nack.py FARSHORE
+
+FARSHORE_NACK is a folder with the program `nack` and its `crds.yaml`; see docs/LAB-OPERATORS.md.
+Both clusters have NACK's Deployment, and one of them has its objects.
+"""
+import os
+import pathlib
+
+import kube_operators
+from kube_operators import PERIOD_S, PRIMARY, REGIONS, STANDBY, Operator, Site, is_ready, pod_spec
+from ledger import Wire
+
+NAMESPACE, DEPLOYMENT = "nats", "nack"
+FINALIZER = "lab.test/process"
+PLACED = {"replicas": 3, "storage": "file", "placement": {"cluster": PRIMARY}}
+OBJECTS = {"Stream": {"name": "ORDERS", "subjects": ["orders.>"], **PLACED},
+           "Consumer": {"streamName": "ORDERS", "durableName": "billing", "ackPolicy": "explicit"},
+           "KeyValue": {"bucket": "PRICES", "history": 1, **PLACED},
+           "ObjectStore": {"bucket": "INVOICES", **PLACED}}
+SUBJECTS = {"ORDERS": "orders.%d", "KV_PRICES": "$KV.PRICES.item-%d", "OBJ_INVOICES": "$O.INVOICES.C.chunk-%d"}
+
+
+def nack_folder() -> pathlib.Path:
+    if not os.environ.get("FARSHORE_NACK"):
+        kube_operators.skip("no NACK: FARSHORE_NACK is empty; see docs/LAB-OPERATORS.md")
+    return pathlib.Path(os.environ["FARSHORE_NACK"])
+
+
+def follow_pods(site: Site, region: str, nack: Operator) -> None:
+    """NACK runs while its Deployment has a pod. A finalizer keeps a deleted pod until the process has exited."""
+    cluster = site.clusters[region]
+    code, pods = cluster.request("GET", f"/api/v1/namespaces/{NAMESPACE}/pods")
+    pods = pods["items"] if code == 200 else []  # a dead region has none
+    deleted = [pod["metadata"]["name"] for pod in pods if "deletionTimestamp" in pod["metadata"]]
+    if len(pods) == len(deleted):
+        nack.stop()
+    elif not nack.process:
+        nack.start()
+    for name in deleted:
+        cluster.patch("Pod", NAMESPACE, name, {"metadata": {"finalizers": None}})
+
+
+def deploy_nack(site: Site, region: str) -> None:
+    site.install_crds(region, nack_folder())
+    spec = pod_spec(DEPLOYMENT, 1)
+    spec["template"]["metadata"]["finalizers"] = [FINALIZER]
+    spec["template"]["spec"]["containers"][0]["image"] = "natsio/jetstream-controller:0.22.4"
+    site.clusters[region].put("Deployment", NAMESPACE, DEPLOYMENT, spec=spec)
+    urls = ",".join(f"nats://app:app@127.0.0.1:{site.lab.nodes[name]['client_port']}" for name in site.lab.names(region))  # the lab's login
+    nack = Operator(site, region, nack_folder() / "nack", "--control-loop", f"--sync-interval={PERIOD_S}s",
+                    "--health-probe-bind-address=0", "-s", urls)
+    site.repeat(lambda: follow_pods(site, region, nack))
+
+
+def streams(site: Site) -> dict[str, tuple]:
+    """Of each stream: the cluster of its leader, its placement, and its number of messages."""
+    infos = {name: site.ask(f"STREAM.INFO.{name}") for name in SUBJECTS}
+    return {name: (info["cluster"]["name"], info["config"].get("placement", {}).get("cluster"), info["state"]["messages"])
+            for name, info in infos.items()}
+
+
+def publish(site: Site, region: str, number: int) -> None:
+    """The message with this number goes to each stream."""
+    wire = Wire(site.port(region))
+    for name, subject in SUBJECTS.items():
+        ack = wire.request(subject % number, wait_s=10) or {}
+        site.say.check((ack.get("stream"), ack.get("seq")) == (name, number), f"{name} stores message {number}: {ack}")
+    wire.close()
+
+
+def set_up(site: Site, home: str) -> None:
+    for region in REGIONS:
+        deploy_nack(site, region)
+    cluster = site.clusters[home]
+    for kind, spec in OBJECTS.items():
+        cluster.put(kind, NAMESPACE, kind.lower(), spec=spec)
+        site.say.wait(f"NACK has created the {kind}", lambda kind=kind: is_ready(cluster.get(kind, NAMESPACE, kind.lower())), 90)
+    publish(site, PRIMARY, 1)
+    for name in SUBJECTS:
+        origin = site.ask(f"STREAM.INFO.{name}")["config"]
+        mirror = {**origin, "name": f"{name}_MIRROR", "subjects": [], "mirror": {"name": name}, "placement": {"cluster": STANDBY},
+                  "duplicate_window": 0}
+        reply = site.ask(f"STREAM.CREATE.{name}_MIRROR", mirror, wait_s=20)
+        site.say.check("config" in reply, f"{name} has a mirror {reply.get('error', '')}")
+    site.say.wait("the mirrors have the message", lambda: all(
+        site.ask(f"STREAM.INFO.{name}_MIRROR")["state"]["messages"] == 1 for name in SUBJECTS), 60)
+    site.configure(namespaces=["shop", NAMESPACE])
+    site.ask("STREAM.UPDATE.ORDERS", {**site.ask("STREAM.INFO.ORDERS")["config"], "subjects": ["other.>"]})
+    site.say.wait("NACK undoes a manual change", lambda: site.owner("orders.1") == "ORDERS", 60)
+
+
+def check_streams(site: Site, region: str, messages: int) -> None:
+    expected = dict.fromkeys(SUBJECTS, (region, region, messages))
+    site.say.wait(f"the streams are in {region} with their messages", lambda: streams(site) == expected, 30)
+    site.check_stays("the streams", lambda: streams(site), expected)
+    consumer = site.ask("CONSUMER.INFO.ORDERS.billing")
+    site.say.check((consumer.get("cluster", {}).get("name"), consumer.get("num_pending")) == (region, messages),
+                   f"the consumer is in {region} with {messages} pending messages {consumer.get('error', '')}")
+
+
+def in_standby(site: Site) -> None:
+    """NACK survives the primary, and would create its streams again or move them back."""
+    set_up(site, STANDBY)
+    site.kill_primary()
+    site.run("failover", "--keep-names")
+    check_streams(site, STANDBY, 1)
+    publish(site, STANDBY, 2)
+    site.lab.fault("start", PRIMARY)
+    site.say.wait("the former primary is back", lambda: len(site.lab.meta_leaders()[1]) == len(site.lab.nodes) and
+                  site.clusters[PRIMARY].request("GET", "/readyz")[0] == 200, 120)
+    check_streams(site, STANDBY, 2)
+    site.run("failback")
+    check_streams(site, PRIMARY, 2)
+    publish(site, PRIMARY, 3)
+
+
+def in_primary(site: Site) -> None:
+    """In a switchover, the old region's NACK keeps running too."""
+    set_up(site, PRIMARY)
+    site.wait_observed()
+    site.run("switchover", "--keep-names")
+    check_streams(site, STANDBY, 1)
+    publish(site, STANDBY, 2)
+
+
+if __name__ == "__main__":
+    kube_operators.main([in_standby, in_primary], nack_folder)

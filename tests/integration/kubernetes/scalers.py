@@ -1,0 +1,121 @@
+"""Autoscalers, Argo Rollouts and unknown controllers in a failover.
+
+Usage: scalers.py FARSHORE STOP_AT
+
+The HorizontalPodAutoscaler controller is the real one. KEDA and Argo Rollouts are their real CRDs without a controller.
+"""
+import kube
+import kube_operators
+from kube_operators import IDLE, PERIOD_S, PLANNED, PRIMARY, REGIONS, STANDBY, Operator, Site, operator_folder, pod_spec
+
+ROLLOUT_REPLICAS = {PRIMARY: 3, STANDBY: 0}
+FLIP_IS_DONE = '"kind":"outcome","step":"flip.'
+
+
+def add_idle_metric(site: Site) -> None:
+    """A CRD serves the external metrics API: the standby has no requests."""
+    group, version, plural = kube.KINDS["ExternalMetricValue"][:3]
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    site.clusters[STANDBY].put("CustomResourceDefinition", None, f"{plural}.{group}",
+                               metadata={"annotations": {"api-approved.kubernetes.io": "unapproved, for tests"}},
+                               spec={"group": group, "scope": "Namespaced", "names": {"kind": "ExternalMetricValue", "plural": plural},
+                                     "versions": [{"name": version, "served": True, "storage": True, "schema": schema}]})
+    site.wait_for_crds(STANDBY)
+    site.clusters[STANDBY].put("ExternalMetricValue", "shop", "api", metricName=plural, timestamp=kube.timestamp(), value="0")
+
+
+def add_hpa(site: Site) -> None:
+    standby = site.clusters[STANDBY]
+    add_idle_metric(site)
+    metric = {"type": "External", "external": {"metric": {"name": "requests"}, "target": {"type": "AverageValue", "averageValue": "10"}}}
+    standby.put("HorizontalPodAutoscaler", "shop", "api",
+                spec={"scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "api"}, "minReplicas": 1,
+                      "maxReplicas": 10, "metrics": [metric]})
+    Operator(site, STANDBY, kube.program("kube-controller-manager"), f"--kubeconfig={site.kubeconfigs[STANDBY]}", "--leader-elect=false",
+             "--secure-port=0", "--controllers=horizontalpodautoscaling", f"--horizontal-pod-autoscaler-sync-period={PERIOD_S}s").start()
+    site.say.wait("the HPA reads its metric", lambda: any(
+        (row["type"], row["status"]) == ("ScalingActive", "True")
+        for row in standby.get("HorizontalPodAutoscaler", "shop", "api")["status"]["conditions"]), 60)
+
+
+def minimum(site: Site) -> int:
+    return site.clusters[STANDBY].get("HorizontalPodAutoscaler", "shop", "api")["spec"]["minReplicas"]
+
+
+def report_rollout_ready(cluster: kube.Client) -> None:
+    """The status that the Rollouts controller would write. Its observedGeneration is a string."""
+    rollout = cluster.get("Rollout", "shop", "checkout")
+    generation = str(rollout["metadata"]["generation"])
+    if rollout.get("status", {}).get("observedGeneration") != generation:
+        counts = dict.fromkeys(("replicas", "updatedReplicas", "readyReplicas", "availableReplicas", "HPAReplicas"),
+                               rollout["spec"]["replicas"])
+        cluster.set_status("Rollout", "shop", "checkout", {"observedGeneration": generation, "phase": "Healthy", **counts})
+
+
+def autoscalers(site: Site) -> None:
+    """The HPA and KEDA hold the planned replicas until `run unfreeze`, and a Rollout is scaled."""
+    standby = site.clusters[STANDBY]
+    for region in REGIONS:
+        site.install_crds(region, operator_folder("scalers"))
+        site.clusters[region].put("Rollout", "shop", "checkout",
+                                  spec={**pod_spec("checkout", ROLLOUT_REPLICAS[region]), "strategy": {"canary": {}}})
+        site.repeat(lambda region=region: report_rollout_ready(site.clusters[region]))
+    keda = standby.put("ScaledObject", "shop", "worker",  # without minReplicaCount, which then is 0
+                       spec={"scaleTargetRef": {"name": "worker"}, "triggers": [{"type": "nats-jetstream", "metadata": {}}]})["spec"]
+    add_hpa(site)
+    site.configure()
+    site.kill_primary()
+    with site.case("HPA"):
+        site.run("failover", "--no-keep-names")
+        site.check_serves(STANDBY)
+        site.say.check(minimum(site) == PLANNED["api"], "the HPA's minimum is the planned number")
+    with site.case("KEDA"):
+        count = standby.get("ScaledObject", "shop", "worker")["spec"].get("minReplicaCount")
+        site.say.check(count == PLANNED["worker"], f"the ScaledObject's minimum is the planned number: {count}")
+    with site.case("Rollout"):
+        count = standby.get("Rollout", "shop", "checkout")["spec"]["replicas"]
+        site.say.check(count == ROLLOUT_REPLICAS[PRIMARY], f"the Rollout has the planned replicas: {count}")
+    if not site.failures:
+        site.run("unfreeze")
+        site.say.check(minimum(site) == 1, "the HPA has its own minimum again")
+        site.say.check(standby.get("ScaledObject", "shop", "worker")["spec"] == keda, "the ScaledObject is as it was")
+        site.say.wait("the HPA scales the idle workload down", lambda: site.replicas(STANDBY)["api"] == 1 or
+                      standby.get("HorizontalPodAutoscaler", "shop", "api")["status"]["desiredReplicas"] == 1, 60)
+
+
+def hold_ends(site: Site) -> None:
+    """The HPA gets its minimum back by itself, and not before DNS has moved."""
+    add_hpa(site)
+    site.configure(autoscaler_hold="15s")
+    site.kill_primary()
+    run = site.start("failover", "--no-keep-names", stop=FLIP_IS_DONE, hold=True)
+    release = run.wait_until_held(300)
+    site.say.check(minimum(site) == PLANNED["api"], "at the flip, the HPA's minimum is the planned number")
+    release()
+    last = run.end(300)[1]
+    site.say.check(last["result"] == "DONE", f"the failover ends DONE: {last}")
+    site.say.wait("the HPA has its own minimum again", lambda: minimum(site) == 1, 60)
+
+
+def unknown_controller(site: Site) -> None:
+    site.say.check(site.check_item("controllers")["check"] == "CHECKED", "without an owner, `controllers` is checked")
+    owner = {"apiVersion": "example.com/v1", "kind": "Shop", "name": "shop", "uid": "1", "controller": True}
+    site.clusters[STANDBY].patch("Deployment", "shop", "web", {"metadata": {"ownerReferences": [owner]}})
+    item = site.check_item("controllers")
+    site.say.check(item["check"] == "NOT CHECKED" and item["result"] != "GO", f"with an unknown owner, it is not: {item}")
+
+
+def lowered_after_flip(site: Site) -> None:
+    site.kill_primary()
+    run = site.start("failover", "--no-keep-names", stop=FLIP_IS_DONE, hold=True)
+    release = run.wait_until_held(300)
+    site.say.check(site.replicas(STANDBY) == PLANNED, "at the flip, the standby has the planned replicas")
+    site.scale(STANDBY, "web", IDLE["web"])
+    release()
+    code, last = run.end(300)
+    site.say.check(code != 0 and last["result"] not in ("DONE", None), f"the failover does not end DONE: {last}")
+    site.say.check(site.dns_region() == STANDBY, "DNS has moved")
+
+
+if __name__ == "__main__":
+    kube_operators.main([autoscalers, hold_ends, unknown_controller, lowered_after_flip], lambda: operator_folder("scalers"))
