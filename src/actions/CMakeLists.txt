@@ -1,3 +1,3 @@
 fs_module(actions
     USES providers net core base
-    LIBS PkgConfig::CRYPTO Threads::Threads)
+    LIBS PkgConfig::CRYPTO PkgConfig::UTF8PROC Threads::Threads)

@@ -62,7 +62,7 @@ LIBRARIES = {
     "ncurses.h": {"ui"},
     "ncursesw/": {"ui"},
     "term.h": {"ui"},
-    "utf8proc.h": {"ui"},
+    "utf8proc.h": {"ui", "actions"},
     "zstd.h": {"record"},
 }
 

@@ -31,6 +31,18 @@ enum fs_status approval_find(struct api *api, const char *region, struct approva
  */
 void approval_sign(struct approval_decision *out, enum approval_state state, const char *user);
 
+/* Is the name among them? Case and the Unicode normalisation form are ignored. Thread: any. */
+bool approval_operators_have(const struct approval_operators *operators, const char *name);
+
+/*
+ * May this decision be made on the request? It needs a name and a reason, and an approval needs a name
+ * that is not among the run's operators.
+ *
+ * Returns  ST_OK; ST_REFUSED, and err says why.
+ */
+enum fs_status approval_check_decision(const struct approval_value *request,
+                                       const struct approval_decision *decision, struct err *err);
+
 /*
  * Store a decision on a request that approval_find() returned, and wait until the run acknowledges it.
  *

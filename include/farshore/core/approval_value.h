@@ -80,22 +80,10 @@ bool approval_is_same_request(const struct approval_value *a, const struct appro
 void approval_phrase(const struct approval_value *request, enum approval_state decision,
                      char out[APPROVAL_PHRASE_BYTES]);
 
-/*
- * May this decision be made on the request? It needs a name and a reason, and an approval needs a name
- * that is not among the run's operators.
- *
- * Returns  ST_OK; ST_REFUSED, and err says why.
- */
-enum fs_status approval_check_decision(const struct approval_value *request,
-                                       const struct approval_decision *decision, struct err *err);
-
 /* Append "approved by bob on bastion-2: REASON". */
 void approval_put_decision(const struct approval_decision *decision, struct strbuf *out);
 
-/* Add a clean name unless it is NULL, empty or there already. A full list gives up its last name. */
+/* Add a clean name unless it is NULL or empty. A full list gives up its last name. */
 void approval_operators_add(struct approval_operators *operators, const char *name);
-
-/* Is the name among them? ASCII case is ignored. */
-bool approval_operators_have(const struct approval_operators *operators, const char *name);
 
 #endif

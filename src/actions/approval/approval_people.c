@@ -9,13 +9,18 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <utf8proc.h>
+
 #include "approval_impl.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 
-#define OPERATORS_VALUE "operators" /* in the journal */
+#define OPERATORS_VALUE "operators"           /* in the journal */
+#define FOLDED_MOST (6 * APPROVAL_NAME_BYTES) /* 3 bytes can decompose into 18 code points */
+#define DOTLESS_I 0x131
+#define DOT_ABOVE 0x307
 
 /* Most specific first. */
 static const char *const name_variables[] = {"FARSHORE_OPERATOR", "SUDO_USER"};
@@ -48,6 +53,74 @@ void approval_sign(struct approval_decision *out, enum approval_state state, con
     (void)clean_name(host, out->host);
 }
 
+/*
+ * NFKC_Casefold, with the Turkish dotless and dotted i folded to i: their capitals depend on the language.
+ * Returns the number of code points, or -1 if the name is not UTF-8.
+ */
+static ptrdiff_t fold_name(const char *name, utf8proc_int32_t out[FOLDED_MOST])
+{
+    ptrdiff_t count = utf8proc_decompose((const utf8proc_uint8_t *)name, 0, out, FOLDED_MOST,
+                                         UTF8PROC_NULLTERM | UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT |
+                                             UTF8PROC_CASEFOLD | UTF8PROC_IGNORE);
+    ptrdiff_t kept = 0;
+    if (count < 0 || count > FOLDED_MOST) {
+        return -1;
+    }
+    for (ptrdiff_t i = 0; i < count; i++) {
+        if (out[i] != DOT_ABOVE || kept == 0 || out[kept - 1] != 'i') {
+            out[kept++] = out[i] == DOTLESS_I ? 'i' : out[i];
+        }
+    }
+    return kept;
+}
+
+bool approval_operators_have(const struct approval_operators *operators, const char *name)
+{
+    char stored[APPROVAL_NAME_BYTES];
+    utf8proc_int32_t wanted[FOLDED_MOST], other[FOLDED_MOST];
+    text_copy(stored, sizeof(stored), name);
+    ptrdiff_t count = fold_name(stored, wanted);
+    for (size_t i = 0; i < operators->count; i++) {
+        if (strcmp(operators->names[i], stored) == 0 ||
+            (count >= 0 && fold_name(operators->names[i], other) == count &&
+             memcmp(wanted, other, (size_t)count * sizeof(wanted[0])) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_blank(const char *text)
+{
+    return text[strspn(text, " ")] == '\0';
+}
+
+enum fs_status approval_check_decision(const struct approval_value *request,
+                                       const struct approval_decision *decision, struct err *err)
+{
+    if (decision->state == APPROVAL_WAITING || decision->state == APPROVAL_CLOSED) {
+        return err_set(err, ST_REFUSED, "a decision must approve, reject or override");
+    }
+    if (is_blank(decision->by)) {
+        return err_set(err, ST_REFUSED,
+                       "the user's name is unknown: set FARSHORE_OPERATOR to your name");
+    }
+    if (decision->state == APPROVAL_APPROVED &&
+        approval_operators_have(&request->operators, decision->by)) {
+        return err_set(err, ST_REFUSED, "%s started or resumed this run, and cannot approve it",
+                       decision->by);
+    }
+    return is_blank(decision->reason) ? err_set(err, ST_REFUSED, "a decision needs a reason")
+                                      : ST_OK;
+}
+
+static void add_operator(struct approval_operators *operators, const char *name)
+{
+    if (!approval_operators_have(operators, name)) {
+        approval_operators_add(operators, name);
+    }
+}
+
 void approval_list_operators(const struct run_options *options, const struct journal_step *step,
                              struct approval_operators *out)
 {
@@ -57,12 +130,12 @@ void approval_list_operators(const struct run_options *options, const struct jou
         struct json_list list = json_list(json_span_text(step->values[i].json), "");
         while (strcmp(step->values[i].name, OPERATORS_VALUE) == 0 && json_list_string(&list)) {
             (void)json_get_text(list.item, "", name, sizeof(name));
-            approval_operators_add(out, name);
+            add_operator(out, name);
         }
     }
     for (size_t i = 0; i <= NAME_VARIABLES; i++) {
         if (clean_name(i < NAME_VARIABLES ? getenv(name_variables[i]) : options->operator_, name)) {
-            approval_operators_add(out, name);
+            add_operator(out, name);
         }
     }
 }

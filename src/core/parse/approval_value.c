@@ -1,7 +1,7 @@
 /*
- * approval_value.c - read and write an approval request, and decide who may answer it.
+ * approval_value.c - read and write an approval request.
  *
- * See: include/farshore/core/approval_value.h; tests/fuzz/fuzz_core_approval.c
+ * See: include/farshore/core/approval_value.h; tests/fuzz/fuzz_actions_approval.c
  */
 #include "farshore/core/approval_value.h"
 
@@ -25,35 +25,9 @@ const struct name_table names_approval_state = {state_words, ARRAY_COUNT(state_w
 
 /* ---- operators ---- */
 
-static int fold_case(char c)
-{
-    return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
-}
-
-static bool is_same_name(const char *a, const char *b)
-{
-    while (*a != '\0' && fold_case(*a) == fold_case(*b)) {
-        a++;
-        b++;
-    }
-    return *a == '\0' && *b == '\0';
-}
-
-bool approval_operators_have(const struct approval_operators *operators, const char *name)
-{
-    char stored[APPROVAL_NAME_BYTES];
-    text_copy(stored, sizeof(stored), name);
-    for (size_t i = 0; i < operators->count; i++) {
-        if (is_same_name(operators->names[i], stored)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void approval_operators_add(struct approval_operators *operators, const char *name)
 {
-    if (name == NULL || name[0] == '\0' || approval_operators_have(operators, name)) {
+    if (name == NULL || name[0] == '\0') {
         return;
     }
     operators->count += operators->count < APPROVAL_OPERATORS_MOST ? 1 : 0;
@@ -214,40 +188,6 @@ void approval_phrase(const struct approval_value *request, enum approval_state d
     line_add(out, APPROVAL_PHRASE_BYTES, request->step + step_class_of(request->step).object_at);
     line_add(out, APPROVAL_PHRASE_BYTES, " ");
     line_add(out, APPROVAL_PHRASE_BYTES, code);
-}
-
-static bool is_blank(const char *text)
-{
-    while (*text == ' ') {
-        text++;
-    }
-    return *text == '\0';
-}
-
-static enum fs_status refuse(struct err *err, const char *name, const char *rest)
-{
-    if (err != NULL && err->status == ST_OK) {
-        err->status = ST_REFUSED;
-        line_set(err->text, sizeof(err->text), name);
-        line_add(err->text, sizeof(err->text), rest);
-    }
-    return ST_REFUSED;
-}
-
-enum fs_status approval_check_decision(const struct approval_value *request,
-                                       const struct approval_decision *decision, struct err *err)
-{
-    if (decision->state == APPROVAL_WAITING || decision->state == APPROVAL_CLOSED) {
-        return refuse(err, "", "a decision must approve, reject or override");
-    }
-    if (is_blank(decision->by)) {
-        return refuse(err, "", "the user's name is unknown: set FARSHORE_OPERATOR to your name");
-    }
-    if (decision->state == APPROVAL_APPROVED &&
-        approval_operators_have(&request->operators, decision->by)) {
-        return refuse(err, decision->by, " started or resumed this run, and cannot approve it");
-    }
-    return is_blank(decision->reason) ? refuse(err, "", "a decision needs a reason") : ST_OK;
 }
 
 void approval_put_decision(const struct approval_decision *decision, struct strbuf *out)

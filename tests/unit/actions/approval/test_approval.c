@@ -481,6 +481,24 @@ static void a_decision_needs_the_phrase_another_person_and_the_same_request(void
     assert_int_equal(world.writes, 1);
 }
 
+static void the_operator_is_recognised_in_any_case_of_any_script(void **state)
+{
+    static const char *const names[][2] = {
+        {"Zoë", "ZOË"},        {"Zoë", "Zoe\u0308"}, {"Ольга", "ОЛЬГА"}, {"Νίκος", "ΝΊΚΟΣ"},
+        {"Strauß", "STRAUSS"}, {"Işık", "IŞIK"},     {"Ali", "ALİ"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        struct approval_value request = store_request();
+        approval_operators_add(&request.operators, names[i][0]);
+        store(&request);
+        if (send_as(&request, names[i][1], "approve db 7c21") != ST_REFUSED) {
+            fail_msg("%s approved the run of %s", names[i][1], names[i][0]);
+        }
+        world.on_pause = acknowledge;
+        assert_int_equal(send_as(&request, "Zoe", "approve db 7c21"), ST_OK);
+    }
+}
+
 static void success_is_reported_only_when_the_run_acknowledges(void **state)
 {
     struct approval_value request = store_request();
@@ -549,6 +567,7 @@ int main(void)
         TEST(lagging_replicas_and_lost_acknowledgements_are_survived),
         TEST(a_stop_or_a_lost_lock_ends_the_wait),
         TEST(a_decision_needs_the_phrase_another_person_and_the_same_request),
+        TEST(the_operator_is_recognised_in_any_case_of_any_script),
         TEST(success_is_reported_only_when_the_run_acknowledges),
         TEST(only_the_request_of_a_living_run_is_found),
         TEST(the_most_specific_name_signs),

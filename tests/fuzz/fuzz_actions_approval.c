@@ -1,14 +1,14 @@
 /*
- * fuzz_core_approval.c - the key `approval`, as another machine wrote it.
+ * fuzz_actions_approval.c - the key `approval`, as another machine wrote it.
  */
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
+#include "farshore/actions/approval.h"
 #include "farshore/base/alloc.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "farshore/core/approval_value.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
