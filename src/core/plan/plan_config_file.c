@@ -1,12 +1,15 @@
 /*
  * plan_config_file.c - parse a --stream-config file.
  *
- * Rules: the config is sent to the servers in a fence, so its tokens are copied byte for byte. Only the
- *        white space between them is dropped: a plan prints each request on one line.
+ * Rules: the config is sent to the servers in a fence, so its tokens are copied byte for byte. But a
+ *        plan prints each request on one line, so white space between tokens is dropped, and invisible
+ *        characters become \u escapes, which the server decodes to the same text.
  * See:   include/farshore/core/plan_origin.h; tests/unit/core/plan/test_plan_config_file.c
  */
 #include <string.h>
 
+#include "farshore/base/array.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_limit.h"
 #include "farshore/core/json_out.h"
@@ -22,19 +25,153 @@ static enum fs_status invalid(struct err *err, const char *text)
     return err_set(err, ST_INVALID, "%s", text);
 }
 
+static void put_escape(struct strbuf *out, uint32_t unit)
+{
+    strbuf_put(out, "\\u");
+    for (int shift = 12; shift >= 0; shift -= 4) {
+        strbuf_put_char(out, "0123456789abcdef"[(unit >> shift) & 0xf]);
+    }
+}
+
+/* Append one character of a string, and return its length. An invalid byte is copied. */
+static size_t put_character(struct strbuf *out, const char *text, size_t count)
+{
+    uint32_t point = 0;
+    size_t length = text_decode(text, count, &point);
+    if (length == 0 || text_is_clean(text, length)) {
+        length = length > 0 ? length : 1;
+        strbuf_put_bytes(out, text, length);
+    } else if (point > 0xffff) {
+        put_escape(out, 0xd800 + ((point - 0x10000) >> 10));
+        put_escape(out, 0xdc00 + (point & 0x3ff));
+    } else {
+        put_escape(out, point);
+    }
+    return length;
+}
+
 /* Append the JSON, which must be valid, without white space between tokens. */
 static void put_compact(struct strbuf *out, struct json_span json)
 {
     bool is_in_string = false, is_escaped = false;
-    for (size_t i = 0; i < json.length; i++) {
+    for (size_t i = 0; i < json.length;) {
         char c = json.text[i];
-        if (is_in_string || (c != ' ' && c != '\t' && c != '\n' && c != '\r')) {
-            strbuf_put_char(out, c);
-        }
+        bool is_space = !is_in_string && (c == ' ' || c == '\t' || c == '\n' || c == '\r');
+        i += is_space ? 1 : put_character(out, json.text + i, json.length - i);
         is_in_string = is_in_string != (c == '"' && !is_escaped);
         is_escaped = is_in_string && c == '\\' && !is_escaped;
     }
 }
+
+/* ---- the types of StreamConfig in nats-server's server/stream.go; other members pass unchecked ---- */
+
+enum member_type {
+    MEMBER_I32,
+    MEMBER_I64,
+    MEMBER_U64,
+    MEMBER_BOOL,
+    MEMBER_TEXT,
+    MEMBER_TEXTS,
+    MEMBER_TEXT_MAP,
+    MEMBER_OBJECT,
+    MEMBER_OBJECTS,
+};
+
+#define WHOLE ", without quotes, a decimal point or an exponent"
+
+/* A name has the same type at every depth. */
+static const struct {
+    const char *expected;
+    const char *const *names;
+} members[] = {
+    [MEMBER_I32] = {"a whole number of at most 32 bits" WHOLE, TEXT_PARTS("max_msg_size")},
+    [MEMBER_I64] = {"a whole number of at most 64 bits" WHOLE,
+                    TEXT_PARTS("max_consumers", "max_msgs", "max_bytes", "max_age",
+                               "max_msgs_per_subject", "num_replicas", "duplicate_window",
+                               "subject_delete_marker_ttl", "inactive_threshold",
+                               "max_ack_pending")},
+    [MEMBER_U64] = {"a whole number that is not negative" WHOLE,
+                    TEXT_PARTS("first_seq", "opt_start_seq")},
+    [MEMBER_BOOL] = {"true or false, without quotes",
+                     TEXT_PARTS("no_ack", "sealed", "deny_delete", "deny_purge",
+                                "allow_rollup_hdrs", "allow_direct", "mirror_direct",
+                                "discard_new_per_subject", "allow_msg_ttl", "allow_msg_counter",
+                                "allow_atomic", "allow_msg_schedules", "allow_batched",
+                                "headers_only")},
+    [MEMBER_TEXT] = {"a string", TEXT_PARTS("name", "description", "discard", "compression",
+                                            "persist_mode", "cluster", "src", "dest",
+                                            "filter_subject", "opt_start_time", "api", "deliver")},
+    [MEMBER_TEXTS] = {"a list of strings", TEXT_PARTS("tags")},
+    [MEMBER_TEXT_MAP] = {"an object of strings", TEXT_PARTS("metadata")},
+    [MEMBER_OBJECT] = {"an object", TEXT_PARTS("placement", "consumer_limits", "republish",
+                                               "subject_transform", "external")},
+    [MEMBER_OBJECTS] = {"a list of objects", TEXT_PARTS("sources", "subject_transforms")},
+};
+
+static bool is_integer(struct json_span value, enum member_type type)
+{
+    int64_t number = 0;
+    uint64_t count = 0;
+    if (type == MEMBER_U64) {
+        return number_parse_u64(value.text, value.length, &count);
+    }
+    return number_parse_i64(value.text, value.length, &number) &&
+           (type == MEMBER_I64 || (number >= INT32_MIN && number <= INT32_MAX));
+}
+
+static bool check_members(struct json_span object, struct err *err);
+
+/* The depth of the JSON bounds this recursion. */
+static bool has_type(struct json_span value, enum member_type type, struct err *err)
+{
+    struct json_reader in = json_reader(value);
+    enum json_token token = json_next(&in);
+    bool is_right = true;
+    if (token == JSON_NULL) { /* Go leaves the member at its default */
+        return true;
+    }
+    switch (type) {
+    case MEMBER_I32:
+    case MEMBER_I64:
+    case MEMBER_U64:
+        return is_integer(value, type);
+    case MEMBER_BOOL:
+        return token == JSON_TRUE || token == JSON_FALSE;
+    case MEMBER_TEXT:
+        return token == JSON_STRING;
+    case MEMBER_OBJECT:
+        return token == JSON_OBJECT && check_members(value, err);
+    case MEMBER_TEXT_MAP:
+        while (token == JSON_OBJECT && is_right && json_key(&in)) {
+            is_right = has_type(json_read_span(&in), MEMBER_TEXT, err);
+        }
+        return token == JSON_OBJECT && is_right;
+    case MEMBER_TEXTS:
+    case MEMBER_OBJECTS:
+        break;
+    }
+    for (struct json_list list = json_list(value, ""); is_right && json_list_next(&list);) {
+        is_right = has_type(list.item, type == MEMBER_TEXTS ? MEMBER_TEXT : MEMBER_OBJECT, err);
+    }
+    return token == JSON_ARRAY && is_right;
+}
+
+/* The server would reject the fence for a wrong type. err names the innermost member. */
+static bool check_members(struct json_span object, struct err *err)
+{
+    for (enum member_type type = 0; type < ARRAY_COUNT(members); type++) {
+        for (const char *const *name = members[type].names; *name != NULL; name++) {
+            struct json_span value = json_member(object, *name);
+            if (value.text != NULL && !has_type(value, type, err)) {
+                (void)err_set(err, ST_INVALID, "\"%s\" must be %s", *name, members[type].expected);
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* ---- the file ---- */
 
 /* False if the value is not a non-empty string that fits a name. */
 static bool put_name(struct strbuf *out, struct json_span value)
@@ -112,7 +249,10 @@ static enum fs_status take_parts(struct json_span file, struct plan_config_parts
         return invalid(err, why);
     }
     if (!text_is_clean(config.text, config.length)) {
-        return invalid(err, "the config contains control characters or invalid UTF-8");
+        return invalid(err, "the config is not UTF-8: save the file as UTF-8");
+    }
+    if (!check_members(config, err)) {
+        return ST_INVALID;
     }
     /* Without a leader, cluster.name is wrong: STREAM.LIST gives the meta leader's cluster. */
     if (!put_name(&out->cluster, json_get(config, "placement.cluster")) &&

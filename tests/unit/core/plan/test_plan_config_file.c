@@ -9,6 +9,8 @@
 
 #define REST "\"retention\":\"limits\",\"storage\":\"file\",\"num_replicas\":3"
 
+#define WITH(members) "{\"name\":\"A\",\"subjects\":[\"a\"]," REST "," members "}"
+
 static struct plan_config_parts parts;
 
 static int end(void **state)
@@ -60,6 +62,28 @@ static void a_bare_config_is_accepted(void **state)
     assert_int_equal(parts.cluster.length, 0);
 }
 
+/* The server decodes an escape to the same text, and a plan can print it. */
+static void invisible_characters_are_escaped(void **state)
+{
+    (void)state;
+    assert_int_equal(
+        parse(WITH("\"description\":\"é\u200c\u200d\\\\\xc2\x9b\x7f\U000e0067\""), NULL), ST_OK);
+    assert_string_equal(
+        parts.raw.text,
+        WITH("\"description\":\"é\\u200c\\u200d\\\\\\u009b\\u007f\\udb40\\udc67\""));
+}
+
+static void the_limits_of_each_type_and_null_are_accepted(void **state)
+{
+    static const char config[] =
+        WITH("\"first_seq\":18446744073709551615,\"max_msg_size\":2147483647,\"max_msgs\":-1,"
+             "\"max_age\":null,\"placement\":null,\"sources\":[{\"opt_start_seq\":0}],"
+             "\"metadata\":{\"max_age\":\"1.5\"}");
+    (void)state;
+    assert_int_equal(parse(config, NULL), ST_OK);
+    assert_string_equal(parts.raw.text, config);
+}
+
 static void anything_else_is_refused_with_a_reason(void **state)
 {
     static const char *const cases[][2] = {
@@ -73,7 +97,19 @@ static void anything_else_is_refused_with_a_reason(void **state)
         {"{\"name\":\"A\",\"subjects\":[\"a\",1]," REST "}", "subjects"},
         {"{\"name\":\"A\",\"subjects\":[\"_FENCED.A.>\"]," REST "}", "fenced"},
         {"{\"name\":\"A\",\"subjects\":[\"a\"]}", "the whole config"},
-        {"{\"name\":\"A\",\"subjects\":[\"a\xc2\x9b\"]," REST "}", "control characters"},
+        {WITH("\"description\":\"caf\xe9\""), "not UTF-8"},
+        {WITH("\"max_msgs\":-1.0"), "\"max_msgs\" must be a whole number"},
+        {WITH("\"max_bytes\":\"-1\""), "\"max_bytes\" must be a whole number"},
+        {WITH("\"max_age\":1e9"), "\"max_age\" must be a whole number"},
+        {WITH("\"max_age\":9223372036854775808"), "\"max_age\" must be a whole number"},
+        {WITH("\"max_msg_size\":2147483648"), "\"max_msg_size\" must be a whole number"},
+        {WITH("\"first_seq\":-1"), "\"first_seq\" must be a whole number"},
+        {WITH("\"consumer_limits\":{\"max_ack_pending\":1.5}"), "\"max_ack_pending\" must be"},
+        {WITH("\"sources\":[{\"name\":\"B\"},{\"opt_start_seq\":\"7\"}]"), "\"opt_start_seq\""},
+        {WITH("\"sealed\":\"false\""), "\"sealed\" must be true or false"},
+        {WITH("\"description\":7"), "\"description\" must be a string"},
+        {WITH("\"placement\":{\"tags\":\"ssd\"}"), "\"tags\" must be a list"},
+        {WITH("\"metadata\":{\"tier\":1}"), "\"metadata\" must be an object of strings"},
         {"{\"name\":\"A\",\"subjects\":[\"a\"],\"subjects\":[\"b\"]," REST "}", "duplicate key"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -104,6 +140,8 @@ int main(void)
         cmocka_unit_test(the_nesting_limit_is_named_only_beyond_it),
         cmocka_unit_test_teardown(stream_info_keeps_every_token, end),
         cmocka_unit_test_teardown(a_bare_config_is_accepted, end),
+        cmocka_unit_test_teardown(invisible_characters_are_escaped, end),
+        cmocka_unit_test_teardown(the_limits_of_each_type_and_null_are_accepted, end),
         cmocka_unit_test(anything_else_is_refused_with_a_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
