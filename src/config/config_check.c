@@ -604,6 +604,11 @@ static void check_webhook_lists(const struct config *config, const struct config
 static void check_webhooks(const struct config *config, struct config_problems *problems)
 {
     const struct config_webhook *rows = config->notifications.webhooks.rows;
+    if (config->notifications.webhooks.count > 0 && config->name == NULL) {
+        config_problem_add(problems, CONFIG_WARNING, rows[0].place,
+                           "webhooks are configured, but \"name\" is not, so the alerts' keys "
+                           "depend on the regions' URLs: give each deployment its own name");
+    }
     for (size_t i = 0; i < config->notifications.webhooks.count; i++) {
         const struct config_webhook *row = &rows[i];
         bool is_pagerduty = row->type == WEBHOOK_PAGERDUTY;

@@ -11,18 +11,24 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 
-/* The regions, the observer's contact, the runs, and the notice in flight. */
-_Static_assert(OUTBOX_CAPACITY > CONFIG_MAX_REGIONS + 3, "a full queue has an outdated notice");
+/* Two keys for each region, the observer's contact and the runs; and the notice in flight. */
+_Static_assert(OUTBOX_CAPACITY > 2 * (CONFIG_MAX_REGIONS + 2) + 1,
+               "a full queue has an outdated notice");
 
-static bool is_same_incident(const struct notice *a, const struct notice *b)
+static bool is_same_incident(const struct outbox *outbox, const struct notice *a,
+                             const struct notice *b)
 {
+    if (outbox->has_warning_keys &&
+        (a->severity == NOTICE_CRITICAL) != (b->severity == NOTICE_CRITICAL)) {
+        return false;
+    }
     return a->kind == b->kind && (a->kind == NOTICE_RUN || text_equal(a->subject, b->subject));
 }
 
 static bool is_outdated(const struct outbox *outbox, size_t index)
 {
     for (size_t i = index + 1; i < outbox->status.queued; i++) {
-        if (is_same_incident(&outbox->entries[index].notice, &outbox->entries[i].notice)) {
+        if (is_same_incident(outbox, &outbox->entries[index].notice, &outbox->entries[i].notice)) {
             return true;
         }
     }

@@ -34,6 +34,7 @@ struct outbox {
     struct outbox_status status;
     int64_t due_mono_ns; /* of the next attempt */
     int64_t backoff_ns;
+    bool has_warning_keys; /* critical notices and the others are separate incidents */
 };
 
 /*

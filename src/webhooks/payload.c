@@ -47,21 +47,66 @@ bool payload_is_wanted(const struct config_webhook *webhook, const struct notice
                                : notice->severity >= webhook->min_severity;
 }
 
+size_t payload_messages(const struct config_webhook *webhook, const struct notice *notice,
+                        struct notice out[PAYLOAD_MESSAGES_MOST])
+{
+    size_t count = 0;
+    if (!payload_is_wanted(webhook, notice)) {
+        return 0;
+    }
+    out[0] = out[1] = *notice;
+    if (webhook->type != WEBHOOK_PAGERDUTY || !notice->is_resolved) {
+        return 1;
+    }
+    if (notice->peak == NOTICE_CRITICAL || notice->may_be_open) {
+        out[count++].severity = NOTICE_CRITICAL;
+    }
+    if (webhook->min_severity < NOTICE_CRITICAL) {
+        out[count++].severity = NOTICE_WARNING;
+    }
+    return count;
+}
+
 /* ---- texts that all types share ---- */
 
+/* The hashes are added up, so that their order in the file does not matter. */
+uint64_t payload_deployment_id(const struct config *config)
+{
+    const struct config_region *regions = config->regions.rows;
+    const struct config_record *records = config->dns.records.rows;
+    uint64_t sum = 0;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        const char *const *urls = regions[i].nats.urls.rows;
+        uint64_t region = hash_text(HASH_SEED, regions[i].name);
+        sum += hash_finish(hash_text(region, regions[i].nats.context));
+        for (size_t k = 0; k < regions[i].nats.urls.count; k++) {
+            sum += hash_finish(hash_text(region, urls[k]));
+        }
+    }
+    for (size_t i = 0; i < config->dns.records.count; i++) {
+        sum += hash_finish(hash_text(HASH_SEED, records[i].name));
+    }
+    return config->has_name ? 0 : sum | 1;
+}
+
 /* "farshore/DEPLOYMENT/EVENT/SUBJECT". A name that is too long is cut, and its hash is added. */
-static void print_key(char out[KEY_BYTES], const struct notice_origin *origin,
-                      const struct notice *notice, const char *subject)
+static void print_key(char out[KEY_BYTES], enum webhook_type type, const char *deployment,
+                      uint64_t deployment_id, const struct notice *notice)
 {
     char name[NAME_SHOWN_BYTES];
     char hash[18] = "";
-    text_copy(name, sizeof(name), origin->deployment);
-    if (!text_equal(name, origin->deployment)) {
+    text_copy(name, sizeof(name), deployment_id != 0 ? "unnamed" : deployment);
+    if (deployment_id != 0 || !text_equal(name, deployment)) {
         (void)snprintf(hash, sizeof(hash), "-%016" PRIx64,
-                       hash_finish(hash_text(0, origin->deployment)));
+                       deployment_id != 0 ? deployment_id : hash_finish(hash_text(0, deployment)));
     }
-    (void)snprintf(out, KEY_BYTES, "farshore/%s%s/%.7s%s%.127s", name, hash, event_name(notice),
-                   subject[0] != '\0' ? "/" : "", subject);
+    /* The lock allows one run at a time, so all runs share one incident, and any run that is done resolves it. */
+    const char *subject =
+        type == WEBHOOK_PAGERDUTY && notice->kind == NOTICE_RUN ? "" : notice->subject;
+    bool is_warning = type == WEBHOOK_PAGERDUTY && notice->severity != NOTICE_CRITICAL &&
+                      notice->kind != NOTICE_TEST;
+    (void)snprintf(out, KEY_BYTES, "farshore/%s%s/%.7s%s%.127s%s", name, hash, event_name(notice),
+                   subject[0] != '\0' ? "/" : "", subject, is_warning ? "/warning" : "");
 }
 
 static void print_summary(char out[SUMMARY_BYTES], const struct notice_origin *origin,
@@ -103,12 +148,10 @@ static void put_facts(struct json_out *json, const struct notice_origin *origin,
 
 /* ---- the types ---- */
 
-static void put_generic(struct json_out *json, const struct notice_origin *origin,
+static void put_generic(struct json_out *json, const struct notice_origin *origin, const char *key,
                         const struct notice *notice)
 {
-    char key[KEY_BYTES];
     char summary[SUMMARY_BYTES];
-    print_key(key, origin, notice, notice->subject);
     print_summary(summary, origin, notice);
     json_int(json, "version", 1);
     json_text(json, "event", event_name(notice));
@@ -120,13 +163,10 @@ static void put_generic(struct json_out *json, const struct notice_origin *origi
     put_facts(json, origin, notice);
 }
 
-/* The lock allows one run at a time, so all runs share one incident, and any run that is done resolves it. */
 static void put_pagerduty(struct json_out *json, const struct notice_origin *origin,
-                          const struct notice *notice, const char *routing_key)
+                          const char *key, const struct notice *notice, const char *routing_key)
 {
-    char key[KEY_BYTES];
     char summary[SUMMARY_BYTES];
-    print_key(key, origin, notice, notice->kind == NOTICE_RUN ? "" : notice->subject);
     print_summary(summary, origin, notice);
     json_text(json, "routing_key", routing_key);
     json_text(json, "event_action", notice->is_resolved ? "resolve" : "trigger");
@@ -188,16 +228,14 @@ static void put_slack_section(struct json_out *json, const char *label, const ch
     json_close(json, '}');
 }
 
-static void put_slack(struct json_out *json, const struct notice_origin *origin,
+static void put_slack(struct json_out *json, const struct notice_origin *origin, const char *key,
                       const struct notice *notice)
 {
     static const char *const labels[] = {"[INFO] ", "[WARNING] ", "[CRITICAL] "};
     char summary[SUMMARY_BYTES];
     char footer[SUMMARY_BYTES];
-    char key[KEY_BYTES];
     char time[DURATION_TEXT_BYTES];
     print_summary(summary, origin, notice);
-    print_key(key, origin, notice, notice->subject);
     (void)time_print_iso(time, notice->at_ns);
     (void)snprintf(footer, sizeof(footer), "%s, observer on %s, %s", time, origin->host, key);
     put_slack_text(json, summary);
@@ -213,18 +251,21 @@ static void put_slack(struct json_out *json, const struct notice_origin *origin,
 }
 
 void payload_print(enum webhook_type type, const struct notice_origin *origin,
-                   const struct notice *notice, const char *routing_key, struct strbuf *out)
+                   uint64_t deployment_id, const struct notice *notice, const char *routing_key,
+                   struct strbuf *out)
 {
+    char key[KEY_BYTES];
+    print_key(key, type, origin->deployment, deployment_id, notice);
     struct json_out json = json_out_object(out);
     switch (type) {
     case WEBHOOK_JSON:
-        put_generic(&json, origin, notice);
+        put_generic(&json, origin, key, notice);
         break;
     case WEBHOOK_SLACK:
-        put_slack(&json, origin, notice);
+        put_slack(&json, origin, key, notice);
         break;
     case WEBHOOK_PAGERDUTY:
-        put_pagerduty(&json, origin, notice, routing_key);
+        put_pagerduty(&json, origin, key, notice, routing_key);
         break;
     }
     json_close(&json, '}');

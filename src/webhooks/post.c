@@ -33,6 +33,7 @@ struct post_target post_target_of(const struct config *config, const struct conf
     struct post_target target = {.webhook = webhook,
                                  .config_path = config->path,
                                  .origin = {config->name, "unknown"},
+                                 .deployment_id = payload_deployment_id(config),
                                  .cancel_fd = -1};
     char host[NOTICE_NAME_BYTES] = "";
     if (gethostname(host, sizeof(host) - 1) == 0 && host[0] != '\0') {
@@ -182,8 +183,8 @@ void post_notice(const struct post_target *target, const struct notice *notice,
     strbuf_init(&body, alloc_wiped());
     enum fs_status status = fetch_all(target, &secrets, &err);
     if (status == ST_OK) {
-        payload_print((enum webhook_type)target->webhook->type, &target->origin, notice,
-                      secrets.routing_key, &body);
+        payload_print((enum webhook_type)target->webhook->type, &target->origin,
+                      target->deployment_id, notice, secrets.routing_key, &body);
         status = body.has_failed ? err_set(&err, ST_NO_MEMORY, "out of memory")
                                  : send_body(target, &secrets, &body, out, &err);
     }

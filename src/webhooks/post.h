@@ -16,6 +16,7 @@ struct post_target {
     const struct config_webhook *webhook;
     const char *config_path; /* relative paths start from its folder; may be NULL */
     struct notice_origin origin;
+    uint64_t deployment_id;         /* payload_deployment_id() */
     const atomic_bool *is_stopping; /* set: abandon the request; may be NULL */
     int cancel_fd;                  /* readable: kill a command that prints a secret; -1 none */
 };

@@ -92,6 +92,7 @@ enum fs_status webhooks_open(struct webhooks **out, const struct config *config,
     for (size_t i = 0; i < count && status == ST_OK; i++) {
         struct sender *sender = &webhooks->senders[i];
         sender->webhooks = webhooks;
+        sender->outbox.has_warning_keys = rows[i].type == WEBHOOK_PAGERDUTY;
         sender->target = post_target_of(config, &rows[i]);
         sender->target.is_stopping = &webhooks->is_stopping;
         sender->target.cancel_fd = webhooks->cancel_fd;
@@ -110,8 +111,11 @@ void webhooks_put(struct webhooks *webhooks, const struct notice *notice)
 {
     pthread_mutex_lock(&webhooks->mutex);
     for (size_t i = 0; i < webhooks->count; i++) {
-        if (payload_is_wanted(webhooks->senders[i].target.webhook, notice)) {
-            outbox_add(&webhooks->senders[i].outbox, notice, clock_mono_ns());
+        struct sender *sender = &webhooks->senders[i];
+        struct notice messages[PAYLOAD_MESSAGES_MOST];
+        size_t count = payload_messages(sender->target.webhook, notice, messages);
+        for (size_t k = 0; k < count; k++) {
+            outbox_add(&sender->outbox, &messages[k], clock_mono_ns());
         }
     }
     pthread_cond_broadcast(&webhooks->changed);

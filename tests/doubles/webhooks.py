@@ -98,7 +98,7 @@ class Receiver(http.server.ThreadingHTTPServer):
         self.requests: list[Request] = []
         self.problems: list[str] = []
         self.open_alerts: set[str] = set()
-        self.pages: list[str] = []  # the key of each alert that a trigger created
+        self.pages: list[str] = []  # the key of each alert that a trigger created; one that joins an open alert pages no one
         self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{self.server_port}"
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

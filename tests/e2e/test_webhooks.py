@@ -10,6 +10,7 @@ import socket
 import socketserver
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 import urllib.request
@@ -164,6 +165,23 @@ class Webhooks(Nowhere):
         self.assertEqual(sorted(one.path.split("/")[2] for one in self.receiver.requests), ["chat", "later", "pager", "pager"])
         first, second = (one.body for one in self.receiver.requests if "/pager/" in one.path)
         self.assertEqual(first, second)
+
+    def test_deployments_without_a_name_have_keys_of_their_own(self) -> None:
+        def key(file: str, *urls: str) -> str:
+            regions = [{"name": "rg1", "role": "primary", "nats": {"urls": urls}}]
+            self.config = os.path.join(tempfile.mkdtemp(dir=self.folder.name), file)
+            pathlib.Path(self.config).touch(0o600)
+            pathlib.Path(self.config).write_text(json.dumps({"version": 1, "regions": regions,
+                                                             "notifications": {"webhooks": [self.hook("pager", "pagerduty")]}}))
+            self.farshore(0, "notify", "test")
+            return self.receiver.pages[-1]
+
+        first = key("farshore.yaml", *self.urls)
+        self.assertNotEqual(key("farshore.yaml", self.urls[0]), first)
+        self.assertEqual(key("other.yaml", *reversed(self.urls)), first)
+        self.assertIn('warning: webhooks are configured, but "name" is not', self.farshore(0, "config", "check"))
+        self.configure(self.hook("pager", "pagerduty"))
+        self.assertNotIn("warning", self.farshore(0, "config", "check"))
 
 
 if __name__ == "__main__":

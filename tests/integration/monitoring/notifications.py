@@ -24,6 +24,7 @@ class Scene(contextlib.ExitStack):
     def __init__(self, lab: Lab, say: Say, receiver: Receiver) -> None:
         super().__init__()
         self.lab, self.say, self.receiver = lab, say, receiver
+        self.warnings = self.enter_context(Receiver())  # a PagerDuty service that also gets the warnings
         self.folder = pathlib.Path(lab.dir)
         self.env = {key: value for key, value in os.environ.items() if not key.lower().endswith("_proxy")}
         self.env.update(XDG_STATE_HOME=f"{lab.dir}/state", ROUTING_KEY=(SECRET * 4)[:32])
@@ -42,6 +43,7 @@ class Scene(contextlib.ExitStack):
                  {"name": "bus", "type": "json", "url": f"{url}/json/{name}/{SECRET}"},
                  {"name": "chat", "type": "slack", "url": f"{url}/slack/{name}/{SECRET}"},
                  {"name": "pager", "type": "pagerduty", "url": f"{url}/pagerduty/{name}/{SECRET}", "routing_key_env": "ROUTING_KEY"}]
+        hooks.append({**hooks[-1], "name": "warnings", "url": f"{self.warnings.url}/pagerduty/{name}", "min_severity": "warning"})
         config = self.folder / "hooks.yaml"
         config.touch(0o600)
         config.write_text(pathlib.Path(self.lab.config).read_text() + f"notifications: {json.dumps({'webhooks': hooks})}\n")
@@ -111,6 +113,9 @@ def recovery(scene: Scene, say: Say, observer: subprocess.Popen) -> None:
     say.wait("and posts the recovery", lambda: scene.posted("fourth", region="rg1", state="OK"), 30)
     say.check(not scene.posted("fourth", event="run"), "it does not repeat the run")
     say.check(scene.pages() == ["rg1", "run"], f"the pages: {scene.pages()}")
+    paged = {key.split("/", 2)[2] for key in scene.warnings.pages}
+    say.check({"verdict/rg1/warning", "verdict/rg1", "run/warning", "run"} <= paged, f"a critical event pages after its warning: {paged}")
+    say.wait("both levels are resolved", lambda: not scene.warnings.open_alerts, 60)
 
 
 def main() -> int:
@@ -124,7 +129,8 @@ def main() -> int:
         finally:
             for one in receiver.requests:
                 print(one.path, one.body.get("summary") or one.body.get("text") or (one.body["event_action"], one.body["dedup_key"]))
-        say.check(not receiver.problems, f"every payload fits its vendor's schema {receiver.problems}")
+        problems = receiver.problems + scene.warnings.problems
+        say.check(not problems, f"every payload fits its vendor's schema {problems}")
         recorded = subprocess.run([FARSHORE, "replay", "--plain", *scene.folder.glob("state-first/**/*.frec")], text=True,
                                   capture_output=True, timeout=300, check=True).stdout
         output = "".join(path.read_text() for path in scene.folder.glob("*.out"))

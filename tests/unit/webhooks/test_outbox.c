@@ -93,9 +93,23 @@ static void only_outdated_notices_expire(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
 
+static void a_warning_does_not_outdate_a_critical_notice_with_another_key(void **state)
+{
+    struct outbox *outbox = *state;
+    outbox->has_warning_keys = true;
+    outbox_add(outbox, &(struct notice){.severity = NOTICE_CRITICAL}, 0);
+    add(outbox, "", 1);
+    add(outbox, "", 2);
+    outbox_record(outbox, &failed, OUTBOX_EXPIRY_NS, 0);
+    assert_int_equal(outbox->status.queued, 2);
+    assert_int_equal(outbox->entries[0].notice.severity, NOTICE_CRITICAL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            a_warning_does_not_outdate_a_critical_notice_with_another_key, create, destroy),
         TEST(a_failed_notice_stays_first_and_its_backoff_doubles),
         TEST(retry_after_extends_the_wait_and_a_rejection_ends_it),
         TEST(a_full_queue_keeps_the_first_notice_and_each_regions_newest),
