@@ -17,9 +17,11 @@
 
 #include <yaml.h>
 
+#include "config_mask.h"
 #include "config_schema.h"
 #include "config_walk.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 
 struct config_chunk {
     struct config_chunk *next;
@@ -68,10 +70,17 @@ void config_problem_add(struct config_problems *problems, unsigned severity,
                         struct config_place place, const char *format, ...)
 {
     struct config_problem problem = {.severity = (enum config_severity)severity, .place = place};
+    char
+        text[CONFIG_SCALAR_BYTES]; /* a URL that is cut first could lose the @ after its password */
+    struct strbuf masked;
     va_list args;
     va_start(args, format);
-    vsnprintf(problem.text, sizeof(problem.text), format, args);
+    vsnprintf(text, sizeof(text), format, args);
     va_end(args);
+    strbuf_init(&masked, alloc_heap());
+    config_mask_urls(&masked, text);
+    text_copy(problem.text, sizeof(problem.text), masked.text);
+    strbuf_destroy(&masked);
     if (is_known(problems, &problem)) {
         return;
     }

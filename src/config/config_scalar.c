@@ -9,6 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "config_mask.h"
 #include "config_walk.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -204,7 +205,7 @@ const char *config_scalar_text(struct config_walk *walk, const struct config_sca
             return copy;
         }
     }
-    config_value_shown(kind, scalar->written, scalar->written_length, shown, sizeof(shown));
+    config_mask_value(kind, scalar->written, scalar->written_length, shown, sizeof(shown));
     config_problem_add(walk->problems, CONFIG_ERROR, scalar->place,
                        "\"%s\" must be %s, not \"%s\": %s", key->name, config_kind_help(kind),
                        shown, problem);
@@ -245,7 +246,8 @@ void config_scalar_store(struct config_walk *walk, const yaml_node_t *node,
     struct store store = {.walk = walk, .key = key, .scalar = &scalar};
     if (config_expand(walk, node, key, &scalar)) {
         store.text = strlen(scalar.text) == scalar.length ? scalar.text : "";
-        (void)text_clean(store.shown, sizeof(store.shown), scalar.written, scalar.written_length);
+        config_mask_value(key->kind, scalar.written, scalar.written_length, store.shown,
+                          sizeof(store.shown));
         store_value(&store, out);
     }
     explicit_bzero(&scalar, sizeof(scalar));

@@ -90,11 +90,6 @@ const char *config_kind_help(enum config_kind kind);
  */
 const char *config_value_problem(enum config_kind kind, const char *text, size_t length);
 
-/* Sanitise and truncate a wrong value for a message. A login before an @ and a query after a ? may
- * be secret, so they are masked: "nats://…@host", "https://host/?…". */
-void config_value_shown(enum config_kind kind, const char *text, size_t length, char *out,
-                        size_t out_bytes);
-
 /* Checks between keys: names, references, what needs what. */
 struct config_problems;
 void config_cross_check(const struct config *config, struct config_problems *problems);

@@ -8,7 +8,6 @@
  */
 #include <arpa/inet.h>
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -20,7 +19,6 @@
 
 #define NAME_MOST 64
 #define HOST_MOST 253
-#define SHOWN_MOST 256
 
 const char *config_kind_help(enum config_kind kind)
 {
@@ -354,32 +352,4 @@ const char *config_value_problem(enum config_kind kind, const char *text, size_t
         break;
     }
     return NULL;
-}
-
-static bool may_hold_login(enum config_kind kind)
-{
-    return kind == KIND_NATS_URL || kind == KIND_WEB_URL || kind == KIND_PROVIDER_URL ||
-           kind == KIND_HOST_PORT || kind == KIND_ADDRESS || kind == KIND_RESOLVER;
-}
-
-void config_value_shown(enum config_kind kind, const char *text, size_t length, char *out,
-                        size_t out_bytes)
-{
-    char plain[SHOWN_MOST + 32];
-    const char *end = text + length;
-    const char *scheme_end = memmem(text, length, "://", 3);
-    const char *host = scheme_end == NULL ? text : scheme_end + 3;
-    const char *at = memrchr(host, '@', (size_t)(end - host));
-    const char *rest = at != NULL ? at : host;
-    const char *query = memchr(rest, '?', (size_t)(end - rest));
-    if (!may_hold_login(kind) || (at == NULL && query == NULL)) {
-        (void)text_clean(out, out_bytes, text, length);
-        return;
-    }
-    const char *rest_end = query != NULL ? query + 1 : end;
-    snprintf(plain, sizeof(plain), "%.*s%s%.*s%s", (int)(host - text < 16 ? host - text : 16), text,
-             at != NULL ? "…" : "",
-             (int)(rest_end - rest < SHOWN_MOST ? rest_end - rest : SHOWN_MOST), rest,
-             query != NULL ? "…" : "");
-    (void)text_clean(out, out_bytes, plain, strlen(plain));
 }

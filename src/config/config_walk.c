@@ -98,32 +98,43 @@ static const char *add_text(struct config_walk *walk, const struct config_scalar
     return text;
 }
 
-/* NATS URLs that are separated by commas, as the nats CLI takes them. */
+/* Add NATS URLs that are separated by commas. Like the nats CLI, skip empty ones. */
 static void split_urls(struct config_walk *walk, const yaml_node_t *node,
                        const struct config_scalar *scalar, const struct config_key *key,
                        struct config_list *out)
 {
     struct config_scalar url = *scalar;
-    size_t count = 1;
-    for (size_t i = 0; i < scalar->length; i++) {
-        count += scalar->text[i] == ',' ? 1 : 0;
-    }
-    bool is_fine = begin_rows(walk, node, key, count, sizeof(const char *), out);
-    const char *at = scalar->text;
-    for (size_t i = 0; i < count && is_fine; i++) {
+    const char *stop = scalar->text + scalar->length;
+    size_t first = out->count;
+    bool is_fine = true;
+    for (const char *at = scalar->text; at <= stop && is_fine;) {
         at += strspn(at, " \n");
-        const char *end = memchr(at, ',', (size_t)(scalar->text + scalar->length - at));
-        end = end != NULL ? end : scalar->text + scalar->length;
+        const char *end = memchr(at, ',', (size_t)(stop - at));
+        end = end != NULL ? end : stop;
         url.length = (size_t)(end - at);
         while (url.length > 0 && at[url.length - 1] == ' ') {
             url.length--;
         }
         memcpy(url.text, at, url.length);
         url.text[url.length] = '\0';
-        is_fine = add_text(walk, &url, key, KIND_NATS_URL, out) != NULL;
         at = end + 1;
+        if (url.length == 0 && (end < stop || out->count > first)) {
+            continue;
+        }
+        if (out->count == CONFIG_MAX_ROWS) {
+            ERROR_AT(walk, node, "\"%s\" has more entries than the limit of %d", key->name,
+                     CONFIG_MAX_ROWS);
+            break;
+        }
+        const char *text = add_text(walk, &url, key, KIND_NATS_URL, out);
+        if (node->type == YAML_SEQUENCE_NODE) {
+            /* `config show` prints the entry as it was written once, and skips the "". */
+            url.written_length = out->count == first + 1 ? scalar->written_length : 0;
+            config_expand_remember(walk, &url, text, true);
+            url.written_length = scalar->written_length;
+        }
+        is_fine = text != NULL;
     }
-    config_expand_remember(walk, scalar, out, false);
     explicit_bzero(&url, sizeof(url));
 }
 
@@ -133,7 +144,10 @@ static void parse_lone_text(struct config_walk *walk, const yaml_node_t *node,
                             enum config_kind kind, struct config_list *out)
 {
     if (kind == KIND_NATS_URL) {
-        split_urls(walk, node, scalar, key, out);
+        if (begin_rows(walk, node, key, CONFIG_MAX_ROWS, sizeof(const char *), out)) {
+            split_urls(walk, node, scalar, key, out);
+            config_expand_remember(walk, scalar, out, false);
+        }
     } else if (key->is_arguments && strchr(scalar->text, ' ') != NULL) {
         ERROR_AT(walk, node,
                  "\"%s\" is run without a shell, so spaces do not separate arguments: write "
@@ -152,13 +166,16 @@ static void parse_texts(struct config_walk *walk, const yaml_node_t *node,
                         struct config_list *out)
 {
     struct config_scalar scalar;
+    size_t count = node->type == YAML_SEQUENCE_NODE ? entry_count(node) : 0;
+    bool may_grow = kind == KIND_NATS_URL && count > 0 && count < CONFIG_MAX_ROWS;
     if (node->type == YAML_SCALAR_NODE) {
         if (config_expand(walk, node, key, &scalar)) {
             parse_lone_text(walk, node, &scalar, key, kind, out);
         }
     } else if (expect_list(walk, node, key) &&
-               begin_rows(walk, node, key, entry_count(node), sizeof(const char *), out)) {
-        for (size_t i = 0; i < entry_count(node); i++) {
+               begin_rows(walk, node, key, may_grow ? CONFIG_MAX_ROWS : count, sizeof(const char *),
+                          out)) {
+        for (size_t i = 0; i < count; i++) {
             const yaml_node_t *value = take_node(walk, node->data.sequence.items.start[i], key);
             if (value == NULL) {
                 continue;
@@ -167,7 +184,11 @@ static void parse_texts(struct config_walk *walk, const yaml_node_t *node,
             if (value->type != YAML_SCALAR_NODE || is_null) {
                 ERROR_AT(walk, value, "an entry of \"%s\" must be %s, not %s", key->name,
                          config_kind_help(kind), is_null ? "null" : node_kind(value));
-            } else if (config_expand(walk, value, key, &scalar)) {
+            } else if (!config_expand(walk, value, key, &scalar)) {
+                continue;
+            } else if (kind == KIND_NATS_URL) {
+                split_urls(walk, node, &scalar, key, out);
+            } else {
                 config_expand_remember(walk, &scalar, add_text(walk, &scalar, key, kind, out),
                                        true);
             }
@@ -325,9 +346,15 @@ static void parse_value(struct config_walk *walk, const yaml_node_t *node,
     }
 }
 
-static void report_unknown(struct config_walk *walk, const yaml_node_t *name,
-                           const struct config_map *map)
+/*
+ * Inside { }, a comma ends a value, so an unknown "key" may be the rest of a password.
+ * follows_secret: the last known key before it takes a secret.
+ */
+static void report_unknown(struct config_walk *walk, const yaml_node_t *mapping,
+                           yaml_node_pair_t pair, const struct config_map *map, bool follows_secret)
 {
+    const yaml_node_t *name = yaml_document_get_node(walk->document, pair.key);
+    bool has_value = !config_yaml_equals(yaml_document_get_node(walk->document, pair.value), "");
     if (name->type != YAML_SCALAR_NODE) {
         ERROR_AT(walk, name, "a key in %s must be a name, not %s", map->name, node_kind(name));
         return;
@@ -349,15 +376,22 @@ static void report_unknown(struct config_walk *walk, const yaml_node_t *name,
     size_t length =
         strcspn(text, ":= "); /* what follows is meant as the value, which may be a secret */
     (void)text_clean(word, sizeof(word), text, length);
-    if (text[length] != '\0') {
+    const char *near = suggest_nearest(word, candidates, map->count);
+    bool is_typo = near != NULL && (has_value || strcmp(near, word) == 0);
+    if (mapping->data.mapping.style == YAML_FLOW_MAPPING_STYLE && !is_typo &&
+        (follows_secret || !has_value)) {
+        ERROR_AT(walk, name,
+                 "unknown key%s in %s (not shown: it may be part of a secret); inside { }, put a "
+                 "value that has a comma in quotes",
+                 has_value ? "" : " without a value", map->name);
+    } else if (text[length] != '\0') {
         ERROR_AT(walk, name, "unknown key \"%s...\" in %s: a key ends with a colon and a space",
                  word, map->name);
-        return;
+    } else {
+        ERROR_AT(walk, name, "unknown key \"%s\" in %s%s%s%s", word, map->name,
+                 near != NULL ? "; did you mean \"" : "", near != NULL ? near : "",
+                 near != NULL ? "\"?" : "");
     }
-    const char *near = suggest_nearest(word, candidates, map->count);
-    ERROR_AT(walk, name, "unknown key \"%s\" in %s%s%s%s", word, map->name,
-             near != NULL ? "; did you mean \"" : "", near != NULL ? near : "",
-             near != NULL ? "\"?" : "");
 }
 
 static void report_missing(struct config_walk *walk, const yaml_node_t *node,
@@ -405,6 +439,7 @@ static void parse_map(struct config_walk *walk, const yaml_node_t *node,
         return;
     }
     uint64_t seen = 0;
+    bool follows_secret = false;
     for (size_t i = 0; i < entry_count(node); i++) {
         yaml_node_pair_t pair = node->data.mapping.pairs.start[i];
         const yaml_node_t *name = take_node(walk, pair.key, NULL);
@@ -413,10 +448,11 @@ static void parse_map(struct config_walk *walk, const yaml_node_t *node,
         }
         size_t index = find_key(name, map);
         if (index == map->count) {
-            report_unknown(walk, name, map);
+            report_unknown(walk, node, pair, map, follows_secret);
             continue;
         }
         const struct config_key *key = &map->keys[index];
+        follows_secret = key->source == SECRET_INLINE && strcmp(key->name, "user") != 0;
         uint64_t bit = UINT64_C(1) << index;
         if ((seen & bit) != 0) {
             ERROR_AT(walk, name, "\"%s\" is given twice in %s", key->name, map->name);

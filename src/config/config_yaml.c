@@ -7,10 +7,10 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "config_walk.h"
 #include "farshore/base/array.h"
-#include "farshore/base/text.h"
 #include "farshore/net/yaml_scan.h"
 
 _Static_assert(CONFIG_MAX_DEPTH == YAML_SCAN_MAX_DEPTH, "the scanner checks the depth");
@@ -242,6 +242,19 @@ enum fs_status config_yaml_load(const char *text, size_t length, yaml_document_t
 
 /* ---- tags and merge keys ---- */
 
+/* Tags of YAML and of other programs. Any other "tag" may be a password, and is not quoted. */
+static bool is_common_tag(const char *tag)
+{
+    static const char *const tags[] = {"binary", "null",    "omap", "pairs",  "set", "env",
+                                       "file",   "include", "ref",  "secret", "sub", "vault"};
+    for (size_t i = 0; i < ARRAY_COUNT(tags); i++) {
+        if (strcasecmp(tag, tags[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool config_yaml_check_tag(struct config_walk *walk, const yaml_node_t *node,
                            const struct config_key *key)
 {
@@ -259,13 +272,10 @@ bool config_yaml_check_tag(struct config_walk *walk, const yaml_node_t *node,
     if (is_standard && strcmp(tag, "null") == 0 && config_yaml_is_null(node)) {
         return true;
     }
-    char shown[CONFIG_SHOWN_BYTES];
-    (void)text_clean(shown, sizeof(shown), tag, strlen(tag));
-    if (config_yaml_equals(node, "")) { /* the "tag" may be a password */
+    if (config_yaml_equals(node, "") || !is_common_tag(tag + (tag[0] == '!' ? 1 : 0))) {
         ERROR_AT(walk, node, "YAML reads a value that begins with ! as a tag: put it in quotes");
     } else {
-        ERROR_AT(walk, node, "the YAML tag %s%s is not supported: %s", is_standard ? "!!" : "",
-                 shown,
+        ERROR_AT(walk, node, "the YAML tag %s%s is not supported: %s", is_standard ? "!!" : "", tag,
                  key != NULL && key->kind == KIND_SECRET
                      ? "use a key that ends in _env, _file or _command"
                      : "write the value out, or use ${NAME} with expand_env: true");

@@ -15,12 +15,16 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/redact.h"
 #include "farshore/base/subprocess.h"
+#include "farshore/base/text.h"
 
 #define COMMAND_LIMIT_NS (10 * NS_PER_S)
+#define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define VARIABLE_WORD_MOST 15
 
 /* The leak checker attaches to its own process, which an undumpable one refuses. */
 #if defined(__SANITIZE_ADDRESS__)
@@ -56,6 +60,50 @@ bool secret_path(const char *path, const char *config_path, char *out, size_t ou
     }
     const char *beside = path[0] == '/' || config_path == NULL ? "" : config_path;
     return path_sibling(out, out_bytes, beside, path) && out[0] != '\0';
+}
+
+/* Such as RG1_PASSWORD or TOKEN, and unlike HUNTER2 or an AWS key id. */
+static bool is_usual_variable(const char *name)
+{
+    bool has_words = strchr(name, '_') != NULL;
+    for (const char *at = name;; at++) {
+        size_t length = strspn(at, has_words ? CAPITALS "0123456789" : CAPITALS);
+        at += length;
+        if (length > VARIABLE_WORD_MOST || *at != '_') {
+            return length <= VARIABLE_WORD_MOST && *at == '\0';
+        }
+    }
+}
+
+static bool is_usual_path(const char *path)
+{
+    static const char *const starts[] = {"/", "./", "../", "~/"};
+    static const char *const endings[] = {".creds", ".json", ".key", ".nk",
+                                          ".pem",   ".seed", ".txt", ".url"};
+    bool is_usual = false;
+    for (size_t i = 0; i < ARRAY_COUNT(starts); i++) {
+        is_usual = is_usual || strncmp(path, starts[i], strlen(starts[i])) == 0;
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(endings); i++) {
+        is_usual = is_usual || text_equal(strrchr(path, '.'), endings[i]);
+    }
+    return is_usual && strstr(path, "://") == NULL;
+}
+
+bool secret_has_public_name(const struct config_secret *secret, const char *config_path)
+{
+    const char *name = secret->text;
+    char path[FILE_PATH_BYTES];
+    struct stat info;
+    if ((secret->source != SECRET_ENV && secret->source != SECRET_FILE) ||
+        nats_secret_name(name) != name) {
+        return false;
+    }
+    if (secret->source == SECRET_ENV) {
+        return is_usual_variable(name) || getenv(name) != NULL;
+    }
+    return is_usual_path(name) ||
+           (secret_path(name, config_path, path, sizeof(path)) && stat(path, &info) == 0);
 }
 
 /* Kubernetes, Docker and systemd choose a secret's owner and read bits; `config check` warns. */
@@ -145,9 +193,9 @@ static enum fs_status fetch(const struct config_secret *secret, const char *conf
     return ST_NOT_FOUND;
 }
 
-/* A path or name that comes from ${NAME} may by mistake be the secret itself, so it is not quoted. */
-static void report_expanded(const struct config_secret *secret, enum fs_status status,
-                            struct err *err)
+/* Report a failure without the path or name, which may by mistake be the secret itself. */
+static void report_unnamed(const struct config_secret *secret, enum fs_status status,
+                           struct err *err)
 {
     const char *cause = status == ST_NOT_FOUND ? "does not exist"
                         : status == ST_REFUSED ? "is refused: check its type and permissions"
@@ -156,8 +204,14 @@ static void report_expanded(const struct config_secret *secret, enum fs_status s
     if (err != NULL) {
         *err = (struct err){0};
     }
-    (void)err_set(err, status, "the %s %.120s %s",
-                  secret->source == SECRET_ENV ? "variable" : "file", secret->written, cause);
+    const char *source = secret->source == SECRET_ENV ? "variable" : "file";
+    if (secret->written != NULL) {
+        (void)err_set(err, status, "the %s %.120s %s", source, secret->written, cause);
+    } else {
+        (void)err_set(err, status,
+                      "the %s that line %u names (not shown: it may be the secret itself) %s",
+                      source, secret->place.line, cause);
+    }
 }
 
 static enum fs_status fetch_trimmed(const struct config_secret *secret, const char *config_path,
@@ -173,8 +227,9 @@ static enum fs_status fetch_trimmed(const struct config_secret *secret, const ch
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     enum fs_status status = fetch(secret, config_path, cancel_fd, quotes_errors, room, err);
-    if (status != ST_OK && secret->written != NULL) {
-        report_expanded(secret, status, err);
+    if (status != ST_OK && secret->source != SECRET_COMMAND &&
+        (secret->written != NULL || !secret_has_public_name(secret, config_path))) {
+        report_unnamed(secret, status, err);
     }
     size_t length = status == ST_OK ? nats_secret_trim(room) : 0;
     if (status == ST_OK && length == 0) {

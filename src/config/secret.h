@@ -50,4 +50,10 @@ bool secret_path(const char *path, const char *config_path, char *out, size_t ou
 /* Turn core files off for this process; called by the first fetch too. */
 void secret_forbid_core(void);
 
+/*
+ * May the name of the secret's file or variable be printed? Only if that exists, or has the usual form of
+ * such a name: anything else may be the secret itself. False for the other sources.
+ */
+bool secret_has_public_name(const struct config_secret *secret, const char *config_path);
+
 #endif

@@ -79,8 +79,10 @@ static enum fs_status check_secret(const struct config *config, const struct con
 {
     const char *value = secret->source == SECRET_ENV ? getenv(secret->text) : "?";
     if (value == NULL || value[0] == '\0') {
-        return err_set(err, ST_NOT_FOUND, "the variable $%.64s for %.64s (line %u) is not set",
-                       nats_secret_name(secret->text), name, secret->place.line);
+        bool is_named = secret_has_public_name(secret, config->path);
+        return err_set(err, ST_NOT_FOUND, "the variable%s%.64s for %.64s (line %u) is not set",
+                       is_named ? " $" : "", is_named ? secret->text : "", name,
+                       secret->place.line);
     }
     return secret->source != SECRET_FILE || is_readable(config, secret->text)
                ? ST_OK

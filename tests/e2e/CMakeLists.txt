@@ -13,6 +13,7 @@ fs_e2e(drill 120 PARTS DEFAULT release:*signal* release:*killed* release:*wrong*
 fs_e2e(drill_suite 150 PARTS DEFAULT release:*quick* EXTENDED asan TIMEOUT 3000)
 fs_e2e(drill_kubernetes 150 PARTS DEFAULT release:*cannot_run* EXTENDED release TIMEOUT 3600)
 fs_e2e(drill_wan 140 PARTS TIMEOUT 3600)
+fs_e2e(config_secrets 3 DEFAULT asan)
 fs_e2e(habits 60 EXTENDED asan)
 fs_e2e(inputs 3 DEFAULT release EXTENDED asan)
 fs_e2e(pages 50 EXTENDED asan)

@@ -8,25 +8,13 @@
 #include <strings.h>
 
 #include "config/config.h"
+#include "config/config_mask.h"
 #include "config/config_schema.h"
 #include "config_steps.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
 #define ERROR(place, ...) config_problem_add(problems, CONFIG_ERROR, place, __VA_ARGS__)
-
-static bool is_named_like_secret(const char *name)
-{
-    static const char *const parts[] = {"authorization", "cookie",  "password", "secret",
-                                        "token",         "api-key", "api_key",  "apikey"};
-    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
-        size_t length = strlen(parts[i]);
-        if (strlen(name) >= length && strcasecmp(name + strlen(name) - length, parts[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static void check_value(const struct config *config, const struct config_step_value *row,
                         struct config_problems *problems)
@@ -38,7 +26,7 @@ static void check_value(const struct config *config, const struct config_step_va
               row->name);
     } else if (row->scheme != NULL && !has_secret) {
         ERROR(row->place, "%.64s: \"scheme\" is only for a secret value", row->name);
-    } else if (!has_secret && is_named_like_secret(row->name) &&
+    } else if (!has_secret && config_mask_is_secret_name(row->name, strlen(row->name)) &&
                config_written(config, row->value) == NULL) {
         ERROR(
             row->place,

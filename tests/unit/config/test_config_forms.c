@@ -83,6 +83,9 @@ static void assert_message(const char *text, enum fs_status status, const char *
 }
 
 static const char *const same_meanings[][2] = {
+    {NATS("urls: ['nats://a:1,nats://b:2', c, 'd:4, tls://e']"),
+     NATS("urls: [nats://a:1, nats://b:2, nats://c, nats://d:4, tls://e]")},
+    {NATS("urls: ['a,b,', ',c']"), NATS("urls: [nats://a, nats://b, nats://c]")},
     {"x-l: &l {user: u, password_env: P}\n" BASE "nats: {view: *l, observe: [*l]}\n",
      BASE "nats: {view: {user: u, password_env: P}, observe: {user: u, password_env: P}}\n"},
     {"x-a: &a {hold: 7s}\nx-b: &b {<<: *a, clear: 8s}\n" BASE "verdict: {<<: [*b, {hold: 9s}]}\n",
@@ -352,9 +355,31 @@ static void a_price_is_an_exact_decimal_number(void **state)
     }
 }
 
+static void an_entry_with_several_urls_is_shown_as_written(void **state)
+{
+    static const char text[] = NATS("urls: [a, '${URLS}', b]") "expand_env: true\n";
+    struct strbuf shown;
+    struct config config;
+    (void)state;
+    parse_valid(text, strlen(text), &config);
+    assert_int_equal(((const struct config_region *)config.regions.rows)->nats.urls.count, 4);
+    config_destroy(&config);
+    show(text, strlen(text), &shown);
+    assert_non_null(strstr(shown.text, "urls: [\"nats://a\", \"${URLS}\", \"nats://b\"]"));
+    strbuf_reset(&shown);
+    strbuf_put(&shown, "version: 1\nregions: [{name: a, role: primary, nats: {urls: [a, '");
+    for (size_t i = 0; i < CONFIG_MAX_ROWS; i++) {
+        strbuf_put(&shown, "h,");
+    }
+    strbuf_put(&shown, "']}}]\n");
+    assert_message(shown.text, ST_INVALID, "more entries than the limit");
+    strbuf_destroy(&shown);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_entry_with_several_urls_is_shown_as_written),
         cmocka_unit_test(other_spellings_mean_the_same),
         cmocka_unit_test(utf16_is_read_in_both_byte_orders),
         cmocka_unit_test(an_error_names_its_cause),

@@ -11,8 +11,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config.h"
-#include "config_schema.h"
+#include "config/config.h"
+#include "config/config_mask.h"
+#include "config/config_schema.h"
+#include "config/secret.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -44,7 +46,11 @@ static void put_text(struct strbuf *out, const char *text)
     if (is_plain(text)) {
         strbuf_put(out, text);
     } else {
-        strbuf_put_json(out, text); /* a JSON string is a YAML one */
+        struct strbuf masked;
+        strbuf_init(&masked, alloc_heap());
+        config_mask_urls(&masked, text);
+        strbuf_put_json(out, masked.text); /* a JSON string is a YAML one */
+        strbuf_destroy(&masked);
     }
 }
 
@@ -67,24 +73,47 @@ static void put_size(struct strbuf *out, int64_t bytes)
     strbuf_put(out, units[i]);
 }
 
-static void put_secret(struct strbuf *out, const struct config_key *key,
-                       const struct config_secret *secret)
+static void put_secret(struct strbuf *out, const struct config *config,
+                       const struct config_key *key, const struct config_secret *secret)
 {
-    bool is_shown =
-        key->source == SECRET_FILE || key->source == SECRET_ENV || strcmp(key->name, "user") == 0;
-    is_shown = is_shown &&
-               (key->source == SECRET_INLINE || nats_secret_name(secret->text) == secret->text);
+    bool is_shown = strcmp(key->name, "user") == 0 || secret_has_public_name(secret, config->path);
     put_text(out, secret->written != NULL ? secret->written : is_shown ? secret->text : "***");
 }
 
+/* The value of an option such as --password is masked, in either form. */
+static void put_argument(struct strbuf *out, const char *text, const char *before)
+{
+    size_t name = strcspn(text, "=:");
+    bool is_variable = strstr(text, "${") != NULL;
+    if (!is_variable && before[0] == '-' && text[0] != '-' &&
+        before[strcspn(before, "=:")] == '\0' &&
+        config_mask_is_secret_name(before, strlen(before))) {
+        put_text(out, "***");
+    } else if (!is_variable && text[name] != '\0' && config_mask_is_secret_name(text, name)) {
+        char masked[CONFIG_MAX_TEXT + 1];
+        (void)snprintf(masked, sizeof(masked), "%.*s***", (int)name + 1, text);
+        put_text(out, masked);
+    } else {
+        put_text(out, text);
+    }
+}
+
 static void put_texts(struct strbuf *out, const struct config *config,
-                      const struct config_list *list)
+                      const struct config_list *list, bool is_arguments)
 {
     const char *const *rows = list->rows;
     strbuf_put(out, " [");
     for (size_t i = 0; i < list->count; i++) {
+        const char *text = config_shown(config, rows[i]);
+        if (text[0] == '\0') {
+            continue; /* a further URL of the entry before */
+        }
         strbuf_put(out, i > 0 ? ", " : "");
-        put_text(out, config_shown(config, rows[i]));
+        if (is_arguments && i > 0) {
+            put_argument(out, text, rows[i - 1]);
+        } else {
+            put_text(out, text);
+        }
     }
     strbuf_put(out, "]\n");
 }
@@ -98,7 +127,7 @@ static void put_targets(struct strbuf *out, const struct config *config,
         put_indent(out, depth + 1);
         put_text(out, rows[i].region);
         strbuf_put(out, ":");
-        put_texts(out, config, &rows[i].values);
+        put_texts(out, config, &rows[i].values, false);
     }
 }
 
@@ -189,9 +218,10 @@ static void put_scalar(struct strbuf *out, const struct config *config,
     } else if (key->kind == KIND_WORD) {
         strbuf_put(out, name_of(key->words, *(const unsigned *)at));
     } else if (key->kind == KIND_SECRET) {
-        put_secret(out, key, at);
+        put_secret(out, config, key, at);
     } else {
-        put_text(out, config_shown(config, *(const char *const *)at));
+        const char *text = config_shown(config, *(const char *const *)at);
+        put_text(out, key->kind == KIND_PATH && nats_secret_name(text) != text ? "***" : text);
     }
     strbuf_put(out, "\n");
 }
@@ -212,7 +242,7 @@ static void put_value(struct strbuf *out, const struct config *config, const str
         strbuf_put(out, "\n");
         put_map(out, config, key->map, at, depth + 1, false);
     } else if (key->kind == KIND_LIST) {
-        put_texts(out, config, list);
+        put_texts(out, config, list, key->is_arguments);
     } else if (key->kind == KIND_TARGETS) {
         put_targets(out, config, list, depth);
     } else if (key->kind == KIND_ONE_OR_ROWS && list->count == 1) {
