@@ -18,8 +18,8 @@
 #include "farshore/core/verb.h"
 
 #define MOVE_NS (5 * NS_PER_S)
-#define THROTTLED_NS                                                                               \
-    (25 * NS_PER_S) /* a provider that throttles is alive, and is worth this longer wait */
+/* A provider that throttles, or returns page after page, is alive, and is worth this longer wait. */
+#define ALIVE_NS (25 * NS_PER_S)
 
 /* One provider's read, and its results. */
 struct dns_asking {
@@ -27,6 +27,8 @@ struct dns_asking {
     size_t index;                    /* of the provider */
     int64_t begin_ns;                /* clock_mono_ns() */
     int64_t wait_ns;                 /* see deadline_of() */
+    _Atomic int64_t progress_ns;     /* when the last part of the read arrived; 0 none */
+    bool is_slow;                    /* a failover would have stopped waiting */
     struct dns_read_result *results; /* one for each row */
     struct plan_record *rows;        /* all configured records; only this provider's are filled */
     struct provider_sets *sets;      /* [0]: the batch read; [1 + i]: row i read alone */
@@ -52,36 +54,55 @@ static bool is_own_row(const struct dns_asking *job, size_t row)
     return strcmp(job->rows[row].provider, job->records->providers[job->index].name) == 0;
 }
 
-/* wait_ns after the read began, or after the provider's latest back-off. Any thread. */
+/* wait_ns after the read began or after the provider's latest back-off, or MOVE_NS after progress. Any thread. */
 static int64_t deadline_of(const struct dns_asking *job, int64_t wait_ns)
 {
     const struct provider *provider = job->records->providers[job->index].provider;
     int64_t from_ns = provider != NULL ? provider_throttled_until(provider) : 0;
-    int64_t last_ns = job->begin_ns + THROTTLED_NS;
+    int64_t last_ns = job->begin_ns + ALIVE_NS;
+    int64_t progress_ns =
+        atomic_load(&job->progress_ns) - (wait_ns > MOVE_NS ? wait_ns - MOVE_NS : 0);
+    from_ns = progress_ns > from_ns ? progress_ns : from_ns;
     from_ns = from_ns < job->begin_ns ? job->begin_ns : from_ns < last_ns ? from_ns : last_ns;
     return wait_ns < INT64_MAX - from_ns ? from_ns + wait_ns : INT64_MAX;
 }
 
+static void note_slowness(struct dns_asking *job)
+{
+    job->is_slow = job->is_slow || clock_mono_ns() > deadline_of(job, MOVE_NS);
+}
+
+static int64_t on_progress(void *context)
+{
+    struct dns_asking *job = context;
+    note_slowness(job);
+    atomic_store(&job->progress_ns, clock_mono_ns());
+    return deadline_of(job, job->wait_ns);
+}
+
 /* Read, and again as long as throttling moves the deadline. */
-static struct dns_read_result read_sets(const struct dns_asking *job,
-                                        const struct record_set *wanted, size_t count,
-                                        struct provider_sets *out, struct err *err)
+static struct dns_read_result read_sets(struct dns_asking *job, const struct record_set *wanted,
+                                        size_t count, struct provider_sets *out, struct err *err)
 {
     struct provider *provider = job->records->providers[job->index].provider;
+    struct provider_deadline deadline = {.on_progress = on_progress, .context = job};
     struct dns_read_result result = {0};
-    int64_t end_ns = 0;
+    int64_t throttled_ns = 0;
     do {
-        end_ns = deadline_of(job, job->wait_ns);
+        throttled_ns = provider_throttled_until(provider);
+        deadline.mono_end_ns = deadline_of(job, job->wait_ns);
         *err = (struct err){0};
-        result.status = provider_read_until(provider, end_ns, wanted, count, out, err);
-    } while (result.status == ST_TIMEOUT && deadline_of(job, job->wait_ns) > end_ns);
+        result.status = provider_read_within(provider, &deadline, wanted, count, out, err);
+    } while (result.status == ST_TIMEOUT && provider_throttled_until(provider) > throttled_ns &&
+             deadline_of(job, job->wait_ns) > deadline.mono_end_ns);
     if (result.status == ST_OK && out->count != count) {
         result.status = err_set(err, ST_IO, "the provider returned other records than requested");
     }
     int64_t now_ns = clock_mono_ns();
     result.is_throttled =
         result.status == ST_TIMEOUT && provider_throttled_until(provider) > now_ns;
-    result.is_slow = now_ns > deadline_of(job, MOVE_NS);
+    note_slowness(job);
+    result.is_slow = job->is_slow;
     return result;
 }
 
@@ -277,7 +298,7 @@ static bool has_ended(struct dns_asking *job, int64_t until_ns)
     return !job->has_thread;
 }
 
-/* Wait until end_ns, and longer while throttling moves the deadline. Returns whether it has ended. */
+/* Wait until end_ns, and longer while throttling or progress moves the deadline. Returns whether it has ended. */
 static bool await_end(struct dns_asking *job, int64_t end_ns)
 {
     while (!has_ended(job, end_ns)) {

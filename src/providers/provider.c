@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
@@ -25,7 +24,11 @@
 #define BACKOFF_DOUBLINGS 4
 #define THROTTLED_READ_NS (60 * NS_PER_S)
 #define THROTTLED_ACCESS_NS (10 * NS_PER_S)
-#define TTL_MOST_S INT32_MAX /* RFC 2181, 8 */
+#define ATTEMPTS_MOST 5 /* as in botocore's _retry.json */
+#define RETRY_FIRST_NS (100 * NS_PER_MS)
+#define RETRY_MOST_NS (5 * NS_PER_S)
+#define ATTEMPT_LEAST_NS (250 * NS_PER_MS) /* with less time, a timeout would only hide the error */
+#define TTL_MOST_S INT32_MAX               /* RFC 2181, 8 */
 
 static const struct provider_driver *const drivers[] = {
     &provider_arc,     &provider_cloudflare, &provider_exec, &provider_powerdns,
@@ -121,6 +124,10 @@ enum fs_status provider_open_driver(struct provider **out, const struct provider
         status = err_set(err, ST_INVALID, "provider %s: type %s does not support `switches`",
                          options->name, driver->honesty.type);
     }
+    struct provider_options filled = *options;
+    if (status == ST_OK && driver->set_defaults != NULL) {
+        status = driver->set_defaults(&filled, err);
+    }
     if (status != ST_OK) {
         return status;
     }
@@ -131,7 +138,7 @@ enum fs_status provider_open_driver(struct provider **out, const struct provider
     provider->driver = driver;
     provider->mono_end_ns = INT64_MAX;
     pthread_mutex_init(&provider->mutex, NULL);
-    provider->options = *options;
+    provider->options = filled;
     if (!copy_options(&provider->options)) {
         provider_close(provider);
         return err_set(err, ST_NO_MEMORY, "out of memory");
@@ -175,26 +182,57 @@ int64_t provider_left_ns(const struct provider *provider, int64_t most_ns)
     return left_ns > NS_PER_MS ? left_ns : NS_PER_MS;
 }
 
+/* Returns false as soon as the provider is stopping. */
+static bool sleep_until(const struct provider *provider, int64_t until_ns)
+{
+    const atomic_bool *is_stopping = provider->options.is_stopping;
+    while (is_stopping == NULL || !atomic_load(is_stopping)) {
+        int64_t left_ns = until_ns - clock_mono_ns();
+        if (left_ns <= 0) {
+            return true;
+        }
+        clock_sleep_ns(left_ns < STOP_POLL_NS ? left_ns : STOP_POLL_NS);
+    }
+    return false;
+}
+
+static enum fs_status fail_cancelled(const struct provider *provider, struct err *err)
+{
+    return err_set(err, ST_AGAIN, "provider %s: the request was cancelled", provider->options.name);
+}
+
 enum fs_status provider_pause(struct provider *provider, struct err *err)
 {
-    for (;;) {
-        const atomic_bool *is_stopping = provider->options.is_stopping;
-        if (is_stopping != NULL && atomic_load(is_stopping)) {
-            return err_set(err, ST_AGAIN, "provider %s: the request was cancelled",
-                           provider->options.name);
-        }
-        int64_t now_ns = clock_mono_ns();
-        int64_t left_ns = provider->mono_next_ns - now_ns;
-        if (now_ns + (left_ns > 0 ? left_ns : 0) >= provider->mono_end_ns) {
-            return err_set(err, ST_TIMEOUT, "provider %s: the request timed out",
-                           provider->options.name);
-        }
-        if (left_ns <= 0) {
-            provider->mono_next_ns = clock_mono_ns() + provider->driver->honesty.pause_ns;
-            return ST_OK;
-        }
-        struct timespec wait = {.tv_nsec = left_ns < STOP_POLL_NS ? left_ns : STOP_POLL_NS};
-        (void)nanosleep(&wait, NULL);
+    bool is_in_time = provider->mono_next_ns < provider->mono_end_ns;
+    if (!sleep_until(provider, is_in_time ? provider->mono_next_ns : 0)) {
+        return fail_cancelled(provider, err);
+    }
+    int64_t now_ns = clock_mono_ns();
+    if (!is_in_time || now_ns >= provider->mono_end_ns) {
+        return err_set(err, ST_TIMEOUT, "provider %s: the request timed out",
+                       provider->options.name);
+    }
+    provider->mono_next_ns = now_ns + provider->driver->honesty.pause_ns;
+    return ST_OK;
+}
+
+bool provider_await_retry(const struct provider *provider, unsigned attempts, int64_t least_ns)
+{
+    if (attempts >= ATTEMPTS_MOST || least_ns > RETRY_MOST_NS) {
+        return false;
+    }
+    int64_t now_ns = clock_mono_ns();
+    int64_t half_ns = (RETRY_FIRST_NS << attempts) / 4;
+    int64_t wait_ns = half_ns + now_ns % half_ns;
+    int64_t until_ns = now_ns + (wait_ns > least_ns ? wait_ns : least_ns);
+    return until_ns + ATTEMPT_LEAST_NS < provider->mono_end_ns && sleep_until(provider, until_ns);
+}
+
+void provider_note_progress(struct provider *provider)
+{
+    const struct provider_deadline *deadline = provider->deadline;
+    if (deadline != NULL && deadline->on_progress != NULL) {
+        provider->mono_end_ns = deadline->on_progress(deadline->context);
     }
 }
 
@@ -234,6 +272,7 @@ static void begin_call(struct provider *provider, int64_t mono_end_ns)
 
 static void end_call(struct provider *provider)
 {
+    provider->deadline = NULL;
     pthread_mutex_unlock(&provider->mutex);
 }
 
@@ -266,7 +305,6 @@ static bool start_backoff(struct provider *provider, unsigned attempt)
 static enum fs_status await_backoff(const struct provider *provider, int64_t end_ns,
                                     struct err *err)
 {
-    const atomic_bool *is_stopping = provider->options.is_stopping;
     for (;;) {
         int64_t until_ns = provider_throttled_until(provider);
         int64_t left_ns = until_ns - clock_mono_ns();
@@ -278,12 +316,9 @@ static enum fs_status await_backoff(const struct provider *provider, int64_t end
                            "provider %s: the API's rate limit is exceeded; try again in %lld s",
                            provider->options.name, (long long)(left_ns / NS_PER_S) + 1);
         }
-        if (is_stopping != NULL && atomic_load(is_stopping)) {
-            return err_set(err, ST_AGAIN, "provider %s: the request was cancelled",
-                           provider->options.name);
+        if (!sleep_until(provider, until_ns)) {
+            return fail_cancelled(provider, err);
         }
-        (void)nanosleep(
-            &(struct timespec){.tv_nsec = left_ns < STOP_POLL_NS ? left_ns : STOP_POLL_NS}, NULL);
     }
 }
 
@@ -301,10 +336,12 @@ static enum fs_status check_type(const struct record_set *set, struct err *err)
                    set->name, set->type);
 }
 
-static enum fs_status read_with_backoff(struct provider *provider, int64_t mono_end_ns,
+static enum fs_status read_with_backoff(struct provider *provider,
+                                        const struct provider_deadline *deadline,
                                         const struct provider_sets *wanted,
                                         struct provider_sets *out, struct err *err)
 {
+    int64_t mono_end_ns = deadline->mono_end_ns;
     int64_t last_ns = clock_mono_ns() + THROTTLED_READ_NS;
     last_ns = last_ns < mono_end_ns ? last_ns : mono_end_ns;
     for (unsigned attempt = 0;; attempt++) {
@@ -314,6 +351,7 @@ static enum fs_status read_with_backoff(struct provider *provider, int64_t mono_
             return status;
         }
         begin_call(provider, mono_end_ns);
+        provider->deadline = deadline;
         status = provider->driver->read(provider, wanted->sets, wanted->count, out, &why);
         bool is_throttled = status != ST_OK && start_backoff(provider, attempt);
         end_call(provider);
@@ -333,6 +371,15 @@ enum fs_status provider_read_until(struct provider *provider, int64_t mono_end_n
                                    const struct record_set *wanted, size_t count,
                                    struct provider_sets *out, struct err *err)
 {
+    const struct provider_deadline deadline = {.mono_end_ns = mono_end_ns};
+    return provider_read_within(provider, &deadline, wanted, count, out, err);
+}
+
+enum fs_status provider_read_within(struct provider *provider,
+                                    const struct provider_deadline *deadline,
+                                    const struct record_set *wanted, size_t count,
+                                    struct provider_sets *out, struct err *err)
+{
     struct set_draft draft;
     struct provider_sets clean;
     *out = (struct provider_sets){0};
@@ -345,7 +392,7 @@ enum fs_status provider_read_until(struct provider *provider, int64_t mono_end_n
     draft_begin(&draft, wanted, count);
     enum fs_status status = draft_end(&draft, &clean, err);
     if (status == ST_OK) {
-        status = read_with_backoff(provider, mono_end_ns, &clean, out, err);
+        status = read_with_backoff(provider, deadline, &clean, out, err);
         provider_sets_free(&clean);
     }
     return status;

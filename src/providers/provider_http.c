@@ -3,6 +3,7 @@
  *
  * Rules: the key is fetched for each request, wiped before the response is parsed, and never in an
  *        error. It is cached between compare and write, as a slow command would widen that race.
+ *        Reads are retried after the errors that the SDKs of AWS and Cloudflare retry; writes never are.
  * See:   provider_http.h; tests/unit/providers/test_provider_http.c
  */
 #include "provider_http.h"
@@ -10,15 +11,73 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/net/http_retry.h"
 
 #define TIMEOUT_NS (10 * NS_PER_S)
 #define ANSWERS_MOST_BYTES ((size_t)64 << 20) /* a whole zone, in however many pages */
 #define HEADERS_MOST 16
 #define RETRY_NS (5 * NS_PER_S) /* without a Retry-After header */
 #define RETRY_MOST_S 3600
+#define TIMEOUTS_MOST 2 /* of one request, since each takes seconds */
+
+/* ---- retries ---- */
+
+bool provider_is_transient(const struct http_call_answer *answer,
+                           const struct provider_retry *retry)
+{
+    int status = answer->status;
+    if (answer->outcome != HTTP_ANSWERED) {
+        return answer->outcome != HTTP_TLS && answer->outcome != HTTP_FAILED;
+    }
+    for (const char *const *code = retry->codes; status == 400 && code != NULL && *code != NULL;
+         code++) {
+        if (strstr(answer->body.text, *code) != NULL) {
+            return true;
+        }
+    }
+    return status == 408 || (status >= 500 && status != 501) ||
+           (status == 429 && retry->includes_429);
+}
+
+static int64_t requested_wait_ns(const struct http_call_answer *answer)
+{
+    size_t length = 0;
+    const char *value = http_call_header(answer, "retry-after", &length);
+    return value != NULL ? http_retry_after_ns(value, length, clock_wall_ns()) : 0;
+}
+
+enum fs_status provider_call(const struct provider *provider, struct http_call_request request,
+                             const struct provider_retry *retry, struct http_call_answer *answer,
+                             unsigned *attempts, struct err *err)
+{
+    int64_t timeout_ns = request.timeout_ns;
+    unsigned timeouts = 0;
+    request.is_stopping = provider->options.is_stopping;
+    for (*attempts = 1;; ++*attempts) {
+        int64_t begin_ns = clock_mono_ns();
+        request.timeout_ns = provider_left_ns(provider, timeout_ns);
+        enum fs_status status = http_call(&request, answer, err);
+        timeouts += clock_mono_ns() - begin_ns > timeout_ns / 2 ? 1 : 0;
+        if (status != ST_OK || !retry->is_allowed || !provider_is_transient(answer, retry) ||
+            timeouts == TIMEOUTS_MOST ||
+            !provider_await_retry(provider, *attempts, requested_wait_ns(answer))) {
+            return status;
+        }
+    }
+}
+
+enum fs_status provider_fail_transient(const char *who, unsigned attempts, const char *text,
+                                       struct err *err)
+{
+    return attempts > 1 ? err_set(err, ST_TIMEOUT, "%s failed %u times: %s", who, attempts, text)
+                        : err_set(err, ST_TIMEOUT, "%s failed: %s", who, text);
+}
+
+/* ---- requests to a provider's API ---- */
 
 static enum fs_status send_request(struct provider *provider,
                                    const struct provider_request *request, const struct strbuf *key,
@@ -43,12 +102,13 @@ static enum fs_status send_request(struct provider *provider,
         .header_count = count,
         .body = request->body,
         .body_bytes = request->body != NULL ? strlen(request->body) : 0,
-        .timeout_ns =
-            provider_left_ns(provider, request->timeout_ns > 0 ? request->timeout_ns : TIMEOUT_NS),
+        .timeout_ns = request->timeout_ns > 0 ? request->timeout_ns : TIMEOUT_NS,
         .most_bytes = ANSWERS_MOST_BYTES - (is_read ? provider->taken_bytes : 0),
-        .is_stopping = provider->options.is_stopping,
     };
-    enum fs_status status = http_call(&out, answer, err);
+    const struct provider_retry retry = {.is_allowed = strcmp(request->method, "GET") == 0 &&
+                                                       !request->is_optional,
+                                         .codes = request->transient_codes};
+    enum fs_status status = provider_call(provider, out, &retry, answer, &provider->attempts, err);
     if (answer->is_too_large) { /* most_bytes is only what earlier pages left of the limit */
         (void)snprintf(answer->reason, sizeof(answer->reason),
                        "the response is larger than the limit of %zu MiB for all pages together",
@@ -130,6 +190,11 @@ enum fs_status provider_read_status(const struct provider *provider,
         }
     }
     describe_answer(answer, why, text, sizeof(text));
+    if (answer->outcome == HTTP_ANSWERED && answer->status >= 500) {
+        char who[ERR_TEXT_BYTES / 4];
+        (void)snprintf(who, sizeof(who), "provider %.64s: the API", provider->options.name);
+        return provider_fail_transient(who, provider->attempts, text, err);
+    }
     return err_set(err, status, "provider %s: %s", provider->options.name, text);
 }
 

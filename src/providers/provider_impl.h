@@ -19,6 +19,8 @@ struct provider_driver {
     bool has_aliases;  /* a value may be an alias (core/alias.h) */
     bool has_switches; /* it supports options.switches */
     enum fs_status (*check)(const struct provider_options *options, struct err *err);
+    /* May be NULL. After check: fills unset options from the environment. Their texts are copied. */
+    enum fs_status (*set_defaults)(struct provider_options *options, struct err *err);
     enum fs_status (*read)(struct provider *provider, const struct record_set *wanted, size_t count,
                            struct provider_sets *out, struct err *err);
     enum fs_status (*snapshot)(struct provider *provider, struct strbuf *out, struct err *err);
@@ -77,14 +79,16 @@ struct provider_health_check {
 struct provider {
     const struct provider_driver *driver;
     enum provider_zone zone;
-    pthread_mutex_t mutex;              /* serializes the calls */
-    struct provider_options options;    /* owns its strings */
-    int64_t mono_next_ns;               /* no request before it */
-    int64_t mono_end_ns;                /* the call's deadline; INT64_MAX if none */
-    int64_t retry_ns;                   /* that the last answer asked to wait for */
-    _Atomic int64_t throttled_until_ns; /* see provider_throttled_until() */
-    size_t taken_bytes;                 /* response bytes read in the present call */
-    int64_t clock_off_ns;               /* its clock minus ours, after a refusal for skew */
+    pthread_mutex_t mutex;                    /* serializes the calls */
+    struct provider_options options;          /* owns its strings */
+    int64_t mono_next_ns;                     /* no request before it */
+    int64_t mono_end_ns;                      /* the call's deadline; INT64_MAX if none */
+    const struct provider_deadline *deadline; /* of the present read; else NULL */
+    int64_t retry_ns;                         /* that the last answer asked to wait for */
+    _Atomic int64_t throttled_until_ns;       /* see provider_throttled_until() */
+    unsigned attempts;                        /* that the last HTTP request took */
+    size_t taken_bytes;                       /* response bytes read in the present call */
+    int64_t clock_off_ns;                     /* its clock minus ours, after a refusal for skew */
     bool keeps_key;    /* between compare and write: fetching it may take seconds */
     struct strbuf key; /* while keeps_key; wiped afterwards */
     struct provider_credentials credentials; /* cached; key_id is empty without any */
@@ -109,6 +113,16 @@ enum fs_status provider_open_driver(struct provider **out, const struct provider
 /* Call before each request: waits for pause_ns. Send nothing after ST_AGAIN (stopping) or
  * ST_TIMEOUT (past the deadline). */
 enum fs_status provider_pause(struct provider *provider, struct err *err);
+
+/*
+ * After `attempts` transient failures of a request that changes nothing: back off, for least_ns at least.
+ *
+ * Returns  false if there is no attempt or too little time left, or the provider is stopping.
+ */
+bool provider_await_retry(const struct provider *provider, unsigned attempts, int64_t least_ns);
+
+/* A read has received one of many parts, such as a page. That may move its deadline. */
+void provider_note_progress(struct provider *provider);
 
 /* most_ns, limited to the time until the deadline; at least 1 ms. */
 int64_t provider_left_ns(const struct provider *provider, int64_t most_ns);

@@ -31,6 +31,7 @@ class Credentials(Double):
     def __init__(self) -> None:
         super().__init__()
         self.has_role = True
+        self.sts_errors: list[tuple[int, str]] = []  # status and code of its next responses
         self.session_names: list[str] = []
 
     def answer(self, request: Request) -> Answer:
@@ -40,11 +41,16 @@ class Credentials(Double):
             return self.role() if request.headers.get("Authorization") == AGENT_TOKEN else (401, {}, "")
         return self.imds(request)
 
+    def broken(self) -> Answer:
+        return 500, {}, ""
+
     def role(self) -> Answer:
         return 200, {}, json.dumps({"Code": "Success", "AccessKeyId": PASSING_KEY, "SecretAccessKey": SECRET,
                                     "Token": TOKEN, "Expiration": expiry(3600)}).replace("/", "\\/")
 
     def sts(self, request: Request) -> Answer:
+        if self.sts_errors:
+            return sts_error(*self.sts_errors.pop(0), "Try again")
         form = dict(urllib.parse.parse_qsl(request.body.decode()))
         if (request.method, form.get("Action"), form.get("Version")) != (
                 "POST", "AssumeRoleWithWebIdentity", "2011-06-15") or not request.headers.get(

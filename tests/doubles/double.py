@@ -1,11 +1,12 @@
 """What the doubles of DNS providers share: a server on loopback, its faults, and the path that asks for them.
 
-    POST /_double {"fault":"throttle|lost|5xx|slow|none","times":N}
+    POST /_double {"fault":"throttle|lost|5xx|reset|slow|none","times":N}
     GET  /_double                 {"requests":N,"writes":N} that came
 
 throttle  the next N requests are turned away for their number; with "writes":true only writes
 lost      the next N writes are made, and the connection ends without an answer
 5xx       the next N writes are not made, and end in a fault of the server; with "reads":true reads too
+reset     the next N reads end without an answer
 slow      the next N requests are answered late, by "seconds" (2)
 none      no fault any more
 
@@ -77,6 +78,8 @@ class Double:
                 return self.throttled()
             if (is_write or self.details.get("5xx", {}).get("reads")) and self.take("5xx"):
                 return self.broken()
+            if not is_write and self.take("reset"):
+                return None
             answer = self.answer(request)
             return None if is_write and self.take("lost") else answer
 

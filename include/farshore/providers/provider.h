@@ -5,8 +5,9 @@
  * plans or locks: it gets record sets as they were read and as they should be, and reports the
  * outcome.
  *
- * Rules: never write an empty set, write blindly where the provider can compare, or send a request
- *        twice. A request without a complete response is PROVIDER_UNKNOWN; use provider_read().
+ * Rules: never write an empty set, write blindly where the provider can compare, or repeat a write
+ *        without reading first. A write without a complete response is PROVIDER_UNKNOWN; use
+ *        provider_read().
  * Thread: any but the loop's. Calls block, and those to one provider run one at a time.
  * See:   docs/CONFIG.md "DNS"
  */
@@ -120,6 +121,7 @@ struct provider_sets {
  *          changes.
  * Limits   a throttled read is retried with back-off for up to a minute, never sooner than the
  *          provider asks. If it asks for longer, every read returns ST_TIMEOUT at once until then.
+ *          An HTTP request that fails for a transient reason gets up to five attempts.
  */
 enum fs_status provider_read(struct provider *provider, const struct record_set *wanted,
                              size_t count, struct provider_sets *out, struct err *err);
@@ -129,6 +131,18 @@ void provider_sets_free(struct provider_sets *sets);
 enum fs_status provider_read_until(struct provider *provider, int64_t mono_end_ns,
                                    const struct record_set *wanted, size_t count,
                                    struct provider_sets *out, struct err *err);
+
+/* A deadline that moves while a read of many requests keeps getting responses. */
+struct provider_deadline {
+    int64_t mono_end_ns;
+    int64_t (*on_progress)(void *context); /* returns the new end, on the reading thread; or NULL */
+    void *context;
+};
+
+enum fs_status provider_read_within(struct provider *provider,
+                                    const struct provider_deadline *deadline,
+                                    const struct record_set *wanted, size_t count,
+                                    struct provider_sets *out, struct err *err);
 
 /* When the back-off after the last throttled read ends or ended (clock_mono_ns()); 0: none was throttled. Never waits. */
 int64_t provider_throttled_until(const struct provider *provider);

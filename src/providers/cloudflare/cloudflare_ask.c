@@ -92,7 +92,9 @@ static enum fs_status evaluate_response(const struct provider *provider,
         reply->outcome = status == ST_TIMEOUT ? PROVIDER_UNKNOWN : PROVIDER_REFUSED;
         (void)snprintf(reply->text, sizeof(reply->text), "HTTP %d: %s", answer->status,
                        envelope->why);
-        return err_set(err, status, "provider %s: %s", provider->options.name, reply->text);
+        return answer->status >= 500
+                   ? provider_read_status(provider, answer, envelope->why, err)
+                   : err_set(err, status, "provider %s: %s", provider->options.name, reply->text);
     }
     return ST_OK;
 }
@@ -158,6 +160,9 @@ enum fs_status cloudflare_list(struct provider *provider, const char *path, stru
         if (status == ST_OK && !cloudflare_join(out, page.text, page.length)) {
             status = err_set(err, ST_TIMEOUT, "provider %s: the response is not a list",
                              provider->options.name);
+        }
+        if (status == ST_OK) {
+            provider_note_progress(provider);
         }
     }
     strbuf_put_char(out, ']');

@@ -99,8 +99,9 @@ static enum fs_status get_zone(struct provider *provider, const char *server, co
     struct strbuf url;
     strbuf_init(&url, alloc_heap());
     put_zone_url(&url, provider, server, tail);
-    struct provider_request request = {.method = "GET",
-                                       .timeout_ns = server == provider->options.url ? 0 : PEER_NS};
+    bool is_peer = server != provider->options.url;
+    struct provider_request request = {
+        .method = "GET", .timeout_ns = is_peer ? PEER_NS : 0, .is_optional = is_peer};
     enum fs_status status = send_request(provider, request, &url, answer, err);
     strbuf_destroy(&url);
     return status != ST_OK ? status

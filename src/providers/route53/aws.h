@@ -25,6 +25,12 @@ const struct aws_partition *aws_partition_of_region(const char *region);
 /* For a driver's check(): are the credential settings usable? Fetches nothing. */
 enum fs_status aws_check_options(const struct provider_options *options, struct err *err);
 
+/* For a driver's set_defaults(): AWS_CA_BUNDLE stands in for `ca_file`. */
+enum fs_status aws_set_defaults(struct provider_options *options, struct err *err);
+
+/* The same for Route 53, whose `url` the AWS SDKs' variables stand in for too. */
+enum fs_status route53_set_defaults(struct provider_options *options, struct err *err);
+
 struct aws_request {
     const char *service, *region; /* of the signature: "route53-recovery-cluster", "us-west-2" */
     const char *method;

@@ -35,6 +35,13 @@ enum fs_status aws_check_options(const struct provider_options *options, struct 
     return ST_OK;
 }
 
+enum fs_status aws_set_defaults(struct provider_options *options, struct err *err)
+{
+    (void)err;
+    options->ca_file = options->ca_file != NULL ? options->ca_file : aws_env("AWS_CA_BUNDLE");
+    return ST_OK;
+}
+
 static void put_line(struct strbuf *out, const char *text)
 {
     strbuf_put_bytes(out, text, strcspn(text, "\r\n"));

@@ -54,6 +54,10 @@ struct aws_profile {
 
 /* The value of an environment variable; NULL if it is unset or empty. */
 const char *aws_env(const char *name);
+bool aws_env_is(const char *name, const char *value); /* ignoring case */
+
+/* The name of the variable that moves a service's endpoint: its own, else AWS_ENDPOINT_URL. NULL if none applies. */
+const char *aws_endpoint_variable(const char *own);
 
 /* Read a profile from both files, which may be missing. aws_profile_end() is due either way. */
 enum fs_status aws_profile_load(struct aws_profile *out, const char *name, struct err *err);

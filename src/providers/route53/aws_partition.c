@@ -34,7 +34,7 @@ const struct aws_partition *aws_partition_of(const struct provider_options *opti
     for (size_t i = 0; i < ARRAY_COUNT(partitions); i++) {
         size_t length = strlen(partitions[i].route53_url);
         if (strncasecmp(url, partitions[i].route53_url, length) == 0 &&
-            (url[length] == '\0' || url[length] == ':')) {
+            (url[length] == '\0' || url[length] == ':' || url[length] == '/')) {
             return &partitions[i];
         }
     }

@@ -37,6 +37,19 @@ const char *aws_env(const char *name)
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
+bool aws_env_is(const char *name, const char *value)
+{
+    const char *found = aws_env(name);
+    return found != NULL && strcasecmp(found, value) == 0;
+}
+
+const char *aws_endpoint_variable(const char *own)
+{
+    const char *name = aws_env(own) != NULL ? own : "AWS_ENDPOINT_URL";
+    bool is_ignored = aws_env_is("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "true");
+    return aws_env(name) != NULL && !is_ignored ? name : NULL;
+}
+
 /* Append one word; returns what follows it, or NULL if a quote is open. */
 static const char *put_word(struct strbuf *out, const char *at)
 {

@@ -53,12 +53,14 @@ static enum fs_status send_signed(struct provider *provider, const struct aws_re
     strbuf_put(&url, request->url);
     strbuf_put(&url, request->query_count > 0 ? "?" : "");
     sigv4_put_query(&url, request->query, request->query_count);
+    static const char *const transient_codes[] = {"<Code>RequestTimeout", NULL};
     const struct provider_request out = {.method = request->method,
                                          .url = url.text,
                                          .body = request->body,
                                          .headers = headers,
                                          .header_count = signed_parts->header_count + 1,
-                                         .timeout_ns = request->timeout_ns};
+                                         .timeout_ns = request->timeout_ns,
+                                         .transient_codes = transient_codes};
     enum fs_status status = url.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                            : provider_request(provider, &out, answer, err);
     strbuf_destroy(&url);

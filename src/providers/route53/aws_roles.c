@@ -6,8 +6,8 @@
  * See:   tests/doubles/aws.py
  */
 #include <arpa/inet.h>
+#include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "aws.h"
 #include "aws_credentials.h"
@@ -15,6 +15,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/net/nats_secret.h"
+#include "providers/provider_http.h"
 
 #define STS_TIMEOUT_NS (10 * NS_PER_S)
 #define LOCAL_TIMEOUT_NS (5 * NS_PER_S)
@@ -27,19 +28,37 @@ static bool consists_of(const char *text, const char *bytes)
     return text[0] != '\0' && text[strspn(text, bytes)] == '\0';
 }
 
+/* Fetching credentials changes nothing, so it is retried. Source: botocore's _retry.json and retries/standard.py */
+static const struct provider_retry retry = {
+    .is_allowed = true,
+    .codes = (const char *const[]){"<Code>IDPCommunicationError<", "<Code>Throttl",
+                                   "<Code>RequestThrottled", "<Code>RequestLimitExceeded<",
+                                   "<Code>RequestTimeout", NULL},
+    .includes_429 = true};
+
 /* ST_OK if there is a response, whatever its status. what: the endpoint, for err. */
 static enum fs_status call(const struct provider *provider, const char *what,
                            struct http_call_request request, struct http_call_answer *answer,
-                           struct err *err)
+                           unsigned *attempts, struct err *err)
 {
-    request.timeout_ns = provider_left_ns(provider, request.timeout_ns);
     request.most_bytes = AWS_REPLY_BYTES;
-    request.is_stopping = provider->options.is_stopping;
     request.has_secret_answer = true;
-    enum fs_status status = http_call(&request, answer, err);
+    enum fs_status status = provider_call(provider, request, &retry, answer, attempts, err);
     return status == ST_OK && answer->outcome != HTTP_ANSWERED
                ? err_set(err, ST_TIMEOUT, "%s: %s", what, answer->reason)
                : status;
+}
+
+/* The error for a response without credentials. why: its own text, or "". */
+static enum fs_status fail_response(const char *what, const struct http_call_answer *answer,
+                                    unsigned attempts, const char *why, struct err *err)
+{
+    char text[ERR_TEXT_BYTES];
+    (void)snprintf(text, sizeof(text), "HTTP %d%s%.400s", answer->status,
+                   why[0] != '\0' ? ": " : "", why);
+    return provider_is_transient(answer, &retry)
+               ? provider_fail_transient(what, attempts, text, err)
+               : err_set(err, ST_REFUSED, "%s: %s", what, text);
 }
 
 /* A request to a local endpoint, which must answer with 200. header: NULL none. */
@@ -53,22 +72,20 @@ static enum fs_status call_local(const struct provider *provider, const char *wh
                                               .headers = header,
                                               .header_count = header != NULL ? 1 : 0,
                                               .timeout_ns = LOCAL_TIMEOUT_NS};
+    unsigned attempts = 0;
     enum fs_status status = url->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : call(provider, what, request, answer, err);
-    return status == ST_OK && answer->status != 200
-               ? err_set(err, answer->status >= 500 ? ST_TIMEOUT : ST_REFUSED, "%s: HTTP %d", what,
-                         answer->status)
-               : status;
+                                            : call(provider, what, request, answer, &attempts, err);
+    return status == ST_OK && answer->status != 200 ? fail_response(what, answer, attempts, "", err)
+                                                    : status;
 }
 
 /* ---- web identity ---- */
 
 enum fs_status aws_put_sts_url(struct strbuf *out, const char *region, struct err *err)
 {
-    const char *given = aws_env("AWS_ENDPOINT_URL_STS");
-    given = given != NULL ? given : aws_env("AWS_ENDPOINT_URL");
-    if (given != NULL) {
-        strbuf_put(out, given);
+    const char *variable = aws_endpoint_variable("AWS_ENDPOINT_URL_STS");
+    if (variable != NULL) {
+        strbuf_put(out, aws_env(variable));
     } else if (consists_of(region, LOWER_AND_DIGITS "-")) {
         strbuf_printf(out, "https://sts.%s.%s/", region, aws_partition_of_region(region)->domain);
     } else {
@@ -93,13 +110,13 @@ static enum fs_status call_sts(const struct provider *provider, const struct str
                                               .body = body->text,
                                               .body_bytes = body->length,
                                               .timeout_ns = STS_TIMEOUT_NS};
+    unsigned attempts = 0;
     enum fs_status status = url->has_failed || body->has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : call(provider, "STS", request, &answer, err);
+                                : call(provider, "STS", request, &answer, &attempts, err);
     if (status == ST_OK &&
         aws_parse_sts(answer.body.text, answer.body.length, web_token, out, &why) != ST_OK) {
-        status = err_set(err, answer.status >= 500 ? ST_TIMEOUT : ST_REFUSED, "STS: HTTP %d: %s",
-                         answer.status, why.text);
+        status = fail_response("STS", &answer, attempts, why.text, err);
     }
     http_call_end(&answer);
     return status;
@@ -224,20 +241,14 @@ enum fs_status aws_fetch_container(const struct provider *provider,
 
 /* ---- instance role ---- */
 
-static bool is_set_to(const char *name, const char *value)
-{
-    const char *found = aws_env(name);
-    return found != NULL && strcasecmp(found, value) == 0;
-}
-
 enum fs_status aws_put_instance_url(struct strbuf *out, struct err *err)
 {
     const char *url = aws_env("AWS_EC2_METADATA_SERVICE_ENDPOINT");
-    if (is_set_to("AWS_EC2_METADATA_DISABLED", "true")) {
+    if (aws_env_is("AWS_EC2_METADATA_DISABLED", "true")) {
         return err_set(err, ST_REFUSED, "AWS_EC2_METADATA_DISABLED is true");
     }
     if (url == NULL) {
-        url = is_set_to("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE", "ipv6")
+        url = aws_env_is("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE", "ipv6")
                   ? "http://[fd00:ec2::254]"
                   : "http://169.254.169.254";
     }

@@ -3,9 +3,9 @@
  *
  * Why:   a batch is atomic, and a DELETE must match exactly, so a concurrent change is never
  *        overwritten.
- * How:   a name is read by a paged list that starts at it. A change's id becomes INSYNC when all of
- *        the zone's servers have it. A record with a switch stays, and the switch is inverted
- *        instead.
+ * How:   a name is read by a paged list that starts at it. Names are read in the zone's order, so
+ *        that neighbours share a page. A change's id becomes INSYNC when all of the zone's servers
+ *        have it. A record with a switch stays, and the switch is inverted instead.
  * Rules: a stale batch and an invalid one get the same error code, so a read distinguishes them.
  * See:   route53_ask.c, route53_sets.c, route53_change.c, route53_switch.c, route53_health.c;
  *        docs/CONFIG.md "DNS"; tests/doubles/route53.py
@@ -16,10 +16,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#define PAUSE_NS (500 * NS_PER_MS) /* an account's tools share 5 requests a second */
+/* An account's tools share a burst of 50 requests, and then 10 a second. Lists take half of that at most.
+ * Source: Route 53 Developer Guide, "Throttling for Amazon Route 53 API requests" */
+#define PAUSE_NS (500 * NS_PER_MS)
+#define LIST_BURST 25
+#define LIST_PAUSE_NS (200 * NS_PER_MS)
+#define THROTTLED_NS NS_PER_MINUTE /* after being throttled, lists keep to PAUSE_NS for so long */
+#define SPARSE_NAMES_MOST 16       /* that are worth a small page each */
 #define PAGES_MOST 1000
 #define PATH_BYTES 192
 #define CHANGE "/change/"
@@ -73,6 +80,18 @@ static bool take_sets(const struct route53_answer *answer, const struct record_s
     }
 }
 
+/* Set when provider_pause() lets the next list request pass. */
+static void pace_list(struct provider *provider)
+{
+    int64_t now_ns = clock_mono_ns();
+    int64_t throttled_ns = provider_throttled_until(provider);
+    if (throttled_ns == 0 || now_ns - throttled_ns > THROTTLED_NS) {
+        int64_t from_ns = provider->mono_quota_ns > now_ns ? provider->mono_quota_ns : now_ns;
+        provider->mono_quota_ns = from_ns + LIST_PAUSE_NS;
+        provider->mono_next_ns = provider->mono_quota_ns - LIST_BURST * LIST_PAUSE_NS;
+    }
+}
+
 /* Request the page after `page`; without a next name, the zone's first page. */
 static enum fs_status request_page(struct provider *provider, const char *most,
                                    struct route53_answer *page, struct err *err)
@@ -88,7 +107,12 @@ static enum fs_status request_page(struct provider *provider, const char *most,
     (void)snprintf(path, sizeof(path), "hostedzone/%s/rrset", provider->options.zone);
     const struct route53_request question = {
         .method = "GET", .path = path, .query = query, .query_count = count};
-    return route53_send(provider, &question, page, &reply, err);
+    pace_list(provider);
+    enum fs_status status = route53_send(provider, &question, page, &reply, err);
+    if (status == ST_OK) {
+        provider_note_progress(provider);
+    }
+    return status;
 }
 
 static bool is_truncated(const struct route53_answer *page)
@@ -99,18 +123,17 @@ static bool is_truncated(const struct route53_answer *page)
 /* A cached page. One that was read for one name has the following names too. */
 struct cached {
     struct strbuf sets;
-    bool is_first, is_last; /* of the zone */
+    bool is_last; /* of the zone */
 };
 
-static void cache_page(struct cached *cached, const struct route53_answer *page, bool is_first)
+static void cache_page(struct cached *cached, const struct route53_answer *page)
 {
     strbuf_reset(&cached->sets);
     strbuf_put_bytes(&cached->sets, page->sets.text, page->sets.length);
-    cached->is_first = is_first;
     cached->is_last = !is_truncated(page) && !cached->sets.has_failed;
 }
 
-/* Append a name's sets if the page is known to have all of them, which may be none. */
+/* Append a name's sets if the page is known to have all of them. */
 static bool find_cached(const struct cached *cached, const struct record_set *wanted,
                         struct strbuf *out)
 {
@@ -123,7 +146,7 @@ static bool find_cached(const struct cached *cached, const struct record_set *wa
             return true;
         }
     }
-    bool is_whole = cached->is_last && (cached->is_first || out->length > 0);
+    bool is_whole = cached->is_last && out->length > 0;
     if (!is_whole) {
         strbuf_reset(out);
     }
@@ -131,9 +154,10 @@ static bool find_cached(const struct cached *cached, const struct record_set *wa
 }
 
 /* List all sets of one name and type, or with wanted NULL the whole zone, one set on each line.
- * `cached`, unless NULL, receives the first page. */
+ * is_small: the first page need not reach other names. `cached`, unless NULL, receives it. */
 static enum fs_status list_sets(struct provider *provider, const struct record_set *wanted,
-                                struct cached *cached, struct strbuf *out, struct err *err)
+                                bool is_small, struct cached *cached, struct strbuf *out,
+                                struct err *err)
 {
     struct route53_answer page = {.is_truncated = "true"};
     enum fs_status status = ST_OK;
@@ -143,13 +167,12 @@ static enum fs_status list_sets(struct provider *provider, const struct record_s
         text_copy(page.next_type, sizeof(page.next_type), wanted->type);
     }
     for (int pages = 0; status == ST_OK && is_more; pages++) {
-        status =
-            request_page(provider, wanted != NULL && cached == NULL ? "10" : "300", &page, err);
+        status = request_page(provider, is_small && pages == 0 ? "10" : "300", &page, err);
         if (status == ST_OK) {
             is_more = take_sets(&page, wanted, out) && is_truncated(&page);
         }
         if (status == ST_OK && cached != NULL && pages == 0) {
-            cache_page(cached, &page, false);
+            cache_page(cached, &page);
         }
         route53_answer_end(&page);
         if (is_more && pages == PAGES_MOST) {
@@ -163,17 +186,44 @@ static enum fs_status list_sets(struct provider *provider, const struct record_s
     return status;
 }
 
-/* Most names are on the zone's first page, which saves a request for each, at two a second. */
-static enum fs_status cache_first_page(struct provider *provider, struct cached *cached,
-                                       struct err *err)
+/* The start of the label that ends, with its dot, at `end`. */
+static const char *label_before(const char *name, const char *end)
 {
-    struct route53_answer page = {.is_truncated = "true"};
-    enum fs_status status = request_page(provider, "300", &page, err);
-    if (status == ST_OK) {
-        cache_page(cached, &page, true);
+    const char *dot = memrchr(name, '.', (size_t)(end - 1 - name));
+    return dot != NULL ? dot + 1 : name;
+}
+
+/* Route 53's order: by labels from the right, each with its dot, then by type. A wrong order only costs requests. */
+static int compare_wanted(const void *left, const void *right)
+{
+    const struct record_set *a = *(const struct record_set *const *)left;
+    const struct record_set *b = *(const struct record_set *const *)right;
+    const char *a_end = a->name + strlen(a->name);
+    const char *b_end = b->name + strlen(b->name);
+    while (a_end > a->name && b_end > b->name) {
+        const char *a_label = label_before(a->name, a_end);
+        const char *b_label = label_before(b->name, b_end);
+        int order = strncmp(a_label, b_label, (size_t)(a_end - a_label));
+        if (order != 0) {
+            return order;
+        }
+        a_end = a_label;
+        b_end = b_label;
     }
-    route53_answer_end(&page);
-    return status;
+    return a_end > a->name ? 1 : b_end > b->name ? -1 : strcmp(a->type, b->type);
+}
+
+/* Pointers to the sets in the zone's order; free the array. NULL without memory. */
+static const struct record_set **sort_wanted(const struct record_set *wanted, size_t count)
+{
+    const struct record_set **sorted = calloc(count + 1, sizeof(const struct record_set *));
+    if (sorted != NULL) {
+        for (size_t i = 0; i < count; i++) {
+            sorted[i] = &wanted[i];
+        }
+        qsort((void *)sorted, count, sizeof(const struct record_set *), compare_wanted);
+    }
+    return sorted;
 }
 
 static enum fs_status read_sets(struct provider *provider, const struct record_set *wanted,
@@ -181,17 +231,23 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
 {
     struct set_draft draft;
     struct strbuf sets;
-    struct cached cached = {.is_first = false};
+    struct cached cached = {.is_last = false};
     struct route53_switch last = {.id = ""};
     struct route53_switch by;
     draft_begin(&draft, wanted, count);
     strbuf_init(&sets, alloc_heap());
     strbuf_init(&cached.sets, alloc_heap());
-    enum fs_status status = count > 1 ? cache_first_page(provider, &cached, err) : ST_OK;
-    for (size_t i = 0; i < count && status == ST_OK; i++) {
+    const struct record_set **sorted = sort_wanted(wanted, count);
+    enum fs_status status = sorted != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
+    bool is_sparse = false; /* the last page had no other wanted name */
+    for (size_t at = 0; sorted != NULL && at < count && status == ST_OK; at++) {
+        size_t i = (size_t)(sorted[at] - wanted);
+        size_t left = count - at;
+        bool is_small = left == 1 || (is_sparse && left <= SPARSE_NAMES_MOST);
         strbuf_reset(&sets);
-        if (!find_cached(&cached, &wanted[i], &sets)) {
-            status = list_sets(provider, &wanted[i], count > 1 ? &cached : NULL, &sets, err);
+        is_sparse = !find_cached(&cached, &wanted[i], &sets);
+        if (is_sparse) {
+            status = list_sets(provider, &wanted[i], is_small, &cached, &sets, err);
         }
         if (status == ST_OK) {
             status = route53_read_switch(provider, &wanted[i], &sets, &last, &by, err);
@@ -200,6 +256,7 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
             status = route53_describe(&draft, i, &wanted[i], &sets, &by, err);
         }
     }
+    free((void *)sorted);
     strbuf_destroy(&cached.sets);
     strbuf_destroy(&sets);
     if (status != ST_OK) {
@@ -229,7 +286,7 @@ static enum fs_status read_with_zone(struct provider *provider, const struct rec
 
 static enum fs_status snapshot(struct provider *provider, struct strbuf *out, struct err *err)
 {
-    return list_sets(provider, NULL, NULL, out, err);
+    return list_sets(provider, NULL, false, NULL, out, err);
 }
 
 /* ---- changing ---- */
@@ -376,6 +433,7 @@ const struct provider_driver provider_route53 = {
     .has_aliases = true,
     .has_switches = true,
     .check = check,
+    .set_defaults = route53_set_defaults,
     .read = read_with_zone,
     .snapshot = snapshot,
     .print = print,

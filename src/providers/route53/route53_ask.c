@@ -9,11 +9,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "aws_credentials.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "providers/provider_http.h"
 
 #define RETRY_NS (2 * NS_PER_S)
+#define ENDPOINT_VARIABLE "AWS_ENDPOINT_URL_ROUTE_53"
 
 static const char *host_of(const char *url)
 {
@@ -21,14 +23,31 @@ static const char *host_of(const char *url)
     return host != NULL ? host + 3 : "";
 }
 
-bool route53_is_url(const char *url)
+/* excluded: the characters that may not follow the scheme. */
+static bool is_url_without(const char *url, const char *excluded)
 {
-    if (url == NULL) {
-        return true;
-    }
     const char *host = host_of(url);
     return (strncmp(url, "https://", 8) == 0 || strncmp(url, "http://", 7) == 0) &&
-           host[0] != '\0' && host[strcspn(host, "/?#@ ")] == '\0';
+           strcspn(host, "/") > 0 && strpbrk(host, excluded) == NULL;
+}
+
+bool route53_is_url(const char *url)
+{
+    return url == NULL || is_url_without(url, "/?#@ ");
+}
+
+enum fs_status route53_set_defaults(struct provider_options *options, struct err *err)
+{
+    const char *variable = options->url == NULL ? aws_endpoint_variable(ENDPOINT_VARIABLE) : NULL;
+    if (variable != NULL) {
+        options->url = aws_env(variable);
+        if (!is_url_without(options->url, "?#@% ") ||
+            !text_is_clean(options->url, strlen(options->url))) {
+            return err_set(err, ST_INVALID, "provider %s: %s is not of the form https://HOST",
+                           options->name, variable);
+        }
+    }
+    return aws_set_defaults(options, err);
 }
 
 static const char *url_of(const struct provider *provider)
@@ -39,7 +58,10 @@ static const char *url_of(const struct provider *provider)
 
 void route53_put_url(const struct provider *provider, const char *path, struct strbuf *out)
 {
-    strbuf_put_parts(out, (const char *const[]){url_of(provider), ROUTE53_VERSION, path, NULL});
+    const char *url = url_of(provider);
+    size_t length = strlen(url);
+    strbuf_put_bytes(out, url, url[length - 1] == '/' ? length - 1 : length);
+    strbuf_put_parts(out, (const char *const[]){ROUTE53_VERSION, path, NULL});
 }
 
 /* ---- the request ---- */
@@ -112,6 +134,17 @@ static enum fs_status evaluate_response(const struct provider *provider,
     return provider_read_status(provider, http, why, err);
 }
 
+/* A variable that was set for another service, such as S3, is easily overlooked. */
+static void name_variable(const struct provider *provider, struct err *err)
+{
+    const char *variable = aws_endpoint_variable(ENDPOINT_VARIABLE);
+    if (err != NULL && variable != NULL && text_equal(aws_env(variable), provider->options.url)) {
+        const struct err cause = *err;
+        err_reset(err);
+        (void)err_set(err, cause.status, "%s (the endpoint is from %s)", cause.text, variable);
+    }
+}
+
 enum fs_status route53_send(struct provider *provider, const struct route53_request *question,
                             struct route53_answer *answer, struct provider_reply *reply,
                             struct err *err)
@@ -124,6 +157,9 @@ enum fs_status route53_send(struct provider *provider, const struct route53_requ
     if (status == ST_OK) {
         status = evaluate_response(provider, &http, answer, reply, err);
         provider->retry_ns = reply->retry_ns;
+        if (status != ST_OK) {
+            name_variable(provider, err);
+        }
     }
     http_call_end(&http);
     return status;

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""AWS credentials are found as the AWS CLI finds them, and requests are signed for their partition.
+"""AWS credentials and endpoints are found as the AWS CLI finds them, and a large zone is read in time.
 
 usage: aws_credentials.py READ_RECORDS
 """
 import contextlib
 import json
+import socket
 import sys
 import time
 from collections.abc import Callable
@@ -138,6 +139,55 @@ def roles(site: Site) -> None:
     site.fails("another source is a configuration error", "expected container or instance", "aws_credentials: ec2")
 
 
+def transient_failures(site: Site) -> None:
+    web = {"AWS_WEB_IDENTITY_TOKEN_FILE": site.write("token", aws.WEB_TOKEN), "AWS_ROLE_ARN": aws.ROLE_ARN}
+    site.source.sts_errors = [(400, "IDPCommunicationError"), (400, "Throttling"), (503, "ServiceUnavailable")]
+    site.reads("STS is retried after the errors that botocore retries", **web)
+    site.source.sts_errors = [(400, "IDPCommunicationError")] * 5
+    site.fails("a lasting failure is STS's", "STS failed 5 times: HTTP 400: IDPCommunicationError", **web)
+    site.source.sts_errors = [(403, "AccessDenied")]
+    site.fails("a refusal is not retried", "STS: HTTP 403: AccessDenied", **web)
+    for source in ("container", "instance"):
+        site.source.fault("5xx", reads=True)
+        site.source.fault("reset")
+        site.reads(f"the {source} endpoint is retried", f"aws_credentials: {source}", AWS_CONTAINER_AUTHORIZATION_TOKEN=aws.AGENT_TOKEN)
+
+
+def endpoints(site: Site) -> None:
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        url, nowhere = site.url, f"http://127.0.0.1:{closed.getsockname()[1]}"
+        site.env |= KEYS | {"https_proxy": nowhere}  # a request for AWS's own endpoint ends there
+        site.reads("`url` wins over the variables", AWS_ENDPOINT_URL=nowhere, AWS_ENDPOINT_URL_ROUTE_53=nowhere)
+        site.url = ""
+        site.reads("AWS_ENDPOINT_URL moves Route 53", AWS_ENDPOINT_URL=url)
+        site.reads("the service's own variable wins", AWS_ENDPOINT_URL=nowhere, AWS_ENDPOINT_URL_ROUTE_53=url + "/")
+        site.fails("an error names the variable", "connection refused (the endpoint is from AWS_ENDPOINT_URL)", AWS_ENDPOINT_URL=nowhere)
+        site.fails("a malformed URL is not echoed", "AWS_ENDPOINT_URL is not", AWS_ENDPOINT_URL=nowhere.replace("//", "//anna:hunter2@"))
+        site.fails("the variables can be turned off", "HTTPS_PROXY is", AWS_ENDPOINT_URL=url, AWS_IGNORE_CONFIGURED_ENDPOINT_URLS="True")
+
+
+def large_zone(site: Site) -> None:
+    """With the time limit of a failover's plan."""
+    def reads(title: str, step: int) -> None:
+        site.names = [f"n{i:04}.example.org." for i in range(0, 3732, step)][::-1]
+        with site.reader("", "failover", **KEYS) as read:
+            line = read()
+        check(title, line == ADDRESS, line)
+
+    for i in range(3732):
+        site.api.add(f"n{i:04}.example.org.", "A", [ADDRESS])
+    reads("12 names on different pages are read", 311)
+    site.api.operations.clear()
+    reads("so are 50 names", 75)
+    check("neighbours share a request", site.api.operations.count("ListResourceRecordSets") <= 13, site.api.operations)
+    site.api.fault("slow", 12, seconds=0.6)
+    reads("a distant API gets more time while it keeps answering", 311)
+    site.api.fault("none")
+    site.api.add("n0311.example.org.", "A", [ADDRESS], Region="eu-central-1", SetIdentifier="eu")
+    reads("a record that cannot be flipped does not cost the others", 311)
+
+
 def wallboard(site: Site) -> None:
     for more in ("", "aws_credentials: instance"):
         with site.reader(more, "wall", **KEYS) as read:
@@ -161,8 +211,8 @@ def run(part: Callable[[Site], None]) -> None:
 
 def main() -> int:
     with ThreadPoolExecutor(4) as pool:  # the parts mostly wait for the pause between Route 53 requests
-        list(pool.map(run, (environment, profiles, process, key_commands, refresh, failed_refresh, cli, web_identity,
-                            roles, wallboard, partitions)))
+        list(pool.map(run, (large_zone, environment, profiles, process, key_commands, refresh, failed_refresh, cli, web_identity,
+                            roles, transient_failures, endpoints, wallboard, partitions)))
     return 1 if failed else 0
 
 

@@ -18,9 +18,10 @@ regions:
   - {{name: rg1, role: primary, nats: {{urls: ["nats://127.0.0.1:1"]}}}}
   - {{name: rg2, role: standby, nats: {{urls: ["nats://127.0.0.1:1"]}}}}
 dns:
-  providers: [{{name: main, type: route53, zone: {zone}, url: "{url}"{more}}}]
-  records: [{{name: api.example.org., type: A, provider: main, targets: {{rg1: [192.0.2.10], rg2: [192.0.2.11]}}}}]
+  providers: [{{name: main, type: route53, zone: {zone}{more}}}]
+  records:
 """
+RECORD = "    - {{name: {name}, type: A, provider: main, targets: {{rg1: [192.0.2.10], rg2: [192.0.2.11]}}}}\n"
 KEYS = {"AWS_ACCESS_KEY_ID": route53.KEY, "AWS_SECRET_ACCESS_KEY": route53.SECRET}
 
 
@@ -34,6 +35,7 @@ class Site:
             stack.callback(double.stop)
         self.api.add("api.example.org.", "A", [ADDRESS])
         self.url = f"http://127.0.0.1:{self.api.port}"
+        self.names = ["api.example.org."]  # of the configured records
         local = f"http://127.0.0.1:{self.source.port}"
         # Every endpoint is on loopback in every run, and no real `aws` is on the PATH.
         self.env = {"HOME": str(self.home), "PATH": str(self.home / "bin"), "AWS_ENDPOINT_URL_STS": local + "/sts",
@@ -50,7 +52,9 @@ class Site:
     @contextlib.contextmanager
     def reader(self, more: str = "", *words: str, **env: str) -> Iterator[Callable[[], str]]:
         """One process; each call reads the record once. No answer may hold a secret."""
-        config = self.write("farshore.yaml", CONFIG.format(zone=route53.ZONE, url=self.url, more=more and ", " + more))
+        more = (self.url and f', url: "{self.url}"') + (more and ", " + more)
+        records = "".join(RECORD.format(name=name) for name in self.names)
+        config = self.write("farshore.yaml", CONFIG.format(zone=route53.ZONE, more=more) + records)
         with subprocess.Popen([self.program, config, *words], env=self.env | env, stdin=subprocess.PIPE, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, preexec_fn=die_with_parent) as process:
 

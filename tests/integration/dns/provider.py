@@ -199,6 +199,24 @@ class Suite:
         check("a fault of the server is UNKNOWN", answer.get("outcome") == "UNKNOWN", answer)
         check("reading settles that, too", main.read(API)[0] == before and self.values() == OLD)
 
+    def transient(self, main):
+        before = main.read(API)[0]
+        for kind in ("5xx", "reset"):
+            if not self.row.fail_reads(kind, 2):
+                return
+            answer = main.ask("read", wanted=[[API, "A"]])
+            check(f"a read is retried after {kind}", answer.get("sets") == [before], answer)
+        self.row.fail_reads("5xx", 99)
+        requests = self.row.counts()[0]
+        answer = main.ask("read", wanted=[[API, "A"]])
+        check("a read gives up after 5 attempts, and says that the API failed", answer["status"] == TIMEOUT and
+              "the API failed 5 times: HTTP 5" in answer["err"] and self.row.counts()[0] == requests + 5, answer)
+        self.row.fault("none")
+        self.row.fail_reads("reset", 1)
+        answer = main.swap((before, to(before, NEW)))
+        check("one failed read does not cost the change", answer.get("outcome") == "OK" and self.values() == NEW, answer)
+        self.row.fault("none")
+
     def throttled(self, main):
         before = main.read(API)[0]
         if not self.row.fault("throttle"):
@@ -246,7 +264,7 @@ class Suite:
             self.quiet()
             return
         for part in (self.read, self.swap, self.sizes, self.stale, self.several, self.lost, self.fails,
-                     self.throttled, self.never):
+                     self.transient, self.throttled, self.never):
             self.fill()
             with self.open() as main:
                 check(f"{part.__name__}: it opens", main.opened["status"] == OK, main.opened)

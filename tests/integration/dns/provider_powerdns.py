@@ -60,6 +60,10 @@ class ROW(Row):
         self.way.faults = {} if kind == "none" else {kind: times}
         return True
 
+    def fail_reads(self, kind, times):
+        self.way.faults = {"read " + kind: times}
+        return True
+
     def counts(self):
         return self.way.requests, self.way.patches
 

@@ -50,6 +50,10 @@ class ROW(Row):
         self.double.fault(kind, times)
         return True
 
+    def fail_reads(self, kind, times):
+        self.double.fault(kind, times, reads=True)
+        return True
+
     def counts(self):
         return self.double.requests, self.double.writes
 

@@ -48,6 +48,10 @@ class Row:
         throttle: the next requests are turned away. False: it has no such fault."""
         return False
 
+    def fail_reads(self, kind, times):
+        """The next reads end in 5xx, or in a reset. False: it has no such fault."""
+        return False
+
     def counts(self):
         """(requests, writes) that have reached the server since start()."""
         raise NotImplementedError
@@ -98,7 +102,10 @@ class HttpWay:
         with self.lock:
             self.requests += 1
             self.writes += is_write
-        if is_faulty and self.take("5xx"):
+        if not is_write and self.take("read reset"):
+            request.close_connection = True
+            return
+        if (is_faulty and self.take("5xx")) or (not is_write and self.take("read 5xx")):
             request.send_response(503)
             request.send_header("Content-Length", "0")
             request.end_headers()

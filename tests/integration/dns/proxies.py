@@ -75,6 +75,8 @@ def plain_http(site: Site, proxy: Proxy, url: str) -> None:
 def tunnels(site: Site, proxy: Proxy, url: str) -> None:
     site.fails("a private CA is not trusted by default", "certificate", **KEYS)
     site.reads("ca_file, beside the configuration, is trusted", CA, **KEYS)
+    site.reads("so is AWS_CA_BUNDLE", **KEYS, AWS_CA_BUNDLE=str(site.home / "ca.pem"))
+    site.reads("ca_file wins over it", CA, **KEYS, AWS_CA_BUNDLE=str(site.home / "gone.pem"))
     site.fails("a missing ca_file trusts nothing", "gone.pem", "ca_file: gone.pem", **KEYS)
     for name in ("https_proxy", "HTTPS_PROXY"):
         site.reads(f"the API is read with {name}", CA, **KEYS, **{name: url})
@@ -105,6 +107,8 @@ def credential_endpoints(site: Site, proxy: Proxy, url: str) -> None:
     site.reads("STS is reached with the provider's CA file", CA, HTTPS_PROXY=url, AWS_ENDPOINT_URL_STS=f"https://{host}/sts",
                AWS_WEB_IDENTITY_TOKEN_FILE=site.write("token", aws.WEB_TOKEN), AWS_ROLE_ARN=aws.ROLE_ARN)
     check("and through the proxy", any(head.startswith("CONNECT " + host) for head in proxy.take()))
+    site.reads("or with AWS_CA_BUNDLE", AWS_CA_BUNDLE=str(site.home / "ca.pem"), AWS_ENDPOINT_URL_STS=f"https://{host}/sts",
+               AWS_WEB_IDENTITY_TOKEN_FILE=site.write("token", aws.WEB_TOKEN), AWS_ROLE_ARN=aws.ROLE_ARN)
     site.fails("a container endpoint with https is verified", "certificate", "aws_credentials: container", HTTPS_PROXY=url,
                AWS_CONTAINER_CREDENTIALS_FULL_URI=f"https://{host}/container")
     check("and never reached through the proxy", not proxy.take())

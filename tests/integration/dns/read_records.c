@@ -1,7 +1,9 @@
 /*
  * read_records.c - read a configuration's records from their providers, once for each line of input.
  *
- * Usage: read_records CONFIG [wall]      wall: strip the configuration first, as the wallboard does
+ * Usage: read_records CONFIG [wall|failover]
+ *   wall      strip the configuration first, as the wallboard does
+ *   failover  wait only as long as the plan of a failover does
  * It prints a line for each reading: the first record's first value, or "error: " and the reason.
  */
 #include <stdio.h>
@@ -29,8 +31,9 @@ int main(int argc, char **argv)
         wall_config_strip(&config);
     }
     FS_ASSERT(dns_records_open(&records, &config, NULL, NULL) == ST_OK);
+    bool is_failover = argc > 2 && strcmp(argv[2], "failover") == 0;
     while (fgets(line, sizeof(line), stdin) != NULL) {
-        dns_records_read(records, INT64_MAX, &told);
+        dns_records_read(records, is_failover ? dns_wait_ns(VERB_FAILOVER) : INT64_MAX, &told);
         const struct plan_record *record = &told.rows[0];
         if (record->why != NULL) {
             (void)printf("error: %s\n", record->why);

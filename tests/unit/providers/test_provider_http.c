@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "support/net/peer_thread.h"
 
@@ -54,6 +55,51 @@ static void the_key_is_fetched_for_each_request(void **state)
     http_call_end(&answer);
     provider_close(provider);
     peer_thread_end(&server);
+}
+
+#define RESPONSE(status, more) "HTTP/1.1 " status " X\r\n" more "Content-Length: 4\r\n\r\nBusy"
+
+static void only_a_transient_failure_of_a_read_is_retried(void **state)
+{
+    (void)state;
+    static const char *const codes[] = {"Busy", NULL};
+    static const struct {
+        const char *method, *reply;
+        const char *const *codes;
+        int64_t limit_ns; /* 0: no deadline */
+        enum peer_mode mode;
+        unsigned requests;
+    } rows[] = {
+        {"GET", RESPONSE("400", ""), codes, 0, PEER_REPLIES, 5},
+        {"GET", RESPONSE("400", ""), NULL, 0, PEER_REPLIES, 1},
+        {"GET", RESPONSE("429", ""), NULL, 0, PEER_REPLIES, 1},
+        {"GET", RESPONSE("503", "Retry-After: 60\r\n"), NULL, 0, PEER_REPLIES, 1},
+        {"GET", RESPONSE("503", "Retry-After: 4\r\n"), NULL, 4 * NS_PER_S, PEER_REPLIES, 1},
+        {"GET", "", NULL, 0, PEER_SILENT, 2},
+        {"POST", RESPONSE("503", ""), NULL, 0, PEER_REPLIES, 1},
+        {"PATCH", "", NULL, 0, PEER_CLOSES, 1},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct peer_thread server;
+        struct provider *provider = NULL;
+        struct http_call_answer answer = {0};
+        const struct provider_options options = {.name = "main", .type = "none"};
+        peer_thread_begin(&server, rows[i].mode, rows[i].reply);
+        assert_int_equal(provider_open_driver(&provider, &none, &options, NULL), ST_OK);
+        provider->mono_end_ns =
+            rows[i].limit_ns > 0 ? clock_mono_ns() + rows[i].limit_ns : INT64_MAX;
+        const struct provider_request request = {
+            .method = rows[i].method,
+            .url = server.url,
+            .timeout_ns = rows[i].mode == PEER_SILENT ? 300 * NS_PER_MS : 0,
+            .transient_codes = rows[i].codes};
+        assert_int_equal(provider_request(provider, &request, &answer, NULL), ST_OK);
+        peer_thread_stop(&server);
+        assert_int_equal(server.peer.accepted, rows[i].requests);
+        http_call_end(&answer);
+        provider_close(provider);
+        peer_thread_end(&server);
+    }
 }
 
 /* ---- a list that does not end ---- */
@@ -220,6 +266,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_key_is_fetched_for_each_request),
+        cmocka_unit_test(only_a_transient_failure_of_a_read_is_retried),
         cmocka_unit_test(all_answers_together_have_one_limit),
         cmocka_unit_test(a_status_tells_what_became_of_a_change),
         cmocka_unit_test(silence_is_no_refusal_unless_nothing_was_sent),
