@@ -211,21 +211,55 @@ static enum fs_status check_answer(const struct provider *provider, const struct
                    status == ST_NOT_FOUND ? ", the server is not authoritative for the zone" : "");
 }
 
-static void take_set(struct exchange *exchange, const struct record_set *wanted,
+/* The next value in the answer that has this name and type. */
+static bool next_value(struct exchange *exchange, const char *name, const char *type,
+                       struct wire_record *record, char value[WIRE_NAME_BYTES])
+{
+    while (wire_next(&exchange->header, record)) {
+        if (record->section == WIRE_ANSWER && record->type == wire_type_of(type) &&
+            strcmp(record->name, name) == 0 && wire_value(&exchange->header, record, value)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns whether the set has a value. */
+static bool take_set(struct exchange *exchange, const struct record_set *wanted,
                      struct set_draft *draft, size_t set)
 {
     struct wire_record record;
     char value[WIRE_NAME_BYTES];
     int64_t ttl_s = -1;
-    while (wire_next(&exchange->header, &record)) {
-        if (record.section == WIRE_ANSWER && record.type == wire_type_of(wanted->type) &&
-            strcmp(record.name, wanted->name) == 0 &&
-            wire_value(&exchange->header, &record, value)) {
-            draft_put(draft, set, value, strlen(value));
-            ttl_s = ttl_s < 0 || record.ttl_s < ttl_s ? record.ttl_s : ttl_s;
-        }
+    while (next_value(exchange, wanted->name, wanted->type, &record, value)) {
+        draft_put(draft, set, value, strlen(value));
+        ttl_s = ttl_s < 0 || record.ttl_s < ttl_s ? record.ttl_s : ttl_s;
     }
     draft_describe(draft, set, &(struct record_set){.ttl_s = ttl_s > 0 ? ttl_s : 0});
+    return ttl_s >= 0;
+}
+
+/*
+ * An answer from a wildcard looks like any other, but an update's prerequisites match only real records. "x.*.NAME" gets an
+ * answer only if NAME does not exist: NAME hides the wildcards above it, and "*.NAME" does not match below itself (RFC 4592,
+ * 2.2.1). If this query fails, the prerequisites still protect the update.
+ */
+static enum fs_status refuse_wildcard(struct provider *provider, struct exchange *exchange,
+                                      const struct record_set *wanted, struct err *err)
+{
+    struct wire_record record;
+    char below[WIRE_NAME_BYTES + 4];
+    char value[WIRE_NAME_BYTES];
+    (void)snprintf(below, sizeof(below), "x.*.%s", wanted->name);
+    bool is_wildcard =
+        query_server(provider, exchange, below, wire_type_of(wanted->type), NULL) == ST_OK &&
+        check_answer(provider, exchange, below, NULL) == ST_OK &&
+        next_value(exchange, below, wanted->type, &record, value);
+    return is_wildcard ? err_set(err, ST_UNSUPPORTED,
+                                 "%s: only a wildcard answers for this name. Give it a record of "
+                                 "its own, or list the wildcard in `dns.records`",
+                                 wanted->name)
+                       : ST_OK;
 }
 
 static enum fs_status rfc2136_read(struct provider *provider, const struct record_set *wanted,
@@ -245,7 +279,10 @@ static enum fs_status rfc2136_read(struct provider *provider, const struct recor
             query_server(provider, &exchange, wanted[i].name, wire_type_of(wanted[i].type), err);
         status = status == ST_OK ? check_answer(provider, &exchange, wanted[i].name, err) : status;
         if (status == ST_OK) {
-            take_set(&exchange, &wanted[i], &draft, i);
+            provider_note_progress(provider);
+        }
+        if (status == ST_OK && take_set(&exchange, &wanted[i], &draft, i)) {
+            status = refuse_wildcard(provider, &exchange, &wanted[i], err);
         }
     }
     end_exchange(&exchange);

@@ -68,7 +68,7 @@ class ROW(Row):
     def own(self, suite):
         if self.make is dns_servers.PowerDNS:
             return
-        for part in (self.many, self.hidden, self.datagram, self.access, self.key_files):
+        for part in (self.many, self.hidden, self.datagram, self.access, self.key_files, self.wildcards):
             suite.fill()
             with suite.open() as main:
                 part(suite, main)
@@ -79,7 +79,7 @@ class ROW(Row):
             again = type(suite)(suite.program, other, suite.honesty)
             self.refused(again, other.server)
             for part in (again.read, again.swap, again.sizes, again.stale, again.several, again.lost,
-                         lambda main: other.access(again, main)):
+                         lambda main: other.access(again, main), lambda main: other.wildcards(again, main)):
                 again.fill()
                 with again.open() as main:
                     part(main)
@@ -107,6 +107,20 @@ class ROW(Row):
         answer = main.ask("access", changes=[{"before": one, "after": one} for one in sets])
         check("write permission is proven without a change", answer["access"] == "GRANTED" and
               self.server.serial() == serial and main.ask("read", wanted=wanted)["sets"] == sets, answer)
+
+    def wildcards(self, _, main):
+        for kind, old, new in (("A", "192.0.2.10", "198.51.100.10"), ("CNAME", API, "web.example.org.")):
+            parent = f"{kind.lower()}.example.org."
+            real = [label + parent for label in ("own.", "parent.", "*.parent.", "*.")]
+            for name in real:
+                self.put(name, kind, 30, [old])
+            for name in ("shop." + parent, "deep.shop." + parent, "shop.parent." + parent):
+                answer = main.ask("read", wanted=[[name, kind]])
+                check(f"{name} has only a wildcard, and is refused", answer["status"] == 11 and "wildcard" in answer["err"], answer)
+            for name in real:
+                before = main.ask("read", wanted=[[name, kind]]).get("sets", [{}])[0]
+                answer = before and main.swap((before, {**before, "values": [new]}))
+                check(f"{name} has its own record, and flips", answer.get("outcome") == "OK", before, answer)
 
     def key_files(self, suite, _):
         """Keys as tsig-keygen writes them, in one file. The server lets each update only API."""
