@@ -5,7 +5,8 @@ only signatures for its own AWS region. An update is applied whole or not at all
 
 unavailable  EndpointTemporarilyUnavailableException; with writes=True only for updates
 throttle     ThrottlingException; with writes=True only for updates
-5xx          an update is not applied, and ends in InternalServerException
+5xx          an update is not applied, and ends in InternalServerException; with reads=True a read too
+denied       AccessDeniedException, as from a policy that excludes the AWS region; with writes=True only for updates
 lost         an update is applied, and the connection ends without a response
 silent       a request gets no response until the cluster stops
 garbled      status 200 with a body that is not JSON
@@ -135,7 +136,9 @@ class Endpoint(Double):
             raise ApiError(503, "EndpointTemporarilyUnavailableException", "Try another endpoint")
         if self.has_fault("throttle", is_update):
             raise ApiError(429, "ThrottlingException", "Rate exceeded", retryAfterSeconds=7)
-        if is_update and self.take("5xx"):
+        if self.has_fault("denied", is_update):
+            raise ApiError(403, "AccessDeniedException", "Denied by a service control policy")
+        if (is_update or self.details.get("5xx", {}).get("reads")) and self.take("5xx"):
             raise ApiError(500, "InternalServerException", "Internal error")
 
     def verify(self, request: Request) -> None:

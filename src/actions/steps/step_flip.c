@@ -36,6 +36,7 @@
 #define NO_ZONE "copy"          /* why there is no backup */
 #define UNSHARED "unshared"     /* why the history was not shared; "" once it is */
 #define UNRESTORED "unrestored" /* a record edited after the plan; it only gets new values */
+#define REMARK "remark" /* the provider's errors, if the change was or may have been applied */
 #define NOTE_BYTES 256
 #define FAILING_MOST_NS (15 * NS_PER_S) /* how long a failing read is retried */
 #define PAUSE_FIRST_NS (100 * NS_PER_MS)
@@ -444,6 +445,7 @@ static enum step_check check_served(struct flip_ctx *flip)
     size_t length = strlen(ctx->text);
     (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, "%s; %s",
                    flip->changes.count > 1 ? ", and the other records are changed too" : "", text);
+    append_journaled(ctx, REMARK, flip->changes.provider);
     append_journaled(ctx, UNRESTORED,
                      "edited since the plan, so earlier settings were NOT restored");
     append_journaled(ctx, NO_ZONE, "the zone was not backed up");
@@ -468,6 +470,8 @@ static void poll_provider(struct flip_ctx *flip)
         }
         state->checked = was_settled ? STEP_CHECK_YES : check_propagated(flip);
         most_ns = state->checked == STEP_CHECK_NO_RESPONSE ? REREAD_NS : SETTLE_PAUSE_NS;
+    } else {
+        append_journaled(flip->ctx, REMARK, "the request ended with");
     }
     state->pause_ns = next_pause(state->pause_ns, most_ns);
     state->poll_ns = clock_mono_ns() + state->pause_ns;
@@ -568,6 +572,10 @@ static enum fs_status swap(void *context, struct api_reply *reply, struct err *e
     state_of(flip->ctx)->needs_result =
         answer.outcome == PROVIDER_OK || answer.outcome == PROVIDER_UNKNOWN;
     flip->retry_ns = answer.outcome == PROVIDER_REFUSED ? answer.retry_ns : 0;
+    const char *remark = state_of(flip->ctx)->needs_result ? answer.text : "";
+    if (remark[0] != '\0' || step_own_value(flip->ctx, REMARK) != NULL) {
+        journal_string(flip->ctx, REMARK, remark);
+    }
     if (answer.change[0] != '\0') {
         journal_string(flip->ctx, CHANGE, answer.change);
     }

@@ -3,7 +3,8 @@
  *
  * Why:   Route 53's own API runs in us-east-1. A cluster of ARC has endpoints in five AWS regions, and any of them takes a change.
  * How:   ARC has no conditional update, so the controls are read and compared before each request that changes them.
- * Rules: an update goes to another endpoint only when the first one did not process it. Safety rules are never overridden.
+ * Rules: after any error the controls are read again, and only if they are unchanged does the update go to the next endpoint, as in
+ *        AWS's sample. It sets absolute states, so no harm is done if the first one is applied too. Safety rules are never overridden.
  * See:   docs/CONFIG.md "Route 53 ARC"; tests/integration/dns/provider_arc.py; tests/doubles/arc.py
  */
 #include "arc.h"
@@ -65,51 +66,71 @@ static enum fs_status print(const struct provider *provider, const struct record
     return status;
 }
 
-static void report_stale(const struct arc_setup *setup, uint32_t states,
-                         struct provider_reply *reply)
+/* One change, across the endpoints that it is sent to. */
+struct update {
+    uint32_t before, after;
+    const char *body;
+    struct arc_errors errors;
+    bool was_sent;
+    bool is_pending; /* a request with an unknown outcome may still be applied */
+};
+
+static void report_stale(const struct arc_setup *setup, uint32_t states, struct arc_errors *errors)
 {
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
     strbuf_put(&text, "the routing controls are now ");
     arc_put_states(&text, setup, states);
-    *reply = (struct provider_reply){.outcome = PROVIDER_STALE, .is_unsent = true};
-    text_copy(reply->text, sizeof(reply->text), text.text);
+    arc_errors_add(errors, NULL, text.text, true);
     strbuf_destroy(&text);
 }
 
-/* Compare and write, at one endpoint after another until one processes the update. */
-static enum fs_status compare_and_update(struct provider *provider, uint32_t before, uint32_t after,
-                                         const char *body, struct provider_reply *reply,
-                                         struct err *err)
+/* Compare, and write at the current endpoint. Returns true if another endpoint is worth a try. */
+static bool try_update(struct provider *provider, struct update *update,
+                       struct provider_reply *reply)
 {
-    const struct arc_setup *setup = provider->options.arc;
-    bool is_unavailable = true;
-    bool was_sent = false;
-    for (size_t tries = 0; is_unavailable && tries < setup->endpoint_count; tries++) {
-        struct err why = {0};
-        uint32_t states = 0;
-        if (arc_read_states(provider, &states, &why) != ST_OK) {
-            *reply = (struct provider_reply){.outcome = PROVIDER_REFUSED,
-                                             .is_unsent = !was_sent,
-                                             .retry_ns = provider->retry_ns};
-            text_copy(reply->text, sizeof(reply->text), why.text);
-            break;
-        }
-        if (was_sent && states == after) {
-            *reply = (struct provider_reply){.outcome = PROVIDER_OK};
-            break;
-        }
-        if (states != before) {
-            report_stale(setup, states, reply);
-            break;
-        }
-        enum fs_status status = arc_update(provider, body, reply, &is_unavailable, err);
-        if (status != ST_OK) {
-            return status;
-        }
-        was_sent = was_sent || !reply->is_unsent;
+    struct err why = {0};
+    uint32_t states = 0;
+    enum fs_status status = arc_read_states(provider, &states, &why);
+    if (status == ST_OK && update->was_sent && states == update->after) {
+        reply->outcome = PROVIDER_OK;
+        return false;
     }
-    return ST_OK;
+    if (status == ST_OK && states != update->before) {
+        report_stale(provider->options.arc, states, &update->errors);
+        *reply = (struct provider_reply){.outcome = PROVIDER_STALE};
+        return false;
+    }
+    if (status == ST_OK) {
+        status = arc_update(provider, update->body, reply, &update->errors, &why);
+    }
+    if (status != ST_OK) {
+        arc_errors_add(&update->errors, NULL, why.text, false);
+        *reply =
+            (struct provider_reply){.outcome = PROVIDER_REFUSED, .retry_ns = provider->retry_ns};
+        return false;
+    }
+    update->was_sent = update->was_sent || !reply->is_unsent;
+    update->is_pending = update->is_pending || reply->outcome == PROVIDER_UNKNOWN;
+    return reply->outcome != PROVIDER_OK;
+}
+
+static void update_anywhere(struct provider *provider, struct update *update,
+                            struct provider_reply *reply)
+{
+    int64_t retry_ns = 0;
+    bool is_open = true;
+    for (size_t tries = 0; is_open && tries < provider->options.arc->endpoint_count; tries++) {
+        is_open = try_update(provider, update, reply);
+        retry_ns = reply->retry_ns > 0 ? reply->retry_ns : retry_ns;
+    }
+    if (update->is_pending && reply->outcome != PROVIDER_OK) {
+        reply->outcome = PROVIDER_UNKNOWN;
+    }
+    reply->is_unsent = !update->was_sent;
+    reply->retry_ns = reply->outcome == PROVIDER_REFUSED ? retry_ns : 0;
+    arc_errors_print(&update->errors,
+                     reply->outcome == PROVIDER_OK ? "changed, after errors at " : "", reply->text);
 }
 
 static enum fs_status swap(struct provider *provider, const struct record_change *changes,
@@ -118,17 +139,21 @@ static enum fs_status swap(struct provider *provider, const struct record_change
 {
     const struct arc_setup *setup = provider->options.arc;
     struct strbuf body;
-    uint32_t before = 0;
-    uint32_t after = 0;
+    struct update update = {.body = NULL};
     (void)note;
-    enum fs_status status = arc_states_of(setup, changes, count, &before, &after, err);
+    enum fs_status status =
+        arc_states_of(setup, changes, count, &update.before, &update.after, err);
     if (status != ST_OK) {
         return status;
     }
     strbuf_init(&body, alloc_heap());
-    arc_put_update(&body, setup, after);
-    status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                             : compare_and_update(provider, before, after, body.text, reply, err);
+    arc_put_update(&body, setup, update.after);
+    update.body = body.text;
+    if (body.has_failed) {
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
+    } else {
+        update_anywhere(provider, &update, reply);
+    }
     strbuf_destroy(&body);
     return status;
 }
@@ -181,6 +206,7 @@ const struct provider_driver provider_arc = {
                 .pause_ns = PAUSE_NS},
     .has_aliases = true,
     .check = check_options,
+    .set_defaults = aws_set_defaults,
     .read = read_sets,
     .snapshot = snapshot,
     .print = print,

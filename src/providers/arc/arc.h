@@ -61,6 +61,27 @@ void arc_parse_response(struct json_span body, struct arc_response *out);
 /* The error for people. It leaves out a message that may repeat what was signed. */
 void arc_explain(const struct arc_response *response, char *out, size_t bytes);
 
+/* ---- arc_errors.c: pure ---- */
+
+#define ARC_ERRORS_MOST 8
+
+/* The errors of the endpoints that were tried. Zero-initialised. */
+struct arc_errors {
+    struct arc_error {
+        const char *aws_region; /* not copied; NULL: the text is not one endpoint's */
+        char text[ERR_TEXT_BYTES];
+        bool is_refusal; /* of the login or the request, as opposed to an outage */
+    } rows[ARC_ERRORS_MOST];
+    size_t count; /* also of those that did not fit */
+};
+
+void arc_errors_add(struct arc_errors *errors, const char *aws_region, const char *text,
+                    bool is_refusal);
+
+/* Such as "us-east-1: HTTP 500; us-west-2: the same". Refusals come first, since a long text is cut. */
+void arc_errors_print(const struct arc_errors *errors, const char *prefix,
+                      char out[ERR_TEXT_BYTES]);
+
 /* ---- arc_request.c ---- */
 
 /*
@@ -73,13 +94,9 @@ enum fs_status arc_read_states(struct provider *provider, uint32_t *out, struct 
 /* Read one control at every endpoint. Returns how many answered; err describes the first one that did not. */
 size_t arc_count_endpoints(struct provider *provider, struct err *err);
 
-/*
- * Send one update to the current endpoint. After a failure the next endpoint becomes the current one.
- *
- * is_unavailable  the endpoint did not process the request, and another one may.
- * Returns         ST_OK: reply has the outcome. Otherwise nothing was sent.
- */
+/* Send one update to the current endpoint. A failure is added to errors, and the next endpoint becomes the current one.
+ * ST_OK: reply has the outcome. Otherwise nothing was sent. */
 enum fs_status arc_update(struct provider *provider, const char *body, struct provider_reply *reply,
-                          bool *is_unavailable, struct err *err);
+                          struct arc_errors *errors, struct err *err);
 
 #endif

@@ -19,14 +19,16 @@
 #include "providers/route53/aws.h"
 
 #define READ_NS (3 * NS_PER_S)
+#define ROUNDS_NS (10 * NS_PER_S) /* no further round of all endpoints begins later */
 #define UNAVAILABLE_MOST 2
 #define RETRY_NS (2 * NS_PER_S) /* when a throttled response names no time */
 
 /* One request's result. */
 struct exchange {
     struct arc_response response;
-    struct provider_reply reply; /* its text names the endpoint */
+    struct provider_reply reply;
     bool is_refused_login;
+    bool is_transient;
 };
 
 static const struct arc_endpoint *current_endpoint(const struct provider *provider)
@@ -44,8 +46,7 @@ static bool has_code(const struct exchange *exchange, const char *code)
     return strcmp(exchange->response.code, code) == 0;
 }
 
-static void evaluate_response(const struct provider *provider, const struct http_call_answer *http,
-                              struct exchange *out)
+static void evaluate_response(const struct http_call_answer *http, struct exchange *out)
 {
     struct provider_reply *reply = &out->reply;
     char text[ERR_TEXT_BYTES];
@@ -71,11 +72,18 @@ static void evaluate_response(const struct provider *provider, const struct http
         http->status == 401 || http->status == 403 ||
         strstr(out->response.code, "Signature") != NULL || has_code(out, "AccessDeniedException") ||
         has_code(out, "UnrecognizedClientException") || has_code(out, "ExpiredTokenException");
-    if (reply->outcome != PROVIDER_OK) {
-        text_copy(text, sizeof(text), reply->text);
-        (void)snprintf(reply->text, sizeof(reply->text), "%.32s: %.400s",
-                       current_endpoint(provider)->aws_region, text);
-    }
+    out->is_transient = provider_is_transient(http, &(struct provider_retry){.codes = NULL});
+}
+
+/* Note the current endpoint's failure, and go on to the next one. */
+static void skip_endpoint(struct provider *provider, const struct exchange *exchange,
+                          struct arc_errors *errors)
+{
+    const struct provider_reply *reply = &exchange->reply;
+    arc_errors_add(errors, current_endpoint(provider)->aws_region, reply->text,
+                   reply->outcome == PROVIDER_REFUSED && !reply->is_unsent &&
+                       !exchange->is_transient && reply->retry_ns == 0);
+    next_endpoint(provider);
 }
 
 /* To the current endpoint. read_ns: the time limit of a read; 0 for an update. Unless ST_OK, nothing was sent. */
@@ -96,7 +104,7 @@ static enum fs_status post(struct provider *provider, const char *body, int64_t 
     *out = (struct exchange){.reply = {.outcome = PROVIDER_REFUSED, .is_unsent = true}};
     enum fs_status status = aws_send(provider, &request, &http, err);
     if (status == ST_OK) {
-        evaluate_response(provider, &http, out);
+        evaluate_response(&http, out);
     }
     http_call_end(&http);
     return status;
@@ -117,14 +125,13 @@ static enum fs_status read_control(struct provider *provider, size_t index, int6
                     (is_on || strcmp(out->response.state, "Off") == 0);
     if (has_code(out, "ResourceNotFoundException")) {
         (void)snprintf(out->reply.text, sizeof(out->reply.text),
-                       "%.32s: the cluster does not have the routing control of %.64s; check its "
-                       "`arn`",
-                       current_endpoint(provider)->aws_region, control->region);
+                       "the cluster does not have the routing control of %.64s; check its `arn`",
+                       control->region);
     } else if (out->reply.outcome == PROVIDER_OK && !is_valid) {
         out->reply.outcome = PROVIDER_UNKNOWN;
         (void)snprintf(out->reply.text, sizeof(out->reply.text),
-                       "%.32s: the response has no state for the routing control of %.64s",
-                       current_endpoint(provider)->aws_region, control->region);
+                       "the response has no state for the routing control of %.64s",
+                       control->region);
     }
     *states |= out->reply.outcome == PROVIDER_OK && is_on ? UINT32_C(1) << index : 0;
     return status;
@@ -147,15 +154,20 @@ static enum fs_status status_of(const struct exchange *exchange)
                                                              : ST_TIMEOUT;
 }
 
-enum fs_status arc_read_states(struct provider *provider, uint32_t *out, struct err *err)
+/* Try each endpoint once. is_transient: after a failure, another round may succeed. */
+static enum fs_status read_round(struct provider *provider, uint32_t *out, bool *is_transient,
+                                 struct err *err)
 {
     const struct arc_setup *setup = provider->options.arc;
     struct exchange exchange = {0};
-    struct exchange worst = {0}; /* a refusal is more informative than an outage */
+    struct arc_errors errors = {.count = 0};
+    enum fs_status worst = ST_TIMEOUT; /* a refusal is more informative than an outage */
     int64_t retry_ns = 0;
-    size_t failed = 0;
-    for (; failed < setup->endpoint_count && clock_mono_ns() < provider->mono_end_ns; failed++) {
-        int64_t read_ns = share_ns(provider, failed);
+    bool has_transient = false;
+    char text[ERR_TEXT_BYTES];
+    *is_transient = false;
+    while (errors.count < setup->endpoint_count && clock_mono_ns() < provider->mono_end_ns) {
+        int64_t read_ns = share_ns(provider, errors.count);
         bool is_read = true;
         *out = 0;
         for (size_t i = 0; is_read && i < setup->control_count; i++) {
@@ -168,14 +180,33 @@ enum fs_status arc_read_states(struct provider *provider, uint32_t *out, struct 
         if (is_read) {
             return ST_OK;
         }
-        worst = status_of(&worst) == ST_TIMEOUT ? exchange : worst;
+        worst = worst == ST_TIMEOUT ? status_of(&exchange) : worst;
         retry_ns = exchange.reply.retry_ns > 0 ? exchange.reply.retry_ns : retry_ns;
-        next_endpoint(provider);
+        has_transient = has_transient || exchange.is_transient;
+        skip_endpoint(provider, &exchange, &errors);
     }
-    provider->retry_ns = status_of(&worst) == ST_TIMEOUT ? retry_ns : 0;
-    return err_set(err, status_of(&worst), "provider %s: %zu of %zu cluster endpoints failed; %s",
-                   provider->options.name, failed, setup->endpoint_count,
-                   failed > 0 ? worst.reply.text : "the request timed out");
+    provider->retry_ns = worst == ST_TIMEOUT ? retry_ns : 0;
+    *is_transient = has_transient && provider->retry_ns == 0;
+    arc_errors_print(&errors, "", text);
+    return err_set(err, worst, "provider %s: %zu of %zu cluster endpoints failed; %s",
+                   provider->options.name, errors.count, setup->endpoint_count,
+                   errors.count > 0 ? text : "the request timed out");
+}
+
+enum fs_status arc_read_states(struct provider *provider, uint32_t *out, struct err *err)
+{
+    int64_t last_ns = clock_mono_ns() + ROUNDS_NS;
+    struct err first = {0}; /* a later round may be cut short by the deadline */
+    bool is_transient = false;
+    enum fs_status status = read_round(provider, out, &is_transient, &first);
+    for (unsigned rounds = 1;
+         is_transient && clock_mono_ns() < last_ns && provider_await_retry(provider, rounds, 0);
+         rounds++) {
+        if (read_round(provider, out, &is_transient, NULL) == ST_OK) {
+            return ST_OK;
+        }
+    }
+    return status == ST_OK ? ST_OK : err_set(err, status, "%s", first.text);
 }
 
 size_t arc_count_endpoints(struct provider *provider, struct err *err)
@@ -189,7 +220,8 @@ size_t arc_count_endpoints(struct provider *provider, struct err *err)
         if (exchange.reply.outcome == PROVIDER_OK) {
             answering++;
         } else if (answering == i) {
-            (void)err_set(err, ST_TIMEOUT, "%s", status == ST_OK ? exchange.reply.text : why.text);
+            (void)err_set(err, ST_TIMEOUT, "%s: %s", current_endpoint(provider)->aws_region,
+                          status == ST_OK ? exchange.reply.text : why.text);
         }
         next_endpoint(provider);
     }
@@ -200,16 +232,13 @@ size_t arc_count_endpoints(struct provider *provider, struct err *err)
 /* ---- updating ---- */
 
 enum fs_status arc_update(struct provider *provider, const char *body, struct provider_reply *reply,
-                          bool *is_unavailable, struct err *err)
+                          struct arc_errors *errors, struct err *err)
 {
     struct exchange exchange;
     enum fs_status status = post(provider, body, 0, &exchange, err);
     *reply = exchange.reply;
-    *is_unavailable = reply->outcome == PROVIDER_REFUSED &&
-                      (reply->is_unsent || reply->retry_ns > 0 ||
-                       has_code(&exchange, "EndpointTemporarilyUnavailableException"));
-    if (status == ST_OK && (*is_unavailable || reply->outcome == PROVIDER_UNKNOWN)) {
-        next_endpoint(provider);
+    if (status == ST_OK && reply->outcome != PROVIDER_OK) {
+        skip_endpoint(provider, &exchange, errors);
     }
     return status;
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A failover and a failback through routing controls of Route 53 ARC, with the cluster's first endpoint silent.
+"""A failover and a failback through routing controls of Route 53 ARC, with one endpoint silent and one that fails updates.
 
 usage: flip_arc.py FARSHORE STOP_AT
 
@@ -57,6 +57,7 @@ def there_and_back(scene: Any, cluster: Cluster) -> None:
     scene.say.check("all-controls-off" in found, f"check shows that both controls are Off: {found}")
     cluster.states = dict(AT_HOME)
     cluster.endpoints[0].fault("silent", 10**6)
+    cluster.endpoints[1].fault("5xx", 10**6)
     scene.lab.fault("kill", "rg1")
     with Watch(scene.farshore, scene.config, scene.say) as watch:
         watch.wait("rg1 is DOWN", lambda line: verdict(line, "rg1") == "DOWN", 60)
@@ -65,7 +66,7 @@ def there_and_back(scene: Any, cluster: Cluster) -> None:
     come_back(scene)
     moves_along(scene, "failback")
     scene.say.check(cluster.states == AT_HOME, f"the controls are as they were: {cluster.states}")
-    scene.say.check(len(cluster.updates) == 2, f"each flip was one update: {cluster.updates}")
+    scene.say.check(len(cluster.updates) == 4, f"each flip was one failed update and one more: {cluster.updates}")
 
 
 def play(scene: Any) -> None:

@@ -10,7 +10,7 @@ from provider_row import Row
 from servers import check
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "doubles"))
-from arc import RULE, Cluster, arn_of  # noqa: E402
+from arc import AWS_REGIONS, RULE, Cluster, arn_of  # noqa: E402
 from route53 import KEY, PASSING_KEY, SECRET, TOKEN  # noqa: E402
 
 OK, INVALID, NOT_FOUND, TIMEOUT, REFUSED = 0, 3, 5, 9, 10
@@ -82,7 +82,11 @@ class ROW(Row):
             self.reads_try_each_endpoint,
             self.a_silent_endpoint_is_skipped,
             self.an_unprocessed_update_goes_to_the_next_endpoint,
-            self.an_update_with_unknown_outcome_is_sent_once,
+            self.any_error_passes_the_update_on,
+            self.an_unknown_outcome_is_read_back,
+            self.an_unknown_outcome_outlasts_refusals,
+            self.an_unknown_outcome_outlasts_a_failed_read,
+            self.a_read_is_retried_when_every_endpoint_fails,
             self.throttling_says_how_long_to_wait,
             self.safety_rules_are_never_overridden,
             self.check_reads_at_every_endpoint_and_writes_nothing,
@@ -172,15 +176,48 @@ class ROW(Row):
         check("an unavailable endpoint passes the update on", reply["outcome"] == "OK" and self.has("Off", "On"), reply)
         check("after both controls were compared again", second.requests == asked + 3, second.requests - asked)
 
-    def an_update_with_unknown_outcome_is_sent_once(self, suite: Any, main: Any) -> None:
-        faults = (("5xx", ("On", "Off")), ("garbled", ("On", "Off")), ("lost", ("Off", "On")))
-        for endpoint, (fault, states) in zip(self.cluster.endpoints, faults, strict=False):
-            self.cluster.updates.clear()
-            endpoint.fault(fault, writes=True)
-            reply = flip(main, "rg2")
-            check(f"{fault}: the outcome is UNKNOWN", reply["outcome"] == "UNKNOWN" and not reply["is_unsent"], reply)
-            check("and the update is not repeated", len(self.cluster.updates) == 1 and self.has(*states))
-        check("a read settles it", read(main)["sets"][1]["values"] == ["two.example.net."])
+    def any_error_passes_the_update_on(self, suite: Any, main: Any) -> None:
+        for endpoint, fault in zip(self.cluster.endpoints, ("5xx", "garbled", "denied", "silent"), strict=False):
+            endpoint.fault(fault, 99, writes=True)
+        reply = flip(main, "rg2")
+        check("the last endpoint takes the update", reply["outcome"] == "OK" and self.has("Off", "On"), reply)
+        errors = ("us-east-1: HTTP 500", "us-west-2: the response is not JSON", "eu-west-1: HTTP 403", "ap-northeast-1: no answer")
+        check("each error is shown", all(error in reply["text"] for error in errors), reply)
+
+    def an_unknown_outcome_is_read_back(self, suite: Any, main: Any) -> None:
+        self.cluster.endpoints[0].fault("lost")
+        reply = flip(main, "rg2")
+        check("an update that was applied is not repeated", reply["outcome"] == "OK" and len(self.cluster.updates) == 1, reply)
+
+    def an_unknown_outcome_outlasts_refusals(self, suite: Any, main: Any) -> None:
+        self.cluster.endpoints[0].fault("5xx")
+        for endpoint in self.cluster.endpoints[1:]:
+            endpoint.fault("throttle", writes=True)
+        reply = flip(main, "rg2")
+        is_unknown = reply["outcome"] == "UNKNOWN" and not reply["is_unsent"] and not reply["retry_s"]
+        check("the first update may still be applied", is_unknown, reply)
+        check("every endpoint is named", "HTTP 500" in reply["text"] and all(one in reply["text"] for one in AWS_REGIONS), reply)
+
+    def an_unknown_outcome_outlasts_a_failed_read(self, suite: Any, main: Any) -> None:
+        def break_reads(_: Any) -> bool:
+            for endpoint in self.cluster.endpoints:
+                endpoint.fault("denied", 99)
+            return True
+
+        self.cluster.rule = break_reads
+        self.cluster.endpoints[0].fault("lost")
+        reply = flip(main, "rg2")
+        check("without a read the update is not repeated", reply["outcome"] == "UNKNOWN" and len(self.cluster.updates) == 1, reply)
+
+    def a_read_is_retried_when_every_endpoint_fails(self, suite: Any, main: Any) -> None:
+        for endpoint in self.cluster.endpoints:
+            endpoint.fault("5xx", reads=True)
+        reply = read(main)
+        check("a read goes round again", reply["status"] == OK, reply)
+        for endpoint in self.cluster.endpoints:
+            endpoint.fault("denied" if endpoint.aws_region == "eu-west-1" else "unavailable", 99)
+        reply = read(main)
+        check("a failed read shows each kind of error", "HTTP 403" in reply["err"] and "HTTP 503" in reply["err"], reply)
 
     def throttling_says_how_long_to_wait(self, suite: Any, main: Any) -> None:
         for endpoint in self.cluster.endpoints:
@@ -197,7 +234,7 @@ class ROW(Row):
             reply = flip(main, "rg2", sets)
             is_explained = "never overrides" in reply["text"][:300] and named in reply["text"][:300]
             check(f"{code} is explained", reply["outcome"] == "REFUSED" and is_explained and not reply["retry_s"], reply)
-            check("and is final", len(self.cluster.updates) == 1 and self.has("On", "Off"), self.cluster.updates)
+            check("and every endpoint refuses", len(self.cluster.updates) == 5 and self.has("On", "Off"), self.cluster.updates)
 
     def check_reads_at_every_endpoint_and_writes_nothing(self, suite: Any, main: Any) -> None:
         changes = [{"before": one, "after": to(one, "rg2")} for one in read(main)["sets"]]

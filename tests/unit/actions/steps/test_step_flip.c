@@ -430,6 +430,16 @@ static void a_lost_answer_is_settled_by_reading_and_never_sent_again(void **stat
     assert_int_equal(served.swaps, 1);
 }
 
+static void the_error_of_a_change_that_never_appears_is_shown(void **state)
+{
+    (void)state;
+    served.loses_reply = true;
+    served.is_stale = true; /* so that the record stays */
+    run();
+    assert_int_not_equal(world.report.result, RESULT_DONE);
+    says("the request ended with: no answer");
+}
+
 static void a_provider_s_limits_are_waited_for(void **state)
 {
     (void)state;
@@ -653,6 +663,7 @@ int main(void)
         TEST(a_record_that_changed_since_it_was_read_is_left_alone),
         TEST(one_that_changes_in_that_moment_is_refused_by_the_provider),
         TEST(a_lost_answer_is_settled_by_reading_and_never_sent_again),
+        TEST(the_error_of_a_change_that_never_appears_is_shown),
         TEST(a_provider_s_limits_are_waited_for),
         TEST(a_provider_is_waited_for_as_long_as_it_says),
         TEST(a_guard_that_stops_behind_a_wait_stops_the_flip),
