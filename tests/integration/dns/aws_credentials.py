@@ -176,7 +176,7 @@ def large_zone(site: Site) -> None:
         check(title, line == ADDRESS, line)
 
     for i in range(3732):
-        site.api.add(f"n{i:04}.example.org.", "A", [ADDRESS])
+        site.api.add(f"n{i:04}.example.org.", "A", [ADDRESS if i in (3421, 3675) else "192.0.2.11"])  # the first of `names`
     reads("12 names on different pages are read", 311)
     site.api.operations.clear()
     reads("so are 50 names", 75)
