@@ -171,6 +171,36 @@ static bool check_members(struct json_span object, struct err *err)
     return true;
 }
 
+/* The server rejects any other keyword, and ignores case only in "discard". Returns NULL, or what is wrong. */
+static const char *check_keywords(struct json_span config)
+{
+    static const struct {
+        const char *name, *problem, *words[4];
+    } keywords[] = {
+        {"retention",
+         "\"retention\" must be limits, interest or workqueue",
+         {"limits", "interest", "workqueue"}},
+        {"storage", "\"storage\" must be file or memory", {"file", "memory"}},
+        {"compression", "\"compression\" must be none or s2", {"none", "s2"}},
+        {"discard", "\"discard\" must be old or new", {"old", "new"}},
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(keywords); i++) {
+        char text[16] = "";
+        bool is_known = json_type(config, keywords[i].name) != JSON_STRING;
+        (void)json_get_text(config, keywords[i].name, text, sizeof(text));
+        for (char *at = text; strcmp(keywords[i].name, "discard") == 0 && *at != '\0'; at++) {
+            *at = (char)(*at >= 'A' && *at <= 'Z' ? *at - 'A' + 'a' : *at);
+        }
+        for (const char *const *word = keywords[i].words; *word != NULL; word++) {
+            is_known = is_known || strcmp(*word, text) == 0;
+        }
+        if (!is_known) {
+            return keywords[i].problem;
+        }
+    }
+    return NULL;
+}
+
 /* ---- the file ---- */
 
 /* False if the value is not a non-empty string that fits a name. */
@@ -232,7 +262,7 @@ static const char *check_config(struct json_span config)
         return "the config lacks \"retention\", \"storage\" or \"num_replicas\": give the whole "
                "config, because the fence replaces the stream's config with it";
     }
-    return NULL;
+    return check_keywords(config);
 }
 
 static enum fs_status take_parts(struct json_span file, struct plan_config_parts *out,

@@ -77,7 +77,8 @@ static void the_limits_of_each_type_and_null_are_accepted(void **state)
 {
     static const char config[] =
         WITH("\"first_seq\":18446744073709551615,\"max_msg_size\":2147483647,\"max_msgs\":-1,"
-             "\"max_age\":null,\"placement\":null,\"sources\":[{\"opt_start_seq\":0}],"
+             "\"discard\":\"New\",\"max_age\":null,\"placement\":null,\"sources\":[{\"opt_start_"
+             "seq\":0}],"
              "\"metadata\":{\"max_age\":\"1.5\"}");
     (void)state;
     assert_int_equal(parse(config, NULL), ST_OK);
@@ -107,6 +108,10 @@ static void anything_else_is_refused_with_a_reason(void **state)
         {WITH("\"consumer_limits\":{\"max_ack_pending\":1.5}"), "\"max_ack_pending\" must be"},
         {WITH("\"sources\":[{\"name\":\"B\"},{\"opt_start_seq\":\"7\"}]"), "\"opt_start_seq\""},
         {WITH("\"sealed\":\"false\""), "\"sealed\" must be true or false"},
+        {WITH("\"discard\":\"old \""), "\"discard\" must be old or new"},
+        {"{\"name\":\"A\",\"subjects\":[\"a\"],\"retention\":\"Limits\",\"storage\":\"file\","
+         "\"num_replicas\":3}",
+         "\"retention\" must be limits"},
         {WITH("\"description\":7"), "\"description\" must be a string"},
         {WITH("\"placement\":{\"tags\":\"ssd\"}"), "\"tags\" must be a list"},
         {WITH("\"metadata\":{\"tier\":1}"), "\"metadata\" must be an object of strings"},
