@@ -226,17 +226,22 @@ static void check_cluster_url(const struct reach *reach, const struct config_kub
     struct err err = {0};
     char text[ERR_TEXT_BYTES];
     if (identity == KUBE_IDENTITY_VIEW) {
-        if (kube_check_distinct(reach->config, cluster->region, &err) != ST_OK) {
-            report_failure(reach, cluster->place, NULL, &err);
+        if (kube_check_distinct(reach->config, cluster->region, client, 0, NULL, &err) != ST_OK) {
+            report(reach, err.status == ST_AGAIN ? CONFIG_WARNING : CONFIG_ERROR, cluster->place,
+                   err.text);
         }
-    } else if (kube_check_same(reach->config, cluster->region, client, &(struct kube_evidence){0},
-                               0, &err) != ST_OK) {
+        return;
+    }
+    struct kube_client *view = NULL;
+    if (kube_connect(&view, reach->config, cluster->region, KUBE_IDENTITY_VIEW, &err) == ST_OK &&
+        kube_overlap(view, client) == KUBE_SHARES_NOTHING) {
         (void)snprintf(text, sizeof(text),
                        "the context and the operate_context of %.40s do not have the same URL; "
                        "only a plan can check that they are one cluster",
                        cluster->region);
         report(reach, CONFIG_WARNING, cluster->place, text);
     }
+    kube_close(view);
 }
 
 /* Opening a client reads its files, and runs no exec plugin. */

@@ -17,14 +17,23 @@ enum kube_identity {
  * Open a client, to be given to kube_close(). This reads files, and sends no request.
  *
  * Returns  as kube_open(); also ST_NOT_FOUND if the region has no cluster or no `operate_context`;
- *          ST_REFUSED if the operator's context has another region's URL, or two regions have one URL.
+ *          ST_REFUSED if the kubeconfig shows that the operator's context is of another region's cluster,
+ *          or that two regions are one cluster.
  *          err names the key of the configuration, but not the region.
  */
 enum fs_status kube_connect(struct kube_client **out, const struct config *config,
                             const char *region, enum kube_identity identity, struct err *err);
 
-/* ST_REFUSED if the read-only contexts of this region and of another one have the same URL. */
+/*
+ * Is the cluster of a region's read-only client also that of another region with the same URL? Unless the
+ * kubeconfig settles that, both clusters are asked for a UID, blocking until until_ns at most. With 0,
+ * nothing is sent.
+ *
+ * other    set to that region, unless the result is ST_OK; may be NULL.
+ * Returns  ST_OK; ST_REFUSED for one cluster; ST_AGAIN if it is unknown.
+ */
 enum fs_status kube_check_distinct(const struct config *config, const char *region,
+                                   struct kube_client *view, int64_t until_ns, const char **other,
                                    struct err *err);
 
 /* Objects whose UIDs can show that the operator's and the read-only context reach one cluster. */
@@ -40,8 +49,9 @@ void kube_evidence_add(struct kube_evidence *evidence, const struct plan_step *s
                        const char *region);
 
 /*
- * Check that both identities reach the same cluster. Equal URLs prove it without a request.
- * Otherwise both read the steps' objects and compare a UID, blocking until until_ns at most.
+ * Check that the operator's context reaches the cluster of the region's read-only context, and not that of
+ * another region. A URL that only this region has proves it without a request. Otherwise the identities
+ * read the steps' objects and compare a UID, blocking until until_ns at most.
  *
  * Returns ST_OK; ST_REFUSED for another cluster; ST_AGAIN if it is unknown.
  */

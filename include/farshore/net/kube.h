@@ -89,6 +89,19 @@ void kube_close(struct kube_client *client);
 const char *kube_server(const struct kube_client *client); /* "https://host:port" */
 const char *kube_context(const struct kube_client *client);
 
+/*
+ * What two contexts have in common; each includes those before it. Only KUBE_SHARES_ALL proves that they are
+ * one cluster: a proxy such as Teleport serves many under one URL, and selects one by the credentials.
+ */
+enum kube_overlap {
+    KUBE_SHARES_NOTHING,
+    KUBE_SHARES_URL,
+    KUBE_SHARES_ROUTE, /* tls-server-name and proxy-url */
+    KUBE_SHARES_ALL,   /* the credentials, or the exec plugin with its arguments and variables */
+};
+
+enum kube_overlap kube_overlap(const struct kube_client *a, const struct kube_client *b);
+
 /* What the user must be shown about this context, such as insecure-skip-tls-verify; else NULL. */
 const char *kube_warning(const struct kube_client *client);
 

@@ -5,8 +5,10 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/text.h"
 #include "kube_exchange.h"
 
 enum fs_status kube_open(struct kube_client **out, const char *kubeconfig, const char *context,
@@ -53,6 +55,36 @@ const char *kube_server(const struct kube_client *client)
 const char *kube_context(const struct kube_client *client)
 {
     return client->config.context;
+}
+
+static bool is_same_list(const char *const *a, const char *const *b)
+{
+    while (*a != NULL && text_equal(*a, *b)) {
+        a++;
+        b++;
+    }
+    return *a == NULL && *b == NULL;
+}
+
+static bool is_same_login(const struct kubeconfig *a, const struct kubeconfig *b)
+{
+    return text_equal(a->cert.text, b->cert.text) && text_equal(a->cert.path, b->cert.path) &&
+           text_equal(a->token, b->token) && text_equal(a->token_path, b->token_path) &&
+           text_equal(a->username, b->username) && text_equal(a->password, b->password) &&
+           is_same_list(a->exec.argv, b->exec.argv) && is_same_list(a->exec.env, b->exec.env) &&
+           text_equal(a->exec.cluster_config, b->exec.cluster_config);
+}
+
+enum kube_overlap kube_overlap(const struct kube_client *a, const struct kube_client *b)
+{
+    if (strcasecmp(a->endpoint.server, b->endpoint.server) != 0) {
+        return KUBE_SHARES_NOTHING;
+    }
+    if (strcasecmp(a->endpoint.base_url, b->endpoint.base_url) != 0 ||
+        strcmp(a->endpoint.proxy, b->endpoint.proxy) != 0) {
+        return KUBE_SHARES_URL;
+    }
+    return is_same_login(&a->config, &b->config) ? KUBE_SHARES_ALL : KUBE_SHARES_ROUTE;
 }
 
 const char *kube_warning(const struct kube_client *client)

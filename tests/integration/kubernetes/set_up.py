@@ -90,7 +90,7 @@ class Check(Case):
             return self.run_config(code, "check")
 
         self.assertRegex(check(78, ("admin", "dead"), ("dead", "alice")), "operate_context of a has .* which is the cluster of b")
-        self.assertIn("a and b have the same API server", check(78, ("admin", "alice"), ("nobody", "revoked")))
+        self.assertIn("a and b have the same API server", check(0, ("admin", "alice"), ("nobody", "revoked")))
         self.assertIn("do not have the same URL", check(0, ("admin", "dead")))
         self.assertNotIn("URL", check(0, ("admin", "alice")))
 
