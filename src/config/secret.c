@@ -20,7 +20,6 @@
 #include "farshore/base/file.h"
 #include "farshore/base/redact.h"
 #include "farshore/base/subprocess.h"
-#include "farshore/base/text.h"
 
 #define COMMAND_LIMIT_NS (10 * NS_PER_S)
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -78,14 +77,16 @@ static bool is_usual_variable(const char *name)
 static bool is_usual_path(const char *path)
 {
     static const char *const starts[] = {"/", "./", "../", "~/"};
-    static const char *const endings[] = {".creds", ".json", ".key", ".nk",
-                                          ".pem",   ".seed", ".txt", ".url"};
+    static const char *const endings[] = {"creds",  "json", "key",   "nk",  "password", "pem",
+                                          "secret", "seed", "token", "txt", "url",      "user"};
+    const char *dot = strrchr(path_name(path), '.');
+    const char *ending = dot != NULL ? dot + 1 : path_name(path);
     bool is_usual = false;
     for (size_t i = 0; i < ARRAY_COUNT(starts); i++) {
         is_usual = is_usual || strncmp(path, starts[i], strlen(starts[i])) == 0;
     }
     for (size_t i = 0; i < ARRAY_COUNT(endings); i++) {
-        is_usual = is_usual || text_equal(strrchr(path, '.'), endings[i]);
+        is_usual = is_usual || strcmp(ending, endings[i]) == 0;
     }
     return is_usual && strstr(path, "://") == NULL;
 }

@@ -36,7 +36,7 @@ CASES = [
     (block(f"password_env: the-{SECRET}"), "variable that line 6 names"),
     (block(f"password_env: {SECRET}"), 'password_env: "***"'),
     (block(f"password_env: {SECRET.upper()}"), 'password_env: "***"'),
-    (block(f"password_file: {SECRET}"), "file that line 6 names"),
+    (block(f"password_file: {SECRET}-password"), "file that line 6 names"),
     (block(f"password_file: my/{SECRET}+x="), 'password_file: "***"'),
     (block(f"password: !{SECRET} and more"), "begins with !"),
     (block(f"password: !!{SECRET} x"), "begins with !"),
@@ -90,7 +90,7 @@ class ConfigSecrets(unittest.TestCase):
     def test_real_names_are_printed(self) -> None:
         self.assertIn("$RG1_PASSWORD is not set", self.output(block("password_env: RG1_PASSWORD")))
         self.assertIn("password_env: nats-pw", self.output(block("password_env: nats-pw"), **{"nats-pw": "x"}))
-        for name in ("present", "/run/secrets/absent", "absent.txt"):
+        for name in ("present", "/run/secrets/absent", "absent.txt", "secrets/password"):
             self.assertIn(f"password_file: {name}", self.output(block(f"password_file: {name}")))
         url = "https://h:8443/v1/clusters/production-eu-west-1/promoteReplica"
         self.assertIn(url, self.output(REGION % ("h", url)))
