@@ -220,7 +220,8 @@ class Site(Scene):
 
     def dns_region(self) -> str:
         port = next(row["port"] for row in self.lab.status()["dns"] if row["server"] == "ns1")
-        return ADDRESSES[dns_servers.ask(port, "api.lab.test").values[0]]
+        (address,) = dns_servers.ask(port, "api.lab.test").values
+        return ADDRESSES[address]
 
     def check_stays(self, what: str, read: Callable[[], Any], expected: Any, is_over: Callable[[], bool] = lambda: True) -> None:
         """read() gives the expected value now, for more than two reconcile periods, and until is_over()."""
