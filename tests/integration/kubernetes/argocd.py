@@ -73,9 +73,15 @@ class ArgoCD:
             for status in map(self.status, names)), 90)
 
     def reconciles_twice(self, name: str) -> Callable[[], bool]:
-        """A condition: Argo CD has compared the Application twice since this call."""
+        """A condition: since this call, Argo CD has compared the Application with its cluster twice, and no sync is under way."""
         times = {self.status(name)["reconciledAt"]}
-        return lambda: times.add(self.status(name)["reconciledAt"]) or len(times) > 2
+
+        def is_met() -> bool:
+            application = self.cluster.get("Application", "argocd", name)
+            if application["status"]["sync"]["status"] != "Unknown":
+                times.add(application["status"]["reconciledAt"])
+            return len(times) > 2 and "operation" not in application
+        return is_met
 
 
 def manage_both(argocd: ArgoCD, clusters: dict[str, Json], **settings: object) -> None:
