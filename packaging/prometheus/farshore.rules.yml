@@ -255,6 +255,17 @@ groups:
           description: 'Fail over the streams, and then flip DNS.'
           runbook: docs/RUNBOOK.md#3-fail-over
 
+      # A run moves the streams shortly before DNS.
+      - alert: FarshoreDnsNoWrites
+        expr: farshore_dns_no_writes == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'DNS record {{ $labels.name }} sends clients to a region that accepts no writes.'
+          description: 'Run "farshore status" for the cause and the next step.'
+          runbook: docs/CONCEPTS.md#clients-without-writes
+
       # 4 is EMPTY.
       - alert: FarshoreDnsRecordMissing
         expr: farshore_dns_verdict == 4
@@ -273,7 +284,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'DNS record {{ $labels.name }} is inconsistent, points at the wrong region, or cannot be read.'
+          summary: 'DNS record {{ $labels.name }} is inconsistent, points at an unhealthy region, or cannot be read.'
           description: 'Run "farshore status" for the answers of each server.'
           runbook: docs/CONCEPTS.md#dns
 

@@ -76,7 +76,7 @@ static void *open_entry(void *context)
         !cmd->asked->request.is_without_dns &&
         dns_records_open(&cmd->records, cmd->config, &cmd->is_over, NULL) == ST_OK) {
         dns_records_read(cmd->records, dns_wait_ns(cmd->asked->request.verb), &cmd->reported);
-        if (verb_has(cmd->asked->request.verb, VERB_ONLY_DNS)) {
+        if (dns_wants_warnings(cmd->asked->request.verb)) {
             dns_records_warning(cmd->records, &cmd->reported);
         }
     }

@@ -216,7 +216,8 @@ enum fs_status dns_records_open(struct dns_records **out, const struct config *c
         is_good = take_record(&from[i], &records->rows[i]);
         records->received_count += records->rows[i].target_count;
     }
-    records->received = calloc(records->received_count + 1, sizeof(*records->received));
+    records->received =
+        calloc(records->received_count + config->dns.records.count, sizeof(*records->received));
     is_good = is_good && records->received != NULL;
     if (!is_good) {
         dns_records_close(records);

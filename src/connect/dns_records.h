@@ -44,7 +44,7 @@ struct dns_readings {
     struct dns_asking *
         *askings; /* one per provider, owning the rows' texts; NULL if it did not reply */
     size_t asking_count;
-    struct plan_warning *doubts;
+    struct plan_warning *doubts; /* for each target of each row, then for each row's own values */
     struct dns_restores *restores;
     int64_t read_mono_ns; /* when the reads began; 0 if never */
     int64_t took_ns;      /* duration of the whole read */
@@ -62,9 +62,21 @@ int64_t dns_wait_ns(enum plan_verb verb);
 void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_readings *out);
 void dns_readings_end(struct dns_readings *reported);
 
-/* Also query the providers' health checks for each possible target. This takes seconds, so it is
- * done for a flip but not for a failover. Results are cached for 30 s. */
+/* Also query the providers' health checks, for the present values and for each possible target.
+ * Results are cached for 30 s. */
 void dns_records_warning(struct dns_records *records, struct dns_readings *reported);
+
+/* That takes seconds, so a flip and a failback do it, and a failover does not. */
+bool dns_wants_warnings(enum plan_verb verb);
+
+/* The same, uncached, for the present values of failover pairs: which record answers, and why. */
+void dns_records_query_pairs(struct dns_records *records, struct dns_readings *reported);
+
+/* The failover pair of a row that was read. The result borrows from both arguments. */
+struct dns_pair_texts {
+    char primary[1024], secondary[1024];
+};
+struct dns_pair dns_read_pair(const struct plan_record *row, struct dns_pair_texts *texts);
 
 /*
  * Find out what a flip to each target restores, once after each dns_records_read(). It takes one request, and a second at most.

@@ -24,6 +24,7 @@ struct entry {
 struct received {
     struct plan_warning doubt;
     int64_t mono_ns; /* 0 never */
+    uint64_t digest; /* of the records that it is about */
 };
 
 struct dns_records {
@@ -31,9 +32,9 @@ struct dns_records {
     struct run_provider *providers; /* in the configuration's order; NULL: it cannot be used */
     struct entry *entries;
     struct plan_record *rows;  /* as configured, without the providers' values */
-    struct received *received; /* one for each target of each row */
-    size_t received_count;
-    size_t count; /* of providers */
+    struct received *received; /* for each target of each row, then for each row's own values */
+    size_t received_count;     /* of targets */
+    size_t count;              /* of providers */
 };
 
 /* Wait for a read to end, and free its results. Accepts NULL. */

@@ -156,6 +156,7 @@ static bool served_target(const struct record_set *set, const struct plan_target
 static const char *settings_of(const struct record_set *set)
 {
     return text_equal(set->how, "weighted") ? "weights"
+           : text_equal(set->how, "pinned") ? "failover records"
            : text_equal(set->how, "pool")   ? "pool order and fallback pool"
                                             : "TTL, comments and other settings";
 }

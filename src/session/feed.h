@@ -33,6 +33,8 @@ struct session_feed {
     bool (*is_ready)(const void *state);
     /* Send the first round of requests now, not at a timer. True once it is complete. */
     bool (*hurry)(void *state, const struct agreement *agreement, enum agreement_use use);
+    /* True while the first round is being answered slowly, which is worth a little more time. */
+    bool (*needs_time)(const void *state);
     /* After each EVT_TICK. */
     void (*tick)(void *state, const struct feed_env *env);
     /* Send and fetch nothing more, without blocking. The bridge is stopped. */

@@ -87,6 +87,17 @@ bool session_hurry(struct session *session, const struct agreement *agreement,
     return is_complete;
 }
 
+bool session_needs_time(const struct session *session)
+{
+    for (size_t i = 0; i < FEEDS; i++) {
+        if (session->states[i] != NULL && feeds[i]->needs_time != NULL &&
+            feeds[i]->needs_time(session->states[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void session_evaluate(struct session *session)
 {
     verdict_events_put(&session->verdicts, &(struct event){.type = EVT_TICK});

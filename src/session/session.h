@@ -63,6 +63,9 @@ bool session_is_ready(const struct session *session);
 bool session_hurry(struct session *session, const struct agreement *agreement,
                    enum agreement_use use);
 
+/* True while a feed's first round is being answered slowly. */
+bool session_needs_time(const struct session *session);
+
 /* Put an extra EVT_TICK on the bus, so that verdicts and alarms include the latest replies. */
 void session_evaluate(struct session *session);
 

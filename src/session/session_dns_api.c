@@ -3,6 +3,7 @@
  *
  * Why:   if a provider's API and its name servers disagree, the record was changed by a third party
  *        or has not propagated.
+ *        The API also shows why one record of a failover pair answers, and not the other.
  * Rules: the providers' keys are fetched for each request.
  * See:   farshore/feeds/dns_api.h schedules the reads; dns_records.h has the providers
  */
@@ -10,7 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/config.h"
 #include "connect/dns_records.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view_dns.h"
+#include "farshore/core/view_run.h"
 #include "farshore/feeds/dns_api.h"
 #include "feed.h"
 #include "session_dns.h"
@@ -20,12 +25,16 @@ struct session_dns_api {
     struct dns_records *records;
     struct dns_readings reported; /* owned by the reading thread until it ends */
     atomic_bool is_stopping;
+    atomic_bool has_records;        /* a provider has returned a record */
+    bool has_no_writes, was_acting; /* at the last tick */
+    bool has_read;                  /* owned by the reading thread */
 };
 
 static void publish_record(const struct plan_record *record, struct event_sink out)
 {
     struct strbuf name;
     struct strbuf values;
+    struct dns_pair_texts texts;
     bool is_reported = record->why == NULL;
     strbuf_init(&name, alloc_heap());
     strbuf_init(&values, alloc_heap());
@@ -49,7 +58,8 @@ static void publish_record(const struct plan_record *record, struct event_sink o
                          .detail = record->why,
                          .is_proxied = is_reported && record->is_proxied,
                          .is_private = is_reported && record->is_private,
-                         .is_weighted = is_reported && plan_record_is_weighted(record)}};
+                         .is_weighted = is_reported && plan_record_is_weighted(record),
+                         .pair = dns_read_pair(record, &texts)}};
     if (!name.has_failed && !values.has_failed) {
         out.put(out.context, &event);
     }
@@ -57,25 +67,53 @@ static void publish_record(const struct plan_record *record, struct event_sink o
     strbuf_destroy(&values);
 }
 
+static void publish_all(struct session_dns_api *api, struct event_sink out)
+{
+    for (size_t i = 0; i < api->reported.count && !atomic_load(&api->is_stopping); i++) {
+        publish_record(&api->reported.rows[i], out);
+        if (api->reported.rows[i].why == NULL) {
+            atomic_store(&api->has_records, true);
+        }
+    }
+}
+
 static void read_all(void *context, struct event_sink out)
 {
     struct session_dns_api *api = context;
     dns_records_read(api->records, INT64_MAX, &api->reported);
-    for (size_t i = 0; i < api->reported.count && !atomic_load(&api->is_stopping); i++) {
-        publish_record(&api->reported.rows[i], out);
+    if (!api->has_read) { /* health checks take seconds, and `status` may end before them */
+        api->has_read = true;
+        publish_all(api, out);
     }
+    dns_records_query_pairs(api->records, &api->reported);
+    publish_all(api, out);
 }
 
-/* Only long-running modes poll the providers, except the wallboard, which has no keys. */
-static bool polls_providers(const struct session_options *options)
+static bool has_route53(const struct config *config)
 {
-    const char *mode = options->mode;
-    return strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 || options->is_observer;
+    const struct config_provider *providers = config->dns.providers.rows;
+    for (size_t i = 0; i < config->dns.providers.count; i++) {
+        if (text_equal(config_provider_types.words[providers[i].type], "route53")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Long-running modes poll the providers, except the wallboard, which has no keys. `status` does so
+ * with Route 53, where only the API shows whether a flip would help.
+ */
+static bool polls_providers(const struct feed_env *env)
+{
+    const char *mode = env->options->mode;
+    return strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 || env->options->is_observer ||
+           (strcmp(mode, "status") == 0 && has_route53(env->config));
 }
 
 static enum fs_status open_dns_api(const struct feed_env *env, void **out, struct err *err)
 {
-    if (env->config->dns.records.count == 0 || !polls_providers(env->options)) {
+    if (env->config->dns.records.count == 0 || !polls_providers(env)) {
         return ST_OK;
     }
     struct session_dns_api *api = calloc(1, sizeof(*api));
@@ -95,6 +133,37 @@ static enum fs_status open_dns_api(const struct feed_env *env, void **out, struc
     return ST_OK;
 }
 
+static bool hurry_dns_api(void *context, const struct agreement *agreement, enum agreement_use use)
+{
+    const struct session_dns_api *api = context;
+    (void)agreement;
+    return use != AGREE_FOR_STATUS || dns_api_has_polled(api->api);
+}
+
+/* Route 53's rate limits allow about one health check in the time that `status` usually takes. */
+static bool needs_time(const void *context)
+{
+    const struct session_dns_api *api = context;
+    return atomic_load(&api->has_records) && !dns_api_has_polled(api->api);
+}
+
+/* The last reading is outdated when the alarm begins or ends, and when a run ends. */
+static void tick_dns_api(void *context, const struct feed_env *env)
+{
+    struct session_dns_api *api = context;
+    struct dns_alarm_view alarm;
+    struct acting_view acting;
+    view_dns_alarm(env->model, &alarm);
+    view_acting(env->model, &acting);
+    bool has_no_writes = alarm.is_raised == TRI_YES;
+    bool is_outdated = has_no_writes != api->has_no_writes || api->was_acting;
+    if (is_outdated && !acting.is_acting && dns_api_has_polled(api->api)) {
+        dns_api_poll_soon(api->api);
+    }
+    api->has_no_writes = has_no_writes;
+    api->was_acting = acting.is_acting;
+}
+
 static enum fs_status join_dns_api(void *context, int wait_ms)
 {
     struct session_dns_api *api = context;
@@ -112,6 +181,9 @@ static void close_dns_api(void *context)
 
 const struct session_feed feed_dns_api = {
     .open = open_dns_api,
+    .hurry = hurry_dns_api,
+    .needs_time = needs_time,
+    .tick = tick_dns_api,
     .join = join_dns_api,
     .close = close_dns_api,
 };

@@ -12,6 +12,8 @@
 #include "farshore/core/view_kube.h"
 
 #define CHECK_S 0.005
+#define EXTENSION_S 0.1
+#define EXTENDED_NS (6 * NS_PER_S) /* in total, for a feed that needs time */
 
 static void on_event(void *context, const struct event *event)
 {
@@ -30,8 +32,14 @@ void first_look_stop(struct first_look *look)
 static void on_end(struct ev_loop *loop, ev_timer *timer, int events)
 {
     struct first_look *look = timer->data;
-    (void)loop;
     (void)events;
+    if (!look->options.is_fixed && look->options.use == AGREE_FOR_STATUS &&
+        session_needs_time(look->options.session) &&
+        clock_mono_ns() - look->begun_ns < EXTENDED_NS) {
+        ev_timer_set(timer, EXTENSION_S, 0.);
+        ev_timer_start(loop, timer);
+        return;
+    }
     log_write(LOG_LEVEL_INFO, "session", "observed for the full time: %s",
               look->options.is_fixed ? "--for was given" : agreement_gap_text(look->gap));
     first_look_stop(look);

@@ -254,6 +254,7 @@ bool tracker_update(struct tracker *tracker, const struct tracker_input *input)
     for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
         update_harm(tracker, input, kind);
     }
+    tracker_update_dns(tracker, input);
     tracker_update_run(tracker, input);
     tracker_release(tracker, input);
     return tracker->pending_count > 0;

@@ -13,6 +13,7 @@
 #include "farshore/core/event.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_alarms.h"
+#include "farshore/core/view_dns.h"
 #include "farshore/core/view_run.h"
 #include "notice.h"
 
@@ -22,6 +23,9 @@
 #define TRACKER_LOST_NS                                                                            \
     (3 * INT64_C(1000000000)) /* the lock is released before the run's end is read */
 
+/* How long DNS may be wrong before a notice. The model may learn of a flip one poll late. */
+#define TRACKER_DNS_NS (12 * INT64_C(1000000000))
+
 /* The present. Everything is borrowed for one call. */
 struct tracker_input {
     int64_t mono_ns, at_ns;
@@ -30,6 +34,8 @@ struct tracker_input {
     const struct run_view *run;           /* the newest; NULL none */
     const struct run_step_view *approval; /* the one that this run waits for; NULL none */
     const struct alarms_view *alarms;     /* NULL none */
+    const struct dns_alarm_view *dns;     /* NULL none */
+    bool is_acting;                       /* a run is active on some machine */
     bool has_bucket;                      /* without it, observers do not know of each other */
     bool is_standing_by;                  /* another observer is active, and was seen lately */
     int64_t confirmed_at_ns; /* when the bucket last accepted this observer's write; 0 never */

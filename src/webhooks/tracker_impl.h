@@ -49,6 +49,10 @@ struct tracker {
     struct topic harms[ALARM_KINDS];
     bool has_inherited_return; /* so the previous observer may have opened such incidents */
 
+    struct topic dns;
+    bool is_dns_wrong;
+    int64_t dns_wrong_mono_ns;
+
     struct topic runs;
     struct notice run; /* the last state of the newest run, whether or not it was posted */
     char approval[NOTICE_TEXT_BYTES]; /* the instruction of the approval that was reported last */
@@ -70,6 +74,10 @@ void tracker_release(struct tracker *tracker, const struct tracker_input *input)
 
 /* False while the active observer reports this topic instead. */
 bool tracker_owns(const struct tracker_input *input, struct topic *topic);
+
+/* ---- tracker_dns.c ---- */
+
+void tracker_update_dns(struct tracker *tracker, const struct tracker_input *input);
 
 /* ---- tracker_runs.c ---- */
 

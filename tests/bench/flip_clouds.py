@@ -85,8 +85,7 @@ class Switch(Aws):
             self.add(self.name, "A", [value], self.ttl_s, Failover=role, SetIdentifier=role, **more)
 
     def address(self):
-        role = "SECONDARY" if self.checks[self.check_id][0]["Inverted"] == "true" else "PRIMARY"
-        return next(one["ResourceRecords"][0] for one in self.find(self.name, "A") if one["Failover"] == role)
+        return self.resolve(self.name, "A")[0]
 
     def config(self, secret_file):
         return super().config(secret_file) + ", switches: [%s]" % self.check_id

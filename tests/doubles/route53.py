@@ -8,6 +8,7 @@ than one such question a second. A batch is made whole or not at all, and a DELE
 double.py. `denied` holds what the login's IAM policy leaves out: operations, and the actions, names and types of a batch. Also
 prior  the next N writes are refused as another one is being made
 zone   the next N GetHostedZone requests are throttled
+It serves no DNS queries: resolve() returns what its name servers would answer, given the health checks.
 Source: docs.aws.amazon.com/Route53/latest/APIReference, and answers as they stand in public bug reports.
 """
 import calendar
@@ -31,6 +32,7 @@ SPACE = "https://route53.amazonaws.com/doc/2013-04-01/"
 ORDER = ["Name", "Type", "SetIdentifier", "Weight", "Region", "GeoLocation", "Failover", "MultiValueAnswer", "TTL",
          "ResourceRecords", "AliasTarget", "HealthCheckId", "TrafficPolicyInstanceId"]
 ROUTES = ["Weight", "Region", "GeoLocation", "Failover", "MultiValueAnswer"]
+HEALTHY_PCT = 18  # more than this share of the checkers must succeed
 LATE_S, MOST_ITEMS, MOST_COMMENT, MOST_WEIGHT = 300, 300, 256, 255
 ENDPOINTS = ["HTTP", "HTTPS", "HTTP_STR_MATCH", "HTTPS_STR_MATCH", "TCP"]
 CONTENT, UNWELL = "Success: HTTP Status Code 200, OK", "Failure: Connection timed out. The endpoint or the internet"
@@ -147,6 +149,8 @@ class Route53(Double):
         self.is_private, self.denied, self.operations = False, set(), []
         self.polls = 2  # until a change is INSYNC
         self.checks, self.versions, self.status_at_s, self.status_burst = {}, {}, [], 4
+        self.unhealthy_targets = set()  # DNS names of alias targets
+        self.on_change = lambda: None  # called when answers may have changed
 
     # What tests do past the API.
 
@@ -162,9 +166,50 @@ class Route53(Double):
     def check(self, identity, kind="HTTPS", content=16, of=16, **config):
         """A health check, and how many of its checkers are content."""
         self.checks[identity] = {"Type": kind, "Inverted": "false", "Disabled": "false", **config}, content, of
+        self.on_change()
+
+    def replace(self, sets):
+        """Put sets in the place of all others of their names."""
+        with self.lock:
+            for one in sets:
+                self.remove(one["Name"], one["Type"])
+            self.sets += copy.deepcopy(sets)
+            self.on_change()
 
     def find(self, name, kind):
         return sorted((one for one in self.sets if (one["Name"], one["Type"]) == (stored_name(name), kind)), key=place)
+
+    # What the name servers do.
+
+    def is_check_healthy(self, identity):
+        """A disabled check is healthy, and inversion applies after that. A calculated one counts its healthy children."""
+        config, content, of = self.checks[identity]
+        if config["Disabled"] == "true":
+            is_healthy = True
+        elif config["Type"] == "CALCULATED":
+            is_healthy = sum(map(self.is_check_healthy, config.get("ChildHealthChecks", []))) >= int(config["HealthThreshold"])
+        else:
+            is_healthy = of == 0 or content * 100 > of * HEALTHY_PCT  # a new check is healthy until it has data
+        return is_healthy != (config["Inverted"] == "true")
+
+    def is_set_healthy(self, one):
+        """A record without a health check is healthy, unless it evaluates an unhealthy alias target."""
+        alias = one.get("AliasTarget", {})
+        if alias.get("EvaluateTargetHealth") == "true" and alias["DNSName"] in self.unhealthy_targets:
+            return False
+        return "HealthCheckId" not in one or self.is_check_healthy(one["HealthCheckId"])
+
+    def answering(self, name, kind):
+        """The sets that may answer a query. If all are unhealthy, Route 53 treats them as healthy."""
+        sets = self.find(name, kind)
+        healthy = [one for one in sets if self.is_set_healthy(one)] or sets
+        preferred = [one for one in healthy if one.get("Failover") == "PRIMARY" or int(one.get("Weight", 0)) > 0]
+        return preferred or healthy
+
+    def resolve(self, name, kind):
+        """Their values; of an alias, the name of its target."""
+        return sorted({value for one in self.answering(name, kind)
+                       for value in one.get("ResourceRecords") or [one["AliasTarget"]["DNSName"]]})
 
     # What the API does.
 
@@ -265,7 +310,10 @@ class Route53(Double):
         return document("GetHealthCheckStatusResponse", f"<HealthCheckObservations>{told}</HealthCheckObservations>")
 
     def print_check(self, identity):
-        inner = "".join(f"<{key}>{escape(value)}</{key}>" for key, value in self.checks[identity][0].items())
+        def text(value):
+            return escape(value) if isinstance(value, str) else "".join(f"<ChildHealthCheck>{one}</ChildHealthCheck>" for one in value)
+
+        inner = "".join(f"<{key}>{text(value)}</{key}>" for key, value in self.checks[identity][0].items())
         return (f"<HealthCheck><Id>{identity}</Id><HealthCheckConfig>{inner}</HealthCheckConfig>"
                 f"<HealthCheckVersion>{self.versions.get(identity, 1)}</HealthCheckVersion></HealthCheck>")
 
@@ -287,6 +335,7 @@ class Route53(Double):
         self.versions[identity] = version + 1
         if "Inverted" in names:
             self.checks[identity][0]["Inverted"] = root[1].text
+        self.on_change()
         return document("UpdateHealthCheckResponse", self.print_check(identity))
 
     def poll(self, identity):
@@ -339,6 +388,7 @@ class Route53(Double):
             self.sets = kept
             raise
         self.comments.append(comment)
+        self.on_change()
         identity = f"C{len(self.comments):013d}"
         self.changes[identity] = self.polls
         return self.tell_change(identity)

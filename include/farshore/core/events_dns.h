@@ -56,9 +56,10 @@ struct evt_dns_answer {
     int64_t rtt_ns;     /* -1 without an answer */
     const char *detail; /* an explanation; NULL none */
     /* Only from DNS_ROLE_PROVIDER. */
-    bool is_proxied;  /* DNS returns the addresses of a proxy, wherever the record points */
-    bool is_private;  /* the zone is private */
-    bool is_weighted; /* each DNS answer has only a part of the values */
+    bool is_proxied;      /* DNS returns the addresses of a proxy, wherever the record points */
+    bool is_private;      /* the zone is private */
+    bool is_weighted;     /* each DNS answer has only a part of the values */
+    struct dns_pair pair; /* `values` are those that answer while all checks are healthy */
 };
 
 /* The result of a completed lookup of the TXT records by which external-dns claims a record. */

@@ -40,4 +40,21 @@ enum dns_verdict {
 };
 extern const struct name_table names_dns_verdict;
 
+/* Which record of a failover pair the provider answers with. Its health checks decide that. */
+enum dns_answering {
+    DNS_PAIR_NONE, /* the record is not known to be a failover pair */
+    DNS_PAIR_UNKNOWN,
+    DNS_PAIR_PRIMARY,
+    DNS_PAIR_SECONDARY,
+    DNS_PAIR_PINNED, /* both records have the same values, so health checks move no client */
+};
+extern const struct name_table names_dns_answering;
+
+/* A failover pair, as its provider's API describes it. Texts are NULL if unknown. */
+struct dns_pair {
+    const char *primary, *secondary; /* their values: sorted, and joined by blanks */
+    const char *why;                 /* the state of the health checks */
+    enum dns_answering answering;    /* according to the health checks */
+};
+
 #endif

@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/core/names_dns.h"
+
 /* The values that point a record to one region. */
 struct plan_target {
     const char *region;
@@ -20,7 +22,8 @@ struct plan_target {
 /* What the DNS provider's own health checks report about a target. */
 struct plan_warning {
     bool is_unwell; /* the provider considers it unhealthy, and would serve other values */
-    char text[192]; /* "" if there is no problem */
+    enum dns_answering answering; /* as in struct record_warning */
+    char text[320];               /* "" if there is no problem */
 };
 
 /* What a flip back to this target restores of the record set from before an earlier flip. */
@@ -48,13 +51,14 @@ struct plan_record {
     const char *const *values;
     size_t value_count; /* 0 if the record does not exist */
     int64_t ttl_s;
-    const char *how; /* "simple", "failover", "switch", "weighted", "alias", "proxied" or "pool" */
+    const char *how;                           /* as in struct record_set */
     bool is_proxied, is_flattened, is_private; /* as in struct record_set */
     const char *switch_id; /* id of the health check that is inverted to switch it, or NULL */
     const char *detail;    /* driver-specific JSON object, or NULL */
     const char *status;    /* like `detail`, for state that changes without an edit */
     int64_t age_ns;        /* since the record was read */
     const struct plan_warning *doubts;   /* one per target; NULL if health was not queried */
+    const struct plan_warning *current;  /* about `values`; NULL if health was not queried */
     const struct plan_restore *restores; /* one for each target; NULL: the history was not read */
 };
 
@@ -75,7 +79,12 @@ struct plan_lead {
     const char *restore_run;  /* the record set is restored to its state before this run; or NULL */
     const char *restore_text; /* plan_restore.text, or NULL */
     bool has_restore_warning;
-    const char *lack; /* why this record cannot be planned; NULL if it can */
+    bool pins;          /* the flip gives both records of a failover pair the target's values */
+    bool is_to_primary; /* the target is the configuration's primary region */
+    bool is_diverted;   /* health checks make the provider answer with other values than `before` */
+    enum dns_answering answering; /* before the flip */
+    const char *health; /* which record answers now, and why; NULL if that was not queried */
+    const char *lack;   /* why this record cannot be planned; NULL if it can */
 };
 
 /* True if the record's name, without its trailing dot, is the host of the URL. */

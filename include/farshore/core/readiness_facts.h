@@ -16,6 +16,7 @@
 #include "farshore/core/accept.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/names.h"
+#include "farshore/core/names_dns.h"
 #include "farshore/core/priority.h"
 #include "farshore/core/queue_mirror.h"
 #include "farshore/core/readiness_account.h"
@@ -132,6 +133,8 @@ struct ready_record {
     bool is_private;    /* its zone is */
     int64_t ttl_s;
     bool is_slow; /* the read took longer than a failover waits */
+    struct dns_pair pair;
+    const char *pair_region; /* of the SECONDARY record's values; NULL none */
 };
 
 /* How complete the survey of a configured region is. */

@@ -14,6 +14,7 @@
 #include "farshore/core/names_dns.h"
 
 #define DNS_NOTE_BYTES 160
+#define DNS_PAIR_BYTES 448
 
 /* What a record's verdict is based on. */
 enum dns_basis {
@@ -48,6 +49,16 @@ struct dns_record_view {
     const char *remark;       /* why DNS does not show the target; NULL if it does */
     bool is_proxied;          /* by the API: a flip changes no DNS answer, so the TTL is no delay */
     bool is_declared_private; /* by the configuration */
+    enum tri has_no_writes;   /* clients are sent to a region that accepts no writes */
+    enum dns_answering answering;  /* of a failover pair */
+    char failover[DNS_PAIR_BYTES]; /* which record answers, and why; "" if it is no pair */
+    /* Health checks chose the answer: the other record has the values of the region that accepts
+     * writes, and no flip is needed to return there. */
+    bool is_diverted;
+    /* The same is possible: the records are weighted, or the provider's API was not read. */
+    bool may_be_diverted;
+    /* Clients reach the region that accepts writes only as long as a health check fails. */
+    bool is_unpinned;
 };
 
 /* The state of one queried server. */
@@ -77,6 +88,7 @@ struct dns_total_view {
     int64_t ttl_s;       /* the longest; -1 unknown */
     int64_t old_gone_ns; /* the longest; see dns_record_view */
     const char *worst;   /* the name of the worst record; NULL if all are healthy */
+    bool has_no_writes;  /* a record sends clients to a region that accepts no writes */
     bool is_from_api;    /* a verdict is based on the provider's API */
     bool is_hidden;      /* DNS does not show where a record points, and no API has returned it */
 };
@@ -108,5 +120,25 @@ void view_dns_servers(const struct model *model, const struct dns_wanted *wanted
                       struct dns_servers_view *out);
 
 void view_dns_total(const struct model *model, struct dns_total_view *out);
+
+/*
+ * Which record of a pair answers? DNS answers prove that, so they outrank the health checks' state.
+ *
+ * served   the values that the authoritative servers return; NULL if DNS does not show them.
+ * text     receives that, with the reason; "" for DNS_PAIR_NONE.
+ */
+enum dns_answering dns_pair_explain(const struct dns_pair *pair, const char *served,
+                                    char text[DNS_PAIR_BYTES]);
+
+/* The alarm that clients are sent to a region which accepts no writes, over all records. */
+struct dns_alarm_view {
+    enum tri is_raised; /* TRI_NO only if every record is known to be right */
+    /* The rest is set while it is raised, and describes the first such record. */
+    uint32_t records;
+    const char *name, *region;
+    const char *home; /* the region that accepts writes */
+    char failover[DNS_PAIR_BYTES];
+};
+void view_dns_alarm(const struct model *model, struct dns_alarm_view *out);
 
 #endif

@@ -29,6 +29,12 @@ struct dns_api_options {
 enum fs_status dns_api_open(struct dns_api **out, const struct dns_api_options *options,
                             struct err *err);
 
+/* Poll now, or right after the poll in progress. */
+void dns_api_poll_soon(struct dns_api *api);
+
+/* True once the first poll has ended, and its events were delivered. */
+bool dns_api_has_polled(const struct dns_api *api);
+
 /* Call after bridge_stop(); accepts NULL. ST_TIMEOUT: a provider hangs and its thread is abandoned;
  * api, context and bridge then stay in use until the process exits. */
 enum fs_status dns_api_close(struct dns_api *api, int wait_ms);

@@ -37,7 +37,7 @@ static void fetch_facts(void *context)
         dns_records_recall(query->records, operator_api(forms->arming.link),
                            region != NULL ? region->name : NULL, query->next_here.past.runs,
                            query->next_here.past.run_count, &query->next_readings);
-        if (verb_has(query->plan->verb, VERB_ONLY_DNS)) {
+        if (dns_wants_warnings(query->plan->verb)) {
             dns_records_warning(query->records, &query->next_readings);
         }
     }

@@ -138,6 +138,10 @@ void step_text_unjudged(const struct situation *now, const struct step_region *r
 /* advice_text_dns.c */
 void step_text_flip(const struct situation *now, const struct step_region *region,
                     struct step_view *out);
+void step_text_diverted(const struct situation *now, const struct step_region *region,
+                        struct step_view *out);
+void step_text_unpinned(const struct situation *now, const struct step_region *region,
+                        struct step_view *out);
 void step_text_flip_blocked(const struct situation *now, const struct step_region *region,
                             struct step_view *out);
 void step_text_spreading(const struct situation *now, const struct step_region *region,

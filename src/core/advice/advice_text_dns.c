@@ -49,11 +49,38 @@ void step_text_flip(const struct situation *now, const struct step_region *regio
     TEXT(out, " to ");
     TEXT(out, region->name);
     TEXT(out, is_down ? ", which is DOWN" : ", which does not accept writes");
-    if (region->dns_ttl_s >= 0) {
+    if (now->is_diversion_guessed) {
+        COST(out, "a flip does not help if the provider's health checks moved the clients: "
+                  "`farshore check` shows that");
+    } else if (region->dns_ttl_s >= 0) {
         COST(out, "clients may use the old address for up to ");
         line_count(out->cost, sizeof(out->cost), region->dns_ttl_s);
         COST(out, "s (the TTL)");
     }
+}
+
+void step_text_diverted(const struct situation *now, const struct step_region *region,
+                        struct step_view *out)
+{
+    TEXT(out, "repair the DNS health check of ");
+    TEXT(out, region->name);
+    TEXT(out, ", or move the streams: the provider failed ");
+    text_name(out, now->dns_diverted);
+    TEXT(out, " over by itself");
+    COST(out, "only ");
+    COST(out, region->name);
+    COST(out, " accepts writes; a flip does not help, because the records are unchanged");
+}
+
+void step_text_unpinned(const struct situation *now, const struct step_region *region,
+                        struct step_view *out)
+{
+    TEXT(out, "flip DNS to ");
+    TEXT(out, region->name);
+    TEXT(out, ": only a failing health check keeps ");
+    text_name(out, now->dns_unpinned);
+    TEXT(out, " there");
+    COST(out, "without the flip, clients return to the old region when its check recovers");
 }
 
 void step_text_flip_blocked(const struct situation *now, const struct step_region *region,

@@ -312,6 +312,23 @@ static bool fits_flip_of_dead(const struct situation *now, const struct step_reg
            fits_flip(now, region);
 }
 
+static bool fits_flip_of_no_writes(const struct situation *now, const struct step_region *region)
+{
+    return now->has_no_writes && fits_flip(now, region);
+}
+
+/* The provider's health checks took clients away from the region that accepts writes. */
+static bool fits_diverted(const struct situation *now, const struct step_region *region)
+{
+    return now->dns_diverted != NULL && region == now->dns_home && is_healthy(region);
+}
+
+static bool fits_unpinned(const struct situation *now, const struct step_region *region)
+{
+    return now->dns_unpinned != NULL && region == now->dns_home && is_healthy(region) &&
+           now->flip_blocker == NULL;
+}
+
 /* A DNS record points to an address that belongs to no region. */
 static bool fits_foreign(const struct situation *now, const struct step_region *region)
 {
@@ -521,6 +538,9 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_nowhere, step_text_nowhere},
     {STEP_WATCH, SEV_CRIT, fits_no_quorum, step_text_no_quorum},
     {STEP_RESTART, SEV_CRIT, fits_disabled, step_text_disabled},
+    {STEP_WATCH, SEV_CRIT, fits_diverted, step_text_diverted},
+    {STEP_FLIP, SEV_CRIT, fits_flip_of_no_writes, step_text_flip},
+    {STEP_FLIP, SEV_WARN, fits_unpinned, step_text_unpinned},
     {STEP_WATCH, SEV_WARN, fits_blocked_foreign, step_text_flip_blocked},
     {STEP_FLIP, SEV_WARN, fits_foreign, step_text_foreign},
     {STEP_RECLAIM, SEV_WARN, fits_reclaim, step_text_reclaim},
@@ -596,7 +616,8 @@ static bool is_for_run(const struct rule *rule)
     }
     return rule->fits == fits_back || rule->fits == fits_away || rule->fits == fits_retired ||
            rule->fits == fits_unprotected || rule->fits == fits_stalled ||
-           rule->fits == fits_blocked_of_dead || rule->fits == fits_blocked_foreign;
+           rule->fits == fits_blocked_of_dead || rule->fits == fits_blocked_foreign ||
+           rule->fits == fits_diverted;
 }
 
 /* The default verb for a step of this kind. The rule's text function may override it. */

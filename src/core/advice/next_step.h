@@ -98,13 +98,18 @@ struct situation {
     const struct step_region *dns_home; /* where DNS should point; NULL unknown, or no records */
     /* A stream of dns_home that accepts no writes, so that G29 refuses a flip; NULL none. */
     const char *flip_blocker;
-    bool is_blocker_mirror;    /* else it is fenced */
-    bool are_users_home;       /* every record points to dns_home */
-    bool has_dns;              /* a record is watched, so the flip is a separate step */
-    int64_t dns_left_ns;       /* until the last old answer is gone; 0 there is none */
-    const char *lock_home;     /* a silent region that has the lock's bucket; NULL none */
-    const char *open_run;      /* a stopped switchover or failback; NULL none */
-    const char *unopened;      /* a restored stream that accepts no writes yet */
+    /* A name that health checks took away from dns_home, so that no flip helps; NULL none. */
+    const char *dns_diverted;
+    const char *dns_unpinned;  /* a name that reaches dns_home only by a failing check; NULL none */
+    bool is_diversion_guessed; /* that is possible for some name, but not known */
+    bool has_no_writes;     /* a record is known to send clients where no stream accepts writes */
+    bool is_blocker_mirror; /* else it is fenced */
+    bool are_users_home;    /* every record points to dns_home */
+    bool has_dns;           /* a record is watched, so the flip is a separate step */
+    int64_t dns_left_ns;    /* until the last old answer is gone; 0 there is none */
+    const char *lock_home;  /* a silent region that has the lock's bucket; NULL none */
+    const char *open_run;   /* a stopped switchover or failback; NULL none */
+    const char *unopened;   /* a restored stream that accepts no writes yet */
     const char *open_failover; /* the stopped run that should have opened it; NULL none */
     struct {
         const struct step_region *region; /* the target; NULL: it cannot be finished now */

@@ -416,9 +416,19 @@ static void read_dns(const struct model *model, struct situation *out)
         if (record.verdict == DNS_EMPTY && out->dns_empty == NULL) {
             out->dns_empty = record.name;
         }
-        if (is_foreign(model, i, &record) && out->dns_foreign == NULL) {
+        if (is_foreign(model, i, &record) && !record.is_diverted && out->dns_foreign == NULL) {
             out->dns_foreign = record.name;
             out->dns_foreign_values = record.values;
+        }
+        if (record.is_diverted && out->dns_diverted == NULL) {
+            out->dns_diverted = record.name;
+        }
+        out->dns_unpinned = record.is_unpinned ? record.name : out->dns_unpinned;
+        out->is_diversion_guessed = out->is_diversion_guessed || record.may_be_diverted;
+        out->has_no_writes = out->has_no_writes || record.has_no_writes == TRI_YES;
+        if (record.is_diverted) {
+            out->are_users_home = false;
+            continue; /* a flip would not change this record */
         }
         out->are_users_home = out->are_users_home && text_equal(out->dns_home->name, record.region);
         /* If the answers disagree, the authoritative servers decide. */
@@ -437,7 +447,7 @@ static void read_dns(const struct model *model, struct situation *out)
             }
         }
     }
-    if (out->dns_home != NULL && !out->are_users_home) {
+    if (out->dns_home != NULL && (!out->are_users_home || out->dns_unpinned != NULL)) {
         read_flip_blocker(model, home, out);
     }
 }

@@ -28,9 +28,18 @@ static bool will_change(const struct plan_lead *lead)
 
 /* ---- other controllers of the records ---- */
 
+/* A flip to the primary returns a failover pair to its normal state, which is no reason to warn. */
+static bool is_left_to_health_checks(const struct plan_lead *lead)
+{
+    bool is_pair = text_equal(lead->how, "failover") || text_equal(lead->how, "pinned");
+    bool is_restored = text_equal(lead->how, "pinned") || lead->restore_run != NULL;
+    return text_equal(lead->how, "pool") ||
+           (is_pair && !lead->pins && !(is_restored && lead->is_to_primary));
+}
+
 static void find_steered(struct guard_ctx *ctx, const struct plan_lead *lead)
 {
-    bool is_steered = text_equal(lead->how, "failover") || text_equal(lead->how, "pool");
+    bool is_steered = is_left_to_health_checks(lead);
     if (lead->is_unwell) {
         FIND_REASON(ctx, "unhealthy", NULL, lead->name, GUARD_WARN, lead->age_ns, lead->name, ": ",
                     lead->doubt);
@@ -44,6 +53,13 @@ static void find_steered(struct guard_ctx *ctx, const struct plan_lead *lead)
     } else if (!lead->is_unwell && lead->doubt != NULL) {
         FIND(ctx, GUARD_GO, lead->age_ns, lead->name, ": ", lead->doubt);
         guard_set_check(ctx, GUARD_NOT_CHECKED);
+    } else if (lead->pins) {
+        FIND(ctx, GUARD_GO, lead->age_ns, lead->name,
+             ": the flip pins the failover pair, so no health check can send clients back");
+    } else if (!lead->is_unwell &&
+               (text_equal(lead->how, "pinned") || text_equal(lead->how, "failover"))) {
+        FIND(ctx, GUARD_GO, lead->age_ns, lead->name,
+             ": the flip restores the failover pair, so its health checks control it again");
     }
 }
 
@@ -111,6 +127,10 @@ static void check_steering(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
+        if (lead->is_there && lead->is_diverted) {
+            FIND_REASON(ctx, "unhealthy", NULL, lead->name, GUARD_WARN, lead->age_ns, lead->name,
+                        " needs no change, but ", lead->health);
+        }
         if (!will_change(lead)) {
             continue;
         }
@@ -147,9 +167,12 @@ const struct guard guard_steering = {
                       "external-dns"},
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
-    .remedy = "Remove that cause at the DNS provider, for example by disabling the record's health "
-              "checks, or accept it with --waive G18.",
-    .go = "No health check of the provider controls the records, and no TXT record of external-dns "
+    .remedy = "Repair the target's endpoint if its health check fails. To keep clients in the "
+              "target, detach the health check from the target's record. Disabling a check does "
+              "not help: Route 53 then counts it as healthy, which can send clients to the old "
+              "region. Or accept the risk with --waive G18.",
+    .go = "No health check of the provider controls the records, or the flip pins a failover pair "
+          "or restores it for the primary. No TXT record of external-dns "
           "claims them. Other automation, such as Terraform, cannot be seen.",
     .not_checked = "A health check could not be read, or the lookup of external-dns's TXT records "
                    "has no result. A plan never waits for that lookup.",
@@ -308,11 +331,15 @@ const struct guard guard_records = {
     .id = "G30",
     .title = "DNS records and targets",
     .judge = check_records,
-    .day = {.check = "dns", .remedy = "correct the record's targets or the provider's credentials"},
+    .day = {.check = "dns",
+            .remedy = "try again if the provider failed; otherwise correct the record's targets or "
+                      "the provider's credentials"},
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
-    .remedy = "Correct the record's targets or the provider's credentials (`farshore check`). A "
-              "move of streams can go on without that record: --waive G30, or --without-dns.",
+    .remedy =
+        "If the provider failed or did not respond, try again. Otherwise correct the record's "
+        "targets or the provider's credentials (`farshore check`). A "
+        "move of streams can go on without that record: --waive G30, or --without-dns.",
     .go = "The provider returned each record. A record that changes afterwards is refused at its "
           "step, never overwritten.",
     .warn = "After a move of streams, a record is left unchanged because it could not be read, "

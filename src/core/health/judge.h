@@ -103,6 +103,9 @@ bool dns_is_relevant(const struct dns_row *record, const struct dns_answer_row *
 /* How far an answer can be believed now. */
 enum trust dns_trust(const struct model *model, const struct dns_answer_row *row);
 
+/* An answer's values. Of an API's failover pair: those of the record that its health checks select. */
+const char *dns_served_values(const struct dns_answer_row *row);
+
 /* The combined result of all answers; view_dns.h describes the members. */
 struct dns_look {
     enum dns_verdict verdict;
@@ -114,6 +117,7 @@ struct dns_look {
     enum trust trust;
     enum dns_basis basis;
     bool is_proxied;
+    bool is_unpinned;
     const struct dns_answer_row *api; /* the API's newest values; NULL none */
 };
 void dns_look(const struct model *model, const struct dns_row *record, struct dns_look *out);
@@ -121,6 +125,9 @@ enum severity dns_severity(const struct model *model, const struct dns_look *loo
 
 /* The region where all streams accept writes; ROW_NONE if writes are split between regions. */
 uint32_t dns_home(const struct model *model);
+
+/* Are clients sent to another region than that? TRI_UNKNOWN unless answers and streams show it. */
+enum tri dns_has_no_writes(const struct model *model, const struct dns_look *look);
 
 /* Logs a verdict that changed. */
 void dns_judge(struct model *model, struct dns_row *record);

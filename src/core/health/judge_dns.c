@@ -143,6 +143,14 @@ enum trust dns_trust(const struct model *model, const struct dns_answer_row *row
     return is_reported ? TRUST_OK : TRUST_STALE;
 }
 
+const char *dns_served_values(const struct dns_answer_row *row)
+{
+    const char *chosen = row->answering == DNS_PAIR_PRIMARY     ? row->primary
+                         : row->answering == DNS_PAIR_SECONDARY ? row->secondary
+                                                                : NULL;
+    return chosen != NULL ? chosen : row->values;
+}
+
 static bool has_role(const struct dns_row *record, enum dns_role role)
 {
     for (uint32_t i = 0; i < record->answer_count; i++) {
@@ -182,7 +190,7 @@ static void add_role(const struct model *model, const struct dns_row *record, en
             }
             continue;
         }
-        uint32_t place = dns_place(record, row->values);
+        uint32_t place = dns_place(record, dns_served_values(row));
         add_place(sum, place);
         sum->is_empty = sum->is_empty || (role == DNS_ROLE_AUTH && place == DNS_NOWHERE);
         sum->is_mixed = sum->is_mixed || row->old_mono_ns > model->mono_ns;
@@ -356,6 +364,19 @@ static bool is_unresolved(const struct model *model, const struct dns_row *recor
     return is_any;
 }
 
+/* Virtual streams accept writes in both regions, so their clients may return. */
+static bool is_unpinned(const struct model *model, const struct dns_row *record,
+                        const struct dns_look *look)
+{
+    const struct dns_answer_row *api = look->api;
+    if (api == NULL || api->primary == NULL || api->answering == DNS_PAIR_PINNED ||
+        look->region == ROW_NONE || look->region != dns_home(model) || sourcing_is_virtual(model)) {
+        return false;
+    }
+    uint32_t intended = dns_place(record, api->values);
+    return intended < model->region_count && intended != look->region;
+}
+
 void dns_look(const struct model *model, const struct dns_row *record, struct dns_look *out)
 {
     *out = (struct dns_look){.ttl_s = -1, .age_ns = -1, .trust = TRUST_UNKNOWN};
@@ -387,6 +408,7 @@ void dns_look(const struct model *model, const struct dns_row *record, struct dn
     out->old_gone_ns = is_known ? wide_count(end_ns - model->mono_ns) : -1;
     out->is_unresolved = is_unresolved(model, record);
     conclude(model, record, out);
+    out->is_unpinned = is_unpinned(model, record, out);
     bool is_moving =
         out->verdict == DNS_MIXED && record->values != NULL && out->basis != DNS_BASIS_API;
     out->to = is_moving ? dns_place(record, record->values) : ROW_NONE;
@@ -420,8 +442,43 @@ uint32_t dns_home(const struct model *model)
     return is_moved ? roles.standby : roles.primary;
 }
 
+static bool has_mirror(const struct model *model, uint32_t region)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->account != NULL && row->region == region && row->mirror != ROW_NONE &&
+            row->gone_mono_ns == NEVER) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* dns_home() assumes the primary while no stream is known, which must not raise or end an alarm. */
+enum tri dns_has_no_writes(const struct model *model, const struct dns_look *look)
+{
+    uint32_t region = look->verdict == DNS_MIXED ? look->to : look->region;
+    bool is_guessed = look->basis == DNS_BASIS_API && look->api != NULL &&
+                      look->api->answering == DNS_PAIR_UNKNOWN && region == dns_home(model);
+    if (region >= model->region_count || look->trust == TRUST_LAST_KNOWN || is_guessed) {
+        return TRI_UNKNOWN;
+    }
+    uint32_t home = dns_home(model);
+    bool is_known =
+        home == ROW_NONE || sourcing_is_virtual(model) || model->regions[home].writers > 0;
+    if (home == ROW_NONE || home == region) {
+        return is_known ? TRI_NO : TRI_UNKNOWN;
+    }
+    return is_known || model->regions[region].successors > 0 || has_mirror(model, region)
+               ? TRI_YES
+               : TRI_UNKNOWN;
+}
+
 enum severity dns_severity(const struct model *model, const struct dns_look *look)
 {
+    if (dns_has_no_writes(model, look) == TRI_YES) {
+        return SEV_CRIT;
+    }
     switch (look->verdict) {
     case DNS_UNKNOWN:
         return SEV_UNKNOWN;
@@ -442,7 +499,7 @@ enum severity dns_severity(const struct model *model, const struct dns_look *loo
     /* A partitioned or unreachable region is still up and serves its users. */
     bool is_suspect = region == VERDICT_SUSPECT || region == VERDICT_FLAPPING;
     uint32_t home = dns_home(model);
-    if (is_suspect || (home != ROW_NONE && look->region != home)) {
+    if (is_suspect || look->is_unpinned || (home != ROW_NONE && look->region != home)) {
         return SEV_WARN;
     }
     return look->is_unresolved ? SEV_WARN : look->trust == TRUST_LAST_KNOWN ? SEV_UNKNOWN : SEV_OK;

@@ -35,6 +35,8 @@ struct dns_answer_row {
     int64_t reported_mono_ns; /* of `values`; NEVER */
     int64_t old_mono_ns;      /* of a resolver: when its last old answer expires; NEVER */
     bool is_proxied, is_private, is_weighted; /* of the API's row: see struct evt_dns_answer */
+    enum dns_answering answering; /* of the API's row, like the next three: see struct dns_pair */
+    char *primary, *secondary, *health;
 };
 
 struct dns_row {

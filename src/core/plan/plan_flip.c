@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
 #include "farshore/core/routing_control.h"
+#include "farshore/core/view_dns.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
 
@@ -115,6 +116,16 @@ static void take_health_note(struct plan *plan, const struct plan_record *record
         lead->is_unwell = doubt->is_unwell;
         lead->doubt = plan_keep(plan, doubt->text);
     }
+    const struct plan_warning *current = record->current;
+    if (current != NULL && current->answering != DNS_PAIR_NONE) {
+        char text[DNS_PAIR_BYTES];
+        const struct dns_pair pair = {.answering = current->answering, .why = current->text};
+        lead->answering = dns_pair_explain(&pair, NULL, text);
+        lead->health = plan_keep(plan, text);
+    } else if (current != NULL && current->is_unwell) {
+        lead->health = plan_keep(plan, current->text);
+    }
+    lead->is_diverted = current != NULL && current->is_unwell;
 }
 
 /* Report now what the provider would otherwise refuse after all streams have moved. */
@@ -172,6 +183,11 @@ static void add_lead(struct plan_ctx *ctx, const struct plan_record *record)
     lead->lack = lack_of(plan, record, lead, target);
     take_health_note(plan, record, target, lead);
     lead->is_there = lead->lack == NULL && text_equal(lead->before, lead->after);
+    lead->pins = lead->lack == NULL && !lead->is_there && text_equal(record->how, "failover") &&
+                 record->switch_id == NULL;
+    uint32_t region =
+        ctx->model != NULL ? model_find_region(ctx->model, plan_dns_points_to(plan)) : ROW_NONE;
+    lead->is_to_primary = region != ROW_NONE && ctx->model->regions[region].role == ROLE_PRIMARY;
 }
 
 static bool will_change(const struct plan_lead *lead)
@@ -220,9 +236,14 @@ static void take_restore(struct plan_ctx *ctx, struct plan_lead *lead)
     if (restore == NULL || !will_change(lead) || restore->text[0] == '\0') {
         return;
     }
+    /* Older releases swapped a pair's roles. Such a copy would not keep clients in the standby. */
+    if (lead->pins && !lead->is_to_primary) {
+        return;
+    }
     lead->restore_text = plan_keep(plan, restore->text);
     lead->has_restore_warning = restore->is_warning;
     if (restore->run != NULL) {
+        lead->pins = false;
         lead->restore_run = plan_keep(plan, restore->run);
         lead->after = keep_set(plan, restore->values, restore->value_count);
     }
@@ -530,9 +551,11 @@ static const char *lack_of_name(const struct plan_ctx *ctx)
 static void add_flip_steps(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
+    const struct plan_lead *diverted = NULL;
     uint32_t there = 0;
-    for (uint32_t i = 0; i < plan->lead_count; i++) {
+    for (uint32_t i = plan->lead_count; i-- > 0;) {
         there += plan->leads[i].is_there ? 1 : 0;
+        diverted = plan->leads[i].is_diverted ? &plan->leads[i] : diverted;
     }
     if (ctx->facts->record_count == 0) {
         plan->lack = "cannot flip DNS: `dns.records` is not configured";
@@ -541,7 +564,11 @@ static void add_flip_steps(struct plan_ctx *ctx)
     }
     if (plan->lack == NULL && there == plan->lead_count &&
         (plan->kube == NULL || !plan->kube->is_unfinished)) {
-        plan->lack = JOIN(plan, "every DNS record already points to ", plan->to);
+        plan->lack = diverted == NULL
+                         ? JOIN(plan, "every DNS record already points to ", plan->to)
+                         : JOIN(plan, "a flip cannot bring clients to ", plan->to, ": ",
+                                diverted->name, " has that region's values, but ", diverted->health,
+                                ". Repair the endpoint or its health check, or move the streams");
     }
     if (plan->lack == NULL) {
         plan_add_checks(ctx);

@@ -10,6 +10,7 @@
 #include "core/health/judge.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/core/wide.h"
 
 #define TABLE(table, list)                                                                         \
@@ -42,6 +43,13 @@ static const char *const verdict_words[] = {
     [DNS_MIXED] = "MIXED",     [DNS_EMPTY] = "EMPTY",     [DNS_FOREIGN] = "FOREIGN",
 };
 TABLE(names_dns_verdict, verdict_words);
+
+static const char *const answering_words[] = {
+    [DNS_PAIR_NONE] = "NONE",       [DNS_PAIR_UNKNOWN] = "UNKNOWN",
+    [DNS_PAIR_PRIMARY] = "PRIMARY", [DNS_PAIR_SECONDARY] = "SECONDARY",
+    [DNS_PAIR_PINNED] = "PINNED",
+};
+TABLE(names_dns_answering, answering_words);
 
 static const char *const basis_words[] = {
     [DNS_BASIS_DNS] = "dns",
@@ -94,6 +102,14 @@ static const char *remark_of(const struct dns_row *record, const struct dns_look
                : "proxied or flattened CNAME: only the provider's API can show the target";
 }
 
+/* Either record of a failover pair may answer, and its health can change between two API reads. */
+static bool api_agrees(const struct dns_row *record, const struct dns_answer_row *api)
+{
+    return dns_is_same(record, api->values, record->values) ||
+           dns_is_same(record, api->primary, record->values) ||
+           dns_is_same(record, api->secondary, record->values);
+}
+
 /* Note one problem: an API that disagrees with DNS, or else the first failing server. */
 static void write_note(const struct model *model, const struct dns_row *record,
                        const struct dns_look *look, struct dns_record_view *out)
@@ -107,7 +123,7 @@ static void write_note(const struct model *model, const struct dns_row *record,
     for (uint32_t i = 0; i < record->answer_count && !is_disguised(record, look); i++) {
         const struct dns_answer_row *row = &record->answers[i];
         if (row->role == DNS_ROLE_PROVIDER && dns_trust(model, row) == TRUST_OK &&
-            record->values != NULL && !dns_is_same(record, row->values, record->values)) {
+            record->values != NULL && !api_agrees(record, row)) {
             LINE_ADD(out->note, sizeof(out->note), "the API has ", or_nothing(row->values),
                      ", the name servers ", or_nothing(record->values));
             return;
@@ -125,12 +141,74 @@ static void write_note(const struct model *model, const struct dns_row *record,
     }
 }
 
+/* ---- failover pairs ---- */
+
+enum dns_answering dns_pair_explain(const struct dns_pair *pair, const char *served,
+                                    char text[DNS_PAIR_BYTES])
+{
+    enum dns_answering answering = pair->answering;
+    text[0] = '\0';
+    if (answering == DNS_PAIR_NONE) {
+        return answering;
+    }
+    if (answering == DNS_PAIR_PINNED) {
+        LINE_ADD(
+            text, DNS_PAIR_BYTES,
+            "pinned: both failover records have the same values, so health checks move no client");
+        return answering;
+    }
+    if (served != NULL && text_equal(served, pair->primary)) {
+        answering = DNS_PAIR_PRIMARY;
+    } else if (served != NULL && text_equal(served, pair->secondary)) {
+        answering = DNS_PAIR_SECONDARY;
+    }
+    bool is_outdated = pair->answering != DNS_PAIR_UNKNOWN && pair->answering != answering;
+    LINE_ADD(text, DNS_PAIR_BYTES, answering == DNS_PAIR_UNKNOWN ? "unknown which" : "the ",
+             answering == DNS_PAIR_UNKNOWN ? "" : name_of(&names_dns_answering, answering),
+             " failover record answers", is_outdated ? ", although at the last reading " : ": ",
+             pair->why != NULL ? pair->why : "the health checks were not read");
+    return answering;
+}
+
+static void describe_pair(const struct model *model, const struct dns_row *record,
+                          const struct dns_look *look, struct dns_record_view *out)
+{
+    const struct dns_answer_row *api = look->api;
+    uint32_t home = dns_home(model);
+    uint32_t region = look->verdict == DNS_MIXED ? look->to : look->region;
+    bool is_away = home != ROW_NONE && region != home;
+    if (api == NULL) {
+        /* A provider that cannot weight records has no health checks either. */
+        out->may_be_diverted = record->may_be_weighted && is_away && region < model->region_count &&
+                               model->regions[home].role == ROLE_PRIMARY;
+        return;
+    }
+    struct dns_pair pair = {.primary = api->primary,
+                            .secondary = api->secondary,
+                            .why = api->health,
+                            .answering = api->answering};
+    bool has_health = pair.answering == DNS_PAIR_PRIMARY || pair.answering == DNS_PAIR_SECONDARY;
+    if (has_health && dns_trust(model, api) == TRUST_LAST_KNOWN) {
+        pair.answering = DNS_PAIR_UNKNOWN;
+        pair.why = "the provider's API no longer reports the health checks";
+    }
+    bool is_shown = !is_disguised(record, look) && look->trust <= TRUST_STALE;
+    out->answering = dns_pair_explain(&pair, is_shown ? record->values : NULL, out->failover);
+    bool is_meant_for_home = is_away && dns_place(record, api->values) == home;
+    out->is_diverted =
+        is_meant_for_home &&
+        (out->answering == DNS_PAIR_PRIMARY || out->answering == DNS_PAIR_SECONDARY) &&
+        !text_equal(api->values,
+                    out->answering == DNS_PAIR_PRIMARY ? api->primary : api->secondary);
+    out->may_be_diverted = is_meant_for_home && api->is_weighted && region < model->region_count;
+}
+
 /* ---- records ---- */
 
 static const char *values_of(const struct dns_row *record, const struct dns_look *look)
 {
     if (look->basis == DNS_BASIS_API) {
-        return look->api->values;
+        return dns_served_values(look->api);
     }
     return look->basis == DNS_BASIS_NONE || dns_is_flattened(record) ? ""
                                                                      : or_empty(record->values);
@@ -170,7 +248,10 @@ void view_dns_record(const struct model *model, uint32_t index, struct dns_recor
         .remark = remark_of(record, &look),
         .is_proxied = look.is_proxied,
         .is_declared_private = record->is_private,
+        .is_unpinned = look.is_unpinned,
+        .has_no_writes = dns_has_no_writes(model, &look),
     };
+    describe_pair(model, record, &look, out);
     write_note(model, record, &look, out);
 }
 
@@ -209,9 +290,7 @@ static bool is_old(const struct model *model, const struct dns_row *record,
     if (row->role == DNS_ROLE_PROVIDER) {
         struct dns_look look;
         dns_look(model, record, &look);
-        if (is_disguised(record, &look)) {
-            return false;
-        }
+        return !is_disguised(record, &look) && !api_agrees(record, row);
     }
     return !dns_is_same(record, row->values, record->values) || row->old_mono_ns != NEVER;
 }
@@ -225,14 +304,14 @@ void view_dns_answer(const struct model *model, uint32_t index, uint32_t answer,
     bool is_reported = row->values != NULL;
     int64_t age_ns = is_reported ? wide_count(model->mono_ns - row->reported_mono_ns) : -1;
     uint32_t place = row->role == DNS_ROLE_HTTP ? row->region
-                     : is_reported              ? dns_place(record, row->values)
+                     : is_reported              ? dns_place(record, dns_served_values(row))
                                                 : ROW_NONE;
     *out = (struct dns_answer_view){
         .role = row->role,
         .server = row->server,
         .outcome = row->outcome,
         .detail = row->detail,
-        .values = or_empty(row->values),
+        .values = or_empty(dns_served_values(row)),
         .region = name_of_region(model, place),
         .ttl_s = is_reported ? row->ttl_s : -1,
         .serial = row->serial,
@@ -254,13 +333,15 @@ static void add_record(struct dns_total_view *out, const struct dns_record_view 
     bool is_same =
         is_first || (out->verdict == record->verdict && text_equal(out->region, record->region));
     out->region = is_same ? record->region : NULL;
-    if (is_first || record->severity > out->severity) {
+    if (is_first || record->severity > out->severity ||
+        (record->verdict == DNS_EMPTY && out->verdict != DNS_EMPTY)) {
         out->severity = record->severity;
         out->verdict = record->verdict;
         out->worst = record->severity > SEV_INFO ? record->name : NULL;
     } else if (!is_same && out->severity <= SEV_INFO) {
         out->verdict = DNS_MIXED;
     }
+    out->has_no_writes = out->has_no_writes || record->has_no_writes == TRI_YES;
     out->is_from_api = out->is_from_api || record->basis == DNS_BASIS_API;
     out->is_hidden = out->is_hidden || record->basis == DNS_BASIS_NONE;
     out->ttl_s = wide_later(out->ttl_s, record->ttl_s);
@@ -282,4 +363,22 @@ void view_dns_total(const struct model *model, struct dns_total_view *out)
     view_dns_servers(model, NULL, 0, &servers);
     out->agree = servers.agree;
     out->of = servers.all;
+}
+
+void view_dns_alarm(const struct model *model, struct dns_alarm_view *out)
+{
+    bool is_known = model->dns_count > 0;
+    *out = (struct dns_alarm_view){.is_raised = TRI_UNKNOWN};
+    for (uint32_t i = 0; i < model->dns_count; i++) {
+        struct dns_record_view record;
+        view_dns_record(model, i, &record);
+        is_known = is_known && record.has_no_writes != TRI_UNKNOWN;
+        if (record.has_no_writes == TRI_YES && out->records++ == 0) {
+            out->name = record.name;
+            out->region = record.region != NULL ? record.region : record.to;
+            out->home = name_of_region(model, dns_home(model));
+            text_copy(out->failover, sizeof(out->failover), record.failover);
+        }
+    }
+    out->is_raised = out->records > 0 ? TRI_YES : is_known ? TRI_NO : TRI_UNKNOWN;
 }

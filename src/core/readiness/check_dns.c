@@ -50,9 +50,10 @@ static const struct {
     [READY_FLIP_INCOMPLETE] = {READY_UNKNOWN, "the record was not read: ",
                                "check again later; if the provider's rate limit is often exceeded, "
                                "slow down the other clients of that account"},
-    [READY_FLIP_UNREACHABLE] = {READY_STOP, "cannot read the record: ",
-                                "make the provider's API reachable from this machine: check its "
-                                "`url`, the proxy and the firewall"},
+    [READY_FLIP_UNREACHABLE] =
+        {READY_STOP, "cannot read the record: ",
+         "check again, because the provider may have failed only briefly; if it "
+         "keeps failing, check its `url`, the proxy and the firewall"},
     [READY_FLIP_NO_LOGIN] =
         {READY_STOP, "cannot read the record: ",
          "correct the provider's credentials, `zone` or `command` in `dns.providers`"},
@@ -104,6 +105,10 @@ static bool has_drifted(const struct ready_record *api, const struct dns_record_
     if (api->values == NULL) {
         return false;
     }
+    if (text_equal(record->values, api->pair.primary) ||
+        text_equal(record->values, api->pair.secondary)) {
+        return false;
+    }
     if (api->is_indirect) {
         return api->region != NULL && record->region != NULL &&
                strcmp(api->region, record->region) != 0;
@@ -138,15 +143,18 @@ static void take_surveyed(const struct model *model, const struct ready_record *
         (record->basis != DNS_BASIS_NONE && !(api->is_proxied && is_foreign))) {
         return;
     }
-    uint32_t region = api->region != NULL ? model_find_region(model, api->region) : ROW_NONE;
+    bool is_secondary = api->pair.answering == DNS_PAIR_SECONDARY && api->pair.secondary != NULL;
+    const char *name = is_secondary ? api->pair_region : api->region;
+    uint32_t region = name != NULL ? model_find_region(model, name) : ROW_NONE;
     struct dns_look look = {.verdict = region != ROW_NONE ? DNS_PRIMARY : DNS_FOREIGN,
                             .region = region,
                             .trust = TRUST_OK};
     record->basis = DNS_BASIS_API;
     record->verdict = look.verdict;
     record->severity = dns_severity(model, &look);
-    record->region = api->region;
-    record->values = api->values;
+    record->has_no_writes = dns_has_no_writes(model, &look);
+    record->region = name;
+    record->values = is_secondary ? api->pair.secondary : api->values;
     record->ttl_s = api->ttl_s > record->ttl_s ? api->ttl_s : record->ttl_s;
 }
 
@@ -166,6 +174,34 @@ static void add_remedy_once(struct ready_ctx *ctx, const char *remedy)
     }
 }
 
+/* `text` receives which record of a failover pair answers. True if that is not the intended one. */
+static bool is_diverted(const struct dns_record_view *record, const struct ready_record *api,
+                        char text[DNS_PAIR_BYTES])
+{
+    bool is_shown = record->basis == DNS_BASIS_DNS && record->verdict != DNS_UNKNOWN;
+    enum dns_answering answering =
+        dns_pair_explain(&api->pair, is_shown ? record->values : NULL, text);
+    const char *served = answering == DNS_PAIR_PRIMARY     ? api->pair.primary
+                         : answering == DNS_PAIR_SECONDARY ? api->pair.secondary
+                                                           : NULL;
+    return served != NULL && !text_equal(served, api->values);
+}
+
+static void add_diverted(struct ready_ctx *ctx, const struct dns_record_view *record,
+                         const char *pair)
+{
+    bool has_no_writes = record->has_no_writes == TRI_YES;
+    const char *region = record->region != NULL ? record->region : record->to;
+    ITEM(ctx, has_no_writes ? READY_STOP : READY_WARN, record->name,
+         "health checks send clients to ", region != NULL ? region : record->values,
+         has_no_writes ? ", which accepts no writes; " : "; ", pair);
+    add_remedy_once(ctx,
+                    record->severity == SEV_OK
+                        ? "flip DNS to the region that has the streams, or a health check that "
+                          "recovers sends clients back"
+                        : "repair the unhealthy endpoint or its health check, or move the streams");
+}
+
 /* Returns false, after adding an item, if the record's answers are not as they should be. */
 static bool judge_pointing(struct ready_ctx *ctx, uint32_t index,
                            const struct dns_record_view *record,
@@ -173,6 +209,7 @@ static bool judge_pointing(struct ready_ctx *ctx, uint32_t index,
 {
     struct dns_answer_view api = {.values = surveyed->values};
     struct ready_number ttl;
+    char pair[DNS_PAIR_BYTES];
     if (is_only_private(ctx, record) && !record->is_declared_private) {
         ITEM(ctx, READY_WARN, record->name,
              "the zone is private, so the DNS answers may come from a public zone of that name");
@@ -182,15 +219,21 @@ static bool judge_pointing(struct ready_ctx *ctx, uint32_t index,
              record->remark != NULL ? record->remark : "no authoritative server has answered");
     } else if (record->verdict == DNS_EMPTY) {
         ITEM(ctx, READY_STOP, record->name, "an authoritative server does not have this record");
+    } else if (is_diverted(record, surveyed, pair)) {
+        add_diverted(ctx, record, pair);
     } else if (has_drifted(surveyed, record) || find_drift(ctx, index, &api)) {
         ITEM(ctx, READY_WARN, record->name, "the provider's API has ", or_nothing(api.values),
              ", but the authoritative servers have ", or_nothing(record->values));
+        if (surveyed->is_weighted) {
+            add_remedy_once(ctx, "see whether the provider's health checks have moved the clients");
+        }
         add_remedy_once(ctx, "make sure that the provider's `zone` is the one that these servers "
                              "serve, and that its changes reach them");
     } else if (record->severity >= SEV_WARN) {
         ITEM(ctx, READY_WARN, record->name, "points to ",
-             record->region != NULL ? record->region
-                                    : name_of(&names_dns_verdict, record->verdict));
+             record->region != NULL ? record->region : name_of(&names_dns_verdict, record->verdict),
+             record->has_no_writes == TRI_YES ? ": clients are sent where no stream accepts writes"
+                                              : "");
     } else if (record->ttl_s > TTL_MOST_S && !record->is_proxied) {
         ITEM(ctx, READY_WARN, record->name, "TTL ", ready_print(&ttl, record->ttl_s),
              " s: clients may use the old region for that long after a flip");
@@ -231,9 +274,11 @@ static void judge_record(struct ready_ctx *ctx, uint32_t index, struct tally *ta
         add_remedy_once(ctx, "find out why the provider's API, or the command that fetches its "
                              "key, is slow; `farshore run flip` waits longer");
     } else {
+        char pair[DNS_PAIR_BYTES];
+        (void)is_diverted(&record, api, pair);
         ITEM(ctx, READY_GO, record.name, "points to ", record.region != NULL ? record.region : "?",
              record.basis == DNS_BASIS_API ? " by the provider's API, DNS answers NOT CHECKED" : "",
-             "; ", flips[api->flip].problem, api->why);
+             pair[0] != '\0' ? "; " : "", pair, "; ", flips[api->flip].problem, api->why);
         tally->proven += api->flip == READY_FLIP_PROVEN ? 1 : 0;
         tally->unverified += api->flip == READY_FLIP_PROVEN ? 0 : 1;
     }

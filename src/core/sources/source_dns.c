@@ -113,11 +113,20 @@ static struct dns_answer_row *answer_of(struct model *model, struct dns_row *rec
     return row;
 }
 
+static void take_pair(struct model *model, struct dns_answer_row *row, const struct dns_pair *pair)
+{
+    row->answering = pair->answering;
+    model_set_raw(model, &row->primary, pair->primary);
+    model_set_raw(model, &row->secondary, pair->secondary);
+    model_set_raw(model, &row->health, pair->why);
+}
+
 static void free_answer(struct model *model, struct dns_answer_row *row)
 {
     model_free_text(model, &row->server);
     model_free_text(model, &row->detail);
     model_set_raw(model, &row->values, NULL);
+    take_pair(model, row, &(struct dns_pair){0});
 }
 
 /* ---- configuration ---- */
@@ -266,6 +275,7 @@ static void take_answer(struct model *model, struct dns_row *record, struct dns_
     row->is_proxied = event->is_proxied;
     row->is_private = event->is_private;
     row->is_weighted = event->is_weighted;
+    take_pair(model, row, &event->pair);
     if (!dns_is_relevant(record, row)) {
         return;
     }
@@ -350,6 +360,10 @@ static const struct event_field dns_answer_fields[] = {
     BOOL("is_proxied", dns_answer.is_proxied),
     BOOL("is_private", dns_answer.is_private),
     BOOL("is_weighted", dns_answer.is_weighted),
+    TEXT("primary", dns_answer.pair.primary),
+    TEXT("secondary", dns_answer.pair.secondary),
+    TEXT("health", dns_answer.pair.why),
+    ENUM("answering", dns_answer.pair.answering, names_dns_answering),
 };
 
 static const struct event_field dns_owner_fields[] = {
@@ -456,6 +470,11 @@ static const struct state_field dns_answer_columns[] = {
     COLUMN_ADDED("is_proxied", is_proxied, STATE_BOOL),
     COLUMN_ADDED("is_private", is_private, STATE_BOOL),
     COLUMN_ADDED("is_weighted", is_weighted, STATE_BOOL),
+    COLUMN_OF("answering", answering, STATE_WORD, .count = 1, .names = &names_dns_answering,
+              .is_added = true),
+    COLUMN_ADDED("primary", primary, STATE_RAW),
+    COLUMN_ADDED("secondary", secondary, STATE_RAW),
+    COLUMN_ADDED("health", health, STATE_RAW),
 };
 #undef ROW
 

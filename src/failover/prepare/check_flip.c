@@ -192,23 +192,41 @@ static void *test_providers(void *context)
             }
         }
     }
+    dns_records_query_pairs(flip->records, &flip->reported);
     return NULL;
 }
 
 /* ---- the facts ---- */
 
-static const char *store_values(const struct plan_record *record, struct ready_facts *facts)
+static const char *store_values(const char *const *list, size_t count, struct ready_facts *facts)
 {
     struct strbuf values;
     strbuf_init(&values, alloc_heap());
-    for (size_t i = 0; i < record->value_count; i++) {
+    for (size_t i = 0; i < count; i++) {
         strbuf_put(&values, i > 0 ? " " : "");
-        strbuf_put(&values, record->values[i]);
+        strbuf_put(&values, list[i]);
     }
     const char *kept = ready_text(facts, values.text);
     facts->has_failed = facts->has_failed || values.has_failed;
     strbuf_destroy(&values);
     return kept;
+}
+
+static void store_pair(const struct plan_record *record, struct ready_facts *facts,
+                       struct ready_record *out)
+{
+    struct dns_pair_texts texts;
+    const struct dns_pair pair = dns_read_pair(record, &texts);
+    out->pair.answering = pair.answering;
+    out->pair.primary = pair.primary != NULL ? ready_text(facts, pair.primary) : NULL;
+    out->pair.secondary = pair.secondary != NULL ? ready_text(facts, pair.secondary) : NULL;
+    out->pair.why = pair.why != NULL ? ready_text(facts, pair.why) : NULL;
+    for (size_t i = 0; pair.secondary != NULL && i < record->target_count; i++) {
+        const struct plan_target *target = &record->targets[i];
+        if (text_equal(store_values(target->values, target->value_count, facts), pair.secondary)) {
+            out->pair_region = target->region;
+        }
+    }
 }
 
 static void add_record(const struct check_flip *flip, size_t index, struct ready_facts *facts)
@@ -221,7 +239,8 @@ static void add_record(const struct check_flip *flip, size_t index, struct ready
                                .flip = flip->outcomes[index].flip,
                                .why = ready_text(facts, flip->outcomes[index].why)};
     if (set != NULL) {
-        row.values = store_values(record, facts);
+        row.values = store_values(record->values, record->value_count, facts);
+        store_pair(record, facts, &row);
         row.region = region_of(record);
         row.is_indirect = set->is_proxied || set->is_flattened || text_equal(set->how, "pool") ||
                           (set->value_count > 0 && alias_is(set->values[0]));

@@ -317,7 +317,7 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     dns_records_read(live->records, dns_wait_ns(live->order.asked->request.verb), &live->reported);
     dns_records_recall(live->records, live->api, live->lock_region, live->here.past.runs,
                        live->here.past.run_count, &live->reported);
-    if (verb_has(live->order.asked->request.verb, VERB_ONLY_DNS)) {
+    if (dns_wants_warnings(live->order.asked->request.verb)) {
         dns_records_warning(live->records, &live->reported);
     }
     /* Refuse if a stop cancelled the DNS reads: the plan would omit records. */

@@ -17,6 +17,8 @@ struct dns_api {
     struct dns_api_options options;
     ev_timer timer;
     struct worker *worker; /* NULL between polls */
+    bool has_polled;
+    bool is_due; /* another poll follows this one at once */
 };
 
 static void read_providers(void *context)
@@ -40,7 +42,23 @@ static void on_read_done(void *context)
     struct dns_api *api = context;
     worker_join(api->worker);
     api->worker = NULL;
-    wait_for(api, DNS_API_NS);
+    api->has_polled = true;
+    wait_for(api, api->is_due ? 0 : DNS_API_NS);
+    api->is_due = false;
+}
+
+void dns_api_poll_soon(struct dns_api *api)
+{
+    api->is_due = api->worker != NULL;
+    if (api->worker == NULL) {
+        ev_timer_stop(api->options.loop, &api->timer);
+        wait_for(api, 0);
+    }
+}
+
+bool dns_api_has_polled(const struct dns_api *api)
+{
+    return api->has_polled;
 }
 
 static void on_time(struct ev_loop *loop, ev_timer *timer, int events)

@@ -1,8 +1,8 @@
 /*
  * route53_change.c - build the batch that changes some names' record sets.
  *
- * How:   a simple set gets new values. A failover pair swaps PRIMARY and SECONDARY, and weighted
- *        sets move their weight; targets, health checks and identifiers stay. The result is parsed
+ * How:   a simple set gets new values. A failover pair is pinned or released (route53_pair.c),
+ *        and weighted sets move their weight; health checks and identifiers stay. The result is parsed
  *        like a response, and is sent only if it yields the wanted values.
  * Rules: all sets of a name, even unchanged ones, are deleted as they were read and recreated in
  *        one batch. That is the comparison.
@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
 #include "farshore/core/json_decode.h"
+#include "route53_pair.h"
 
 #define NOTE_BYTES 257 /* Comment: 256 */
 
@@ -91,31 +92,6 @@ static void put_edited(struct strbuf *out, const struct xml_part *set, const str
     strbuf_put(out, "</ResourceRecordSet>");
 }
 
-static void put_values(struct strbuf *out, const struct record_set *after)
-{
-    for (size_t i = 0; i < after->value_count; i++) {
-        strbuf_put(out, "<ResourceRecord><Value>");
-        xml_put_text(out, after->values[i], strlen(after->values[i]));
-        strbuf_put(out, "</Value></ResourceRecord>");
-    }
-}
-
-/* Write an alias value as an AliasTarget, keeping EvaluateTargetHealth. */
-static void put_alias(struct strbuf *out, const struct xml_part *alias, const char *value)
-{
-    struct xml_part is_evaluated;
-    const char *name = alias_name(value, strlen(value));
-    const char *zone = value + strlen(ALIAS_WORD);
-    strbuf_put(out, "<HostedZoneId>");
-    xml_put_text(out, zone, (size_t)(name - zone) - 1);
-    strbuf_put(out, "</HostedZoneId><DNSName>");
-    xml_put_text(out, name, strlen(name));
-    strbuf_put(out, "</DNSName><EvaluateTargetHealth>");
-    (void)xml_find(alias, "EvaluateTargetHealth", &is_evaluated);
-    strbuf_put_bytes(out, is_evaluated.text, is_evaluated.length);
-    strbuf_put(out, "</EvaluateTargetHealth>");
-}
-
 /* Are all values of a set among those wanted? */
 static bool is_within(const struct xml_part *set, const struct record_set *after)
 {
@@ -139,39 +115,46 @@ static bool is_within(const struct xml_part *set, const struct record_set *after
     return is_in && count > 0;
 }
 
+/* After a pin, no health check matters. After its release, the PRIMARY's does. */
+static size_t find_chosen(const struct strbuf *sets, const struct record_change *change,
+                          bool has_switch, struct xml_part *out)
+{
+    struct xml_part rest = route53_part_of(sets);
+    struct xml_part set;
+    struct route53_pair pair;
+    size_t count = 0;
+    if (!has_switch && route53_find_pair(sets, &pair)) {
+        *out = pair.primary;
+        return route53_is_pinned(&pair, &change->before) ? 1 : 0;
+    }
+    while (route53_next_set(&rest, &set)) {
+        enum route53_routing routing = route53_routing_of(&set);
+        if ((routing == ROUTING_FAILOVER || routing == ROUTING_WEIGHTED) &&
+            is_within(&set, &change->after)) {
+            *out = set;
+            count++;
+        }
+    }
+    return count;
+}
+
 bool route53_find_check(const struct record_change *change, char *id, size_t id_bytes)
 {
     struct route53_answer saved;
     struct route53_switch by;
     struct xml_part set;
     struct xml_part check;
-    size_t count = 0;
+    bool has_switch = route53_saved_switch(&change->before, &by);
     id[0] = '\0';
-    if (route53_read_saved(&change->before, &saved, NULL) == ST_OK) {
-        struct xml_part rest = route53_part_of(&saved.sets);
-        while (route53_next_set(&rest, &set)) {
-            enum route53_routing routing = route53_routing_of(&set);
-            bool is_chosen = (routing == ROUTING_FAILOVER || routing == ROUTING_WEIGHTED) &&
-                             is_within(&set, &change->after);
-            count += is_chosen ? 1 : 0;
-            if (is_chosen && xml_find(&set, "HealthCheckId", &check) && check.length < id_bytes) {
-                memcpy(id, check.text, check.length);
-                id[check.length] = '\0';
-            }
-        }
+    /* Several sets of one region back each other up. */
+    if (route53_read_saved(&change->before, &saved, NULL) == ST_OK &&
+        find_chosen(&saved.sets, change, has_switch, &set) == 1 &&
+        xml_find(&set, "HealthCheckId", &check) && check.length < id_bytes) {
+        memcpy(id, check.text, check.length);
+        id[check.length] = '\0';
     }
     route53_answer_end(&saved);
-    bool is_switch = route53_saved_switch(&change->before, &by) && strcmp(by.id, id) == 0;
-    /* Several sets of one region back each other up. */
-    return count == 1 && id[0] != '\0' && !is_switch;
-}
-
-static bool evaluates_health(const struct xml_part *set)
-{
-    struct xml_part alias;
-    struct xml_part flag;
-    return xml_find(set, "AliasTarget", &alias) &&
-           xml_find(&alias, "EvaluateTargetHealth", &flag) && xml_is(&flag, "true");
+    return id[0] != '\0' && strcmp(by.id, id) != 0;
 }
 
 enum route53_fallback route53_find_fallback(const struct record_change *change)
@@ -187,7 +170,7 @@ enum route53_fallback route53_find_fallback(const struct record_change *change)
         while (route53_next_set(&rest, &set) && route53_routing_of(&set) == ROUTING_WEIGHTED) {
             if (!is_within(&set, &change->after)) {
                 has_others = true;
-            } else if (evaluates_health(&set)) {
+            } else if (route53_evaluates_target(&set)) {
                 fallback = FALLBACK_EVALUATED;
             } else if (!xml_find(&set, "HealthCheckId", &check)) {
                 is_always_healthy = true;
@@ -219,16 +202,12 @@ static void put_changed(struct strbuf *out, const struct xml_part *set,
     switch (route53_routing_of(set)) {
     case ROUTING_SIMPLE:
         if (xml_find(set, "AliasTarget", &alias)) {
-            put_alias(&text, &alias, after->values[0]);
+            route53_put_alias(&text, after->values[0], route53_evaluates_target(set));
             members[count++] = (struct member){"AliasTarget", text.text};
         } else {
-            put_values(&text, after);
+            route53_put_records(&text, after);
             members[count++] = (struct member){"ResourceRecords", text.text};
         }
-        break;
-    case ROUTING_FAILOVER:
-        members[count++] =
-            (struct member){"Failover", is_within(set, after) ? "PRIMARY" : "SECONDARY"};
         break;
     case ROUTING_WEIGHTED:
         (void)number_print_u64(weight, !is_within(set, after)       ? 0
@@ -236,6 +215,7 @@ static void put_changed(struct strbuf *out, const struct xml_part *set,
                                                                     : most);
         members[count++] = (struct member){"Weight", weight};
         break;
+    case ROUTING_FAILOVER:
     case ROUTING_OTHER:
         break;
     }
@@ -253,7 +233,7 @@ static void put_new(struct strbuf *out, const struct record_set *after)
                      (const char *const[]){"</Name><Type>", after->type, "</Type><TTL>", NULL});
     strbuf_put_i64(out, after->ttl_s);
     strbuf_put(out, "</TTL><ResourceRecords>");
-    put_values(out, after);
+    route53_put_records(out, after);
     strbuf_put(out, "</ResourceRecords></ResourceRecordSet>");
 }
 
@@ -277,8 +257,8 @@ enum fs_status route53_check_described(const struct strbuf *sets, const struct r
         primaries += route53_routing_of(&set) == ROUTING_FAILOVER && route53_is_answering(&set, 0);
         if (lacks_health_check(&set)) {
             return err_set(err, ST_INVALID,
-                           "%s: Route 53 requires a health check on the primary record, and the "
-                           "record with %s has none",
+                           "%s: Route 53 requires a health check on a PRIMARY record that has %s, "
+                           "and the record has none",
                            after->name, after->values[0]);
         }
     }
@@ -303,7 +283,7 @@ enum fs_status route53_check_described(const struct strbuf *sets, const struct r
 }
 
 /* A simple set is never converted to or from an alias, which has no TTL or values. Failover and
- * weighted sets keep their values anyway. `set` is NULL if the record does not exist. */
+ * weighted sets may mix both kinds. `set` is NULL if the record does not exist. */
 static enum fs_status check_kind(const struct xml_part *set, const struct record_set *after,
                                  struct err *err)
 {
@@ -331,6 +311,9 @@ static enum fs_status put_after(struct strbuf *out, const struct record_change *
     struct xml_part set;
     const struct record_set *after = &change->after;
     uint64_t most = route53_most_weight(before);
+    struct route53_pair pair;
+    bool is_moved_pair =
+        route53_find_pair(before, &pair) && !route53_has_values(&pair.primary, after);
     if (after->detail != NULL && !text_equal(after->detail, change->before.detail)) {
         struct route53_answer saved;
         enum fs_status status = route53_read_saved(after, &saved, err);
@@ -343,7 +326,11 @@ static enum fs_status put_after(struct strbuf *out, const struct record_change *
         if (status != ST_OK) {
             return status;
         }
-        put_changed(out, &set, change, most > 0 ? most : 1);
+        if (is_moved_pair && set.text == pair.primary.text) {
+            route53_put_primary(out, &pair, change);
+        } else {
+            put_changed(out, &set, change, most > 0 ? most : 1);
+        }
     }
     if (before->length == 0) {
         enum fs_status status = check_kind(NULL, after, err);

@@ -14,6 +14,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/alias.h"
 #include "farshore/core/json_out.h"
+#include "route53_pair.h"
 
 struct xml_part route53_part_of(const struct strbuf *sets)
 {
@@ -159,6 +160,70 @@ static const char *how_of(const struct xml_part *set)
                                                                              : names[routing];
 }
 
+static void put_detail(struct strbuf *out, const struct strbuf *sets,
+                       const struct route53_switch *by)
+{
+    struct json_out json = json_out_object(out);
+    json_text(&json, "sets", sets->text);
+    if (by != NULL) {
+        json_open(&json, "switch", '{');
+        json_text(&json, "id", by->id);
+        json_text(&json, "version", by->version);
+        json_bool(&json, "is_inverted", by->is_inverted);
+        json_close(&json, '}');
+    }
+    json_close(&json, '}');
+}
+
+/* See `status` in record_set.h. */
+static void put_status(struct strbuf *out, const struct route53_pair *pair,
+                       const struct record_set *wanted)
+{
+    struct strbuf values;
+    struct json_out json = json_out_object(out);
+    strbuf_init(&values, alloc_heap());
+    route53_put_joined(&pair->primary, wanted, &values);
+    json_text(&json, "primary", values.text);
+    out->has_failed = out->has_failed || values.has_failed;
+    strbuf_reset(&values);
+    route53_put_joined(&pair->secondary, wanted, &values);
+    json_text(&json, "secondary", values.text);
+    json_close(&json, '}');
+    out->has_failed = out->has_failed || values.has_failed;
+    strbuf_destroy(&values);
+}
+
+/* Add what is said about all sets together. `by` is NULL without a switch. */
+static void finish_description(struct set_draft *draft, size_t set, const struct record_set *wanted,
+                               const struct strbuf *sets, const struct route53_switch *by,
+                               struct record_set about)
+{
+    struct route53_pair pair;
+    struct xml_part check;
+    struct strbuf detail, status;
+    strbuf_init(&detail, alloc_heap());
+    strbuf_init(&status, alloc_heap());
+    bool is_pair = route53_find_pair(sets, &pair);
+    if (by != NULL) {
+        /* Once the switch is inverted, a check of the SECONDARY could send clients back. */
+        bool is_watched = xml_find(&pair.secondary, "HealthCheckId", &check);
+        about.switch_id = by->id;
+        about.how = is_watched && !by->is_inverted ? about.how : "switch";
+    } else if (is_pair && route53_is_pinned(&pair, wanted)) {
+        about.how = "pinned";
+    }
+    if (is_pair) {
+        put_status(&status, &pair, wanted);
+        about.status = status.text;
+    }
+    put_detail(&detail, sets, by);
+    about.detail = detail.text;
+    draft_describe(draft, set, &about);
+    draft->has_failed = draft->has_failed || detail.has_failed || status.has_failed;
+    strbuf_destroy(&detail);
+    strbuf_destroy(&status);
+}
+
 enum fs_status route53_describe(struct set_draft *draft, size_t set,
                                 const struct record_set *wanted, const struct strbuf *sets,
                                 const struct route53_switch *by, struct err *err)
@@ -166,7 +231,6 @@ enum fs_status route53_describe(struct set_draft *draft, size_t set,
     struct xml_part rest = route53_part_of(sets);
     struct xml_part one;
     bool is_turned = by != NULL && by->is_inverted;
-    bool is_watched = false; /* the idle set has a check, which may send users back */
     struct record_set about = {.how = NULL};
     struct strbuf text;
     uint64_t most = route53_most_weight(sets);
@@ -183,8 +247,6 @@ enum fs_status route53_describe(struct set_draft *draft, size_t set,
                 wanted->name);
         }
         if (route53_is_answering(&one, most) == is_turned) {
-            struct xml_part check;
-            is_watched = is_watched || xml_find(&one, "HealthCheckId", &check);
             continue;
         }
         if (about.how == NULL) {
@@ -196,21 +258,9 @@ enum fs_status route53_describe(struct set_draft *draft, size_t set,
             strbuf_reset(&text);
         }
     }
-    struct json_out json = json_out_object(&text);
-    json_text(&json, "sets", sets->text);
-    if (by != NULL && by->id[0] != '\0') {
-        about.switch_id = by->id;
-        about.how = is_watched && !is_turned ? about.how : "switch";
-        json_open(&json, "switch", '{');
-        json_text(&json, "id", by->id);
-        json_text(&json, "version", by->version);
-        json_bool(&json, "is_inverted", by->is_inverted);
-        json_close(&json, '}');
-    }
-    json_close(&json, '}');
-    about.detail = text.text;
-    draft_describe(draft, set, &about);
     draft->has_failed = draft->has_failed || text.has_failed;
     strbuf_destroy(&text);
+    finish_description(draft, set, wanted, sets, by != NULL && by->id[0] != '\0' ? by : NULL,
+                       about);
     return ST_OK;
 }

@@ -109,6 +109,15 @@ static void put_dns_records(struct json_out *out, const struct plan *plan)
         json_bool(out, "there", lead->is_there);
         json_age(out, "age_ms", lead->age_ns);
         json_text(out, "lack", lead->lack);
+        if (lead->pins || lead->answering != DNS_PAIR_NONE) {
+            bool is_read = lead->answering != DNS_PAIR_NONE;
+            json_open(out, "failover", '{');
+            json_text(out, "answering",
+                      name_of(&names_dns_answering, is_read ? lead->answering : DNS_PAIR_UNKNOWN));
+            json_text(out, "text", lead->health);
+            json_bool(out, "pins", lead->pins);
+            json_close(out, '}');
+        }
         if (lead->restore_text != NULL) {
             json_open(out, "restore", '{');
             json_text(out, "run", lead->restore_run);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "config/options.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "plan_command.h"
 #include "plan_out.h"
@@ -296,9 +297,17 @@ static void print_dns_records(const struct plan *plan, struct strbuf *out)
     table_end(&table, out);
     for (uint32_t i = 0, count = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        if (lead->restore_text != NULL) {
-            strbuf_printf(out, "%s%s %s: %s\n", count++ == 0 ? "\n" : "", lead->name, lead->type,
-                          lead->restore_text);
+        const char *const notes[] = {lead->health,
+                                     lead->pins
+                                         ? "the flip gives both failover records the new values, "
+                                           "so that no health check can send clients back"
+                                         : NULL,
+                                     lead->restore_text};
+        for (size_t k = 0; k < ARRAY_COUNT(notes); k++) {
+            if (notes[k] != NULL) {
+                strbuf_printf(out, "%s%s %s: %s\n", count++ == 0 ? "\n" : "", lead->name,
+                              lead->type, notes[k]);
+            }
         }
     }
 }

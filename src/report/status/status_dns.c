@@ -48,6 +48,16 @@ static void json_dns(const struct status_input *in, struct json_out *out)
         json_age(out, "old_answers_gone_ms", row.old_gone_ns);
         json_age(out, "age_ms", row.age_ns);
         json_text(out, "basis", name_of(&names_dns_basis, row.basis));
+        json_raw(out, "no_writes",
+                 row.has_no_writes == TRI_UNKNOWN ? "null"
+                 : row.has_no_writes == TRI_YES   ? "true"
+                                                  : "false");
+        if (row.answering != DNS_PAIR_NONE) {
+            json_open(out, "failover", '{');
+            json_text(out, "answering", name_of(&names_dns_answering, row.answering));
+            json_text(out, "text", row.failover);
+            json_close(out, '}');
+        }
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -95,6 +105,13 @@ static void text_dns(const struct status_input *in, struct strbuf *out)
     }
     strbuf_put(out, "\n");
     table_end(&table, out);
+    for (uint32_t i = 0; i < view_dns_count(model); i++) {
+        struct dns_record_view row;
+        view_dns_record(model, i, &row);
+        if (row.answering != DNS_PAIR_NONE) {
+            strbuf_printf(out, "%s %s: %s\n", row.name, row.type, row.failover);
+        }
+    }
 }
 
 static const struct metric dns_metrics[] = {
@@ -133,13 +150,25 @@ static const enum status_exit exit_codes[] = {
     [SEV_WARN] = STATUS_WARNING, [SEV_CRIT] = STATUS_CRITICAL,
 };
 
+static const struct metric status_metrics_dns[] = {
+    {"farshore_dns_status",
+     "The record's part in the exit code of status: 0 OK, 1 warning, 2 critical, 3 unknown", NULL},
+    {"farshore_dns_no_writes", "1 if the record sends clients to a region that accepts no writes",
+     NULL},
+    {"farshore_dns_failover_answering", "Which record of a failover pair answers",
+     &names_dns_answering},
+    {0},
+};
+
 static struct metric_row read_status(const struct model *model, size_t i)
 {
     struct dns_record_view row;
     view_dns_record(model, (uint32_t)i, &row);
     return (struct metric_row){
         .labels = {{"name", "type", "provider"}, {row.name, row.type, row.provider}},
-        .samples = {prom_count((int64_t)exit_codes[row.severity])},
+        .samples = {prom_count((int64_t)exit_codes[row.severity]),
+                    {row.has_no_writes != TRI_UNKNOWN, false, row.has_no_writes == TRI_YES ? 1 : 0},
+                    {row.answering != DNS_PAIR_NONE, false, (int64_t)row.answering}},
     };
 }
 
@@ -157,33 +186,31 @@ static struct metric_row read_target(const struct model *model, size_t i)
 
 static void metrics_dns(const struct status_input *in, struct strbuf *out)
 {
-    static const struct metric status[] = {
-        {"farshore_dns_status",
-         "The record's part in the exit code of status: 0 OK, 1 warning, 2 critical, 3 unknown",
-         NULL},
-        {0},
-    };
     static const struct metric target[] = {
         {"farshore_dns_points_to", "1 for the region that the record points at", NULL},
         {0},
     };
     const struct model *model = in->model;
     status_metrics(model, dns_metrics, view_dns_count(model), read_dns, out);
-    status_metrics(model, status, view_dns_count(model), read_status, out);
+    status_metrics(model, status_metrics_dns, view_dns_count(model), read_status, out);
     status_metrics(model, target, view_dns_count(model), read_target, out);
 }
 
 static void evaluate_dns(const struct model *model, struct judgement *out)
 {
-    char what[VIEW_REASON_BYTES];
+    char what[2 * VIEW_REASON_BYTES];
     for (uint32_t i = 0; i < view_dns_count(model); i++) {
         struct dns_record_view record;
         view_dns_record(model, i, &record);
-        snprintf(what, sizeof(what), "DNS %.70s%s%s", record.name,
-                 record.region != NULL ? " points to " : "",
-                 record.region != NULL ? record.region : "");
+        bool has_no_writes = record.has_no_writes == TRI_YES;
+        const char *region = record.region == NULL && has_no_writes ? record.to : record.region;
+        snprintf(what, sizeof(what), "DNS %.70s%s%.40s%s", record.name,
+                 region != NULL ? " points to " : "", region != NULL ? region : "",
+                 has_no_writes        ? ", which accepts no writes"
+                 : record.is_unpinned ? " only while a health check fails"
+                                      : "");
         status_raise(out, exit_codes[record.severity], what,
-                     record.region != NULL ? "" : name_of(&names_dns_verdict, record.verdict));
+                     region != NULL ? "" : name_of(&names_dns_verdict, record.verdict));
     }
 }
 

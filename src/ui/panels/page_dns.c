@@ -252,6 +252,13 @@ static int draw_record(const struct screen *screen, const struct area *area, int
     view_dns_record(screen->model, index, &record);
     y = draw_head(screen, area, y, &record);
     propagation_text(&record, text, sizeof(text));
+    if (record.answering != DNS_PAIR_NONE) {
+        y = put_words(area, y, "failover",
+                      record.is_diverted                     ? ROLE_WARN
+                      : record.answering == DNS_PAIR_UNKNOWN ? ROLE_UNKNOWN
+                                                             : ROLE_TEXT,
+                      record.failover);
+    }
     if (record.remark != NULL) {
         y = put_words(area, y, "note", ROLE_TEXT, record.remark);
     }

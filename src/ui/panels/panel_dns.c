@@ -97,6 +97,10 @@ static void put_values(struct line *line, const struct dns_record_view *record)
                     is_from_api ? "from the API" : "not visible in DNS");
         segment_set(&parts[2], ROLE_TEXT, 2, "");
     }
+    if (record->answering == DNS_PAIR_SECONDARY || record->answering == DNS_PAIR_PINNED) {
+        segment_set(&parts[2], record->is_diverted ? ROLE_WARN : ROLE_TEXT, 1,
+                    record->answering == DNS_PAIR_PINNED ? "pinned" : "SECONDARY answers");
+    }
     segment_set(&parts[3], ROLE_STALE, 1, "");
     if (record->trust != TRUST_OK && record->age_ns >= 0) {
         (void)duration_print_age(age, record->age_ns);

@@ -49,8 +49,11 @@ enum severity dns_error_text(const struct dns_total_view *total, char *out, size
     };
     bool is_wrong = total->is_watched && total->severity >= SEV_UNKNOWN;
     bool has_region = total->region != NULL;
+    const char *word = total->has_no_writes && dns_total_verdict(total) == DNS_MIXED
+                           ? "DNS NO WRITES"
+                           : words[dns_total_verdict(total)];
 
-    (void)snprintf(out, out_bytes, "%s%s%.40s", is_wrong ? words[dns_total_verdict(total)] : "",
+    (void)snprintf(out, out_bytes, "%s%s%.40s", is_wrong ? word : "",
                    is_wrong && has_region ? " points to " : "",
                    is_wrong && has_region ? total->region : "");
     return is_wrong ? total->severity : SEV_OK;
@@ -99,6 +102,7 @@ const char *dns_state_word(const struct model *model, const struct dns_record_vi
         return record->severity == SEV_OK ? "OK" : name_of(&names_dns_verdict, record->verdict);
     }
     return trouble != NULL                     ? trouble
+           : record->is_unpinned               ? "NOT PINNED"
            : record->is_unresolved             ? "UNRESOLVED"
            : record->trust == TRUST_LAST_KNOWN ? "LAST KNOWN"
                                                : "NO WRITES";

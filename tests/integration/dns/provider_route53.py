@@ -1,5 +1,6 @@
 """Route 53 for provider.py: its double, as nothing of the real one can run here."""
 import copy
+import itertools
 import os
 import sys
 
@@ -58,7 +59,8 @@ class ROW(Row):
         return self.double.requests, self.double.writes
 
     def own(self, suite):
-        for part in (self.failover, self.switched, self.weighted, self.aliases, self.health, self.routed, self.pages, self.keys, self.clock,
+        for part in (self.failover, self.pinned_kinds, self.answering, self.switched, self.weighted, self.aliases, self.health,
+                     self.routed, self.pages, self.keys, self.clock,
                      self.refusals, self.earlier_weights, self.cname_aliases, self.fallbacks, self.private_zones, self.access,
                      self.switch_access, self.routing_controls_are_refused):
             suite.fill()
@@ -88,12 +90,92 @@ class ROW(Row):
         before = main.read(SHOP)[0]
         check("a failover pair tells its primary", (before["how"], before["values"]) == ("failover", HERE), before)
         changed = self.shop()
-        changed[0]["Failover"], changed[1]["Failover"] = "SECONDARY", "PRIMARY"
+        changed[0]["ResourceRecords"] = THERE
         self.there_and_back(main, "failover", THERE, changed)
         answer = main.swap((before, to(before, ["203.0.113.7"])))
         check("an address of neither is refused", answer["status"] == 3 and "203.0.113.7" in answer["err"], answer)
         answer = main.swap((before, to(before, sorted(HERE + THERE))))
         check("so is one that would need two primaries", answer["status"] == 3, answer)
+
+    def put_pair(self, primary, secondary):
+        """Each is what its record has besides the role."""
+        self.double.remove(SHOP, "A")
+        for role, values, more in (("PRIMARY", HERE, primary), ("SECONDARY", THERE, secondary)):
+            self.double.add(SHOP, "A", values, Failover=role, SetIdentifier=role, **more)
+
+    def pinned_kinds(self, _, main):
+        eu, us = {"HealthCheckId": "eu"}, {"HealthCheckId": "us"}
+        alias_eu, alias_us = ({"AliasTarget": one} for one in BALANCERS.values())
+        for what, primary, secondary in (("two checks", eu, us), ("no check on the SECONDARY", eu, {}),
+                                         ("addresses and an alias", eu, alias_us), ("an alias and addresses", alias_eu, us)):
+            self.double.check("eu", content=0)
+            self.double.check("us")
+            self.put_pair(primary, secondary)
+            was, before = self.shop(), main.read(SHOP)[0]
+            alias = secondary.get("AliasTarget")
+            answer = main.swap((before, to(before, [f"alias:{alias['HostedZoneId']}/{alias['DNSName']}"] if alias else THERE)))
+            answers = set()
+            for eu_content, us_content in itertools.product((0, 16), repeat=2):
+                self.double.check("eu", content=eu_content)
+                self.double.check("us", content=us_content)
+                answers.update(self.double.resolve(SHOP, "A"))
+            check(f"{what}: after a flip, no health check sends clients back", answer.get("outcome") == "OK" and
+                  answers == set([alias["DNSName"]] if alias else THERE), answer, answers)
+            now = main.read(SHOP)[0]
+            answer = main.swap((now, to(now, before["values"])))
+            check(f"{what}: a flip back restores the pair without a saved copy", now["how"] == "pinned" and self.shop() == was,
+                  answer, now, self.shop())
+        self.put_pair(alias_eu, {})
+        before = main.read(SHOP)[0]
+        answer = main.swap((before, to(before, THERE)))
+        check("addresses cannot replace an alias if neither record has a check", answer["status"] == 3 and
+              "requires a health check" in answer["err"], answer)
+
+    def answering(self, suite, main):
+        def expect(what, role, *words, reader=main):
+            """The double and farshore work it out independently."""
+            before = reader.read(SHOP)[0]
+            found = reader.ask("doubt", note="", changes=[{"before": before, "after": before}])["doubts"][0]
+            real = [one["Failover"] for one in self.double.answering(SHOP, "A")]
+            check(f"{what}: {role}", found["answering"] == role and (role == "UNKNOWN" or real == [role]) and
+                  all(word in found["text"] for word in words), found, real)
+
+        self.double.status_burst = 100
+        for what, primary, secondary, role, text in (
+                ("a healthy PRIMARY", {"content": 3}, {"content": 0}, "PRIMARY", "healthy (3 of 16"),
+                ("an unhealthy PRIMARY", {"content": 2}, {}, "SECONDARY", "unhealthy (2 of 16"),
+                ("both unhealthy", {"content": 0}, {"content": 0}, "PRIMARY", "SECONDARY's health check is unhealthy"),
+                ("a disabled check", {"content": 0, "Disabled": "true"}, {}, "PRIMARY", "healthy (disabled)"),
+                ("an inverted check", {"Inverted": "true"}, None, "SECONDARY", "SECONDARY has no health check"),
+                ("a disabled and inverted check", {"Inverted": "true", "Disabled": "true"}, None, "SECONDARY", "inverted, disabled"),
+                ("a calculated check", {"kind": "CALCULATED", "HealthThreshold": "1", "ChildHealthChecks": ["us"]}, {"content": 0},
+                 "UNKNOWN", "is unknown")):
+            self.double.check("eu", **primary)
+            self.double.check("us", **(secondary or {}))
+            self.put_pair({"HealthCheckId": "eu"}, {} if secondary is None else {"HealthCheckId": "us"})
+            expect(what, role, text)
+        check("the double counts a calculated check's children", not self.double.is_check_healthy("eu"))
+        self.double.check("eu")
+        self.double.denied = {"GetHealthCheckStatus"}
+        expect("a login that may not read the status", "UNKNOWN", "AccessDenied")
+        self.double.denied = set()
+        self.put_pair({"AliasTarget": BALANCERS["eu"]}, {})
+        self.double.unhealthy_targets = {BALANCERS["eu"]["DNSName"]}
+        expect("an alias that evaluates its target", "UNKNOWN", "alias target is unknown")
+        check("the double evaluates that target", self.double.resolve(SHOP, "A") == THERE)
+        self.double.unhealthy_targets = set()
+        self.double.check("switch", kind="CALCULATED", HealthThreshold="0", Inverted="true")
+        self.put_pair({"HealthCheckId": "switch"}, {})
+        with suite.open(switches=["switch"]) as switched:
+            expect("an inverted switch", "SECONDARY", "switch is inverted", reader=switched)
+        self.double.remove(SHOP, "A")
+        self.double.check("eu", content=0)
+        self.double.add(SHOP, "A", HERE, Weight="1", SetIdentifier="eu", HealthCheckId="eu")
+        self.double.add(SHOP, "A", THERE, Weight="0", SetIdentifier="us")
+        before = main.read(SHOP)[0]
+        found = main.ask("doubt", note="", changes=[{"before": before, "after": before}])["doubts"][0]
+        check("a record of weight 0 answers for an unhealthy one", found["is_unwell"] and "weight 0" in found["text"] and
+              self.double.resolve(SHOP, "A") == THERE, found)
 
     def routing_controls_are_refused(self, _, main):
         self.double.check("measures")
@@ -136,13 +218,13 @@ class ROW(Row):
             self.double.versions["switch"] += 1  # somebody has inverted it twice
             answer = main.swap((now, before))
             check("nor does one whose switch somebody has touched", answer.get("outcome") == "STALE" and is_inverted(), answer)
-            now = main.read(SHOP)[0]
+            now = inverted = main.read(SHOP)[0]
             self.double.fault("lost", 1)
             answer = main.swap((now, before))
             check("an answer that is lost is read back", answer.get("outcome") == "UNKNOWN" and not is_inverted() and
                   main.read(SHOP)[0]["values"] == HERE, answer)
             told = main.ask("doubt", note="", changes=[{"before": before, "after": to(before, THERE)},
-                                                       {"before": now, "after": to(now, HERE)}])["doubts"]
+                                                       {"before": inverted, "after": to(inverted, HERE)}])["doubts"]
             check("a switch itself is no doubt", [one["text"] for one in told] == ["", ""], told)
             self.double.check("check-us", content=0)
             told = main.ask("doubt", note="", changes=[{"before": before, "after": to(before, THERE)}])["doubts"]
@@ -199,17 +281,17 @@ class ROW(Row):
         for role, name in (("PRIMARY", "eu"), ("SECONDARY", "us")):
             self.double.add(SHOP, "A", [], Failover=role, SetIdentifier=name, AliasTarget=BALANCERS[name])
         changed = self.shop()
-        changed[0]["Failover"], changed[1]["Failover"] = "SECONDARY", "PRIMARY"
+        changed[0]["AliasTarget"] = BALANCERS["us"]
         self.there_and_back(main, "failover of aliases", [us], changed)
 
     def health(self, suite, main):
         self.double.status_burst = 1  # others have used up the rest
-        for role, values in (("PRIMARY", HERE), ("SECONDARY", THERE)):
-            self.double.add(SHOP, "A", values, 30, Failover=role, SetIdentifier=role, HealthCheckId="check-" + role)
+        for role in ("PRIMARY", "SECONDARY"):  # pinned, so that a flip depends on the PRIMARY's check
+            self.double.add(SHOP, "A", HERE, 30, Failover=role, SetIdentifier=role, HealthCheckId="check-" + role)
         before = main.read(SHOP)[0]
 
         def doubt(what, is_unwell, *words, **about):
-            self.double.check("check-SECONDARY", **about)
+            self.double.check("check-PRIMARY", **about)
             told = main.ask("doubt", note="", changes=[{"before": before, "after": to(before, THERE)}] * 2)["doubts"]
             text = told[0]["text"]
             check(what, told[0] == told[1] and told[0]["is_unwell"] == is_unwell and bool(text) == bool(words) and

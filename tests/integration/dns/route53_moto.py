@@ -147,11 +147,11 @@ def test_failover(moto: Moto, main: Provider) -> None:
     moto.seed(record("pair", HERE, routed("pair-eu", "Failover", "PRIMARY"), eu),
               record("pair", THERE, routed("pair-us", "Failover", "SECONDARY"), us))
     before = main.read("pair.example.org.")[0]
-    doubts = main.ask("doubt", note=NOTE, changes=[{"before": before, "after": to(before, [THERE])}])["doubts"]
-    check("pair: the secondary's health check is read as healthy", doubts == [{"is_unwell": False, "text": ""}], doubts)
+    doubts = main.ask("doubt", note=NOTE, changes=[{"before": before, "after": before}])["doubts"]
+    check("pair: the primary's health check is read as healthy", doubts[0].get("answering") == "PRIMARY", doubts)
     flip(main, "pair", "A", "failover", [HERE], [THERE])
-    found = moto.look("pair", "SetIdentifier", "Failover", "HealthCheckId")
-    check("pair: moto has the roles swapped", found == [("pair-eu", "SECONDARY", eu), ("pair-us", "PRIMARY", us)], found)
+    found = moto.look("pair", "SetIdentifier", "Failover", "HealthCheckId", "ResourceRecords/ResourceRecord/Value")
+    check("pair: moto has it pinned", found == [("pair-eu", "PRIMARY", eu, THERE), ("pair-us", "SECONDARY", us, THERE)], found)
 
 
 def test_switch(moto: Moto) -> None:

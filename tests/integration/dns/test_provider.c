@@ -219,6 +219,9 @@ static enum fs_status do_doubt(struct test *test, const struct record_change *ch
         cJSON *doubt = cJSON_CreateObject();
         (void)cJSON_AddBoolToObject(doubt, "is_unwell", doubts[i].is_unwell);
         add_text(doubt, "text", doubts[i].text);
+        if (doubts[i].answering != DNS_PAIR_NONE) {
+            add_text(doubt, "answering", name_of(&names_dns_answering, doubts[i].answering));
+        }
         (void)cJSON_AddItemToArray(told, doubt);
     }
     return ST_OK;

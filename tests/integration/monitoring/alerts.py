@@ -32,6 +32,7 @@ HEALTHY = {
     f"farshore_mirror_state{MIRROR}": "5", f"farshore_mirror_lag_seconds{MIRROR}": "0", SOURCE: "5",
     "farshore_streams_without_mirror": "0", "farshore_loss_unknown_mirrors": "0", "farshore_streams_without_quorum": "0",
     f"farshore_dns_verdict{{{RECORD}}}": "1", f"farshore_dns_status{{{RECORD}}}": "0", POINTS_TO: "1",
+    f"farshore_dns_no_writes{{{RECORD}}}": "0",
     "farshore_observer_state": "3", "farshore_observer_recording": "2", "farshore_dropped_events": "0", "farshore_overflow_rows": "0",
     **dict.fromkeys(KUBE.values(), "0"),
 }
@@ -73,6 +74,7 @@ CASES: list[tuple[str, dict[str, str | None]]] = [
     ("SplitBrain", {MOVED: "6"}),
     ("SplitBrainWrites", {MOVED: "5", 'farshore_region_moved_strays_messages{region="rg1"}': "12"}),
     ("FencedNotPromoted", {MOVED: "4"}),
+    ("DnsNoWrites", {f"farshore_dns_no_writes{{{RECORD}}}": "1", f"farshore_dns_status{{{RECORD}}}": "2"}),
     ("DnsRecordMissing", {f"farshore_dns_verdict{{{RECORD}}}": "4", f"farshore_dns_status{{{RECORD}}}": "2"}),
     ("DnsRecordUnhealthy", {f"farshore_dns_status{{{RECORD}}}": "1"}),
     ("KubernetesApiDown", {**dict.fromkeys(KUBE.values(), "3"), KUBE["api"]: "1"}),

@@ -101,7 +101,9 @@ static void doubt(struct provider *provider, const struct record_change *changes
                   struct record_warning *out)
 {
     (void)provider;
-    assert_int_equal(count, 1); /* the one that does not lead there, of the record that is routed */
+    assert_int_equal(count, 2); /* the routed record's other target, and its own values */
+    assert_string_equal(changes[1].after.values[0], "192.0.2.10");
+    out[1] = (struct record_warning){.answering = DNS_PAIR_PRIMARY, .text = "healthy"};
     assert_string_equal(changes->before.values[0], "192.0.2.10");
     assert_string_equal(changes->after.values[0], "198.51.100.10");
     *out = (struct record_warning){.is_unwell = true, .text = "unwell"};
@@ -117,7 +119,7 @@ static void offline_doubt(struct provider *provider, const struct record_change 
                           size_t count, struct record_warning *out)
 {
     (void)provider;
-    assert_int_equal(count, 1);
+    assert_true(count >= 1);
     if (out->text[0] == '\0') {
         out->is_unwell = changes->before.status != NULL;
         (void)snprintf(out->text, sizeof(out->text), "%s", changes->after.values[0]);
@@ -366,6 +368,8 @@ static void health_checks_are_asked_for_other_targets_and_not_too_often(void **s
         assert_string_equal(told.rows[0].doubts[1].text, "unwell");
         assert_true(told.rows[0].doubts[1].is_unwell);
         assert_string_equal(told.rows[4].doubts[1].text, "");
+        assert_int_equal(told.rows[0].current->answering, DNS_PAIR_PRIMARY);
+        assert_null(told.rows[4].current);
     }
     dns_readings_end(&told);
     dns_records_close(records);

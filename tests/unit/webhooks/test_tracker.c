@@ -297,6 +297,32 @@ static void each_harm_of_a_return_is_posted_once_and_two_writers_page(void **sta
     EXPECT(scene, 10, "two-writers=ENDED consumer-stopped=ENDED ", "-two-writers ");
 }
 
+static void misdirected_clients_page_until_that_is_known_to_have_ended(void **state)
+{
+    struct scene *scene = *state;
+    struct dns_alarm_view dns = {
+        .records = 2, .name = "api.example.org.", .region = "rg2", .home = "rg1"};
+    scene->input.dns = &dns;
+    set(scene, 0, VERDICT_OK);
+    set(scene, 1, VERDICT_OK);
+    EXPECT(scene, 10, "", "-blind -rg1 -rg2 ");
+    dns.is_raised = TRI_NO;
+    EXPECT(scene, 10, "", "-dns-no-writes ");
+    dns.is_raised = TRI_YES;
+    scene->input.is_acting = true;
+    EXPECT(scene, 60, "", "");
+    scene->input.is_acting = false;
+    EXPECT(scene, 10, "", "");
+    EXPECT(scene, 60, "dns-no-writes=DNS NO WRITES ", "+dns-no-writes ");
+    assert_string_equal(
+        scene->last.summary,
+        "DNS sends the clients of api.example.org. and 1 more to rg2, which accepts no writes");
+    dns.is_raised = TRI_UNKNOWN;
+    EXPECT(scene, 60, "", "");
+    dns.is_raised = TRI_NO;
+    EXPECT(scene, 10, "dns-no-writes=ENDED ", "-dns-no-writes ");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
 
 int main(void)
@@ -304,6 +330,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_outage_pages_once_and_only_ok_resolves_it),
         TEST(each_harm_of_a_return_is_posted_once_and_two_writers_page),
+        TEST(misdirected_clients_page_until_that_is_known_to_have_ended),
         TEST(a_partition_pages_after_the_hold),
         TEST(a_restart_in_an_outage_does_not_resolve_it),
         TEST(a_restart_after_an_outage_reports_the_recovery),

@@ -179,7 +179,7 @@ static void long_ttls_and_steered_records_are_said(void **state)
     (void)state;
     dns_world_begin();
     dns_records[0].ttl_s = 3600;
-    dns_records[0].how = "failover";
+    dns_records[0].how = "pool";
     judge_at(VERB_FLIP, "rg2", NULL);
     says("G31", GUARD_WARN,
          "api.example.org.: resolvers may cache the old address for 1h00m; a lower TTL only helps");
@@ -204,7 +204,7 @@ static void health_checks_are_heard_before(void **state)
     dns_records[0].doubts = untold;
     judge_at(VERB_FLIP, "rg2", NULL);
     assert_result("G18", "NOT CHECKED", "api.example.org.: not told: refused");
-    dns_records[0].how = "failover";
+    dns_records[0].how = "pinned"; /* to release it towards the standby leaves it unprotected */
     judge_at(VERB_FLIP, "rg2", NULL);
     says("G18", GUARD_WARN,
          "also control this record and may revert the change; not told: refused");
@@ -214,6 +214,18 @@ static void health_checks_are_heard_before(void **state)
     says("G18", GUARD_WARN, "www.example.org.: its check says unhealthy");
     says("G18", GUARD_WARN, "api.example.org.: health checks of main also control this record");
     assert_true(is_waivable("G18"));
+}
+
+static void a_pair_that_is_pinned_cannot_be_reverted_by_health_checks(void **state)
+{
+    (void)state;
+    dns_world_begin();
+    dns_records[0].how = "failover";
+    judge_at(VERB_FLIP, "rg2", NULL);
+    says("G18", GUARD_GO, "api.example.org.: the flip pins the failover pair");
+    dns_records[0].switch_id = "c1"; /* its SECONDARY has a health check */
+    judge_at(VERB_FLIP, "rg2", NULL);
+    says("G18", GUARD_WARN, "health checks of main also control this record");
 }
 
 static void look_up_owner(const char *name, const char *type, const char *txt_name)
@@ -294,6 +306,7 @@ int main(void)
         cmocka_unit_test_teardown(an_unreported_ttl_is_taken_from_the_servers, end),
         cmocka_unit_test_teardown(nobody_is_led_where_no_stream_takes_writes, end),
         cmocka_unit_test_teardown(a_failback_brings_them_home_first, end),
+        cmocka_unit_test_teardown(a_pair_that_is_pinned_cannot_be_reverted_by_health_checks, end),
         cmocka_unit_test_teardown(a_failover_promotes_them_first, end),
         cmocka_unit_test_teardown(a_silent_provider_stops_a_flip_and_no_failover, end),
         cmocka_unit_test_teardown(long_ttls_and_steered_records_are_said, end),

@@ -68,10 +68,10 @@ static void users_belong_where_all_streams_write(void **state)
 {
     (void)state;
     assert_int_equal(severity_at(IN_RG1), SEV_OK);
-    assert_int_equal(severity_at(IN_RG2), SEV_WARN);
+    assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
     put_config("AGENTESE_MIRROR", 3, NULL, OWN);
     put_config("EVENTS_MIRROR", 3, NULL, "events.*");
-    assert_int_equal(severity_at(IN_RG1), SEV_WARN);
+    assert_int_equal(severity_at(IN_RG1), SEV_CRIT);
     assert_int_equal(severity_at(IN_RG2), SEV_OK);
 }
 
@@ -115,11 +115,101 @@ static void no_flip_is_advised_while_a_stream_there_is_a_mirror(void **state)
                                      "there, and accepts no writes");
 }
 
+static void put_api(const char *values, struct dns_pair pair, bool is_private)
+{
+    world_post(&world, &(struct event){.type = EVT_DNS_ANSWER,
+                                       .u.dns_answer = {.name = "api.example.org.",
+                                                        .kind = "A",
+                                                        .role = DNS_ROLE_PROVIDER,
+                                                        .server = "main",
+                                                        .outcome = DNS_ANSWER_OK,
+                                                        .values = values,
+                                                        .ttl_s = 1,
+                                                        .is_private = is_private,
+                                                        .pair = pair}});
+}
+
+static struct dns_record_view record(void)
+{
+    struct dns_record_view view;
+    view_dns_record(world.model, 0, &view);
+    return view;
+}
+
+static void no_flip_is_advised_when_health_checks_moved_the_clients(void **state)
+{
+    struct dns_alarm_view alarm;
+    (void)state;
+    put_api(IN_RG1, (struct dns_pair){IN_RG1, IN_RG2, "c1 fails", DNS_PAIR_SECONDARY}, false);
+    assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
+    assert_string_equal(record().failover, "the SECONDARY failover record answers: c1 fails");
+    assert_string_equal(record().note, "");
+    assert_int_equal(step().kind, STEP_WATCH);
+    assert_non_null(strstr(step().text, "repair the DNS health check of rg1"));
+    view_dns_alarm(world.model, &alarm);
+    assert_int_equal(alarm.is_raised, TRI_YES);
+    assert_string_equal(alarm.region, "rg2");
+    assert_string_equal(alarm.home, "rg1");
+    put_api(IN_RG2, (struct dns_pair){IN_RG2, IN_RG2, NULL, DNS_PAIR_PINNED}, false);
+    assert_int_equal(step().kind, STEP_FLIP);
+    assert_int_equal(step().severity, SEV_CRIT);
+}
+
+static void dns_answers_show_which_record_answers_when_health_is_unknown_or_old(void **state)
+{
+    (void)state;
+    put_api(IN_RG1, (struct dns_pair){IN_RG1, IN_RG2, "no status", DNS_PAIR_UNKNOWN}, false);
+    assert_string_equal(record().failover, "unknown which failover record answers: no status");
+    assert_int_equal(record().has_no_writes, TRI_UNKNOWN);
+    (void)severity_at(IN_RG2);
+    assert_string_equal(record().failover, "the SECONDARY failover record answers: no status");
+    put_api(IN_RG1, (struct dns_pair){IN_RG1, IN_RG2, "c1 passes", DNS_PAIR_PRIMARY}, false);
+    assert_string_equal(
+        record().failover,
+        "the SECONDARY failover record answers, although at the last reading c1 passes");
+    assert_true(record().is_diverted);
+}
+
+static void a_flip_is_advised_while_only_a_failing_check_keeps_clients_in_the_standby(void **state)
+{
+    (void)state;
+    put_config("AGENTESE_MIRROR", 3, NULL, OWN);
+    put_config("EVENTS_MIRROR", 3, NULL, "events.*");
+    (void)severity_at(IN_RG2);
+    for (unsigned i = 0; i < 3; i++) {
+        put_config("EVENTS", i, NULL, "_FENCED.EVENTS.>");
+        list(i, PARKED);
+    }
+    put_api(IN_RG1, (struct dns_pair){IN_RG1, IN_RG2, "c1 fails", DNS_PAIR_SECONDARY}, false);
+    assert_int_equal(severity_at(IN_RG2), SEV_WARN);
+    assert_string_equal(step().text,
+                        "flip DNS to rg2: only a failing health check keeps api.example.org there");
+    put_api(IN_RG2, (struct dns_pair){IN_RG2, IN_RG2, NULL, DNS_PAIR_PINNED}, false);
+    assert_int_equal(severity_at(IN_RG2), SEV_OK);
+    assert_int_not_equal(step().kind, STEP_FLIP);
+}
+
+static void health_checks_show_where_a_private_zone_points(void **state)
+{
+    (void)state;
+    world_seconds(&world, 2);
+    put_api(IN_RG1, (struct dns_pair){IN_RG1, IN_RG2, "c1 fails", DNS_PAIR_SECONDARY}, true);
+    assert_string_equal(record().region, "rg2");
+    assert_int_equal(record().has_no_writes, TRI_YES);
+    assert_true(record().is_diverted);
+    put_api(IN_RG1, (struct dns_pair){IN_RG1, IN_RG2, "no status", DNS_PAIR_UNKNOWN}, true);
+    assert_int_equal(record().has_no_writes, TRI_UNKNOWN);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(users_belong_where_all_streams_write),
+        TEST(no_flip_is_advised_when_health_checks_moved_the_clients),
+        TEST(dns_answers_show_which_record_answers_when_health_is_unknown_or_old),
+        TEST(health_checks_show_where_a_private_zone_points),
+        TEST(a_flip_is_advised_while_only_a_failing_check_keeps_clients_in_the_standby),
         TEST(one_promoted_stream_leads_nobody_away),
         TEST(nor_does_one_that_has_changed_places),
         TEST(no_flip_is_advised_while_a_stream_there_is_a_mirror),

@@ -63,6 +63,39 @@ static void all_records_of_an_atomic_provider_are_one_step(void **state)
     assert_string_equal(sentence(), "flip rg2 2");
 }
 
+static void a_flip_says_why_it_cannot_undo_the_providers_failover(void **state)
+{
+    static const struct plan_warning current = {
+        .is_unwell = true, .answering = DNS_PAIR_SECONDARY, .text = "c1 fails"};
+    (void)state;
+    dns_world_begin();
+    dns_records[0].how = "failover";
+    dns_records[0].current = &current;
+    assert_string_equal(
+        make(VERB_FLIP, "rg1", NULL)->lack,
+        "a flip cannot bring clients to rg1: api.example.org. has that region's values, but "
+        "the SECONDARY failover record answers: c1 fails. Repair the endpoint or its health check, "
+        "or move the streams");
+    make(VERB_FLIP, "rg2", NULL);
+    assert_true(plan->leads[0].pins);
+    assert_non_null(plan_world_step(plan, "flip.main"));
+}
+
+static void a_saved_pair_with_swapped_roles_does_not_replace_the_pin(void **state)
+{
+    static const char *const values[] = {"198.51.100.10", "198.51.100.11"};
+    static const struct plan_restore restores[] = {
+        {.text = ""},
+        {.run = "old", .values = values, .value_count = 2, .detail = "{}", .text = "restores"}};
+    (void)state;
+    dns_world_begin();
+    dns_records[0].how = "failover";
+    dns_records[0].restores = restores;
+    make(VERB_FLIP, "rg2", NULL);
+    assert_true(plan->leads[0].pins);
+    assert_null(plan->leads[0].restore_run);
+}
+
 static void elsewhere_each_record_is_a_step_of_its_own(void **state)
 {
     (void)state;
@@ -298,6 +331,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(all_records_of_an_atomic_provider_are_one_step, end),
+        cmocka_unit_test_teardown(a_flip_says_why_it_cannot_undo_the_providers_failover, end),
+        cmocka_unit_test_teardown(a_saved_pair_with_swapped_roles_does_not_replace_the_pin, end),
         cmocka_unit_test_teardown(elsewhere_each_record_is_a_step_of_its_own, end),
         cmocka_unit_test_teardown(records_of_one_switch_go_together_or_not_at_all, end),
         cmocka_unit_test_teardown(records_behind_routing_controls_move_in_one_step_or_not_at_all,

@@ -97,6 +97,18 @@ static void the_api_stands_in_for_answers_that_hide_the_target(void **state)
     expect_text("dns", READY_WARN, "points to rg2");
 }
 
+static void a_failover_by_health_checks_is_not_blamed_on_the_zone(void **state)
+{
+    (void)state;
+    dns_agree(&teller, NAME, DNS_OF_RG2, 60);
+    survey(READY_FLIP_PROVEN, "accepted")->pair =
+        (struct dns_pair){DNS_OF_RG1, DNS_OF_RG2, "c1 fails", DNS_PAIR_SECONDARY};
+    expect_text("dns", READY_STOP,
+                "health checks send clients to rg2, which accepts no writes; the SECONDARY "
+                "failover record answers: c1 fails");
+    assert_null(strstr(judge("dns")->remedy.text, "`zone`"));
+}
+
 static void a_private_zone_must_be_declared(void **state)
 {
     (void)state;
@@ -114,7 +126,7 @@ static void a_problem_at_the_provider_has_a_cause_and_a_remedy(void **state)
         const char *remedy;
     } rows[] = {
         {READY_FLIP_INCOMPLETE, READY_UNKNOWN, "check again later"},
-        {READY_FLIP_UNREACHABLE, READY_STOP, "reachable from this machine"},
+        {READY_FLIP_UNREACHABLE, READY_STOP, "check again, because the provider may have failed"},
         {READY_FLIP_NO_LOGIN, READY_STOP, "credentials, `zone`"},
         {READY_FLIP_UNPLANNABLE, READY_STOP, "`targets`"},
         {READY_FLIP_READ_ONLY, READY_STOP, "to change the records"},
@@ -214,6 +226,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_api_stands_in_for_answers_that_hide_the_target, begin,
                                         end),
         cmocka_unit_test_setup_teardown(a_private_zone_must_be_declared, begin, end),
+        cmocka_unit_test_setup_teardown(a_failover_by_health_checks_is_not_blamed_on_the_zone,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(without_proof_no_record_can_be_flipped, begin, end),
         cmocka_unit_test_setup_teardown(a_problem_at_the_provider_has_a_cause_and_a_remedy, begin,
                                         end),

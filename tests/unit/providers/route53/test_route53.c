@@ -215,7 +215,7 @@ static void what_was_read_is_deleted_exactly(void **state)
     expect_batch(&change, CHANGE("CREATE", SET("<TTL>30</TTL>" VALUE("198.51.100.10"))) END);
 }
 
-static void a_failover_pair_changes_places(void **state)
+static void a_failover_pair_is_pinned_and_released(void **state)
 {
 #define ONE(role)                                                                                  \
     SET("<SetIdentifier>1</SetIdentifier><Failover>" role                                          \
@@ -223,6 +223,9 @@ static void a_failover_pair_changes_places(void **state)
 #define TWO(role, more)                                                                            \
     SET("<SetIdentifier>2</SetIdentifier><Failover>" role                                          \
         "</Failover><TTL>60</TTL>" VALUE("198.51.100.10") more)
+#define PINNED                                                                                     \
+    SET("<SetIdentifier>1</SetIdentifier><Failover>PRIMARY</Failover><TTL>60</TTL>" VALUE(         \
+        "198.51.100.10") "<HealthCheckId>c1</HealthCheckId>")
 #define WATCHED "<HealthCheckId>c2</HealthCheckId>"
     (void)state;
     struct record_change change = {
@@ -230,15 +233,18 @@ static void a_failover_pair_changes_places(void **state)
         .after = set_of(&new_value, NULL)};
     expect_batch(&change,
                  CHANGE("DELETE", ONE("PRIMARY")) CHANGE("DELETE", TWO("SECONDARY", WATCHED))
-                     CHANGE("CREATE", ONE("SECONDARY")) CHANGE("CREATE", TWO("PRIMARY", WATCHED))
-                         END);
+                     CHANGE("CREATE", PINNED) CHANGE("CREATE", TWO("SECONDARY", WATCHED)) END);
     static const char *const other = "203.0.113.1";
     change.after = set_of(&other, NULL);
     expect_batch(&change, NULL);
-    /* "A non-alias primary ResourceRecordSet must have an associated health check." */
     change.before = set_of(&old_value, "{\"sets\":\"" ONE("PRIMARY") TWO("SECONDARY", "") "\"}");
     change.after = set_of(&new_value, NULL);
-    expect_batch(&change, NULL);
+    expect_batch(&change, CHANGE("DELETE", ONE("PRIMARY")) CHANGE("DELETE", TWO("SECONDARY", ""))
+                              CHANGE("CREATE", PINNED) CHANGE("CREATE", TWO("SECONDARY", "")) END);
+    change.before = set_of(&new_value, "{\"sets\":\"" PINNED TWO("SECONDARY", "") "\"}");
+    change.after = set_of(&old_value, NULL);
+    expect_batch(&change, CHANGE("DELETE", PINNED) CHANGE("DELETE", TWO("SECONDARY", "")) CHANGE(
+                              "CREATE", ONE("PRIMARY")) CHANGE("CREATE", TWO("SECONDARY", "")) END);
 }
 
 static void a_switch_is_turned_where_the_values_are(void **state)
@@ -371,7 +377,7 @@ int main(void)
         cmocka_unit_test(what_is_no_answer_is_refused),
         cmocka_unit_test(names_are_compared_without_their_escapes),
         cmocka_unit_test(what_was_read_is_deleted_exactly),
-        cmocka_unit_test(a_failover_pair_changes_places),
+        cmocka_unit_test(a_failover_pair_is_pinned_and_released),
         cmocka_unit_test(a_switch_is_turned_where_the_values_are),
         cmocka_unit_test(an_alias_is_led_elsewhere_and_made_of_nothing_else),
         cmocka_unit_test(the_check_of_the_one_that_is_to_answer_is_found),

@@ -186,12 +186,12 @@ static void names_that_lead_users_astray_are_told(void **state)
     dns_agree(&teller, "api.example.org.", DNS_OF_RG1, 60);
     assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_OK);
     dns_answer(&teller, "api.example.org.", DNS_ROLE_AUTH, DNS_NS1, DNS_OF_RG2, 60);
-    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
-    assert_string_equal(why, "DNS api.example.org. MIXED");
+    assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_CRITICAL);
+    assert_string_equal(why, "DNS api.example.org. points to rg2, which accepts no writes");
     dns_tell_all(&teller);
     check_all(&world, "dns", STATUS_CRITICAL);
     assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_CRITICAL);
-    assert_string_equal(why, "DNS www.payments.eu.example.org. EMPTY");
+    assert_string_equal(why, "DNS api.example.org. points to rg2, which accepts no writes");
     strbuf_init(&out, alloc_heap());
     plain_state_print(world.model, &out);
     assert_non_null(strstr(out.text, " =  dns ws.example.org. A PRIMARY: points to rg1, 2 of 2 "

@@ -409,6 +409,38 @@ static void where_users_are_sent_has_a_line_a_name(void **state)
     world_destroy(&world);
 }
 
+static void the_dns_page_says_which_failover_record_answers(void **state)
+{
+    static struct world world;
+    static const char name[] = "api.example.org.";
+    const struct dns_teller teller = {put_in_world, &world};
+    struct event api = {
+        .type = EVT_DNS_ANSWER,
+        .u.dns_answer = {.name = name,
+                         .kind = "A",
+                         .role = DNS_ROLE_PROVIDER,
+                         .server = DNS_API,
+                         .values = DNS_OF_RG1,
+                         .ttl_s = 60,
+                         .rtt_ns = -1,
+                         .pair = {DNS_OF_RG1, DNS_OF_RG2, "the PRIMARY's health check is unhealthy",
+                                  DNS_PAIR_SECONDARY}}};
+
+    (void)state;
+    world_init(&world, 3);
+    world_start(&world);
+    world_run(&world, 60);
+    dns_configure(&teller, name);
+    dns_agree(&teller, name, DNS_OF_RG2, 60);
+    world_put(&world, api);
+    shoot(&world, "dns-failover", "", &sizes[1], LOOK_ASCII);
+    shoot(&world, "dns-failover-page", "d", &sizes[1], LOOK_ASCII);
+    dns_answer(&teller, name, DNS_ROLE_AUTH, DNS_NS1, DNS_OF_RG1, 60);
+    dns_answer(&teller, name, DNS_ROLE_AUTH, DNS_NS2, DNS_OF_RG1, 60);
+    shoot(&world, "dns-recovered-page", "d", &sizes[1], LOOK_ASCII);
+    world_destroy(&world);
+}
+
 /* A survey of rg2 alone, with a stream that a long remedy hangs on. */
 static void begin_facts(struct ready_facts *facts, struct world *world)
 {
@@ -514,6 +546,7 @@ int main(void)
         cmocka_unit_test(many_mirrors_fold_those_without_trouble),
         cmocka_unit_test(pages_and_popups_keep_the_three_lines),
         cmocka_unit_test(where_users_are_sent_has_a_line_a_name),
+        cmocka_unit_test(the_dns_page_says_which_failover_record_answers),
         cmocka_unit_test(the_check_page_says_what_to_do),
         cmocka_unit_test(a_stream_that_moved_beside_its_mirror_is_named),
     };
