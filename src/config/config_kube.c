@@ -14,6 +14,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/events_kube.h"
 
 #define ERROR(place, ...) config_problem_add(problems, CONFIG_ERROR, place, __VA_ARGS__)
 #define WARNING(place, ...) config_problem_add(problems, CONFIG_WARNING, place, __VA_ARGS__)
@@ -32,7 +33,24 @@ const struct config_kube_cluster *config_kube_cluster(const struct config *confi
             return &clusters[i];
         }
     }
-    return NULL;
+    const struct config_kube_cluster *hub = &config->kubernetes.argocd.hub;
+    return hub->context != NULL && text_equal(region, KUBE_HUB) ? hub : NULL;
+}
+
+const struct config_kube_cluster *config_kube_cluster_at(const struct config *config, size_t at)
+{
+    const struct config_list *list = &config->kubernetes.clusters;
+    const struct config_kube_cluster *hub = &config->kubernetes.argocd.hub;
+    return at < list->count ? (const struct config_kube_cluster *)list->rows + at
+           : at == list->count && hub->context != NULL ? hub
+                                                       : NULL;
+}
+
+void config_kube_nack_namespace(const struct config *config, char out[CONFIG_NAMESPACE_BYTES])
+{
+    text_copy(out, CONFIG_NAMESPACE_BYTES,
+              config->kubernetes.nack != NULL ? config->kubernetes.nack : "");
+    out[strcspn(out, "/")] = '\0';
 }
 
 const char *config_kube_kubeconfig(const struct config *config,
@@ -85,6 +103,10 @@ enum fs_status config_fill_kube(struct config *config)
     if (kube->ready_timeout_ns == 0) {
         kube->ready_timeout_ns = 5 * NS_PER_MINUTE;
     }
+    if (kube->autoscaler_hold_ns == 0) {
+        kube->autoscaler_hold_ns = 5 * NS_PER_MINUTE;
+    }
+    kube->argocd.hub.region = KUBE_HUB;
     if (kube->velero.objective_ns == 0) {
         kube->velero.objective_ns = 25 * 60 * NS_PER_MINUTE;
     }
@@ -164,6 +186,31 @@ static void check_replicas(const struct config *config, struct config_problems *
     }
 }
 
+static void check_argocd(const struct config *config, struct config_problems *problems)
+{
+    const struct config_argocd *argocd = &config->kubernetes.argocd;
+    const struct config_argocd_destination *rows = argocd->destinations.rows;
+    if (argocd->hub.context == NULL &&
+        (argocd->hub.operate_context != NULL || argocd->hub.kubeconfig != NULL)) {
+        ERROR(argocd->place, "kubernetes.argocd: operate_context and kubeconfig need \"context\"; "
+                             "leave all three out if Argo CD runs in a region's cluster");
+    }
+    if (argocd->hub.context != NULL && has_region(config, KUBE_HUB)) {
+        ERROR(config->kubernetes.place, "kubernetes: a region cannot be named " KUBE_HUB
+                                        ", which stands for Argo CD's cluster");
+    }
+    for (size_t i = 0; i < argocd->destinations.count; i++) {
+        if (rows[i].region != NULL && !has_region(config, rows[i].region)) {
+            ERROR(rows[i].place, "kubernetes.argocd.destinations: no region is named \"%s\"",
+                  config_shown(config, rows[i].region));
+        }
+        if (rows[i].cluster != NULL && strchr(rows[i].cluster, ' ') != NULL) {
+            ERROR(rows[i].place, "kubernetes.argocd.destinations: a cluster's name or URL cannot "
+                                 "contain a blank");
+        }
+    }
+}
+
 static void check_unique(const struct config *config, const struct config_list *list,
                          const char *key, struct config_place place,
                          struct config_problems *problems)
@@ -195,6 +242,7 @@ void config_check_kube(const struct config *config, struct config_problems *prob
         }
     }
     check_replicas(config, problems);
+    check_argocd(config, problems);
     check_unique(config, &kube->namespaces, "namespaces", kube->namespaces_place, problems);
     check_unique(config, &kube->steps, "steps", kube->steps_place, problems);
     check_unique(config, &kube->argocd.applications, "argocd.applications", kube->argocd.place,

@@ -13,6 +13,14 @@ bool config_kube_is_used(const struct config *config);
 const struct config_kube_cluster *config_kube_cluster(const struct config *config,
                                                       const char *region);
 
+#define CONFIG_NAMESPACE_BYTES 64
+
+/* The namespace of `kubernetes.nack`; "" if that is not set. */
+void config_kube_nack_namespace(const struct config *config, char out[CONFIG_NAMESPACE_BYTES]);
+
+/* The regions' clusters, then Argo CD's own, whose region is KUBE_HUB; NULL after the last. */
+const struct config_kube_cluster *config_kube_cluster_at(const struct config *config, size_t at);
+
 /* The cluster's `kubeconfig`, else the section's, as it is written; NULL if neither is given. */
 const char *config_kube_kubeconfig(const struct config *config,
                                    const struct config_kube_cluster *cluster);

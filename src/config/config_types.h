@@ -262,10 +262,18 @@ struct config_velero {
     int64_t objective_ns; /* greatest age of the last good backup */
 };
 
+struct config_argocd_destination {
+    struct config_place place;
+    const char *cluster; /* its name or URL in Argo CD */
+    const char *region;
+};
+
 struct config_argocd {
     struct config_place place; /* line 0: not given, and the defaults apply */
     const char *namespace;
     struct config_list applications; /* const char *; empty: all of them */
+    struct config_list destinations; /* struct config_argocd_destination */
+    struct config_kube_cluster hub;  /* Argo CD's own cluster; its context is NULL if it has none */
 };
 
 /* Used only if it has clusters; then every default is filled in. config_kube.h has look-ups. */
@@ -277,7 +285,8 @@ struct config_kubernetes {
     struct config_list replicas;   /* struct config_kube_replicas */
     struct config_list steps;      /* const char * */
     struct config_place clusters_place, namespaces_place, steps_place;
-    int64_t interval_ns, timeout_ns, ready_timeout_ns;
+    int64_t interval_ns, timeout_ns, ready_timeout_ns, autoscaler_hold_ns;
+    const char *nack; /* NAMESPACE/NAME of its Deployment; NULL none */
     struct config_velero velero;
     struct config_argocd argocd;
 };

@@ -32,7 +32,8 @@ struct session_cluster {
 
 struct session_kube {
     size_t count;
-    struct session_cluster clusters[];
+    char nack_namespace[CONFIG_NAMESPACE_BYTES];
+    struct session_cluster clusters[]; /* the regions', then Argo CD's own */
 };
 
 static void post(const struct feed_env *env, const struct event *event)
@@ -51,11 +52,22 @@ static const char *join_words(struct strbuf *out, const struct config_list *list
     return list->count > 0 ? out->text : NULL;
 }
 
+static const char *join_destinations(struct strbuf *out, const struct config_list *list)
+{
+    const struct config_argocd_destination *rows = list->rows;
+    for (size_t i = 0; i < list->count; i++) {
+        strbuf_printf(out, "%s%s=%s", i > 0 ? " " : "", rows[i].region, rows[i].cluster);
+    }
+    return list->count > 0 ? out->text : NULL;
+}
+
 static void post_settings(const struct feed_env *env)
 {
     const struct config_kubernetes *config = &env->config->kubernetes;
     struct strbuf namespaces;
     struct strbuf applications;
+    struct strbuf destinations;
+    strbuf_init(&destinations, alloc_heap());
     strbuf_init(&namespaces, alloc_heap());
     strbuf_init(&applications, alloc_heap());
     struct event event = {
@@ -71,7 +83,13 @@ static void post_settings(const struct feed_env *env)
                               join_words(&applications, &config->argocd.applications)}};
     event.u.kube_config.failover_restores = config_kube_has_step(env->config, "restore");
     event.u.kube_config.failover_scales = config_kube_has_step(env->config, "scale");
+    event.u.kube_config.failover_freezes = config_kube_has_step(env->config, "freeze");
+    event.u.kube_config.has_hub = config->argocd.hub.context != NULL;
+    event.u.kube_config.argocd_destinations =
+        join_destinations(&destinations, &config->argocd.destinations);
+    event.u.kube_config.nack = config->nack;
     post(env, &event);
+    strbuf_destroy(&destinations);
     strbuf_destroy(&namespaces);
     strbuf_destroy(&applications);
 }
@@ -98,6 +116,50 @@ static void post_configuration(const struct feed_env *env)
     }
 }
 
+/* The model has clusters only for regions. So the first one gets the objects of Argo CD's own cluster, and
+ * each one gets its lists. */
+static void post_from_hub(void *context, const struct event *from)
+{
+    const struct session_cluster *hub = context;
+    struct event event = *from;
+    if (event.type == EVT_KUBE_LIST) {
+        for (const struct session_cluster *each = hub->all->clusters; each < hub; each++) {
+            event.u.kube_list.region = each->region;
+            post(hub->env, &event);
+        }
+    } else if (event.type != EVT_KUBE_API) {
+        event.u.kube_gone.ref.region = hub->all->clusters[0].region;
+        post(hub->env, &event);
+    }
+}
+
+static bool is_hub(const struct session_cluster *cluster)
+{
+    return (size_t)(cluster - cluster->all->clusters) ==
+           cluster->env->config->kubernetes.clusters.count;
+}
+
+static struct kube_feed_options options_of(struct session_cluster *cluster)
+{
+    const struct config_kubernetes *config = &cluster->env->config->kubernetes;
+    return (struct kube_feed_options){
+        .loop = cluster->env->loop,
+        .sink = is_hub(cluster) ? (struct event_sink){.put = post_from_hub, .context = cluster}
+                                : cluster->env->sink,
+        .client = cluster->client,
+        .region = cluster->region,
+        .namespaces = config->namespaces.rows,
+        .namespace_count = config->namespaces.count,
+        .velero_namespace = config->velero.namespace,
+        .argocd_namespace = config->argocd.namespace,
+        .nack_namespace = config->nack != NULL ? cluster->all->nack_namespace : NULL,
+        .part = is_hub(cluster)                      ? KUBE_FEED_ARGOCD
+                : config->argocd.hub.context != NULL ? KUBE_FEED_WITHOUT_ARGOCD
+                                                     : KUBE_FEED_ALL,
+        .interval_ns = config->interval_ns,
+        .timeout_ns = config->timeout_ns};
+}
+
 static void report_failure(struct session_cluster *cluster)
 {
     char detail[ERR_TEXT_BYTES];
@@ -105,7 +167,8 @@ static void report_failure(struct session_cluster *cluster)
     kube_close(cluster->client);
     cluster->client = NULL;
     cluster->retry_mono_ns = clock_mono_ns() + cluster->env->config->kubernetes.interval_ns;
-    kube_feed_report_error(cluster->env->sink, cluster->region, detail);
+    const struct kube_feed_options options = options_of(cluster);
+    kube_feed_report_error(&options, detail);
 }
 
 /* On the worker's thread. */
@@ -130,7 +193,7 @@ static void compare_servers(struct session_cluster *cluster)
 {
     for (size_t i = 0; i < cluster->all->count; i++) {
         struct session_cluster *other = &cluster->all->clusters[i];
-        if (other != cluster && other->feed != NULL &&
+        if (other != cluster && other->feed != NULL && !is_hub(other) &&
             strcasecmp(kube_server(other->client), kube_server(cluster->client)) == 0) {
             report_same_server(cluster, other);
             report_same_server(other, cluster);
@@ -141,23 +204,18 @@ static void compare_servers(struct session_cluster *cluster)
 static void start_feed(void *context)
 {
     struct session_cluster *cluster = context;
-    const struct config_kubernetes *config = &cluster->env->config->kubernetes;
     worker_join(cluster->worker);
     cluster->worker = NULL;
-    struct kube_feed_options options = {.loop = cluster->env->loop,
-                                        .sink = cluster->env->sink,
-                                        .client = cluster->client,
-                                        .region = cluster->region,
-                                        .namespaces = config->namespaces.rows,
-                                        .namespace_count = config->namespaces.count,
-                                        .velero_namespace = config->velero.namespace,
-                                        .argocd_namespace = config->argocd.namespace,
-                                        .interval_ns = config->interval_ns,
-                                        .timeout_ns = config->timeout_ns};
+    const struct kube_feed_options options = options_of(cluster);
     if (cluster->client == NULL ||
         kube_feed_open(&cluster->feed, &options, &cluster->err) != ST_OK) {
         report_failure(cluster);
-    } else {
+    } else if (!is_hub(cluster)) {
+        post(cluster->env,
+             &(struct event){.type = EVT_KUBE_CLUSTER,
+                             .u.kube_cluster = {.region = cluster->region,
+                                                .context = kube_context(cluster->client),
+                                                .server = kube_server(cluster->client)}});
         compare_servers(cluster);
     }
 }
@@ -185,15 +243,16 @@ static enum fs_status open_kube(const struct feed_env *env, void **out, struct e
     if (!config_kube_is_used(env->config)) {
         return ST_OK;
     }
-    const struct config_list *list = &env->config->kubernetes.clusters;
-    const struct config_kube_cluster *clusters = list->rows;
-    struct session_kube *kube = calloc(1, sizeof(*kube) + list->count * sizeof(kube->clusters[0]));
+    size_t most = env->config->kubernetes.clusters.count + 1;
+    const struct config_kube_cluster *row = NULL;
+    struct session_kube *kube = calloc(1, sizeof(*kube) + most * sizeof(kube->clusters[0]));
     if (kube == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    for (; kube->count < list->count; kube->count++) {
-        kube->clusters[kube->count] = (struct session_cluster){
-            .env = env, .all = kube, .region = clusters[kube->count].region};
+    config_kube_nack_namespace(env->config, kube->nack_namespace);
+    for (; (row = config_kube_cluster_at(env->config, kube->count)) != NULL; kube->count++) {
+        kube->clusters[kube->count] =
+            (struct session_cluster){.env = env, .all = kube, .region = row->region};
     }
     post_configuration(env);
     tick_kube(kube, env);

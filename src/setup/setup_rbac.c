@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "config/config_kube.h"
 #include "config/config_schema.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
@@ -32,7 +33,8 @@ enum scope {
     CLUSTER,
     WORKLOADS,
     VELERO,
-    ARGOCD
+    ARGOCD,
+    NACK
 };
 
 struct rule {
@@ -46,26 +48,42 @@ static const struct rule rules[] = {
     {VIEW, CLUSTER, "", "nodes", WATCH},
     {VIEW, CLUSTER, "external-secrets.io", "clustersecretstores", WATCH},
     {VIEW, CLUSTER, "networking.istio.io", "gateways", WATCH},
-    {VIEW, CLUSTER, "jetstream.nats.io", "streams", WATCH},
+    {VIEW, CLUSTER, "jetstream.nats.io", "streams, consumers, keyvalues, objectstores", WATCH},
+    {VIEW, CLUSTER, "gateway.networking.k8s.io", "gateways", WATCH},
+    {VIEW, CLUSTER, "kustomize.toolkit.fluxcd.io", "kustomizations", WATCH},
+    {VIEW, CLUSTER, "helm.toolkit.fluxcd.io", "helmreleases", WATCH},
     {VIEW, CLUSTER, "externaldns.k8s.io", "dnsendpoints", WATCH},
     {VIEW, WORKLOADS, "apps", "deployments, statefulsets", WATCH},
+    {VIEW, WORKLOADS, "argoproj.io", "rollouts", WATCH},
+    {VIEW, WORKLOADS, "autoscaling", "horizontalpodautoscalers", WATCH},
+    {VIEW, WORKLOADS, "keda.sh", "scaledobjects", WATCH},
     {VIEW, WORKLOADS, "external-secrets.io", "externalsecrets, secretstores", WATCH},
     {VIEW, VELERO, "velero.io", "backups, backupstoragelocations, restores, schedules", WATCH},
-    {VIEW, ARGOCD, "argoproj.io", "applications", WATCH},
+    {VIEW, ARGOCD, "argoproj.io", "applications, applicationsets", WATCH},
+    {VIEW, NACK, "apps", "deployments", WATCH},
+    {OPERATOR, CLUSTER, "kustomize.toolkit.fluxcd.io", "kustomizations", "get, patch"},
+    {OPERATOR, CLUSTER, "helm.toolkit.fluxcd.io", "helmreleases", "get, patch"},
     {OPERATOR, WORKLOADS, "apps", "deployments, statefulsets", "get"},
     {OPERATOR, WORKLOADS, "apps", "deployments/scale, statefulsets/scale", "patch"},
+    {OPERATOR, WORKLOADS, "argoproj.io", "rollouts", "get"},
+    {OPERATOR, WORKLOADS, "argoproj.io", "rollouts/scale", "patch"},
+    {OPERATOR, WORKLOADS, "autoscaling", "horizontalpodautoscalers", "get, patch"},
+    {OPERATOR, WORKLOADS, "keda.sh", "scaledobjects", "get, patch"},
     {OPERATOR, WORKLOADS, "", "pods", "list"}, /* to report why a pod is not Ready */
     {OPERATOR, WORKLOADS, "external-secrets.io", "externalsecrets", "get, patch"},
     {OPERATOR, VELERO, "velero.io", "backupstoragelocations", "get, patch"},
     {OPERATOR, VELERO, "velero.io", "restores", "get, create"},
     {OPERATOR, ARGOCD, "argoproj.io", "applications", "get, patch"},
+    {OPERATOR, ARGOCD, "argoproj.io", "applicationsets", "get, patch"},
+    {OPERATOR, NACK, "apps", "deployments", "get, patch"},
 };
 
 struct writer {
     struct strbuf *out;
     const struct config_kubernetes *kube;
     enum identity identity;
-    struct strbuf subjects; /* the entries of a binding */
+    char nack_namespace[CONFIG_NAMESPACE_BYTES]; /* "" none */
+    struct strbuf subjects;                      /* the entries of a binding */
 };
 
 static bool is_listed(const struct config_list *list, const char *text)
@@ -92,7 +110,11 @@ static void put_rule(const struct writer *writer, const struct rule *rule, struc
     const struct config_list *names = &writer->kube->argocd.applications;
     strbuf_printf(out, "  - apiGroups: [\"%s\"]\n    resources: [%s]\n    verbs: [%s]\n",
                   rule->group, rule->resources, rule->verbs);
-    if (rule->identity == OPERATOR && rule->scope == ARGOCD && names->count > 0) {
+    if (rule->identity == OPERATOR && rule->scope == NACK) {
+        strbuf_printf(out, "    resourceNames: [\"%s\"]\n", strchr(writer->kube->nack, '/') + 1);
+    }
+    if (rule->identity == OPERATOR && text_equal(rule->resources, "applications") &&
+        names->count > 0) {
         for (size_t i = 0; i < names->count; i++) {
             strbuf_put(out, i == 0 ? "    resourceNames: [" : ", ");
             strbuf_put_json(out, ((const char *const *)names->rows)[i]);
@@ -119,8 +141,9 @@ static void put_role(const struct writer *writer, const char *namespace)
     struct strbuf lines;
     strbuf_init(&lines, alloc_heap());
     for (const struct rule *rule = rules; rule < rules + ARRAY_COUNT(rules); rule++) {
-        bool belongs = rule->scope == WORKLOADS
-                           ? is_listed(&writer->kube->namespaces, namespace)
+        bool belongs = rule->scope == WORKLOADS ? is_listed(&writer->kube->namespaces, namespace)
+                       : rule->scope == NACK
+                           ? text_equal(writer->nack_namespace, namespace)
                            : text_equal(namespace_of(writer->kube, rule->scope), namespace);
         if (rule->identity == writer->identity && belongs) {
             put_rule(writer, rule, &lines);
@@ -161,6 +184,11 @@ static void put_roles(const struct writer *writer)
     if (argocd != NULL && !is_listed(namespaces, argocd) && !text_equal(argocd, velero)) {
         put_role(writer, argocd);
     }
+    const char *nack = writer->nack_namespace;
+    if (nack[0] != '\0' && !is_listed(namespaces, nack) && !text_equal(nack, velero) &&
+        !text_equal(nack, argocd)) {
+        put_role(writer, nack);
+    }
 }
 
 static bool put_subject(struct strbuf *out, const char *text)
@@ -192,6 +220,7 @@ static enum fs_status put_identity(struct strbuf *out, const struct config *conf
 {
     struct writer writer = {.out = out, .kube = &config->kubernetes, .identity = identity};
     enum fs_status status = ST_OK;
+    config_kube_nack_namespace(config, writer.nack_namespace);
     strbuf_init(&writer.subjects, alloc_heap());
     for (size_t i = 0; i < subjects->count; i++) {
         if (!put_subject(&writer.subjects, subjects->rows[i])) {

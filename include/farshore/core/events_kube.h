@@ -20,7 +20,12 @@
 
 #include "farshore/core/names.h"
 
+#define KUBE_VERSION_BYTES 128  /* a resourceVersion */
 #define KUBE_OBJECTS_MOST 50000 /* of one event type in one cluster */
+
+/* Stands for a region's name where Argo CD has a cluster of its own. The model keeps that cluster's
+ * Applications with the first region's objects. */
+#define KUBE_HUB "argocd"
 
 /* Recordings store the names of these three enumerations: only append to them. */
 enum kube_kind {
@@ -38,6 +43,17 @@ enum kube_kind {
     KUBE_RESTORE,              /* EVT_KUBE_RESTORE */
     KUBE_SECRET_STORE,         /* EVT_KUBE_SECRET_STORE */
     KUBE_CLUSTER_SECRET_STORE, /* EVT_KUBE_SECRET_STORE */
+    KUBE_ROLLOUT,              /* EVT_KUBE_WORKLOAD: Argo Rollouts' */
+    KUBE_APPLICATION_SET,      /* EVT_KUBE_APP */
+    KUBE_KUSTOMIZATION,        /* EVT_KUBE_APP: Flux's */
+    KUBE_HELM_RELEASE,         /* EVT_KUBE_APP: Flux's */
+    KUBE_HPA,                  /* EVT_KUBE_MANAGED */
+    KUBE_SCALED_OBJECT,        /* EVT_KUBE_MANAGED: KEDA's */
+    KUBE_NACK_CONSUMER,        /* EVT_KUBE_MANAGED */
+    KUBE_NACK_KEY_VALUE,       /* EVT_KUBE_MANAGED */
+    KUBE_NACK_OBJECT_STORE,    /* EVT_KUBE_MANAGED */
+    KUBE_NACK_DEPLOYMENT,      /* EVT_KUBE_MANAGED: a Deployment in NACK's namespace */
+    KUBE_API_GATEWAY,          /* EVT_KUBE_GATEWAY: the Gateway API's */
     KUBE_KINDS,
 };
 
@@ -73,11 +89,16 @@ struct evt_kube_config {
     const char *argocd_namespace;
     const char *argocd_applications;         /* only these count; NULL: all do */
     bool failover_restores, failover_scales; /* `steps` has restore; has scale */
+    bool failover_freezes;
+    bool has_hub;                    /* `argocd.context` is set */
+    const char *argocd_destinations; /* each is "REGION=NAME" or "REGION=URL" */
+    const char *nack;                /* NAMESPACE/NAME of NACK's Deployment; NULL none */
 };
 
 struct evt_kube_cluster {
     const char *region;
     const char *context; /* the read-only kubeconfig context */
+    const char *server;  /* its URL; NULL until the kubeconfig has been read */
 };
 
 /* An entry of `kubernetes.replicas`. */
@@ -123,13 +144,21 @@ struct evt_kube_node {
     const char *reason; /* of a Ready condition that is not True; NULL */
 };
 
-/* A Deployment or StatefulSet. */
+/*
+ * A `deployer` or `owner` names the GitOps object that declares an object: "Application/NAME",
+ * "ApplicationSet/NAME", "Kustomization/NAMESPACE/NAME" or "HelmRelease/NAMESPACE/NAME".
+ */
+
+/* A Deployment, StatefulSet or Rollout. */
 struct evt_kube_workload {
     struct kube_ref ref;
     int64_t replicas;        /* spec.replicas */
     int64_t ready;           /* status.readyReplicas */
     const char *images;      /* of its containers, in their order, joined by blanks */
-    const char *application; /* the Argo CD Application that tracks it; NULL none */
+    const char *application; /* the Application that may track it: Helm sets the same label */
+    const char *deployer;    /* NULL unless a mark of Argo CD or Flux proves it */
+    const char *controller;  /* an operator that owns it or its replicas; NULL none */
+    bool omits_replicas;     /* the manifest that was last applied has no replicas */
     const char *problem;     /* "ProgressDeadlineExceeded"; NULL none */
     bool is_inherited;       /* only in a handover: another process saw it */
 };
@@ -141,6 +170,8 @@ struct evt_kube_backup {
     const char *location; /* spec.storageLocation */
     int64_t started_at_ns, completed_at_ns, expires_at_ns;
     int64_t errors;
+    const char *included, *excluded; /* patterns of namespaces; NULL includes all, excludes none */
+    bool is_filtered;                /* by labels or by resource types */
 };
 
 /* A BackupStorageLocation. */
@@ -152,7 +183,7 @@ struct evt_kube_location {
     const char *message; /* NULL none */
 };
 
-/* An Argo CD Application. */
+/* An Argo CD Application or ApplicationSet, or a Flux Kustomization or HelmRelease. */
 struct evt_kube_app {
     struct kube_ref ref;
     const char *sync;             /* "Synced", "OutOfSync", "Unknown"; NULL none yet */
@@ -161,9 +192,13 @@ struct evt_kube_app {
     const char *operation;        /* status.operationState.phase; NULL none */
     const char *target_namespace; /* spec.destination.namespace; NULL none */
     const char *owner;            /* "ApplicationSet/shop", which would undo a change; NULL none */
-    bool is_automated, self_heals, prunes; /* spec.syncPolicy.automated */
-    bool ignores_replicas;                 /* spec.ignoreDifferences covers /spec/replicas */
-    bool is_paused; /* it has the annotation in which `freeze` saves the sync policy */
+    const char *destination;      /* the cluster's name or URL; NULL: the one that it is in */
+    /* An ApplicationSet is automated while it would restore its Applications' sync policy. */
+    bool is_automated, self_heals, prunes;
+    bool ignores_replicas; /* a sync leaves the replicas of `ignored` alone */
+    const char *ignored;   /* patterns of KIND/NAMESPACE/NAME; NULL: all workloads */
+    bool rewrites;         /* it syncs by replacing, or by server-side apply */
+    bool is_paused;        /* it has the annotation in which `freeze` saves the sync policy */
 };
 
 /* An ExternalSecret. The Secret that it writes is never read. */
@@ -182,11 +217,15 @@ struct evt_kube_gateway {
     const char *ports; /* "443/HTTPS", joined by blanks */
 };
 
-/* An object from which a controller keeps a stream or DNS records as they are declared. */
+/* An object from which a controller keeps a stream, DNS records or replicas as they are declared. */
 struct evt_kube_managed {
     struct kube_ref ref;
-    const char *targets; /* the stream's name, or DNS names joined by blanks */
-    bool is_passive;     /* NACK's spec.preventUpdate: the controller does not undo changes */
+    const char *targets; /* the stream's name, DNS names joined by blanks, or "Deployment/api" */
+    bool is_passive;     /* an HPA that KEDA owns; NACK's spec.preventUpdate, which still creates */
+    const char *deployer; /* NULL none */
+    int64_t least, most;  /* an autoscaler's limits; a Deployment's replicas */
+    bool is_pinned;       /* KEDA is paused, at `most` replicas */
+    bool is_paused;       /* it has the annotation in which farshore saves its settings */
 };
 
 struct evt_kube_schedule {

@@ -52,6 +52,7 @@ struct plan_kube_settings {
     int64_t ready_timeout_ns;
     const char *operable[PLAN_CLUSTERS_MOST]; /* regions whose cluster has an operate_context */
     size_t operable_count;
+    int64_t autoscaler_hold_ns;
 };
 
 struct plan_request {

@@ -8,19 +8,24 @@
  *
  *   kind            object                 goal
  *   KUBE_FREEZE     Application            spec.syncPolicy.automated is absent or disabled
- *   KUBE_UNFREEZE   Application            the annotation KUBE_PAUSED_POLICY is absent
+ *                   ApplicationSet         it leaves its Applications' sync policy and annotations alone
+ *                   Flux object            spec.suspend is true
+ *                   NACK's Deployment      it has no replicas
+ *   KUBE_UNFREEZE   any that was changed   the annotation KUBE_PAUSED_POLICY is absent
  *   KUBE_READ_ONLY  BackupStorageLocation  spec.accessMode is ReadOnly
  *   KUBE_RESTORE    Restore                it exists, is of `backup`, and its phase is Completed
  *   KUBE_SYNC       Application            the sync that this run started has succeeded; never sent while
  *                                          another operation runs
  *   KUBE_REFRESH    ExternalSecret         it was refreshed after this run's request, and is Ready
- *   KUBE_SCALE      Deployment or          spec.replicas is at least `replicas`: nothing is scaled down
- *   KUBE_READY        StatefulSet          the controller has seen the spec, and `replicas` pods are Ready;
+ *   KUBE_HOLD       HPA or ScaledObject    its minimum is at least `replicas`
+ *   KUBE_SCALE      workload               spec.replicas is at least `replicas`: nothing is scaled down
+ *   KUBE_READY      workload               the controller has seen the spec, and `replicas` pods are Ready;
  *                                          it only reads
+ *   KUBE_VERIFY     workload               spec.replicas stays at least `replicas` for a moment; it only reads
  *
  * Order in a plan: the rescue, all KUBE_FREEZE, the streams, then KUBE_READ_ONLY to KUBE_READY in the order
- * above, DNS, and last all KUBE_UNFREEZE. KUBE_READ_ONLY to KUBE_READY wait for the freezes but not for the
- * streams. Adjacent steps of one kind do not depend on each other.
+ * above, DNS, all KUBE_UNFREEZE, and last KUBE_VERIFY. KUBE_READ_ONLY to KUBE_READY wait for the freezes but not
+ * for the streams. Adjacent steps of one kind and wave do not depend on each other.
  */
 #ifndef FARSHORE_CORE_PLAN_KUBE_H
 #define FARSHORE_CORE_PLAN_KUBE_H
@@ -29,12 +34,14 @@
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
+#include "farshore/core/events_kube.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/plan_step.h"
 
 #define KUBE_STEP_PREFIX "kube-"
 
-/* Annotations of a paused Application: its former spec.syncPolicy.automated as JSON, and the verb that paused it. */
+/* Annotations of a paused object: the merge patch that puts its spec back (of an Application, its former
+ * spec.syncPolicy.automated), and the verb that paused it. */
 #define KUBE_PAUSED_POLICY "farshore/paused-automation"
 #define KUBE_PAUSED_BY "farshore/paused-by"
 /* The annotation that makes External Secrets refresh, and the name of the entry in a sync's `info`. */
@@ -44,7 +51,25 @@
 /* A named value of every step: kubernetes.ready_timeout in milliseconds. */
 #define KUBE_STEP_TIMEOUT "timeout_ms"
 
+/* A named value of KUBE_HOLD in a move that sends the users over: kubernetes.autoscaler_hold in milliseconds. */
+#define KUBE_STEP_HOLD "hold_ms"
+
 #define KUBE_STEP_NAME_BYTES 256
+#define KUBE_DEPLOYER_BYTES 512
+#define KEDA_DEFAULT_MOST 100 /* a ScaledObject's maxReplicaCount */
+
+/* Where a kind that steps act on is in the API. */
+struct kube_api {
+    const char *api, *resource;
+    const char *word; /* in a step's id; "" for the usual kind of its steps */
+};
+
+/* Its members are NULL if no step acts on the kind. */
+struct kube_api kube_api_of(enum kube_kind kind);
+
+/* Turn a `deployer` (events_kube.h) into a reference without a region, whose texts are in `room`. */
+bool kube_parse_deployer(const char *deployer, const char *argocd_namespace,
+                         char room[KUBE_DEPLOYER_BYTES], struct kube_ref *out);
 
 /* A step's body, decoded. */
 struct kube_step {
@@ -53,16 +78,22 @@ struct kube_step {
     char resource[32]; /* "deployments" */
     char namespace[64];
     char name[KUBE_STEP_NAME_BYTES];
-    int64_t replicas;                  /* KUBE_SCALE and KUBE_READY */
+    int64_t replicas;                  /* KUBE_HOLD to KUBE_VERIFY */
     char backup[KUBE_STEP_NAME_BYTES]; /* KUBE_RESTORE */
     struct json_span namespaces;       /* KUBE_RESTORE: array inside the body; empty span for all */
-    char verb[16];                     /* KUBE_FREEZE: the value of KUBE_PAUSED_BY */
-    bool is_optional;   /* in the former primary, so a failure does not block the DNS flip */
+    char verb[16];                     /* KUBE_FREEZE, KUBE_HOLD: the value of KUBE_PAUSED_BY */
+    char serves[KUBE_STEP_NAME_BYTES]; /* the region whose unfreeze resumes it; "": the step's */
+    char deployer[KUBE_DEPLOYER_BYTES]; /* KUBE_READY: it could not be paused; "" none */
+    int64_t wave;       /* KUBE_FREEZE: an owner is paused in an earlier wave than what it owns */
+    bool is_optional;   /* a failure does not block the DNS flip */
     int64_t timeout_ns; /* to reach the goal after the request is accepted */
 };
 
 /* Decode a step. False: its body is malformed, or a name in it could not be part of a URL. */
 bool kube_step_read(const struct plan_step *step, struct kube_step *out);
+
+/* Is the step's object of this kind? */
+bool kube_step_is_of(const struct kube_step *step, enum kube_kind kind);
 
 /* Append the path of the step's object, for a GET. */
 void kube_step_put_path(const struct kube_step *step, struct strbuf *out);
@@ -70,9 +101,11 @@ void kube_step_put_path(const struct kube_step *step, struct strbuf *out);
 /* Values known only at run time that a request needs. */
 struct kube_step_input {
     const char *resource_version; /* of the object as it was just read; NULL: no precondition */
-    /* KUBE_FREEZE: spec.syncPolicy.automated. KUBE_UNFREEZE: what KUBE_PAUSED_POLICY holds; NULL only removes the
-     * annotations, for an Application whose automation is on again. Both are JSON objects. */
+    /* JSON. KUBE_FREEZE, KUBE_HOLD: what to save in KUBE_PAUSED_POLICY. KUBE_UNFREEZE: what that holds; NULL only
+     * removes the annotations, for an object that was resumed by hand. KUBE_SYNC: the syncOptions; NULL none. */
     const char *policy;
+    const char
+        *spec; /* KUBE_FREEZE, KUBE_HOLD: from kube_put_pause(); NULL: as for an empty object */
     const char *token; /* KUBE_SYNC, KUBE_REFRESH: a value unique to the run, such as its id */
     const char *user;  /* KUBE_SYNC: the initiator that Argo CD shows; NULL for "farshore" */
 };
@@ -84,6 +117,16 @@ struct kube_step_input {
  */
 const char *kube_step_put_request(const struct kube_step *step, const struct kube_step_input *input,
                                   struct strbuf *path, struct strbuf *body);
+
+/*
+ * For KUBE_FREEZE and KUBE_HOLD: append the merge patch of the object's spec that reaches the goal, and what
+ * KUBE_PAUSED_POLICY is to hold. Returns false if the spec needs no change.
+ */
+bool kube_put_pause(const struct kube_step *step, struct json_span spec, struct strbuf *patch,
+                    struct strbuf *saved);
+
+/* Does an ApplicationSet with this spec leave a paused Application as it is? */
+bool kube_set_allows_pause(struct json_span spec);
 
 /* Is the text a name that Kubernetes could have given an object or a namespace? */
 bool kube_step_is_name(const char *text);

@@ -36,6 +36,11 @@ enum kube_issue {
     KUBE_ISSUE_SELF_HEAL,
     KUBE_ISSUE_SHRINKS,
     KUBE_ISSUE_OWNED,
+    KUBE_ISSUE_OUT_OF_REACH,
+    KUBE_ISSUE_UNKNOWN_CONTROLLER,
+    KUBE_ISSUE_AUTOSCALER,
+    KUBE_ISSUE_PARTIAL_BACKUP,
+    KUBE_ISSUE_SECRET_NOT_READY,
     KUBE_ISSUES,
 };
 
@@ -56,7 +61,8 @@ struct kube_plan {
     const char *operands;        /* the requested objects, shell-quoted; "" for all */
     unsigned steps;              /* the requested KUBE_DO_* flags */
     struct kube_side target;     /* the region that traffic moves to */
-    struct kube_side former;     /* the region that traffic leaves; set only in a move */
+    struct kube_side former;     /* the region that traffic leaves, or the other region */
+    struct kube_side hub;        /* Argo CD's own cluster */
     struct kube_action *actions; /* in the order of their steps */
     struct kube_note *notes;
     uint32_t action_count, action_capacity, note_count, note_capacity;
@@ -65,13 +71,17 @@ struct kube_plan {
     int64_t backup_age_ns; /* since it started; -1 if unknown */
     bool was_restored;     /* an earlier run's Restore of it exists, and has not failed */
     bool is_unfinished;    /* a workload or a secret of the target is not ready */
-    const char *paused; /* target Applications that were already paused and stay paused, or NULL */
+    const char
+        *paused; /* what deploys to the target, was already paused and stays paused, or NULL */
 };
 
 /* Count the actions of this kind that are not left out. */
 uint32_t kube_plan_count(const struct plan *plan, enum plan_kind kind);
 
-/* Append the Applications that these steps leave paused, and how to resume them. False if none. */
+/* Does the plan stop NACK in this region before it changes a stream? */
+bool kube_plan_stops_nack(const struct plan *plan, const char *region);
+
+/* Append the objects that these steps leave paused, and how to resume them. False if none. */
 bool kube_put_left_paused(const struct plan_step *steps, size_t count, struct strbuf *out);
 
 /* True if planning should keep waiting for a cluster's first report. The wait is short for an
@@ -90,7 +100,6 @@ struct kube_probe {
     enum tri is_allowed;          /* TRI_NO also if the operator's context cannot be used at all */
     enum tri is_accepted;
     char text[KUBE_PROBE_TEXT_BYTES]; /* why is_allowed or is_accepted is not TRI_YES */
-    bool self_heals;                  /* KUBE_UNFREEZE: the saved policy has selfHeal */
     bool was_paused_by_move;  /* KUBE_UNFREEZE: paused by a failover, switchover or failback */
     bool is_wrong_cluster;    /* is_allowed is TRI_NO because the context reaches another cluster */
     bool was_restored;        /* KUBE_RESTORE: as in struct kube_plan */

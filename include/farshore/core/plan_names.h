@@ -81,6 +81,8 @@
     STEP_KIND(DO_KUBE_REFRESH, kube_refresh, "KUBE_REFRESH")                                       \
     STEP_KIND(DO_KUBE_SCALE, kube_scale, "KUBE_SCALE")                                             \
     STEP_KIND(DO_KUBE_READY, kube_ready, "KUBE_READY")                                             \
+    STEP_KIND(DO_KUBE_HOLD, kube_hold, "KUBE_HOLD")                                                \
+    STEP_KIND(DO_KUBE_VERIFY, kube_verify, "KUBE_VERIFY")                                          \
     STEP_KIND(DO_COMMAND, command, "COMMAND")                                                      \
     STEP_KIND(DO_HTTP, http, "HTTP")                                                               \
     STEP_KIND(DO_APPROVAL, approval, "APPROVAL")                                                   \

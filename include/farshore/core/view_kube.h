@@ -34,6 +34,11 @@ struct kube_pair {
 /* The present roles. A plan may pass any other pair to the functions below. */
 struct kube_pair view_kube_roles(const struct model *model);
 
+const char *view_kube_region_name(const struct model *model, size_t region);
+
+/* Is it the primary of the configuration, whatever its present role? */
+bool view_kube_is_configured_primary(const struct model *model, size_t region);
+
 /* The region of this name, if it has a cluster; else KUBE_NO_REGION. */
 size_t view_kube_region(const struct model *model, const char *name);
 
@@ -64,6 +69,42 @@ const struct kube_ref *view_kube_next(const struct model *model, size_t region, 
 const struct kube_ref *view_kube_find(const struct model *model, size_t region, enum kube_kind kind,
                                       const char *namespace, const char *name);
 
+bool kube_is_workload(enum kube_kind kind);
+bool kube_is_flux(enum kube_kind kind);
+bool kube_is_autoscaler(enum kube_kind kind);
+bool kube_is_nack_object(enum kube_kind kind); /* Stream, Consumer, KeyValue or ObjectStore */
+
+/* ---- who deploys what: Argo CD and Flux, in whichever cluster they run ---- */
+
+/* Iterate over the GitOps objects of all clusters. *cursor starts at 0; NULL at the end. */
+const struct evt_kube_app *view_kube_next_gitops(const struct model *model, size_t *cursor);
+
+/* Does `argocd.applications` select it? It restricts only Applications. */
+bool view_kube_is_selected(const struct model *model, const struct evt_kube_app *app);
+
+/* The region whose cluster has the object, or KUBE_HUB. */
+const char *view_kube_host(const struct model *model, const struct evt_kube_app *app);
+
+/* The region that it deploys to; KUBE_NO_REGION if its destination is no known region's. */
+size_t view_kube_destination(const struct model *model, const struct evt_kube_app *app);
+
+/* What a `deployer` text of an object in this region names; NULL if it is not listed. */
+const struct evt_kube_app *view_kube_deployer(const struct model *model, size_t region,
+                                              const char *deployer);
+const struct evt_kube_app *view_kube_workload_deployer(const struct model *model, size_t region,
+                                                       const struct evt_kube_workload *workload);
+
+/* What its `owner` names; NULL if it has none, or that is not listed. */
+const struct evt_kube_app *view_kube_owner(const struct model *model,
+                                           const struct evt_kube_app *app);
+
+/* Would a sync of the app reset the workload's replicas? */
+bool kube_sync_resets(const struct evt_kube_app *app, const struct evt_kube_workload *workload);
+
+/* The first namespace of `kubernetes.namespaces` that the backup leaves out; false if none. */
+bool view_kube_backup_lacks(const struct model *model, const struct evt_kube_backup *backup,
+                            char out[KUBE_TEXT_BYTES]);
+
 /* ---- comparisons: *cursor starts at 0; ordered by namespace and name; false at the end ---- */
 
 /* The first that applies. */
@@ -93,14 +134,14 @@ struct kube_workload_view {
      * has taken over, against the former primary's count.
      */
     int64_t primary_lacks;
-    /* The standby's Application whose self-heal would undo a scale; NULL none. */
+    /* The automated Application or Flux object that would undo a scale in the standby; NULL none. */
     const struct evt_kube_app *undone_by;
 };
 
 bool view_kube_next_workload(const struct model *model, struct kube_pair pair, size_t *cursor,
                              struct kube_workload_view *out);
 
-/* Only the Applications that `argocd.applications` selects. */
+/* Flux's objects, and the Applications that `argocd.applications` selects, by their destination. */
 struct kube_app_view {
     const struct kube_ref *ref;
     const struct evt_kube_app *primary, *standby; /* NULL: absent, or never listed */
@@ -130,22 +171,37 @@ bool view_kube_next_secret(const struct model *model, struct kube_pair pair, siz
 /* ---- controllers that would undo a step ---- */
 
 enum kube_controller {
-    KUBE_CONTROLLER_ARGOCD,       /* self-heal undoes a scale */
+    KUBE_CONTROLLER_ARGOCD,       /* an automated sync undoes a scale */
     KUBE_CONTROLLER_EXTERNAL_DNS, /* undoes a DNS flip */
     KUBE_CONTROLLER_NACK,         /* undoes a fence or a promotion */
+    KUBE_CONTROLLER_FLUX,         /* undoes a scale */
+    KUBE_CONTROLLER_AUTOSCALER,   /* an HPA or KEDA lowers the replicas of an idle workload */
+    KUBE_CONTROLLER_UNKNOWN,      /* owns a workload, and may do anything */
+    KUBE_CONTROLLERS,
 };
 
 extern const struct name_table names_kube_controller;
 
 struct kube_controller_view {
     enum kube_controller controller;
-    const struct kube_ref *ref; /* Application, Stream, DNSEndpoint or Deployment */
+    const struct kube_ref *ref; /* the object in which it was found */
     const char *targets;        /* what it manages, joined by blanks; NULL unknown */
     const char *undoes;         /* "a scale" */
 };
 
 bool view_kube_next_controller(const struct model *model, size_t region, size_t *cursor,
                                struct kube_controller_view *out);
+
+/* The least trustworthy of the lists in which a controller can show, and its kind. */
+struct kube_list_view view_kube_controller_list(const struct model *model, size_t region,
+                                                enum kube_kind *kind);
+
+/* The HPA or ScaledObject that sets a workload's replicas in the region; NULL none. */
+const struct evt_kube_managed *view_kube_autoscaler(const struct model *model, size_t region,
+                                                    const struct kube_ref *workload);
+
+/* The Deployment that `kubernetes.nack` names; NULL if it names none, or that is not listed. */
+const struct evt_kube_managed *view_kube_nack(const struct model *model, size_t region);
 
 /* ---- a region's summary: each part's numbers mean something only if its list's trust is not UNKNOWN ---- */
 
@@ -195,6 +251,8 @@ struct kube_workloads_view {
     /* Only in the primary's view: workloads with primary_lacks that are absent, at 0, or above 0. */
     int64_t absent, stopped, below_plan;
     int64_t unmatched; /* only in the standby's view: configured names that neither region has */
+    int64_t suspended, held; /* Flux objects and autoscalers that farshore has changed */
+    bool is_nack_stopped;    /* by farshore */
     enum severity severity;
 };
 

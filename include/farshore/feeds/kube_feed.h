@@ -19,6 +19,13 @@ struct ev_loop;
 struct kube_client;
 struct kube_feed;
 
+/* Which kinds a feed reads. If Argo CD has a cluster of its own, another feed reads its kinds. */
+enum kube_feed_part {
+    KUBE_FEED_ALL,
+    KUBE_FEED_ARGOCD,
+    KUBE_FEED_WITHOUT_ARGOCD,
+};
+
 /* The client and the texts must outlive the feed. */
 struct kube_feed_options {
     struct ev_loop *loop;
@@ -28,6 +35,8 @@ struct kube_feed_options {
     const char *const *namespaces; /* of workloads and External Secrets */
     size_t namespace_count;
     const char *velero_namespace, *argocd_namespace;
+    const char *nack_namespace; /* NULL none */
+    enum kube_feed_part part;
     int64_t interval_ns;
     int64_t timeout_ns; /* of one request */
 };
@@ -43,6 +52,6 @@ void kube_feed_set_warning(struct kube_feed *feed, const char *warning);
 void kube_feed_close(struct kube_feed *feed);
 
 /* Report a cluster that has no feed because its client cannot be opened. `detail` is clean text. */
-void kube_feed_report_error(struct event_sink sink, const char *region, const char *detail);
+void kube_feed_report_error(const struct kube_feed_options *options, const char *detail);
 
 #endif

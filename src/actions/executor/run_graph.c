@@ -183,6 +183,7 @@ static size_t find_kube_start(const struct plan_step *steps, size_t count)
 static void make_phases(struct run_graph *graph, const struct plan_step *steps, size_t count)
 {
     struct run_kube_node node = {.step = RUN_NONE, .position = find_kube_start(steps, count)};
+    int64_t wave = 0;
     for (size_t i = 0; i < count; i++) {
         struct kube_step object;
         bool is_kube = is_in_kubernetes(&steps[i]);
@@ -191,9 +192,12 @@ static void make_phases(struct run_graph *graph, const struct plan_step *steps, 
             node.needs_streams = true;
         }
         if (is_kube) {
-            node.phase += node.step != RUN_NONE && steps[node.step].kind != steps[i].kind ? 1 : 0;
-            node.step = i;
             node.is_optional = kube_step_read(&steps[i], &object) && object.is_optional;
+            bool is_next = node.step != RUN_NONE &&
+                           (steps[node.step].kind != steps[i].kind || wave != object.wave);
+            node.phase += is_next ? 1 : 0;
+            node.step = i;
+            wave = object.wave;
             graph->nodes[i].kube = graph->kube_count;
             graph->kube[graph->kube_count++] = node;
         }

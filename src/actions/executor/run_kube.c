@@ -33,7 +33,8 @@ static bool must_recheck_workloads(const struct run_options *options)
 {
     for (size_t i = 0; i < options->step_count; i++) {
         enum plan_kind kind = options->steps[i].kind;
-        if ((kind == DO_KUBE_READY || step_kind_has(kind, STEP_CHANGES_DNS)) &&
+        if ((kind == DO_KUBE_READY || kind == DO_KUBE_VERIFY ||
+             step_kind_has(kind, STEP_CHANGES_DNS)) &&
             !run_is_done(options, i)) {
             return true;
         }
@@ -59,8 +60,9 @@ bool run_kube_begin(struct executor *exec)
     for (size_t i = 0; i < exec->graph.kube_count; i++) {
         size_t index = exec->graph.kube[i].step;
         enum plan_kind kind = options->steps[index].kind;
-        bool is_done = run_is_done(options, index) &&
-                       !(rechecks && (kind == DO_KUBE_SCALE || kind == DO_KUBE_READY));
+        bool is_done =
+            run_is_done(options, index) &&
+            !(rechecks && (kind == DO_KUBE_HOLD || kind == DO_KUBE_SCALE || kind == DO_KUBE_READY));
         tasks[i] = (struct run_task){.node = &exec->graph.kube[i],
                                      .state = is_done       ? TASK_DONE
                                               : is_left_out ? TASK_HELD

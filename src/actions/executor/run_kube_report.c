@@ -6,6 +6,8 @@
  *        is resumed.
  * See:   tests/unit/actions/executor/test_run_kube.c
  */
+#include <string.h>
+
 #include "executor.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_kube.h"
@@ -33,35 +35,37 @@ const struct run_task *run_kube_find_unfinished(const struct executor *exec)
 
 static bool is_unfrozen(const struct executor *exec, const struct plan_step *freeze)
 {
-    struct kube_step frozen, other;
-    (void)kube_step_read(freeze, &frozen);
     for (size_t i = 0; i < exec->graph.kube_count; i++) {
         const struct plan_step *step = step_of(exec, i);
         if (step->kind == DO_KUBE_UNFREEZE && exec->kube.tasks[i].state == TASK_DONE &&
-            text_equal(step->region, freeze->region) && kube_step_read(step, &other) &&
-            text_equal(other.name, frozen.name) && text_equal(other.namespace, frozen.namespace)) {
+            text_equal(strchr(step->id, '.'), strchr(freeze->id, '.'))) {
             return true;
         }
     }
     return false;
 }
 
-/* A plan has steps in two regions at most. */
+/* A plan pauses controllers for two regions at most. */
 static void put_paused(const struct executor *exec, struct strbuf *out)
 {
-    const char *first = NULL, *second = NULL;
-    for (size_t i = 0; i < exec->graph.kube_count && second == NULL; i++) {
+    char regions[2][KUBE_STEP_NAME_BYTES] = {"", ""};
+    size_t count = 0;
+    for (size_t i = 0; i < exec->graph.kube_count && count < 2; i++) {
         const struct plan_step *step = step_of(exec, i);
-        if (step->kind == DO_KUBE_FREEZE && exec->kube.tasks[i].may_have_changed &&
-            !text_equal(step->region, first) && !is_unfrozen(exec, step)) {
-            *(first == NULL ? &first : &second) = step->region;
+        struct kube_step object;
+        if (step->kind != DO_KUBE_FREEZE || !exec->kube.tasks[i].may_have_changed ||
+            !kube_step_read(step, &object) || is_unfrozen(exec, step)) {
+            continue;
+        }
+        const char *region = object.serves[0] != '\0' ? object.serves : step->region;
+        if (!text_equal(region, regions[0])) {
+            text_copy(regions[count++], KUBE_STEP_NAME_BYTES, region);
         }
     }
-    if (first != NULL) {
+    if (count > 0) {
         strbuf_printf(
-            out, "; automated sync stays paused in %s%s%s until `farshore run unfreeze --to %s`",
-            first, second != NULL ? " and " : "", second != NULL ? second : "",
-            second != NULL ? "REGION" : first);
+            out, "; automation stays paused in %s%s%s until `farshore run unfreeze --to %s`",
+            regions[0], count > 1 ? " and " : "", regions[1], count > 1 ? "REGION" : regions[0]);
     }
 }
 

@@ -17,6 +17,7 @@
 #define PAUSE_FIRST_NS (100 * NS_PER_MS)
 #define PAUSE_MOST_NS (2 * NS_PER_S)
 #define THROTTLED_NS NS_PER_S /* after HTTP 429 without Retry-After */
+#define REPEAT_NS NS_PER_S    /* after an owner has undone a request */
 #define CONFLICTS_MOST 8
 
 static struct run_turn end_with(enum run_task_state state)
@@ -155,6 +156,11 @@ static struct run_turn advance(struct executor *exec, struct run_task *task)
         return step_kube_of(ctx)->goal.state == KUBE_GOAL_PENDING
                    ? await_goal(attempt, ctx->progress > progress)
                    : end_with(TASK_FAILED);
+    }
+    if (step_kube_of(ctx)->is_accepted && step_kube_of(ctx)->goal.may_repeat &&
+        ++attempt->conflicts < CONFLICTS_MOST) {
+        step_kube_of(ctx)->is_accepted = false;
+        return continue_after(REPEAT_NS);
     }
     if (step_kube_of(ctx)->is_accepted) {
         step_kube_of(ctx)->goal.state = KUBE_GOAL_FAILED;

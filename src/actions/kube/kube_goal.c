@@ -11,10 +11,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
 #define PHASE_BYTES 64
+#define VERIFY_NS (2 * NS_PER_S) /* for a controller that was just resumed to act */
+#define STORE_NS (15 * NS_PER_S) /* for External Secrets to retry a store that failed */
 
 __attribute__((format(printf, 3, 4))) static void
 conclude(struct kube_goal *goal, enum kube_goal_state state, const char *format, ...)
@@ -42,48 +45,108 @@ struct json_span kube_find_condition(struct json_span object, const char *type)
     return json_span(NULL, 0);
 }
 
+static bool has_owner(struct json_span object, const char *kind)
+{
+    for (struct json_list list = json_list(object, "metadata.ownerReferences");
+         json_list_object(&list);) {
+        if (json_is_text(list.item, "kind", kind)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- pausing and resuming ---- */
+
+static const char *state_text(const struct kube_step *step, bool is_paused)
+{
+    static const struct {
+        enum kube_kind kind;
+        const char *running, *paused;
+    } texts[] = {
+        {KUBE_APPLICATION, "automated sync is on", "automated sync is off"},
+        {KUBE_APPLICATION_SET, "the ApplicationSet controls its Applications' sync policy",
+         "the ApplicationSet leaves its Applications' sync policy alone"},
+        {KUBE_NACK_DEPLOYMENT, "NACK is running", "NACK is stopped"},
+        {KUBE_HPA, "the autoscaler has its own limits",
+         "the autoscaler keeps the planned replicas"},
+        {KUBE_SCALED_OBJECT, "the autoscaler has its own limits",
+         "the autoscaler keeps the planned replicas"},
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
+        if (kube_step_is_of(step, texts[i].kind)) {
+            return is_paused ? texts[i].paused : texts[i].running;
+        }
+    }
+    return is_paused ? "Flux is suspended" : "Flux reconciles the object";
+}
+
+/* Read what an earlier pause has saved. */
+static bool read_saved(struct json_span object, char out[KUBE_POLICY_BYTES])
+{
+    return json_get_text(find_annotation(object, KUBE_PAUSED_POLICY), "", out, KUBE_POLICY_BYTES) &&
+           json_is_valid(json_span_text(out)) && json_type(json_span_text(out), "") == JSON_OBJECT;
+}
+
+/* Fill the goal's patches. Returns whether the spec needs a change; unknown if they do not fit. */
+static enum tri needs_pause(const struct kube_step *step, struct json_span object,
+                            struct kube_goal *goal)
+{
+    struct strbuf patch, saved;
+    strbuf_init(&patch, alloc_heap());
+    strbuf_init(&saved, alloc_heap());
+    bool is_needed = kube_put_pause(step, json_get(object, "spec"), &patch, &saved);
+    bool fits = !patch.has_failed && !saved.has_failed && patch.length < sizeof(goal->spec) &&
+                saved.length < sizeof(goal->policy);
+    text_copy(goal->spec, sizeof(goal->spec), fits ? patch.text : "");
+    text_copy(goal->policy, sizeof(goal->policy), fits ? saved.text : "");
+    strbuf_destroy(&patch);
+    strbuf_destroy(&saved);
+    return !is_needed ? TRI_NO : fits ? TRI_YES : TRI_UNKNOWN;
+}
+
+static void read_pause(const struct kube_step *step, struct json_span object,
+                       struct kube_goal *goal)
+{
+    char earlier[KUBE_POLICY_BYTES];
+    enum tri is_needed = needs_pause(step, object, goal);
+    goal->may_repeat = has_owner(object, "ApplicationSet");
+    if (step->kind == DO_KUBE_HOLD && read_saved(object, earlier)) {
+        text_copy(goal->policy, sizeof(goal->policy),
+                  earlier); /* not the limits of the last hold */
+    }
+    if (is_needed == TRI_UNKNOWN) {
+        conclude(goal, KUBE_GOAL_FAILED, "its settings are too long to be saved; pause it by hand");
+    } else if (is_needed == TRI_NO && kube_step_is_of(step, KUBE_NACK_DEPLOYMENT) &&
+               json_u64(object, "status.replicas") > 0) {
+        conclude(goal, KUBE_GOAL_PENDING, "NACK's pods have not stopped");
+    } else {
+        conclude(goal, is_needed == TRI_YES ? KUBE_GOAL_NEEDS_REQUEST : KUBE_GOAL_REACHED, "%s",
+                 state_text(step, is_needed == TRI_NO));
+    }
+}
+
+static void read_unfreeze(const struct kube_step *step, struct json_span object,
+                          struct kube_goal *goal)
+{
+    bool is_scaler = kube_step_is_of(step, KUBE_HPA) || kube_step_is_of(step, KUBE_SCALED_OBJECT);
+    bool is_running = !is_scaler && needs_pause(step, object, goal) != TRI_NO;
+    bool has_policy = json_type(object, "spec.syncPolicy.automated") == JSON_OBJECT;
+    goal->policy[0] = '\0';
+    if (find_annotation(object, KUBE_PAUSED_POLICY).text == NULL) {
+        conclude(goal, KUBE_GOAL_REACHED, "%s%s", state_text(step, !is_running && !is_scaler),
+                 is_running || is_scaler ? "" : ", and farshore did not pause it");
+    } else if (is_running || has_policy || /* what was set since is not overwritten */
+               read_saved(object, goal->policy)) {
+        conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "the object is marked as paused");
+    } else {
+        conclude(goal, KUBE_GOAL_FAILED,
+                 "the annotation " KUBE_PAUSED_POLICY
+                 " holds no settings; resume the object by hand");
+    }
+}
+
 /* ---- Argo CD ---- */
-
-static bool is_policy(const char *text)
-{
-    return json_is_valid(json_span_text(text)) &&
-           json_type(json_span_text(text), "") == JSON_OBJECT;
-}
-
-static void read_freeze(struct json_span application, struct kube_goal *goal)
-{
-    struct json_span policy = json_get(application, "spec.syncPolicy.automated");
-    if (json_type(policy, "") != JSON_OBJECT || json_type(policy, "enabled") == JSON_FALSE) {
-        conclude(goal, KUBE_GOAL_REACHED, "automated sync is off");
-    } else if (policy.length >= sizeof(goal->policy)) {
-        conclude(goal, KUBE_GOAL_FAILED,
-                 "spec.syncPolicy.automated is too long to be saved; turn it off in Argo CD");
-    } else {
-        memcpy(goal->policy, policy.text, policy.length);
-        conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "automated sync is on");
-    }
-}
-
-static void read_unfreeze(struct json_span application, struct kube_goal *goal)
-{
-    struct json_span saved = find_annotation(application, KUBE_PAUSED_POLICY);
-    bool has_policy = json_type(application, "spec.syncPolicy.automated") == JSON_OBJECT;
-    if (saved.text == NULL) {
-        bool is_on =
-            has_policy && json_type(application, "spec.syncPolicy.automated.enabled") != JSON_FALSE;
-        conclude(goal, KUBE_GOAL_REACHED, "%s",
-                 is_on ? "automated sync is on"
-                       : "automated sync is off, and farshore did not pause it");
-    } else if (has_policy || /* a policy that was set since is not overwritten */
-               (json_get_text(saved, "", goal->policy, sizeof(goal->policy)) &&
-                is_policy(goal->policy))) {
-        conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "the Application is marked as paused");
-    } else {
-        conclude(goal, KUBE_GOAL_FAILED,
-                 "the annotation " KUBE_PAUSED_POLICY " holds no sync policy; turn automated sync "
-                 "on in Argo CD");
-    }
-}
 
 static bool is_own_operation(struct json_span operation, const char *token)
 {
@@ -107,8 +170,15 @@ static void read_sync(struct json_span application, const struct kube_history *h
     (void)json_get_text(state, "message", message, sizeof(message));
     (void)json_get_text(state, "syncResult.revision", revision, sizeof(revision));
     bool is_running = strcmp(phase, "Running") == 0 || strcmp(phase, "Terminating") == 0;
+    struct json_span options = json_get(application, "spec.syncPolicy.syncOptions");
+    if (json_type(options, "") == JSON_ARRAY && options.length < sizeof(goal->policy)) {
+        memcpy(goal->policy, options.text, options.length);
+    }
     if ((is_requested || is_running) && !is_own) {
         conclude(goal, KUBE_GOAL_PENDING, "another Argo CD operation has to end first");
+    } else if (is_running && strstr(message, "sync window") != NULL) {
+        conclude(goal, KUBE_GOAL_FAILED,
+                 "%s. Allow manual syncs in the AppProject's window, and resume the run", message);
     } else if (is_running) {
         conclude(goal, KUBE_GOAL_PENDING, "the sync is %s: %s", phase, message);
     } else if (is_requested) {
@@ -165,6 +235,11 @@ static void read_restore(const struct kube_step *step, struct json_span restore,
     if (!json_is_text(restore, "spec.backupName", step->backup)) {
         conclude(goal, KUBE_GOAL_FAILED,
                  "a Restore of another backup has this name; delete it and resume the run");
+    } else if (strcmp(phase, "Completed") == 0 && json_has(status, "progress") &&
+               json_u64(status, "progress.totalItems") == 0 && goal->progress == 0) {
+        conclude(
+            goal, KUBE_GOAL_FAILED,
+            "the backup has nothing of kubernetes.namespaces. Choose another one with --backup");
     } else if (strcmp(phase, "Completed") == 0) {
         conclude(goal, KUBE_GOAL_REACHED,
                  "the restore is Completed: %" PRIu64 " item%s, %" PRIu64 " warning%s",
@@ -205,15 +280,31 @@ static void read_refresh(struct json_span secret, const struct kube_history *his
     struct json_span ready = kube_find_condition(secret, "Ready");
     bool is_once = is_synced_once(json_get(secret, "spec"));
     (void)json_get_text(ready, "message", message, sizeof(message));
-    (void)json_get_text(secret, "status.syncedResourceVersion", goal->marker, sizeof(goal->marker));
+    /* A ClusterExternalSecret removes the annotation from its child again, usually after the refresh
+     * has begun. That also restores the hash, so only the time shows the refresh. */
+    goal->may_repeat = has_owner(secret, "ClusterExternalSecret");
+    if (!goal->may_repeat) {
+        (void)json_get_text(secret, "status.syncedResourceVersion", goal->marker,
+                            sizeof(goal->marker));
+    }
     if (goal->marker[0] == '\0') {
         (void)json_get_text(secret, "status.refreshTime", goal->marker, sizeof(goal->marker));
     }
     bool is_requested = history->marker != NULL &&
                         json_is_text(find_annotation(secret, KUBE_FORCE_SYNC), "", history->token);
+    bool has_failed = ready.text != NULL && !json_is_text(ready, "status", "True");
+    if (goal->may_repeat && history->marker != NULL && history->has_sent) {
+        is_requested = is_requested || has_failed || strcmp(goal->marker, history->marker) != 0;
+    }
     if (!is_once && !is_requested) {
         conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "the refresh is not requested");
-    } else if (ready.text != NULL && !json_is_text(ready, "status", "True")) {
+    } else if (has_failed && goal->marker[0] != '\0' && history->waited_ns >= STORE_NS) {
+        conclude(
+            goal, KUBE_GOAL_FAILED,
+            "the ExternalSecret is not Ready: %s. Repair its store and resume the run, or make a "
+            "new plan, which can go on with the Secret as it is",
+            message);
+    } else if (has_failed) {
         conclude(goal, KUBE_GOAL_PENDING, "the ExternalSecret is not Ready: %s", message);
     } else if (ready.text != NULL && is_once) {
         conclude(
@@ -239,6 +330,30 @@ static void read_scale(const struct kube_step *step, struct json_span workload,
              "spec.replicas is %" PRIu64, replicas);
 }
 
+static void read_verify(const struct kube_step *step, const struct kube_history *history,
+                        struct json_span workload, struct kube_goal *goal)
+{
+    uint64_t replicas = json_u64(workload, "spec.replicas");
+    if (replicas < (uint64_t)step->replicas) {
+        conclude(goal, KUBE_GOAL_FAILED,
+                 "the workload has the users, but was scaled back to %" PRIu64 " of %" PRId64
+                 " replicas. Pause what manages it, and resume the run to scale it again",
+                 replicas, step->replicas);
+    } else {
+        conclude(goal, history->waited_ns >= VERIFY_NS ? KUBE_GOAL_REACHED : KUBE_GOAL_PENDING,
+                 "spec.replicas is still %" PRIu64, replicas);
+    }
+}
+
+/* A Rollout has the number as a string. */
+static uint64_t observed_generation(struct json_span workload)
+{
+    char text[24] = "";
+    struct json_span value = json_get(workload, "status.observedGeneration");
+    return json_u64(json_get_text(value, "", text, sizeof(text)) ? json_span_text(text) : value,
+                    "");
+}
+
 static void read_ready(const struct kube_step *step, struct json_span workload,
                        struct kube_goal *goal)
 {
@@ -257,8 +372,7 @@ static void read_ready(const struct kube_step *step, struct json_span workload,
                  "the workload was scaled back to %" PRIu64 " of %" PRIu64 " replicas. Pause what "
                  "manages it, such as Argo CD or an autoscaler, and resume the run",
                  replicas, wanted);
-    } else if (json_u64(workload, "status.observedGeneration") <
-               json_u64(workload, "metadata.generation")) {
+    } else if (observed_generation(workload) < json_u64(workload, "metadata.generation")) {
         conclude(goal, KUBE_GOAL_PENDING, "the workload's controller has not seen its new spec");
     } else {
         bool is_explained = ready < wanted && message[0] != '\0';
@@ -279,10 +393,12 @@ bool kube_goal_read(const struct kube_step *step, const struct kube_history *his
         out->resource_version[0] == '\0') {
         return false;
     }
-    if (step->kind == DO_KUBE_FREEZE) {
-        read_freeze(object, out);
+    if (step->kind == DO_KUBE_FREEZE || step->kind == DO_KUBE_HOLD) {
+        read_pause(step, object, out);
+    } else if (step->kind == DO_KUBE_VERIFY) {
+        read_verify(step, history, object, out);
     } else if (step->kind == DO_KUBE_UNFREEZE) {
-        read_unfreeze(object, out);
+        read_unfreeze(step, object, out);
     } else if (step->kind == DO_KUBE_READ_ONLY) {
         read_location(object, out);
     } else if (step->kind == DO_KUBE_RESTORE) {
@@ -299,13 +415,26 @@ bool kube_goal_read(const struct kube_step *step, const struct kube_history *his
     return true;
 }
 
+const char *kube_goal_put_request(const struct kube_step *step, const struct kube_goal *goal,
+                                  const char *token, const char *user, struct strbuf *path,
+                                  struct strbuf *body)
+{
+    const struct kube_step_input input = {.resource_version = goal->resource_version,
+                                          .policy = goal->policy[0] != '\0' ? goal->policy : NULL,
+                                          .spec = goal->spec[0] != '\0' ? goal->spec : NULL,
+                                          .token = token,
+                                          .user = user};
+    return kube_step_put_request(step, &input, path, body);
+}
+
 void kube_goal_of_missing(const struct kube_step *step, struct kube_goal *out)
 {
     *out = (struct kube_goal){0};
     if (step->kind == DO_KUBE_RESTORE) {
         conclude(out, KUBE_GOAL_NEEDS_REQUEST, "the Restore does not exist");
-    } else if (step->kind == DO_KUBE_FREEZE || step->kind == DO_KUBE_UNFREEZE) {
-        conclude(out, KUBE_GOAL_REACHED, "the Application no longer exists");
+    } else if (step->kind == DO_KUBE_FREEZE || step->kind == DO_KUBE_UNFREEZE ||
+               step->kind == DO_KUBE_HOLD) {
+        conclude(out, KUBE_GOAL_REACHED, "the object no longer exists");
     } else {
         conclude(out, KUBE_GOAL_FAILED,
                  "%s/%s does not exist in the namespace %s. Create it, and try again",

@@ -12,8 +12,7 @@
 #include "farshore/base/err.h"
 #include "farshore/core/plan_kube.h"
 
-#define KUBE_VERSION_BYTES 128
-#define KUBE_POLICY_BYTES 1024
+#define KUBE_POLICY_BYTES 4096
 #define KUBE_CAUSE_BYTES 240
 
 enum kube_goal_state {
@@ -29,12 +28,15 @@ struct kube_history {
     const char *marker; /* kube_goal.marker at the time of the request; NULL if none */
     bool has_sent;      /* this process sent a request that may have been applied */
     bool is_accepted;   /* and the API server accepted it */
+    int64_t waited_ns;  /* since the step's last request, or else its first read */
 };
 
 struct kube_goal {
     enum kube_goal_state state;
     char resource_version[KUBE_VERSION_BYTES];
     char policy[KUBE_POLICY_BYTES]; /* for kube_step_input.policy; "" if none */
+    char spec[KUBE_POLICY_BYTES];   /* for kube_step_input.spec; "" if none */
+    bool may_repeat; /* its owner can undo a request that arrives at the wrong moment */
     /* Of an ExternalSecret: a text that its controller changes with each forced refresh. */
     char marker[KUBE_VERSION_BYTES];
     uint64_t progress; /* restored items: while they grow, the step does not time out */
@@ -44,6 +46,11 @@ struct kube_goal {
 /* Evaluate the step's object. Returns false if it is malformed, or is another object. */
 bool kube_goal_read(const struct kube_step *step, const struct kube_history *history,
                     struct json_span object, struct kube_goal *out);
+
+/* Append the request that the goal needs, as kube_step_put_request() does. */
+const char *kube_goal_put_request(const struct kube_step *step, const struct kube_goal *goal,
+                                  const char *token, const char *user, struct strbuf *path,
+                                  struct strbuf *body);
 
 /* The same for an object that does not exist. */
 void kube_goal_of_missing(const struct kube_step *step, struct kube_goal *out);

@@ -46,7 +46,8 @@ bool step_kube_begin(struct step_ctx *ctx)
                                        : "kubernetes.clusters has no entry for the region");
         return false;
     }
-    *step_kube_of(ctx) = (struct step_kube){.step = step, .client = cluster->client};
+    *step_kube_of(ctx) =
+        (struct step_kube){.step = step, .client = cluster->client, .since_ns = clock_mono_ns()};
     if (!json_get_text(json_span_text(step_own_value(ctx, TOKEN_VALUE)), "",
                        step_kube_of(ctx)->token, sizeof(step_kube_of(ctx)->token))) {
         text_copy(step_kube_of(ctx)->token, sizeof(step_kube_of(ctx)->token), kubernetes->run);
@@ -160,7 +161,8 @@ static enum step_check evaluate(struct step_ctx *ctx, const struct kube_response
     const struct kube_history history = {.token = kube->token,
                                          .marker = has_marker ? marker : NULL,
                                          .has_sent = kube->has_sent,
-                                         .is_accepted = kube->is_accepted};
+                                         .is_accepted = kube->is_accepted,
+                                         .waited_ns = clock_mono_ns() - kube->since_ns};
     /* A proxy's page for an unknown path has no reason, and says nothing about the object. */
     if (response->status == 404 && strcmp(response->reason, "NotFound") == 0) {
         kube_goal_of_missing(&kube->step, &kube->goal);
@@ -257,6 +259,7 @@ static enum fs_status send_change(void *context, struct api_reply *reply, struct
     }
     change->kube->has_sent = change->kube->has_sent || reply->outcome != OUTCOME_REFUSED;
     change->kube->is_accepted = outcome == KUBE_OK;
+    change->kube->since_ns = clock_mono_ns();
     kube_response_end(&response);
     return ST_OK;
 }
@@ -287,16 +290,12 @@ static enum fs_status journal_marker(struct step_ctx *ctx, struct err *err)
 static enum fs_status execute(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct step_kube *kube = step_kube_of(ctx);
-    const struct kube_goal *goal = &kube->goal;
-    const struct kube_step_input input = {.resource_version = goal->resource_version,
-                                          .policy = goal->policy[0] != '\0' ? goal->policy : NULL,
-                                          .token = kube->token,
-                                          .user = ctx->options->operator_};
     struct strbuf path, body, subject;
     strbuf_init(&path, alloc_heap());
     strbuf_init(&body, alloc_heap());
     strbuf_init(&subject, alloc_heap());
-    const char *method = kube_step_put_request(&kube->step, &input, &path, &body);
+    const char *method = kube_goal_put_request(&kube->step, &kube->goal, kube->token,
+                                               ctx->options->operator_, &path, &body);
     strbuf_printf(&subject, "%s %s", method, path.text);
     struct change change = {
         .kube = kube,
@@ -335,3 +334,5 @@ KUBE_OPS(kube_sync, execute);
 KUBE_OPS(kube_refresh, execute);
 KUBE_OPS(kube_scale, execute);
 KUBE_OPS(kube_ready, NULL);
+KUBE_OPS(kube_hold, execute);
+KUBE_OPS(kube_verify, NULL);

@@ -27,6 +27,7 @@ struct step_kube {
     enum kube_setback setback;
     int64_t retry_after_ns;       /* that the API server asked for; 0 if none */
     bool has_sent, is_accepted;   /* as in struct kube_history */
+    int64_t since_ns;             /* of the last request, or else of the first read */
     int64_t pods_due_ns;          /* when the pods are listed next; 0: the wait has not begun */
     char cause[KUBE_CAUSE_BYTES]; /* why they are not Ready */
 };

@@ -99,7 +99,7 @@ static void add_dns_records(const struct plan *plan, uint32_t most, struct ui_fo
 static void add_objects(const struct plan *plan, struct ui_form *out)
 {
     const struct kube_plan *kube = plan->kube;
-    uint32_t waits = kube_plan_count(plan, DO_KUBE_READY);
+    uint32_t waits = kube_plan_count(plan, DO_KUBE_READY) + kube_plan_count(plan, DO_KUBE_VERIFY);
     uint32_t count = kube->action_count - (waits < kube->action_count ? waits : 0);
     struct strbuf text;
 

@@ -207,6 +207,8 @@ DECLARE(kube_sync, .list = none);
 DECLARE(kube_refresh, .list = none);
 DECLARE(kube_scale, .list = none);
 DECLARE(kube_ready, .list = none);
+DECLARE(kube_hold, .list = none);
+DECLARE(kube_verify, .list = none);
 DECLARE(command, .list = none);
 DECLARE(http, .list = none);
 

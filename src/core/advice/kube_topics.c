@@ -190,29 +190,29 @@ static void read_gateways(const struct kube_gateways_view *gateways, struct kube
 static void read_controllers(const struct model *model, size_t region,
                              struct kube_topic_view *topic)
 {
-    static const enum kube_kind kinds[] = {KUBE_DEPLOYMENT, KUBE_APPLICATION, KUBE_NACK_STREAM,
-                                           KUBE_DNS_ENDPOINT};
-    int64_t counts[KUBE_CONTROLLER_NACK + 1] = {0};
+    enum kube_kind kind = KUBE_KINDS;
+    struct kube_list_view list = view_kube_controller_list(model, region, &kind);
+    int64_t counts[KUBE_CONTROLLERS] = {0};
     struct kube_controller_view controller;
     struct clauses out = text_of(topic);
-    bool is_checked = true;
+    bool is_checked = list.trust != TRUST_UNKNOWN;
 
-    *topic = (struct kube_topic_view){.age_ns = -1};
-    for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
-        struct kube_list_view list = view_kube_list(model, region, kinds[i]);
-        is_checked = is_checked && list.trust != TRUST_UNKNOWN;
-        topic->is_stale |= list.trust == TRUST_STALE || list.trust == TRUST_LAST_KNOWN;
-        topic->age_ns = list.age_ns > topic->age_ns ? list.age_ns : topic->age_ns;
-    }
+    *topic = (struct kube_topic_view){.age_ns = list.age_ns,
+                                      .is_stale = list.trust != TRUST_OK && list.age_ns >= 0};
     for (size_t cursor = 0; view_kube_next_controller(model, region, &cursor, &controller);) {
         counts[controller.controller]++;
     }
     if (counts[KUBE_CONTROLLER_EXTERNAL_DNS] > 0) {
         clause_add(out, "external-dns");
     }
-    clause_count(out, counts[KUBE_CONTROLLER_NACK], "NACK stream", "");
-    topic->severity = topic->text[0] != '\0' ? SEV_WARN : is_checked ? SEV_OK : SEV_UNKNOWN;
-    clause_count(out, counts[KUBE_CONTROLLER_ARGOCD], "self-healing app", "");
+    clause_count(out, counts[KUBE_CONTROLLER_NACK], "NACK object", "");
+    topic->severity = topic->text[0] != '\0'                               ? SEV_WARN
+                      : is_checked && counts[KUBE_CONTROLLER_UNKNOWN] == 0 ? SEV_OK
+                                                                           : SEV_UNKNOWN;
+    clause_count(out, counts[KUBE_CONTROLLER_UNKNOWN], "unknown controller", "");
+    clause_count(out, counts[KUBE_CONTROLLER_ARGOCD], "automated app", "");
+    clause_count(out, counts[KUBE_CONTROLLER_FLUX], "Flux object", "");
+    clause_count(out, counts[KUBE_CONTROLLER_AUTOSCALER], "autoscaler", "");
     if (!is_checked) {
         clause_add(out, topic->age_ns < 0 ? "not checked" : "not fully checked");
     }

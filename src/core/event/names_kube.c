@@ -21,6 +21,17 @@ static const char *const kinds[] = {
     [KUBE_RESTORE] = "Restore",
     [KUBE_SECRET_STORE] = "SecretStore",
     [KUBE_CLUSTER_SECRET_STORE] = "ClusterSecretStore",
+    [KUBE_ROLLOUT] = "Rollout",
+    [KUBE_APPLICATION_SET] = "ApplicationSet",
+    [KUBE_KUSTOMIZATION] = "Kustomization",
+    [KUBE_HELM_RELEASE] = "HelmRelease",
+    [KUBE_HPA] = "HPA",
+    [KUBE_SCALED_OBJECT] = "ScaledObject",
+    [KUBE_NACK_CONSUMER] = "Consumer",
+    [KUBE_NACK_KEY_VALUE] = "KeyValue",
+    [KUBE_NACK_OBJECT_STORE] = "ObjectStore",
+    [KUBE_NACK_DEPLOYMENT] = "NACK Deployment",
+    [KUBE_API_GATEWAY] = "API Gateway",
 };
 TABLE(names_kube_kind, kinds);
 
@@ -52,9 +63,12 @@ static const char *const workload_states[] = {
 TABLE(names_kube_workload_state, workload_states);
 
 static const char *const controllers[] = {
-    [KUBE_CONTROLLER_ARGOCD] = "Argo CD self-heal",
+    [KUBE_CONTROLLER_ARGOCD] = "Argo CD",
     [KUBE_CONTROLLER_EXTERNAL_DNS] = "external-dns",
     [KUBE_CONTROLLER_NACK] = "NACK",
+    [KUBE_CONTROLLER_FLUX] = "Flux",
+    [KUBE_CONTROLLER_AUTOSCALER] = "autoscaler",
+    [KUBE_CONTROLLER_UNKNOWN] = "unknown controller",
 };
 TABLE(names_kube_controller, controllers);
 

@@ -89,6 +89,8 @@ static const struct step_prefix {
     {"kube-restore", PHASE_BACKUP, false, STEP_ROLE_NONE},
     {"kube-sync", PHASE_SYNC, true, STEP_ROLE_NONE},
     {"kube-refresh", PHASE_SECRETS, true, STEP_ROLE_NONE},
+    {"kube-hold", PHASE_HOLD, true, STEP_ROLE_NONE},
+    {"kube-verify", PHASE_REPLICAS, true, STEP_ROLE_NONE},
     {"kube-scale", PHASE_SCALE, true, STEP_ROLE_NONE},
     {"kube-ready", PHASE_READY, true, STEP_ROLE_NONE},
     {"kube-unfreeze", PHASE_UNFREEZE, true, STEP_ROLE_NONE},
@@ -156,13 +158,15 @@ static const struct {
     [PHASE_CUSTOM_FIRST] = {"run", "custom step"},
     [PHASE_CUSTOM_SECOND] = {"run", "custom step"},
     [PHASE_CUSTOM_THIRD] = {"run", "custom step"},
-    [PHASE_FREEZE] = {"freeze", "Argo CD app"},
+    [PHASE_FREEZE] = {"freeze", "automation"},
     [PHASE_BACKUP] = {"restore the backup", NULL},
     [PHASE_SYNC] = {"sync", "Argo CD app"},
     [PHASE_SECRETS] = {"refresh", "secret"},
     [PHASE_SCALE] = {"scale", "workload"},
     [PHASE_READY] = {"wait for", "workload"},
-    [PHASE_UNFREEZE] = {"unfreeze", "Argo CD app"},
+    [PHASE_UNFREEZE] = {"unfreeze", "automation"},
+    [PHASE_HOLD] = {"hold", "autoscaler"},
+    [PHASE_REPLICAS] = {"recheck", "workload"},
 };
 
 /* Adjacent custom steps are one phase. A plan has at most three such groups. */

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/view_kube.h"
 #include "guard_impl.h"
 
@@ -54,14 +55,15 @@ static const char *find_managed(const struct plan *plan, bool is_dns, const char
 static void check_region(struct guard_ctx *ctx, const char *name)
 {
     size_t region = view_kube_region(ctx->model, name);
-    bool has_dns = changes_dns(ctx), has_streams = changes_streams(ctx);
+    bool has_dns = changes_dns(ctx),
+         has_streams = changes_streams(ctx) && !kube_plan_stops_nack(ctx->plan, name);
     struct kube_controller_view view;
     if (region == KUBE_NO_REGION) {
         return;
     }
     for (size_t cursor = 0; view_kube_next_controller(ctx->model, region, &cursor, &view);) {
         bool is_dns = view.controller == KUBE_CONTROLLER_EXTERNAL_DNS;
-        if (view.controller == KUBE_CONTROLLER_ARGOCD || !(is_dns ? has_dns : has_streams)) {
+        if (!(is_dns ? has_dns : view.controller == KUBE_CONTROLLER_NACK && has_streams)) {
             continue;
         }
         const char *who = is_dns ? "external-dns" : "NACK";
@@ -71,17 +73,19 @@ static void check_region(struct guard_ctx *ctx, const char *name)
             FIND_REASON(ctx, is_dns ? "external-dns" : "nack", NULL, managed, GUARD_WARN,
                         view_kube_list(ctx->model, region, view.ref->kind).age_ns, name, ": ", who,
                         " manages ", managed, " through ", view.ref->namespace, "/", view.ref->name,
-                        ", and would undo ", view.undoes);
+                        ", and can undo ", view.undoes);
         } else if (view.targets == NULL && is_dns) {
             NOT_CHECKED(ctx, name, ": external-dns runs as ", view.ref->namespace, "/",
                         view.ref->name, "; unknown whether it manages these records");
         }
     }
-    enum kube_list_state dns = view_kube_list(ctx->model, region, KUBE_DNS_ENDPOINT).state;
-    enum kube_list_state nack = view_kube_list(ctx->model, region, KUBE_NACK_STREAM).state;
-    if ((has_dns && dns != KUBE_LIST_OK && dns != KUBE_LIST_NOT_INSTALLED) ||
-        (has_streams && nack != KUBE_LIST_OK && nack != KUBE_LIST_NOT_INSTALLED)) {
-        NOT_CHECKED(ctx, name, ": the objects of NACK and external-dns cannot be listed");
+    for (enum kube_kind kind = 0; kind < KUBE_KINDS; kind++) {
+        enum kube_list_state state = view_kube_list(ctx->model, region, kind).state;
+        if ((kind == KUBE_DNS_ENDPOINT ? has_dns : has_streams && kube_is_nack_object(kind)) &&
+            state != KUBE_LIST_OK && state != KUBE_LIST_NOT_INSTALLED) {
+            NOT_CHECKED(ctx, name, ": the objects of NACK and external-dns cannot be listed");
+            return;
+        }
     }
 }
 
@@ -94,7 +98,8 @@ static void check_controllers(struct guard_ctx *ctx)
     check_region(ctx, ctx->plan->to);
     if (!guard_has_found(ctx)) {
         FIND(ctx, GUARD_GO, 0,
-             "no Stream of NACK and no DNSEndpoint of external-dns names what the plan changes");
+             "neither a running NACK nor a DNSEndpoint of external-dns manages what the plan "
+             "changes");
     }
 }
 
@@ -103,16 +108,20 @@ const struct guard guard_controllers = {
     .title = "NACK and external-dns",
     .judge = check_controllers,
     .day = {.check = "controllers",
-            .remedy =
-                "set spec.preventUpdate on the Stream, or take the record out of the DNSEndpoint"},
+            .remedy = "name NACK's Deployment in kubernetes.nack, or take the record out of the "
+                      "DNSEndpoint"},
     .verbs = VERB_PROMOTES | VERB_DEMOTES | VERB_ONLY_FENCES | VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
-    .remedy = "Stop the controller, or set spec.preventUpdate on the Stream, or change the "
-              "DNSEndpoint. In a dead region, accept it with --waive G45, and do that before the "
-              "controller starts again.",
-    .go = "No Stream object of NACK names a stream of the plan, and no DNSEndpoint one of its "
+    .remedy =
+        "Name NACK's Deployment in kubernetes.nack, so that a move or `farshore run freeze` stops "
+        "it, or change the DNSEndpoint. In a dead region, accept it with --waive G45: a watchdog "
+        "then "
+        "stops that Deployment when the region returns.",
+    .go = "NACK is stopped, or none of its objects names a stream of the plan; and no DNSEndpoint "
+          "names one of its "
           "records.",
-    .warn = "One does, so its controller would put the old configuration or values back.",
+    .warn = "One does, so its controller can put the old configuration or values back. NACK "
+            "creates a missing stream even with `preventUpdate`.",
     .not_checked = "These objects cannot be listed; or external-dns runs in a watched namespace, "
                    "and may take its records from Services or Ingresses.",
 };

@@ -90,14 +90,33 @@ static const struct {
                              "the restore anyway with --waive G43."},
     [KUBE_ISSUE_SYNCING] = {"syncing", "a sync is already running: ", KUBE_APPLICATION,
                             "Wait until the sync has ended, or terminate it in Argo CD."},
-    [KUBE_ISSUE_SELF_HEAL] = {"self-heal", "self-heal may reset the replicas of ", KUBE_APPLICATION,
-                              NULL},
-    [KUBE_ISSUE_SHRINKS] = {"self-heal", "self-heal may reset the replicas of ", KUBE_APPLICATION,
-                            "Commit the present replicas to Git, or add /spec/replicas to the "
-                            "Application's ignoreDifferences. If Git has them, or the region may "
-                            "shrink, use --waive G44."},
+    [KUBE_ISSUE_SELF_HEAL] = {"self-heal", "an automated sync may reset the replicas of ",
+                              KUBE_APPLICATION, NULL},
+    [KUBE_ISSUE_SHRINKS] = {"self-heal", "an automated sync may reset the replicas of ",
+                            KUBE_APPLICATION,
+                            "Commit the present replicas to Git, or leave them out of Git. If Git "
+                            "has them, or the region may shrink, use --waive G44."},
     [KUBE_ISSUE_OWNED] = {"owned", "an owner may switch the automated sync on again: ",
                           KUBE_APPLICATION, NULL},
+    [KUBE_ISSUE_OUT_OF_REACH] =
+        {"out-of-reach",
+         "what deploys these workloads cannot be paused now, and would reset their replicas: ",
+         KUBE_DEPLOYMENT,
+         "If Argo CD died with the old region, use --waive G44: a watchdog on this machine pauses "
+         "it "
+         "when it returns. If it runs in a third cluster, set kubernetes.argocd.context."},
+    [KUBE_ISSUE_UNKNOWN_CONTROLLER] = {NULL, "an unknown controller owns the replicas of ",
+                                       KUBE_DEPLOYMENT, NULL},
+    [KUBE_ISSUE_AUTOSCALER] = {"autoscaler",
+                               "an autoscaler allows fewer replicas than planned: ", KUBE_HPA,
+                               "Raise its maximum, or remove KEDA's annotation paused-replicas. "
+                               "--waive G44 accepts fewer replicas."},
+    [KUBE_ISSUE_PARTIAL_BACKUP] = {"partial", "the backup ", KUBE_BACKUP, NULL},
+    [KUBE_ISSUE_SECRET_NOT_READY] =
+        {"secret", "these ExternalSecrets cannot read their store, so their Secrets may be stale: ",
+         KUBE_EXTERNAL_SECRET,
+         "Repair the secret store. With --waive G42 the pods start with the Secrets as they are, "
+         "and DNS does not wait for a refresh."},
 };
 
 static void report_issue_in(struct guard_ctx *ctx, enum kube_issue issue, const char *region,
@@ -110,7 +129,9 @@ static void report_issue_in(struct guard_ctx *ctx, enum kube_issue issue, const 
             names_add(&names, kube->notes[i].text, "");
         }
     }
-    if (names.count > 0) {
+    if (names.count > 0 && issues[issue].reason == NULL) {
+        NOT_CHECKED(ctx, region, ": ", issues[issue].text, names_text(&names));
+    } else if (names.count > 0) {
         FIND_REASON(ctx, issues[issue].reason, NULL, region, state,
                     list_age_ns(ctx, region, issues[issue].kind), region, ": ", issues[issue].text,
                     names_text(&names));
@@ -118,9 +139,8 @@ static void report_issue_in(struct guard_ctx *ctx, enum kube_issue issue, const 
     if (names.count > 0 && issues[issue].remedy != NULL) {
         SET_REMEDY(ctx, issues[issue].remedy);
     } else if (names.count > 0 && issue == KUBE_ISSUE_SELF_HEAL) {
-        SET_REMEDY(ctx, "Pause the Application first with `farshore run freeze --to ", region,
-                   "`, or add /spec/replicas to its ignoreDifferences. --waive G44 accepts the "
-                   "reset.");
+        SET_REMEDY(ctx, "Pause it first with `farshore run freeze --to ", region,
+                   "`, or leave the replicas out of Git. --waive G44 accepts the reset.");
     }
     strbuf_destroy(&names.text);
 }
@@ -166,12 +186,13 @@ static void report_left_out(struct guard_ctx *ctx, const struct kube_side *side)
                     side->unusable,
                     "; left out: ", names.count > 0 ? names_text(&names) : "all Kubernetes steps",
                     is_target ? "; DNS does not wait for the workloads" : "");
-        if (!is_target) {
+        if (side == &kube->former) {
             SET_REMEDY(ctx, "That is expected if the region is dead: accept it with --waive G39. ",
                        "Argo CD there goes on syncing when the region returns.");
             guard_day(ctx)->outlook = OUTLOOK_UNAVOIDABLE;
         }
-    } else if (is_target || (side->is_unresponsive && (kube->steps & KUBE_DO_FREEZE) != 0)) {
+    } else if (is_target || (side->is_unresponsive && moves_streams(ctx) &&
+                             (kube->steps & KUBE_DO_FREEZE) != 0)) {
         NOT_CHECKED(ctx, side->region, ": ", side->unusable, "; nothing is changed there");
     }
     strbuf_destroy(&names.text);
@@ -217,6 +238,9 @@ static void check_cluster(struct guard_ctx *ctx)
     }
     if (kube->former.unusable != NULL) {
         report_left_out(ctx, &kube->former);
+    }
+    if (kube->hub.unusable != NULL) {
+        report_left_out(ctx, &kube->hub);
     }
     report_issue(ctx, KUBE_ISSUE_NOT_LISTED, GUARD_WARN);
 }
@@ -355,6 +379,9 @@ static void check_workloads(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     struct ready_number count, later;
+    if (has_usable_steps(ctx, KUBE_DO_SECRETS)) {
+        report_issue(ctx, KUBE_ISSUE_SECRET_NOT_READY, GUARD_WARN);
+    }
     if (!has_usable_steps(ctx, KUBE_DO_SCALE)) {
         return;
     }
@@ -395,7 +422,8 @@ const struct guard guard_kube_workloads = {
         "difference with --waive G42.",
     .go = "The target has each workload of the other region with the same images, or an earlier "
           "step may create it.",
-    .warn = "A workload is missing, has other images, or has no known number of planned replicas.",
+    .warn = "A workload is missing, has other images, or has no known number of planned replicas; "
+            "or an ExternalSecret cannot read its store.",
     .not_checked = "The other region's workloads were never seen.",
 };
 
@@ -410,6 +438,7 @@ static void check_backup(struct guard_ctx *ctx)
     report_issue(ctx, KUBE_ISSUE_OLD_BACKUP, GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_NEWER_BACKUP, GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_LOCATION, GUARD_WARN);
+    report_issue(ctx, KUBE_ISSUE_PARTIAL_BACKUP, GUARD_WARN);
     if (!guard_has_found(ctx) && kube->backup != NULL) {
         FIND(ctx, GUARD_GO, list_age_ns(ctx, kube->target.region, KUBE_BACKUP), "the backup ",
              kube->backup, " is ", ready_print_time(&age, kube->backup_age_ns),
@@ -425,9 +454,11 @@ const struct guard guard_kube_backup = {
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
     .remedy = "Choose another backup with --backup NAME, or accept it with --waive G43.",
-    .go = "The backup is Completed and younger than `kubernetes.velero.objective`, and its "
+    .go = "The backup is Completed, covers `kubernetes.namespaces`, is younger than "
+          "`kubernetes.velero.objective`, and its "
           "storage location is available.",
-    .warn = "The backup is too old, the target does not list a newer one of the other region, the "
+    .warn = "The backup is too old or partial, or may be the target's own, the target does not "
+            "list a newer one of the other region, the "
             "storage location is not available, or a move has no backup to restore.",
 };
 
@@ -439,37 +470,41 @@ static void check_argocd(struct guard_ctx *ctx)
         return;
     }
     const char *target = plan->kube->target.region;
+    enum kube_kind kind = KUBE_APPLICATION;
     struct kube_list_view list =
-        view_kube_list(ctx->model, view_kube_region(ctx->model, target), KUBE_APPLICATION);
+        view_kube_controller_list(ctx->model, view_kube_region(ctx->model, target), &kind);
     report_issue(ctx, KUBE_ISSUE_SYNCING, plan->verb == VERB_SYNC ? GUARD_STOP : GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_SELF_HEAL, GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_SHRINKS, GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_OWNED, GUARD_WARN);
-    if (guard_has_found(ctx) || list.state == KUBE_LIST_NOT_INSTALLED) {
-        return;
-    }
-    if (list.state == KUBE_LIST_OK) {
-        FIND(ctx, GUARD_GO, list.age_ns, "no running sync, self-heal or owner in ", target,
+    report_issue(ctx, KUBE_ISSUE_OUT_OF_REACH, GUARD_WARN);
+    report_issue(ctx, KUBE_ISSUE_AUTOSCALER, GUARD_WARN);
+    report_issue(ctx, KUBE_ISSUE_UNKNOWN_CONTROLLER, GUARD_GO);
+    if (list.trust != TRUST_OK) {
+        NOT_CHECKED(ctx, "the ", name_of(&names_kube_kind, kind), " objects of ", target,
+                    " cannot be listed; see `farshore config rbac`");
+    } else if (!guard_has_found(ctx)) {
+        FIND(ctx, GUARD_GO, list.age_ns, "no sync, autoscaler or owner in ", target,
              " conflicts with a step");
-    } else {
-        NOT_CHECKED(ctx, "the Applications of ", target, " cannot be listed");
     }
 }
 
 const struct guard guard_kube_argocd = {
     .id = "G44",
-    .title = "Argo CD",
+    .title = "Argo CD, Flux and autoscalers",
     .judge = check_argocd,
     .day = {.check = "argocd",
-            .remedy = "add /spec/replicas to the Application's ignoreDifferences, and "
-                      "/spec/syncPolicy to an ApplicationSet's ignoreApplicationDifferences"},
+            .remedy = "leave the replicas out of Git, or let the failover pause what deploys them: "
+                      "keep freeze in kubernetes.steps, and select the parent Applications too"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
-    .remedy = "Freeze the parent Application too. For an ApplicationSet, add /spec/syncPolicy to "
-              "its ignoreApplicationDifferences. If that is done, accept it with --waive G44.",
-    .go = "Argo CD would not undo or refuse a step.",
-    .warn = "A sync is running; self-heal may undo a scale; or an ApplicationSet or a parent "
-            "Application may undo a freeze.",
+    .remedy =
+        "Freeze the owner too, or add it to kubernetes.argocd.applications. If it leaves the sync "
+        "policy alone, accept it with --waive G44.",
+    .go = "No controller would undo or refuse a step, or the plan pauses it.",
+    .warn = "A sync is running; an automated sync that the plan cannot pause may undo a scale; an "
+            "owner may undo a freeze; or an autoscaler allows fewer replicas than planned.",
     .stop = "For the verb sync: a sync is already running.",
-    .not_checked = "The Applications cannot be listed.",
+    .not_checked = "A kind of controller cannot be listed, or an unknown controller owns a "
+                   "workload's replicas.",
 };

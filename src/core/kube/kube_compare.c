@@ -40,11 +40,6 @@ enum severity kube_severity_of_missing(const struct model *model)
 
 /* ---- workloads ---- */
 
-bool kube_undoes_scale(const struct evt_kube_app *app)
-{
-    return app != NULL && app->is_automated && app->self_heals && !app->ignores_replicas;
-}
-
 static enum kube_workload_state state_of(const struct kube_workload_view *view, bool is_known)
 {
     if (view->primary == NULL || view->standby == NULL) {
@@ -123,12 +118,11 @@ bool view_kube_next_workload(const struct model *model, struct kube_pair pair, s
     if (standby != NULL) {
         out->to_start = wide_count(out->planned - wide_count(standby->replicas));
     }
-    if (standby != NULL && standby->application != NULL) {
-        const struct evt_kube_app *app = (const struct evt_kube_app *)view_kube_find(
-            model, pair.standby, KUBE_APPLICATION, model->kube.config->argocd_namespace,
-            standby->application);
-        out->undone_by = kube_undoes_scale(app) ? app : NULL;
-    }
+    /* Even without self-heal, the next commit to the repository starts a sync. */
+    const struct evt_kube_app *app =
+        standby != NULL ? view_kube_workload_deployer(model, pair.standby, standby) : NULL;
+    out->undone_by =
+        app != NULL && app->is_automated && kube_sync_resets(app, standby) ? app : NULL;
     out->state = state_of(out, match.is_known);
     out->primary_lacks = count_primary_lacks(model, pair, out);
     out->severity = severity_of_workload(model, out);
@@ -152,17 +146,35 @@ static bool needs_attention(const struct evt_kube_app *app)
     return app != NULL && (!kube_app_is_synced(app) || !kube_app_is_healthy(app) || app->is_paused);
 }
 
+/* The one of the match's objects that is shown in the region; NULL none. */
+static const struct evt_kube_app *app_of(const struct model *model, const struct kube_match *match,
+                                         size_t region)
+{
+    const struct kube_ref *const refs[] = {match->standby, match->primary};
+    for (size_t i = 0; i < 2; i++) {
+        const struct evt_kube_app *app = (const struct evt_kube_app *)refs[i];
+        if (app != NULL && kube_shown_in(model, app) == region) {
+            return app;
+        }
+    }
+    return NULL;
+}
+
 bool view_kube_next_app(const struct model *model, struct kube_pair pair, size_t *cursor,
                         struct kube_app_view *out)
 {
     struct kube_match match;
-    do {
+    const struct evt_kube_app *primary = NULL, *standby = NULL;
+    while (primary == NULL && standby == NULL) {
         if (!kube_next_match(model, pair, KUBE_APPS, cursor, &match)) {
             return false;
         }
-    } while (!kube_is_selected(model, (const struct evt_kube_app *)match.ref));
-    const struct evt_kube_app *primary = (const struct evt_kube_app *)match.primary;
-    const struct evt_kube_app *standby = (const struct evt_kube_app *)match.standby;
+        if (match.ref->kind != KUBE_APPLICATION_SET &&
+            view_kube_is_selected(model, (const struct evt_kube_app *)match.ref)) {
+            primary = app_of(model, &match, pair.primary);
+            standby = app_of(model, &match, pair.standby);
+        }
+    }
     *out = (struct kube_app_view){.ref = match.ref, .primary = primary, .standby = standby};
     if (primary != NULL && standby != NULL && primary->revision != NULL &&
         standby->revision != NULL) {

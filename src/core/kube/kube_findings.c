@@ -101,7 +101,9 @@ static void judge_nodes(const struct kube_nodes_view *nodes, struct kube_finding
     if (!judge_list(&nodes->list, "nodes", out)) {
         return;
     }
-    if (nodes->ready < nodes->of) {
+    if (nodes->of == 0) {
+        FIND(out, SEV_WARN, "no nodes: pods start only if an autoscaler adds some");
+    } else if (nodes->ready < nodes->of) {
         FIND(out, nodes->ready == 0 ? SEV_CRIT : SEV_WARN,
              SOME(nodes->of - nodes->ready, nodes->of), " nodes not ready");
     } else if (nodes->unschedulable > 0) {
@@ -148,6 +150,19 @@ static void judge_workloads(const struct model *model, const struct kube_view *v
         const struct kube_unmatched unmatched = kube_unmatched_workloads(model);
         FIND(out, SEV_WARN, unmatched.first);
     }
+    if (workloads->suspended > 0) {
+        FIND(out, SEV_WARN, PLURAL(workloads->suspended, " Flux object is", " Flux objects are"),
+             " suspended; first raise the replicas in Git, then run \"farshore run unfreeze --to ",
+             view->region, "\"");
+    }
+    if (workloads->is_nack_stopped) {
+        FIND(out, SEV_WARN, "NACK is stopped until the failback, or \"farshore run unfreeze --to ",
+             view->region, "\"");
+    }
+    if (workloads->held > 0) {
+        FIND(out, SEV_INFO, PLURAL(workloads->held, " autoscaler is", " autoscalers are"),
+             " held at the planned replicas");
+    }
     if (workloads->below_plan > 0) {
         FIND(out, SEV_INFO, PLURAL(workloads->below_plan, " workload has", " workloads have"),
              " fewer replicas than planned");
@@ -158,6 +173,7 @@ static void judge_velero(const struct model *model, const struct kube_view *view
                          struct kube_finding *out)
 {
     const struct kube_velero_view *velero = &view->velero;
+    char lacked[KUBE_TEXT_BYTES];
     bool is_standby = view->role == ROLE_STANDBY;
     if (!judge_list(&velero->list, "backups", out)) {
         return;
@@ -178,6 +194,9 @@ static void judge_velero(const struct model *model, const struct kube_view *view
     }
     if (velero->last_good == NULL) {
         FIND(out, SEV_WARN, "Velero has no good backup");
+    } else if (model->kube.config->failover_restores &&
+               view_kube_backup_lacks(model, velero->last_good, lacked)) {
+        FIND(out, SEV_WARN, "the last good backup leaves out the namespace ", lacked);
     } else if (velero->objective_ns > 0 && velero->last_good_age_ns > velero->objective_ns) {
         FIND(out, SEV_WARN, "the last good backup is ", LENGTH(velero->last_good_age_ns),
              " old, over the objective of ", LENGTH(velero->objective_ns));
@@ -250,8 +269,8 @@ static void judge_secrets(const struct model *model, const struct kube_view *vie
 static void judge_gateways(const struct model *model, const struct kube_view *view,
                            struct kube_finding *out)
 {
-    if (judge_list(&view->gateways.list, "Istio gateways", out)) {
-        find_missing(model, view, view->gateways.missing, "Istio gateway", out);
+    if (judge_list(&view->gateways.list, "gateways", out)) {
+        find_missing(model, view, view->gateways.missing, "gateway", out);
     }
 }
 

@@ -20,11 +20,13 @@ struct kube_summary_ctx {
 /* Has the kind ever been listed completely, or found not to be installed? */
 bool kube_is_listed(const struct kube_cluster_row *cluster, enum kube_kind kind);
 
-/* Does `argocd.applications` select it? */
-bool kube_is_selected(const struct model *model, const struct evt_kube_app *app);
-
 /* Is the pair's primary the configured standby? */
 bool kube_has_taken_over(const struct model *model, struct kube_pair pair);
+
+/* ---- kube_gitops.c ---- */
+
+/* The region under which the views show it: its destination, or else the cluster that lists it. */
+size_t kube_shown_in(const struct model *model, const struct evt_kube_app *app);
 
 /* ---- kube_unmatched.c ---- */
 
@@ -48,9 +50,6 @@ struct kube_match {
 
 bool kube_next_match(const struct model *model, struct kube_pair pair, enum kube_store store,
                      size_t *cursor, struct kube_match *out);
-
-/* Would this Application undo a change of its workloads' replicas? */
-bool kube_undoes_scale(const struct evt_kube_app *app);
 
 bool kube_app_is_synced(const struct evt_kube_app *app);
 bool kube_app_is_healthy(const struct evt_kube_app *app);

@@ -34,6 +34,16 @@ bool kube_has_taken_over(const struct model *model, struct kube_pair pair)
     return pair.primary < model->region_count && model->regions[pair.primary].role == ROLE_STANDBY;
 }
 
+bool view_kube_is_configured_primary(const struct model *model, size_t region)
+{
+    return region < model->region_count && model->regions[region].role == ROLE_PRIMARY;
+}
+
+const char *view_kube_region_name(const struct model *model, size_t region)
+{
+    return model->regions[region].name;
+}
+
 size_t view_kube_region(const struct model *model, const char *name)
 {
     const struct kube_cluster_row *cluster = kube_cluster_of(model, model_find_region(model, name));
@@ -105,8 +115,23 @@ const struct kube_ref *view_kube_find(const struct model *model, size_t region, 
                        &(struct kube_ref){.kind = kind, .namespace = namespace, .name = name}, &at);
 }
 
-bool kube_is_selected(const struct model *model, const struct evt_kube_app *app)
+bool kube_is_workload(enum kube_kind kind)
 {
-    const char *names = model->kube.config->argocd_applications;
-    return names == NULL || names[0] == '\0' || kube_is_among(app->ref.name, names);
+    return kube_store_of(kind) == KUBE_WORKLOADS;
+}
+
+bool kube_is_flux(enum kube_kind kind)
+{
+    return kind == KUBE_KUSTOMIZATION || kind == KUBE_HELM_RELEASE;
+}
+
+bool kube_is_autoscaler(enum kube_kind kind)
+{
+    return kind == KUBE_HPA || kind == KUBE_SCALED_OBJECT;
+}
+
+bool kube_is_nack_object(enum kube_kind kind)
+{
+    return kind == KUBE_NACK_STREAM || kind == KUBE_NACK_CONSUMER || kind == KUBE_NACK_KEY_VALUE ||
+           kind == KUBE_NACK_OBJECT_STORE;
 }

@@ -90,6 +90,20 @@ static void count_shortfalls(const struct kube_summary_ctx *ctx, struct kube_wor
     }
 }
 
+static void count_paused(const struct kube_summary_ctx *ctx, struct kube_workloads_view *out)
+{
+    const struct evt_kube_managed *managed = ctx->cluster->stores[KUBE_MANAGED].rows;
+    const struct evt_kube_managed *nack = view_kube_nack(ctx->model, ctx->region);
+    const struct evt_kube_app *apps = ctx->cluster->stores[KUBE_APPS].rows;
+    for (uint32_t i = 0; i < ctx->cluster->stores[KUBE_MANAGED].count; i++) {
+        out->held += managed[i].is_paused && kube_is_autoscaler(managed[i].ref.kind) ? 1 : 0;
+    }
+    for (uint32_t i = 0; i < ctx->cluster->stores[KUBE_APPS].count; i++) {
+        out->suspended += apps[i].is_paused && kube_is_flux(apps[i].ref.kind) ? 1 : 0;
+    }
+    out->is_nack_stopped = nack != NULL && nack->is_paused && nack->least == 0;
+}
+
 static struct kube_workloads_view count_workloads(const struct kube_summary_ctx *ctx)
 {
     struct kube_workloads_view out = {.list = workload_list(ctx->model, ctx->region)};
@@ -101,6 +115,7 @@ static struct kube_workloads_view count_workloads(const struct kube_summary_ctx 
         out.pods_ready = wide_add(out.pods_ready, wide_count(rows[i].ready));
     }
     compare_workloads(ctx, &out);
+    count_paused(ctx, &out);
     if (ctx->region == ctx->roles.primary) {
         count_shortfalls(ctx, &out);
     } else if (ctx->region == ctx->roles.standby) {
@@ -118,6 +133,9 @@ static enum tri is_same_revision(const struct kube_summary_ctx *ctx)
     bool has_same = false;
     bool has_unknown = false;
     for (size_t at = 0; view_kube_next_app(ctx->model, ctx->roles, &at, &row);) {
+        if (row.ref->kind != KUBE_APPLICATION) {
+            continue;
+        }
         if (row.is_same_revision == TRI_NO) {
             return TRI_NO;
         }
@@ -136,14 +154,23 @@ static struct kube_argocd_view count_apps(const struct kube_summary_ctx *ctx)
     if (ctx->region == ctx->roles.standby) {
         out.unmatched = kube_unmatched_apps(ctx->model).count;
     }
-    const struct evt_kube_app *apps = ctx->cluster->stores[KUBE_APPS].rows;
-    for (uint32_t i = 0; i < ctx->cluster->stores[KUBE_APPS].count; i++) {
-        out.paused += apps[i].is_paused ? 1 : 0;
-        if (kube_is_selected(ctx->model, &apps[i])) {
+    const struct evt_kube_app *app = NULL;
+    for (size_t at = 0; (app = view_kube_next_gitops(ctx->model, &at)) != NULL;) {
+        if (app->ref.kind != KUBE_APPLICATION || kube_shown_in(ctx->model, app) != ctx->region) {
+            continue;
+        }
+        /* The numbers are as trustworthy as the worst list that they come from. */
+        struct kube_list_view list = view_kube_list(
+            ctx->model, view_kube_region(ctx->model, app->ref.region), KUBE_APPLICATION);
+        if (out.list.state == KUBE_LIST_NOT_INSTALLED || list.trust > out.list.trust) {
+            out.list = list;
+        }
+        out.paused += app->is_paused ? 1 : 0;
+        if (view_kube_is_selected(ctx->model, app)) {
             out.of++;
-            out.synced += kube_app_is_synced(&apps[i]) ? 1 : 0;
-            out.healthy += kube_app_is_healthy(&apps[i]) ? 1 : 0;
-            out.self_healing += apps[i].is_automated && apps[i].self_heals ? 1 : 0;
+            out.synced += kube_app_is_synced(app) ? 1 : 0;
+            out.healthy += kube_app_is_healthy(app) ? 1 : 0;
+            out.self_healing += app->is_automated && app->self_heals ? 1 : 0;
         }
     }
     return out;
@@ -187,6 +214,14 @@ static struct kube_secrets_view count_secrets(const struct kube_summary_ctx *ctx
     return out;
 }
 
+/* Istio's list, unless only the Gateway API is installed. */
+static struct kube_list_view gateway_list(const struct model *model, size_t region)
+{
+    struct kube_list_view istio = view_kube_list(model, region, KUBE_GATEWAY);
+    struct kube_list_view api = view_kube_list(model, region, KUBE_API_GATEWAY);
+    return istio.state == KUBE_LIST_NOT_INSTALLED && api.state == KUBE_LIST_OK ? api : istio;
+}
+
 static int64_t oldest_list_age(const struct kube_view *view)
 {
     const struct kube_list_view *const lists[] = {&view->nodes.list,   &view->workloads.list,
@@ -217,7 +252,7 @@ bool view_kube(const struct model *model, size_t region, struct kube_view *out)
                               .velero = kube_read_velero(&ctx),
                               .argocd = count_apps(&ctx),
                               .secrets = count_secrets(&ctx),
-                              .gateways = {.list = view_kube_list(model, region, KUBE_GATEWAY),
+                              .gateways = {.list = gateway_list(model, region),
                                            .of = cluster->stores[KUBE_GATEWAYS].count,
                                            .missing = count_missing(&ctx, KUBE_GATEWAYS)}};
     out->age_ns = oldest_list_age(out);

@@ -6,8 +6,6 @@
 #include "core/util/line.h"
 #include "kube_impl.h"
 
-#define OBJECT_NAME_BYTES 256
-
 static bool is_listed_everywhere(const struct model *model, enum kube_kind kind)
 {
     for (uint32_t i = 0; i < model->kube.cluster_count; i++) {
@@ -36,18 +34,6 @@ static bool exists(const struct model *model, enum kube_kind kind, const char *n
     return false;
 }
 
-/* Take the next name from a list that is joined by blanks; false at its end. */
-static bool next_name(const char **list, char out[OBJECT_NAME_BYTES])
-{
-    if (*list == NULL || **list == '\0') {
-        return false;
-    }
-    size_t length = strcspn(*list, " ");
-    line_set(out, length < OBJECT_NAME_BYTES ? length + 1 : OBJECT_NAME_BYTES, *list);
-    *list += length + ((*list)[length] == ' ' ? 1 : 0);
-    return true;
-}
-
 static void note(struct kube_unmatched *out, const char *const *parts)
 {
     if (out->count++ == 0) {
@@ -72,12 +58,12 @@ static bool is_namespace_used(const struct model *model, const char *namespace)
 struct kube_unmatched kube_unmatched_workloads(const struct model *model)
 {
     struct kube_unmatched out = {0};
-    char name[OBJECT_NAME_BYTES];
+    char name[KUBE_WORD_BYTES];
     if (!is_listed_everywhere(model, KUBE_DEPLOYMENT) ||
         !is_listed_everywhere(model, KUBE_STATEFULSET)) {
         return out;
     }
-    for (const char *list = model->kube.config->namespaces; next_name(&list, name);) {
+    for (const char *list = model->kube.config->namespaces; kube_next_word(&list, name);) {
         if (!is_namespace_used(model, name)) {
             UNMATCHED(&out, "a workload in the namespace ", name, " of `kubernetes.namespaces`");
         }
@@ -96,11 +82,11 @@ struct kube_unmatched kube_unmatched_apps(const struct model *model)
 {
     const struct evt_kube_config *config = model->kube.config;
     struct kube_unmatched out = {0};
-    char name[OBJECT_NAME_BYTES];
+    char name[KUBE_WORD_BYTES];
     if (!is_listed_everywhere(model, KUBE_APPLICATION)) {
         return out;
     }
-    for (const char *list = config->argocd_applications; next_name(&list, name);) {
+    for (const char *list = config->argocd_applications; kube_next_word(&list, name);) {
         if (!exists(model, KUBE_APPLICATION, config->argocd_namespace, name)) {
             UNMATCHED(&out, "the Application ", name, " of `kubernetes.argocd.applications`");
         }

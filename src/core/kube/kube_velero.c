@@ -16,10 +16,47 @@ static int64_t taken_at(const struct evt_kube_backup *backup)
                                        : wide_count(backup->completed_at_ns);
 }
 
+static bool covers(const struct evt_kube_backup *backup, const char *namespace)
+{
+    return (backup->included == NULL || kube_fits_any(namespace, backup->included)) &&
+           !kube_fits_any(namespace, backup->excluded);
+}
+
+bool view_kube_backup_lacks(const struct model *model, const struct evt_kube_backup *backup,
+                            char out[KUBE_TEXT_BYTES])
+{
+    char namespace[KUBE_WORD_BYTES];
+    for (const char *list = model->kube.config->namespaces; kube_next_word(&list, namespace);) {
+        if (!covers(backup, namespace)) {
+            text_copy(out, KUBE_TEXT_BYTES, namespace);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A backup of other namespaces belongs to another team. */
+static bool is_relevant(const struct model *model, const struct evt_kube_backup *backup)
+{
+    char namespace[KUBE_WORD_BYTES] = "";
+    for (const char *list = model->kube.config->namespaces; kube_next_word(&list, namespace);) {
+        if (covers(backup, namespace)) {
+            return true;
+        }
+    }
+    return namespace[0] == '\0';
+}
+
 static bool is_good(const struct model *model, const struct evt_kube_backup *backup)
 {
     return backup != NULL && text_equal(backup->phase, "Completed") &&
            (backup->expires_at_ns <= 0 || backup->expires_at_ns > model->at_ns);
+}
+
+static bool is_complete(const struct model *model, const struct evt_kube_backup *backup)
+{
+    char lacked[KUBE_TEXT_BYTES];
+    return is_good(model, backup) && !view_kube_backup_lacks(model, backup, lacked);
 }
 
 static bool has_failed(const struct model *model, const struct evt_kube_backup *backup)
@@ -39,7 +76,8 @@ static const struct evt_kube_backup *newest_backup(const struct model *model, si
     for (size_t at = 0; (ref = view_kube_next(model, region, KUBE_BACKUP, &at)) != NULL;) {
         const struct evt_kube_backup *backup = (const struct evt_kube_backup *)ref;
         if ((schedule == NULL || text_equal(backup->schedule, schedule)) &&
-            taken_at(backup) > taken_at(newest) && fits(model, backup)) {
+            taken_at(backup) > taken_at(newest) && fits(model, backup) &&
+            is_relevant(model, backup)) {
             newest = backup;
         }
     }
@@ -103,7 +141,8 @@ static enum tri is_seen_by_standby(const struct kube_summary_ctx *ctx)
 struct kube_velero_view kube_read_velero(const struct kube_summary_ctx *ctx)
 {
     const struct model *model = ctx->model;
-    const struct evt_kube_backup *good = newest_backup(model, ctx->region, is_good);
+    const struct evt_kube_backup *good = newest_backup(model, ctx->region, is_complete);
+    good = good != NULL ? good : newest_backup(model, ctx->region, is_good);
     const struct evt_kube_backup *failed = newest_backup(model, ctx->region, has_failed);
     return (struct kube_velero_view){
         .list = view_kube_list(model, ctx->region, KUBE_BACKUP),

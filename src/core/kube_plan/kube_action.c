@@ -27,9 +27,13 @@ bool kube_matches(const char *operand, const struct kube_ref *ref)
 
 bool kube_is_configured(const struct kube_ctx *ctx, const struct kube_ref *ref)
 {
-    const char *names = ref->kind == KUBE_APPLICATION ? ctx->config->argocd_namespace
-                        : ref->kind == KUBE_BACKUP    ? ctx->config->velero_namespace
-                                                      : ctx->config->namespaces;
+    if (kube_is_flux(ref->kind) || ref->kind == KUBE_NACK_DEPLOYMENT) {
+        return true;
+    }
+    bool is_argocd = ref->kind == KUBE_APPLICATION || ref->kind == KUBE_APPLICATION_SET;
+    const char *names = is_argocd                  ? ctx->config->argocd_namespace
+                        : ref->kind == KUBE_BACKUP ? ctx->config->velero_namespace
+                                                   : ctx->config->namespaces;
     while (names != NULL && names[0] != '\0' && ref->namespace != NULL) {
         size_t length = strcspn(names, " ");
         if (strlen(ref->namespace) == length && memcmp(ref->namespace, names, length) == 0) {
@@ -96,13 +100,13 @@ static void put_namespaces(const char *names, struct json_out *out)
 }
 
 static const char *print_body(struct kube_ctx *ctx, enum plan_kind kind,
-                              const struct kube_object *object, bool is_optional)
+                              const struct kube_object *object)
 {
     struct strbuf text;
     strbuf_init(&text, ctx->plan->alloc);
     struct json_out out = json_out_object(&text);
-    json_text(&out, "api", object->api);
-    json_text(&out, "resource", object->resource);
+    json_text(&out, "api", kube_api_of(object->kind).api);
+    json_text(&out, "resource", kube_api_of(object->kind).resource);
     json_text(&out, "namespace", object->namespace);
     json_text(&out, "name", object->name);
     if (object->replicas > 0) {
@@ -112,10 +116,15 @@ static const char *print_body(struct kube_ctx *ctx, enum plan_kind kind,
     if (kind == DO_KUBE_RESTORE && ctx->config->namespaces != NULL) {
         put_namespaces(ctx->config->namespaces, &out);
     }
-    if (kind == DO_KUBE_FREEZE) {
+    if (kind == DO_KUBE_FREEZE || kind == DO_KUBE_HOLD) {
         json_text(&out, "verb", name_of(&names_plan_verb, ctx->plan->verb));
     }
-    if (is_optional) {
+    json_text_if_any(&out, "serves", object->serves);
+    json_text_if_any(&out, "deployer", object->deployer);
+    if (object->wave > 0) {
+        json_int(&out, "wave", object->wave);
+    }
+    if (object->is_optional) {
         json_bool(&out, "optional", true);
     }
     json_close(&out, '}');
@@ -125,8 +134,11 @@ static const char *print_body(struct kube_ctx *ctx, enum plan_kind kind,
 /* Format the request for display, with placeholders for run-time values. NULL if it has none. */
 static const char *print_request(struct plan *plan, const struct plan_step *step)
 {
-    static const struct kube_step_input input = {
-        .resource_version = "{as read}", .policy = "{policy}", .token = "{run}", .user = "{user}"};
+    const struct kube_step_input input = {.resource_version = "{as read}",
+                                          .policy = step->kind == DO_KUBE_SYNC ? "{its syncOptions}"
+                                                                               : "{policy}",
+                                          .token = "{run}",
+                                          .user = "{user}"};
     struct kube_step decoded;
     struct strbuf path, body;
     strbuf_init(&path, plan->alloc);
@@ -150,9 +162,10 @@ static const char *print_id(struct plan *plan, const char *region, enum plan_kin
         [DO_KUBE_FREEZE] = "freeze",       [DO_KUBE_UNFREEZE] = "unfreeze",
         [DO_KUBE_READ_ONLY] = "read-only", [DO_KUBE_RESTORE] = "restore",
         [DO_KUBE_SYNC] = "sync",           [DO_KUBE_REFRESH] = "refresh",
-        [DO_KUBE_SCALE] = "scale",         [DO_KUBE_READY] = "ready"};
+        [DO_KUBE_SCALE] = "scale",         [DO_KUBE_READY] = "ready",
+        [DO_KUBE_HOLD] = "hold",           [DO_KUBE_VERIFY] = "verify"};
     return JOIN(plan, KUBE_STEP_PREFIX, words[kind], ".", region, "/", object->namespace, "/",
-                strcmp(object->resource, "statefulsets") == 0 ? "statefulset/" : "",
+                kube_api_of(object->kind).word,
                 object->backup != NULL ? object->backup : object->name);
 }
 
@@ -168,14 +181,17 @@ struct kube_action *kube_add_action(struct kube_ctx *ctx, const struct kube_side
         plan->has_failed = true;
         action = &ctx->nowhere;
     }
+    bool is_usual = kube_is_workload(object->kind) || object->kind == KUBE_NACK_DEPLOYMENT;
     *action = (struct kube_action){
         .step = {.kind = kind,
                  .is_read = !step_kind_has(kind, STEP_SENDS),
                  .id = print_id(plan, side->region, kind, object),
                  .region = side->region,
-                 .body = print_body(ctx, kind, object, side == &kube->former)},
-        .object = object->backup != NULL ? plan_keep(plan, object->backup)
-                                         : JOIN(plan, object->namespace, "/", object->name),
+                 .body = print_body(ctx, kind, object)},
+        .object = object->backup != NULL
+                      ? plan_keep(plan, object->backup)
+                      : JOIN(plan, object->namespace, "/",
+                             is_usual ? "" : kube_api_of(object->kind).word, object->name),
         .is_left_out = side->unusable != NULL};
     plan_add_number(plan, &action->step, KUBE_STEP_TIMEOUT,
                     (uint64_t)(ctx->request->kube.ready_timeout_ns / NS_PER_MS));

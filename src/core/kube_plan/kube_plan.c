@@ -19,9 +19,9 @@ static const struct {
     const char *nothing;
 } verbs[VERBS] = {
     [VERB_FREEZE] = {KUBE_DO_FREEZE, DO_KUBE_FREEZE, KUBE_APPLICATION,
-                     "no selected Argo CD Application has an automated sync"},
+                     "no selected Argo CD Application or Flux object is automated"},
     [VERB_UNFREEZE] = {0, DO_KUBE_UNFREEZE, KUBE_APPLICATION,
-                       "no selected Argo CD Application is paused by farshore"},
+                       "no selected object is paused by farshore"},
     [VERB_RESTORE] = {KUBE_DO_RESTORE, DO_KUBE_RESTORE, KUBE_BACKUP, "no backup can be restored"},
     [VERB_SYNC] = {KUBE_DO_SYNC, DO_KUBE_SYNC, KUBE_APPLICATION,
                    "there is no Argo CD Application to sync"},
@@ -69,6 +69,15 @@ static const char *why_unresponsive(struct kube_ctx *ctx, size_t region)
                : JOIN(ctx->plan, "the API server ", what);
 }
 
+/* Only its list of Applications is known, which every region shares. */
+static const char *why_hub_unresponsive(struct kube_ctx *ctx, size_t region)
+{
+    struct kube_list_view list = view_kube_list(ctx->model, region, KUBE_APPLICATION);
+    return list.state == KUBE_LIST_OK ? NULL
+                                      : JOIN(ctx->plan, "the Applications cannot be listed",
+                                             list.detail != NULL ? ": " : NULL, list.detail);
+}
+
 static struct kube_side side_of(struct kube_ctx *ctx, const char *name, size_t region)
 {
     const struct plan_kube_settings *settings = &ctx->request->kube;
@@ -78,14 +87,18 @@ static struct kube_side side_of(struct kube_ctx *ctx, const char *name, size_t r
         return side;
     }
     bool is_lost = ctx->plan->assumes_death && text_equal(name, ctx->plan->from);
-    side.unusable = is_lost ? "the API server dies with its region" : why_unresponsive(ctx, region);
+    side.unusable = is_lost                      ? "the API server dies with its region"
+                    : text_equal(name, KUBE_HUB) ? why_hub_unresponsive(ctx, region)
+                                                 : why_unresponsive(ctx, region);
     side.is_unresponsive = side.unusable != NULL;
     size_t at = 0;
     while (at < settings->operable_count && !text_equal(settings->operable[at], name)) {
         at++;
     }
     if (at == settings->operable_count && side.unusable == NULL) {
-        side.unusable = "its entry in kubernetes.clusters has no operate_context";
+        side.unusable = text_equal(name, KUBE_HUB)
+                            ? "kubernetes.argocd has no operate_context"
+                            : "its entry in kubernetes.clusters has no operate_context";
     }
     return side;
 }
@@ -93,6 +106,10 @@ static struct kube_side side_of(struct kube_ctx *ctx, const char *name, size_t r
 static void take_actions(struct kube_ctx *ctx)
 {
     unsigned steps = ctx->kube->steps;
+    if ((steps & KUBE_DO_RESTORE) != 0) {
+        kube_choose_backup(ctx);
+    }
+    kube_find_deployers(ctx);
     if ((steps & KUBE_DO_FREEZE) != 0) {
         kube_take_freezes(ctx);
     }
@@ -111,6 +128,10 @@ static void take_actions(struct kube_ctx *ctx)
     if (ctx->is_move ? (steps & KUBE_DO_FREEZE) != 0 : ctx->plan->verb == VERB_UNFREEZE) {
         kube_take_unfreezes(ctx);
     }
+    if (ctx->is_move) {
+        kube_take_verifies(ctx);
+    }
+    kube_forget_deployers(ctx);
 }
 
 /* ---- a verb without anything to do ---- */
@@ -128,10 +149,28 @@ static bool names_kind(const struct kube_ctx *ctx, size_t region, const char *op
 
 static bool names_any(const struct kube_ctx *ctx, size_t region, const char *operand)
 {
-    enum kube_kind kind = verbs[ctx->plan->verb].kind;
-    return region != KUBE_NO_REGION &&
-           (names_kind(ctx, region, operand, kind) ||
-            (kind == KUBE_DEPLOYMENT && names_kind(ctx, region, operand, KUBE_STATEFULSET)));
+    enum kube_kind usual = verbs[ctx->plan->verb].kind;
+    for (enum kube_kind kind = 0; kind < KUBE_KINDS && region != KUBE_NO_REGION; kind++) {
+        if ((kind == usual || (usual == KUBE_DEPLOYMENT && kube_is_workload(kind))) &&
+            names_kind(ctx, region, operand, kind)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What pauses or resumes a workload may be of another kind, and in another cluster. */
+static bool has_action(const struct kube_plan *kube, const char *operand)
+{
+    for (uint32_t i = 0; i < kube->action_count; i++) {
+        struct kube_step step;
+        if (kube_step_read(&kube->actions[i].step, &step) &&
+            kube_matches(operand,
+                         &(struct kube_ref){.namespace = step.namespace, .name = step.name})) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static const char *find_unknown_operand(const struct kube_ctx *ctx)
@@ -141,7 +180,7 @@ static const char *find_unknown_operand(const struct kube_ctx *ctx)
     const char *noun = kind == KUBE_DEPLOYMENT ? "workload" : name_of(&names_kube_kind, kind);
     for (size_t i = 0; i < ctx->request->stream_count; i++) {
         const char *operand = ctx->request->streams[i];
-        if (names_any(ctx, ctx->pair.standby, operand)) {
+        if (names_any(ctx, ctx->pair.standby, operand) || has_action(ctx->kube, operand)) {
             continue;
         }
         const char *name = plan_keep_clean(plan, operand);
@@ -163,6 +202,12 @@ static const char *find_note(const struct kube_plan *kube, enum kube_issue issue
     return NULL;
 }
 
+static bool has_gitops(const struct kube_ctx *ctx, enum kube_kind kind)
+{
+    size_t cursor = 0;
+    return kind == KUBE_APPLICATION && view_kube_next_gitops(ctx->model, &cursor) != NULL;
+}
+
 static const char *why_nothing(struct kube_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
@@ -174,13 +219,22 @@ static const char *why_nothing(struct kube_ctx *ctx)
     if (kube->object_count > 0) {
         return find_unknown_operand(ctx);
     }
+    for (uint32_t i = 0; i < kube->action_count; i++) { /* all are left out */
+        if (kube->actions[i].step.region == kube->former.region && kube->former.unusable != NULL) {
+            return JOIN(plan, "Argo CD runs in ", kube->former.region, ": ", kube->former.unusable);
+        }
+    }
+    if (kube->hub.unusable != NULL && kind == KUBE_APPLICATION) {
+        return kube->hub.unusable;
+    }
     if (find_note(kube, KUBE_ISSUE_NOT_LISTED) != NULL) {
         return JOIN(plan, "cannot list ", find_note(kube, KUBE_ISSUE_NOT_LISTED));
     }
     if (find_note(kube, KUBE_ISSUE_NO_BACKUP) != NULL) {
         return find_note(kube, KUBE_ISSUE_NO_BACKUP);
     }
-    if (view_kube_list(ctx->model, ctx->pair.standby, kind).state == KUBE_LIST_NOT_INSTALLED) {
+    if (view_kube_list(ctx->model, ctx->pair.standby, kind).state == KUBE_LIST_NOT_INSTALLED &&
+        !has_gitops(ctx, kind)) {
         return JOIN(plan, "the CRD for ", name_of(&names_kube_kind, kind), " is not installed");
     }
     if (find_note(kube, KUBE_ISSUE_NO_COUNT) != NULL) {
@@ -252,8 +306,9 @@ static void take_kube(struct plan_ctx *whole)
     kube->backup_age_ns = -1;
     kube->operands = quote_operands(plan, ctx.request);
     kube->target = side_of(&ctx, target, ctx.pair.standby);
-    if (ctx.is_move) {
-        kube->former = side_of(&ctx, former, ctx.pair.primary);
+    kube->former = side_of(&ctx, former, ctx.pair.primary);
+    if (ctx.config->has_hub) {
+        kube->hub = side_of(&ctx, KUBE_HUB, ctx.pair.standby);
     }
     if (kube->target.has_cluster) {
         take_actions(&ctx);
@@ -316,19 +371,19 @@ static void add_all_steps(struct plan_ctx *ctx)
 const struct verb verb_freeze = {
     .traits = VERB_ONLY_KUBERNETES,
     .add_steps = add_all_steps,
-    .help = "pause Argo CD's automated sync in the region --to: all Applications, or those named",
-    .form_help = "form: pause Argo CD's automated sync",
+    .help = "pause Argo CD, Flux and NACK for the region --to: all their objects, or those named",
+    .form_help = "form: pause Argo CD, Flux and NACK",
     .button = "Freeze",
-    .undo = "unfreeze; each Application keeps its policy in an annotation",
+    .undo = "unfreeze; each object keeps its settings in an annotation",
 };
 
 const struct verb verb_unfreeze = {
     .traits = VERB_ONLY_KUBERNETES,
     .add_steps = add_all_steps,
-    .help = "resume the automated sync that freeze or a failover paused",
-    .form_help = "form: resume Argo CD's automated sync",
+    .help = "resume the controllers that freeze, scale or a failover paused",
+    .form_help = "form: resume paused controllers",
     .button = "Unfreeze",
-    .undo = "freeze; what Argo CD has synced by then stays",
+    .undo = "freeze; what was synced by then stays",
 };
 
 const struct verb verb_restore = {

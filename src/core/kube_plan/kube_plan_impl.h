@@ -8,6 +8,19 @@
 #include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/view_kube.h"
 
+#define NESTING_MOST 8 /* of owners, which may also form a loop */
+
+/* An object of Argo CD or Flux, and its part in the plan. */
+struct kube_deployer {
+    const struct evt_kube_app *app;
+    const struct kube_side *host;   /* NULL: in a cluster that is no part of the plan */
+    const struct kube_side *serves; /* the side that it deploys to, or that needs it paused; NULL */
+    struct kube_deployer *owner;    /* NULL: none is listed */
+    int64_t wave;                   /* the number of its owners */
+    bool is_frozen;                 /* by this plan */
+    bool is_held;                   /* it must not be resumed */
+};
+
 struct kube_ctx {
     const struct model *model;
     const struct plan_request *request;
@@ -15,16 +28,21 @@ struct kube_ctx {
     const struct evt_kube_config *config;
     struct plan *plan;
     struct kube_plan *kube;
-    struct kube_pair pair;      /* `standby` is the target, whatever its role */
-    bool is_move;               /* else the verb is about Kubernetes alone */
+    struct kube_pair pair;                /* `standby` is the target, whatever its role */
+    bool is_move;                         /* else the verb is about Kubernetes alone */
+    const struct evt_kube_backup *backup; /* to restore; NULL none */
+    struct kube_deployer *deployers;
+    size_t deployer_count;
     struct kube_action nowhere; /* a dummy that is returned when memory runs out */
 };
 
 /* The members of a step's body; see struct kube_step. */
 struct kube_object {
-    const char *api, *resource, *namespace, *name;
-    int64_t replicas;
-    const char *backup;
+    enum kube_kind kind;
+    const char *namespace, *name;
+    int64_t replicas, wave;
+    const char *backup, *serves, *deployer;
+    bool is_optional;
 };
 
 /* ---- kube_action.c ---- */
@@ -48,7 +66,23 @@ bool kube_matches(const char *operand, const struct kube_ref *ref);
 /* Is the target's list of this kind usable? If it failed, that is noted. */
 bool kube_has_list(struct kube_ctx *ctx, enum kube_kind kind);
 
-/* ---- kube_argocd.c ---- */
+/* ---- kube_deployers.c ---- */
+
+/* Fill ctx->deployers. Call it once the backup is chosen, and before any action is taken. */
+void kube_find_deployers(struct kube_ctx *ctx);
+void kube_forget_deployers(struct kube_ctx *ctx);
+
+/* NULL if the app is. */
+struct kube_deployer *kube_deployer_of(const struct kube_ctx *ctx, const struct evt_kube_app *app);
+
+/* NACK's Deployment in that side's cluster, if NACK has objects there; else NULL. */
+const struct evt_kube_managed *kube_nack_of(const struct kube_ctx *ctx,
+                                            const struct kube_side *side);
+
+/* Is the target the configured primary, for which NACK's objects were written? */
+bool kube_is_going_home(const struct kube_ctx *ctx);
+
+/* ---- kube_freezes.c ---- */
 
 void kube_take_freezes(struct kube_ctx *ctx);
 void kube_take_syncs(struct kube_ctx *ctx);
@@ -56,6 +90,8 @@ void kube_take_unfreezes(struct kube_ctx *ctx);
 
 /* ---- kube_velero.c ---- */
 
+/* Set ctx->backup, or note why there is none. */
+void kube_choose_backup(struct kube_ctx *ctx);
 void kube_take_restore(struct kube_ctx *ctx);
 
 /* ---- kube_workloads.c ---- */
@@ -63,8 +99,18 @@ void kube_take_restore(struct kube_ctx *ctx);
 void kube_take_secrets(struct kube_ctx *ctx);
 void kube_take_workloads(struct kube_ctx *ctx);
 
-/* The target's Application whose self-heal would undo the plan's scale of the workload; NULL none. */
+void kube_take_verifies(struct kube_ctx *ctx);
+
+/* What deploys the workload to the target; NULL if that is not listed. */
+const struct evt_kube_app *kube_deployer_of_workload(const struct kube_ctx *ctx,
+                                                     const struct kube_workload_view *workload);
+
+/* The same, if its sync would undo the plan's scale of the workload; else NULL. */
 const struct evt_kube_app *kube_undoer_of(const struct kube_ctx *ctx,
                                           const struct kube_workload_view *workload);
+
+/* The workload's autoscaler in the target, if it may go below the planned replicas; else NULL. */
+const struct evt_kube_managed *kube_low_autoscaler_of(const struct kube_ctx *ctx,
+                                                      const struct kube_workload_view *workload);
 
 #endif

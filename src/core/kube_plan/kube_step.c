@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/step_kind.h"
 
@@ -26,6 +27,60 @@ DEFINE_KUBE_KIND(kube_sync, STEP_SENDS, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
 DEFINE_KUBE_KIND(kube_refresh, STEP_SENDS, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
 DEFINE_KUBE_KIND(kube_scale, STEP_SENDS, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
 DEFINE_KUBE_KIND(kube_ready, STEP_SENDS_NOTHING, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
+DEFINE_KUBE_KIND(kube_hold, STEP_SENDS, STEP_REVERSIBLE, STEP_BESIDE_STREAMS);
+DEFINE_KUBE_KIND(kube_verify, STEP_SENDS_NOTHING, STEP_REVERSIBLE, STEP_AFTER_STREAMS);
+
+struct kube_api kube_api_of(enum kube_kind kind)
+{
+    static const struct kube_api apis[KUBE_KINDS] = {
+        [KUBE_DEPLOYMENT] = {"apps/v1", "deployments", ""},
+        [KUBE_STATEFULSET] = {"apps/v1", "statefulsets", "statefulset/"},
+        [KUBE_ROLLOUT] = {"argoproj.io/v1alpha1", "rollouts", "rollout/"},
+        [KUBE_BACKUP_LOCATION] = {"velero.io/v1", "backupstoragelocations", ""},
+        [KUBE_RESTORE] = {"velero.io/v1", "restores", ""},
+        [KUBE_EXTERNAL_SECRET] = {"external-secrets.io/v1", "externalsecrets", ""},
+        [KUBE_APPLICATION] = {"argoproj.io/v1alpha1", "applications", ""},
+        [KUBE_APPLICATION_SET] = {"argoproj.io/v1alpha1", "applicationsets", "applicationset/"},
+        [KUBE_KUSTOMIZATION] = {"kustomize.toolkit.fluxcd.io/v1", "kustomizations",
+                                "kustomization/"},
+        [KUBE_HELM_RELEASE] = {"helm.toolkit.fluxcd.io/v2", "helmreleases", "helmrelease/"},
+        [KUBE_HPA] = {"autoscaling/v2", "horizontalpodautoscalers", "hpa/"},
+        [KUBE_SCALED_OBJECT] = {"keda.sh/v1alpha1", "scaledobjects", "scaledobject/"},
+        [KUBE_NACK_DEPLOYMENT] = {"apps/v1", "deployments", "deployment/"},
+    };
+    return apis[kind];
+}
+
+bool kube_step_is_of(const struct kube_step *step, enum kube_kind kind)
+{
+    return text_equal(step->resource, kube_api_of(kind).resource);
+}
+
+bool kube_parse_deployer(const char *deployer, const char *argocd_namespace,
+                         char room[KUBE_DEPLOYER_BYTES], struct kube_ref *out)
+{
+    static const enum kube_kind kinds[] = {KUBE_APPLICATION, KUBE_APPLICATION_SET,
+                                           KUBE_KUSTOMIZATION, KUBE_HELM_RELEASE, KUBE_KINDS};
+    text_copy(room, KUBE_DEPLOYER_BYTES, deployer);
+    char *name = strchr(room, '/');
+    if (name == NULL) {
+        return false;
+    }
+    *name++ = '\0';
+    const enum kube_kind *kind = kinds;
+    while (*kind != KUBE_KINDS && !text_equal(name_of(&names_kube_kind, *kind), room)) {
+        kind++;
+    }
+    *out = (struct kube_ref){.kind = *kind, .namespace = argocd_namespace, .name = name};
+    /* Argo CD writes NAMESPACE_NAME for an Application outside its own namespace. */
+    size_t length = strcspn(name, "/_");
+    if (name[length] != '\0') {
+        name[length] = '\0';
+        out->namespace = name;
+        out->name = name + length + 1;
+    }
+    return *kind != KUBE_KINDS;
+}
 
 static bool is_name_part(const char *text, size_t length)
 {
@@ -61,6 +116,9 @@ bool kube_step_read(const struct plan_step *step, struct kube_step *out)
         {"backup", JSON_AS_NAME(struct kube_step, backup)},
         {"namespaces", JSON_AS_SPAN(struct kube_step, namespaces)},
         {"verb", JSON_AS_NAME(struct kube_step, verb)},
+        {"serves", JSON_AS_NAME(struct kube_step, serves)},
+        {"deployer", JSON_AS_NAME(struct kube_step, deployer)},
+        {"wave", JSON_AS_I64(struct kube_step, wave)},
         {"optional", JSON_AS_BOOL(struct kube_step, is_optional)},
         {0},
     };
@@ -92,13 +150,18 @@ void kube_step_put_path(const struct kube_step *step, struct strbuf *out)
     strbuf_put(out, step->name);
 }
 
+static bool is_pause(const struct kube_step *step)
+{
+    return step->kind == DO_KUBE_FREEZE || step->kind == DO_KUBE_HOLD;
+}
+
 static void put_patch_metadata(const struct kube_step *step, const struct kube_step_input *input,
                                struct json_out *out)
 {
     json_open(out, "metadata", '{');
     json_text_if_any(out, "resourceVersion", input->resource_version);
-    if (step->kind == DO_KUBE_FREEZE || step->kind == DO_KUBE_UNFREEZE) {
-        bool is_freeze = step->kind == DO_KUBE_FREEZE;
+    if (is_pause(step) || step->kind == DO_KUBE_UNFREEZE) {
+        bool is_freeze = is_pause(step);
         json_open(out, "annotations", '{');
         json_text(out, KUBE_PAUSED_POLICY, is_freeze ? input->policy : NULL);
         json_text(out, KUBE_PAUSED_BY, is_freeze ? step->verb : NULL);
@@ -111,8 +174,24 @@ static void put_patch_metadata(const struct kube_step *step, const struct kube_s
     json_close(out, '}');
 }
 
-static void put_automation(const char *policy, struct json_out *out)
+static void put_pause(const struct kube_step *step, const char *spec, struct json_out *out)
 {
+    if (spec != NULL) {
+        json_raw(out, "spec", spec);
+        return;
+    }
+    struct strbuf unused;
+    strbuf_init(&unused, out->buf->alloc);
+    (void)kube_put_pause(step, json_span(NULL, 0), json_out_key(out, "spec"), &unused);
+    strbuf_destroy(&unused);
+}
+
+static void put_resume(const struct kube_step *step, const char *policy, struct json_out *out)
+{
+    if (!kube_step_is_of(step, KUBE_APPLICATION)) {
+        json_raw(out, "spec", policy);
+        return;
+    }
     json_open(out, "spec", '{');
     json_open(out, "syncPolicy", '{');
     json_raw(out, "automated", policy);
@@ -133,7 +212,13 @@ static void put_operation(const struct kube_step_input *input, struct json_out *
     json_text(out, "value", input->token);
     json_close(out, '}');
     json_close(out, ']');
-    json_raw(out, "sync", "{\"prune\":false,\"syncStrategy\":{\"hook\":{}}}");
+    json_open(out, "sync", '{');
+    json_bool(out, "prune", false);
+    json_raw(out, "syncStrategy", "{\"hook\":{}}");
+    if (input->policy != NULL) { /* Argo CD reads them only from the operation */
+        json_raw(out, "syncOptions", input->policy);
+    }
+    json_close(out, '}');
     json_close(out, '}');
     /* Clear the previous operation's state, as Argo CD's API server does. Otherwise Argo CD merges
      * the two, and later sync waves use the previous resources and revision. */
@@ -144,10 +229,10 @@ static void put_patch(const struct kube_step *step, const struct kube_step_input
                       struct json_out *out)
 {
     put_patch_metadata(step, input, out);
-    if (step->kind == DO_KUBE_FREEZE) {
-        put_automation("null", out);
+    if (is_pause(step)) {
+        put_pause(step, input->spec, out);
     } else if (step->kind == DO_KUBE_UNFREEZE && input->policy != NULL) {
-        put_automation(input->policy, out);
+        put_resume(step, input->policy, out);
     } else if (step->kind == DO_KUBE_READ_ONLY) {
         json_raw(out, "spec", "{\"accessMode\":\"ReadOnly\"}");
     } else if (step->kind == DO_KUBE_SYNC) {
@@ -173,6 +258,11 @@ static void put_restore(const struct kube_step *step, struct json_out *out)
     if (step->namespaces.length > 0) {
         json_raw_span(out, "includedNamespaces", step->namespaces);
     }
+    /* Their controllers would put the old region's streams and records back. */
+    json_raw(out, "excludedResources",
+             "[\"streams.jetstream.nats.io\",\"consumers.jetstream.nats.io\","
+             "\"keyvalues.jetstream.nats.io\",\"objectstores.jetstream.nats.io\","
+             "\"dnsendpoints.externaldns.k8s.io\"]");
     json_text(out, "existingResourcePolicy", "none");
     json_close(out, '}');
 }

@@ -9,7 +9,7 @@
 #include "farshore/base/hash.h"
 #include "kube_plan_impl.h"
 
-#define API "velero.io/v1"
+#define SCHEDULE_DELAY_NS (10 * NS_PER_MINUTE) /* from its creation to a backup's start */
 #define BACKUP_PART_BYTES 200 /* the backup's share of a Restore's name (at most 253 bytes) */
 
 void kube_restore_name(const char *backup, unsigned failed, char out[KUBE_STEP_NAME_BYTES])
@@ -33,7 +33,7 @@ void kube_restore_name(const char *backup, unsigned failed, char out[KUBE_STEP_N
 static const struct evt_kube_backup *choose_backup(struct kube_ctx *ctx)
 {
     const char *name = ctx->request->backup;
-    const char *why = "no backup is Completed";
+    const char *why = "no backup of kubernetes.namespaces is Completed";
     const struct evt_kube_backup *backup = NULL;
     struct kube_view view;
     if (name == NULL) {
@@ -44,7 +44,8 @@ static const struct evt_kube_backup *choose_backup(struct kube_ctx *ctx)
             ctx->model, ctx->pair.standby, KUBE_BACKUP, ctx->config->velero_namespace, name);
         why = JOIN(ctx->plan, "there is no backup named ", plan_keep_clean(ctx->plan, name));
     }
-    if (backup != NULL && !text_equal(backup->phase, "Completed")) {
+    if (backup != NULL && !text_equal(backup->phase, "Completed") &&
+        !text_equal(backup->phase, "PartiallyFailed")) {
         why = JOIN(ctx->plan, backup->ref.name, " is ",
                    backup->phase != NULL ? backup->phase : "New", ", not Completed");
         backup = NULL;
@@ -102,8 +103,7 @@ static void take_location(struct kube_ctx *ctx, const struct evt_kube_backup *ba
     if (location != NULL && location->is_read_only) {
         return;
     }
-    const struct kube_object object = {API, "backupstoragelocations", backup->ref.namespace,
-                                       .name = name};
+    const struct kube_object object = {KUBE_BACKUP_LOCATION, backup->ref.namespace, .name = name};
     struct kube_action *action = kube_add_action(ctx, side, DO_KUBE_READ_ONLY, &object);
     action->change = "accessMode ReadOnly";
     action->step.title = JOIN(ctx->plan, "make the backup storage location ", action->object,
@@ -111,31 +111,64 @@ static void take_location(struct kube_ctx *ctx, const struct evt_kube_backup *ba
     action->step.undo = "set its spec.accessMode to ReadWrite";
 }
 
+void kube_choose_backup(struct kube_ctx *ctx)
+{
+    if (kube_has_list(ctx, KUBE_BACKUP)) {
+        ctx->backup = choose_backup(ctx);
+    } else if (view_kube_list(ctx->model, ctx->pair.standby, KUBE_BACKUP).state ==
+               KUBE_LIST_NOT_INSTALLED) {
+        kube_add_note(ctx, KUBE_ISSUE_NO_BACKUP, ctx->kube->target.region,
+                      "Velero is not installed");
+    }
+}
+
+/* A backup does not name its cluster. One that the target's own Schedule may have taken is suspect. */
+static bool may_be_own(const struct kube_ctx *ctx, const struct evt_kube_backup *backup)
+{
+    const struct evt_kube_schedule *schedule = (const struct evt_kube_schedule *)view_kube_find(
+        ctx->model, ctx->pair.standby, KUBE_SCHEDULE, backup->ref.namespace,
+        backup->schedule != NULL ? backup->schedule : "");
+    return schedule != NULL && schedule->last_backup_at_ns > 0 &&
+           schedule->last_backup_at_ns > backup->started_at_ns - SCHEDULE_DELAY_NS;
+}
+
+static void note_coverage(struct kube_ctx *ctx, const struct evt_kube_backup *backup)
+{
+    const char *region = ctx->kube->target.region;
+    char lacked[KUBE_TEXT_BYTES];
+    const char *why =
+        view_kube_backup_lacks(ctx->model, backup, lacked)
+            ? JOIN(ctx->plan, " leaves out the namespace ", lacked)
+        : !text_equal(backup->phase, "Completed") ? " is PartiallyFailed, so it may lack objects"
+        : backup->is_filtered ? " has only the objects that its labels or resource types select"
+        : may_be_own(ctx, backup)
+            ? JOIN(ctx->plan, " may be of ", region, " itself, which runs its Schedule")
+            : NULL;
+    if (why != NULL) {
+        kube_add_note(ctx, KUBE_ISSUE_PARTIAL_BACKUP, region,
+                      JOIN(ctx->plan, backup->ref.name, why));
+    }
+}
+
 void kube_take_restore(struct kube_ctx *ctx)
 {
     struct kube_plan *kube = ctx->kube;
     const struct kube_side *side = &kube->target;
+    const struct evt_kube_backup *backup = ctx->backup;
     char name[KUBE_STEP_NAME_BYTES];
-    if (!kube_has_list(ctx, KUBE_BACKUP)) {
-        if (view_kube_list(ctx->model, ctx->pair.standby, KUBE_BACKUP).state ==
-            KUBE_LIST_NOT_INSTALLED) {
-            kube_add_note(ctx, KUBE_ISSUE_NO_BACKUP, side->region, "Velero is not installed");
-        }
-        return;
-    }
-    const struct evt_kube_backup *backup = choose_backup(ctx);
     if (backup == NULL) {
         return;
     }
     kube->backup = plan_keep(ctx->plan, backup->ref.name);
     note_age(ctx, backup);
+    note_coverage(ctx, backup);
     take_location(ctx, backup);
     const struct kube_probe *probe =
         kube_find_probe(ctx->facts, JOIN(ctx->plan, KUBE_STEP_PREFIX, "restore.", side->region, "/",
                                          kube_name_of(ctx, &backup->ref)));
     kube->was_restored = probe != NULL && probe->was_restored;
     kube_restore_name(kube->backup, probe != NULL ? probe->failed_restores : 0, name);
-    const struct kube_object object = {API, "restores", backup->ref.namespace, name,
+    const struct kube_object object = {KUBE_RESTORE, backup->ref.namespace, name,
                                        .backup = kube->backup};
     struct kube_action *action = kube_add_action(ctx, side, DO_KUBE_RESTORE, &object);
     action->change = JOIN(ctx->plan, "Restore ", name);

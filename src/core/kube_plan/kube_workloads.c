@@ -7,6 +7,21 @@
 #include "farshore/base/text.h"
 #include "kube_plan_impl.h"
 
+/* Its store fails, as one in the dead region does, but its Secret has the values of an earlier refresh. */
+static bool is_known_to_fail(const struct kube_ctx *ctx, const struct evt_kube_secret *secret)
+{
+    const char *name = secret->store != NULL ? secret->store : "";
+    const struct kube_ref *store = view_kube_find(ctx->model, ctx->pair.standby, KUBE_SECRET_STORE,
+                                                  secret->ref.namespace, name);
+    if (store == NULL) {
+        store =
+            view_kube_find(ctx->model, ctx->pair.standby, KUBE_CLUSTER_SECRET_STORE, NULL, name);
+    }
+    return secret->refreshed_at_ns > 0 &&
+           (!secret->is_ready ||
+            (store != NULL && !((const struct evt_kube_secret_store *)store)->is_ready));
+}
+
 void kube_take_secrets(struct kube_ctx *ctx)
 {
     const struct kube_side *side = &ctx->kube->target;
@@ -20,8 +35,13 @@ void kube_take_secrets(struct kube_ctx *ctx)
         if (secret == NULL || !kube_is_named(ctx, view.ref)) {
             continue;
         }
-        const struct kube_object object = {"external-secrets.io/v1", "externalsecrets",
-                                           view.ref->namespace, .name = view.ref->name};
+        bool is_failing = ctx->is_move && is_known_to_fail(ctx, secret);
+        const struct kube_object object = {KUBE_EXTERNAL_SECRET, view.ref->namespace,
+                                           view.ref->name, .is_optional = is_failing};
+        if (is_failing) {
+            kube_add_note(ctx, KUBE_ISSUE_SECRET_NOT_READY, side->region,
+                          kube_name_of(ctx, view.ref));
+        }
         struct kube_action *action = kube_add_action(ctx, side, DO_KUBE_REFRESH, &object);
         action->change = secret->is_ready ? "read from its store again"
                                           : "read from its store again (not Ready now)";
@@ -36,12 +56,14 @@ void kube_take_secrets(struct kube_ctx *ctx)
 /* Will a step before the scale create workloads, or reset their replicas? */
 static bool is_redeployed(const struct kube_ctx *ctx)
 {
-    return ctx->kube->backup != NULL || (ctx->kube->steps & KUBE_DO_SYNC) != 0;
+    return ctx->backup != NULL || (ctx->kube->steps & KUBE_DO_SYNC) != 0;
 }
 
 static bool is_planned(const struct kube_ctx *ctx, const struct kube_workload_view *workload)
 {
-    return (ctx->kube->steps & KUBE_DO_SCALE) != 0 && workload->planned > 0 &&
+    bool is_nack = workload->ref->kind == KUBE_DEPLOYMENT && ctx->config->nack != NULL &&
+                   kube_matches(ctx->config->nack, workload->ref);
+    return (ctx->kube->steps & KUBE_DO_SCALE) != 0 && workload->planned > 0 && !is_nack &&
            kube_is_named(ctx, workload->ref) && (workload->standby != NULL || is_redeployed(ctx));
 }
 
@@ -52,41 +74,107 @@ static bool is_scaled(const struct kube_ctx *ctx, const struct kube_workload_vie
             (ctx->kube->steps & KUBE_DO_SYNC) != 0);
 }
 
+/* The target's workload, or else the one that a restore or sync will copy. */
+static const struct evt_kube_workload *known_side(const struct kube_workload_view *workload)
+{
+    return workload->standby != NULL ? workload->standby : workload->primary;
+}
+
+const struct evt_kube_app *kube_deployer_of_workload(const struct kube_ctx *ctx,
+                                                     const struct kube_workload_view *workload)
+{
+    return view_kube_workload_deployer(ctx->model, ctx->pair.standby, known_side(workload));
+}
+
+/* A workload that an earlier run has scaled is still at risk, and its deployer then reports drift. */
 const struct evt_kube_app *kube_undoer_of(const struct kube_ctx *ctx,
                                           const struct kube_workload_view *workload)
 {
-    if (!is_scaled(ctx, workload)) {
-        return NULL;
-    }
-    const struct evt_kube_workload *known =
-        workload->standby != NULL ? workload->standby : workload->primary;
-    if (workload->undone_by != NULL || known == NULL || known->application == NULL) {
-        return workload->undone_by;
-    }
-    const struct evt_kube_app *app = (const struct evt_kube_app *)view_kube_find(
-        ctx->model, ctx->pair.standby, KUBE_APPLICATION, ctx->config->argocd_namespace,
-        known->application);
-    return app != NULL && app->is_automated && app->self_heals && !app->ignores_replicas ? app
-                                                                                         : NULL;
+    const struct evt_kube_app *app =
+        is_planned(ctx, workload) ? kube_deployer_of_workload(ctx, workload) : NULL;
+    return app != NULL && app->is_automated && kube_sync_resets(app, known_side(workload)) &&
+                   (is_scaled(ctx, workload) || text_equal(app->sync, "OutOfSync"))
+               ? app
+               : NULL;
 }
 
-static bool is_frozen(const struct kube_ctx *ctx, const struct evt_kube_app *app)
+static const struct evt_kube_managed *find_autoscaler(const struct kube_ctx *ctx,
+                                                      const struct kube_workload_view *workload)
 {
-    const struct kube_plan *kube = ctx->kube;
-    for (uint32_t i = 0; i < kube->action_count && kube->actions[i].step.kind == DO_KUBE_FREEZE;
-         i++) {
-        if (kube->actions[i].step.region == kube->target.region &&
-            kube_matches(kube->actions[i].object, &app->ref)) {
-            return true;
-        }
+    return is_planned(ctx, workload)
+               ? view_kube_autoscaler(ctx->model, ctx->pair.standby, workload->ref)
+               : NULL;
+}
+
+const struct evt_kube_managed *kube_low_autoscaler_of(const struct kube_ctx *ctx,
+                                                      const struct kube_workload_view *workload)
+{
+    const struct evt_kube_managed *scaler = find_autoscaler(ctx, workload);
+    return scaler != NULL && scaler->least < workload->planned ? scaler : NULL;
+}
+
+/* What may deploy the workload, if no usable cluster lists that; else NULL. */
+static const char *find_unreached(struct kube_ctx *ctx, const struct kube_workload_view *workload)
+{
+    const struct evt_kube_workload *known = known_side(workload);
+    const struct evt_kube_app *app = kube_deployer_of_workload(ctx, workload);
+    const struct kube_deployer *undoer = kube_deployer_of(ctx, kube_undoer_of(ctx, workload));
+    const struct kube_side *other = ctx->config->has_hub ? &ctx->kube->hub : &ctx->kube->former;
+    bool is_unreached =
+        app == NULL ? is_scaled(ctx, workload) && workload->standby != NULL &&
+                          (known->deployer != NULL || other->is_unresponsive)
+                    : undoer != NULL && (undoer->host == NULL || undoer->host->unusable != NULL);
+    if (!is_unreached || known->deployer != NULL || known->application == NULL) {
+        return is_unreached ? known->deployer : NULL;
     }
-    return false;
+    return JOIN(ctx->plan, "Application/", known->application);
+}
+
+static void note_if_running(struct kube_ctx *ctx, const struct evt_kube_app *app,
+                            const char *object)
+{
+    const struct kube_deployer *deployer = kube_deployer_of(ctx, app);
+    if (deployer != NULL && app->is_automated && !deployer->is_frozen && deployer->host != NULL &&
+        deployer->host->unusable == NULL) {
+        kube_add_note(ctx, KUBE_ISSUE_SELF_HEAL, ctx->kube->target.region,
+                      JOIN(ctx->plan, object, " (", name_of(&names_kube_kind, app->ref.kind), " ",
+                           app->ref.name, ")"));
+    }
+}
+
+static void note_controllers(struct kube_ctx *ctx, const struct kube_workload_view *workload)
+{
+    const char *region = ctx->kube->target.region, *name = kube_name_of(ctx, workload->ref);
+    const struct evt_kube_workload *known = known_side(workload);
+    const struct evt_kube_app *undoer = kube_undoer_of(ctx, workload);
+    const struct evt_kube_managed *scaler = find_autoscaler(ctx, workload);
+    const char *unreached = find_unreached(ctx, workload);
+    struct ready_number most;
+    if (undoer == NULL && kube_low_autoscaler_of(ctx, workload) != NULL) {
+        note_if_running(ctx, view_kube_deployer(ctx->model, ctx->pair.standby, scaler->deployer),
+                        name);
+    }
+    note_if_running(ctx, undoer, name);
+    if (unreached != NULL && (known->deployer != NULL || undoer != NULL)) {
+        kube_add_note(ctx, KUBE_ISSUE_OUT_OF_REACH, region,
+                      JOIN(ctx->plan, name, " (", unreached, ")"));
+    }
+    if (known->controller != NULL) {
+        kube_add_note(ctx, KUBE_ISSUE_UNKNOWN_CONTROLLER, region,
+                      JOIN(ctx->plan, name, " (", known->controller, ")"));
+    }
+    if (scaler != NULL && scaler->most < workload->planned) {
+        kube_add_note(ctx, KUBE_ISSUE_AUTOSCALER, region,
+                      JOIN(ctx->plan, name,
+                           scaler->is_pinned ? " (KEDA is paused at " : " (at most ",
+                           ready_print(&most, scaler->most),
+                           scaler->is_pinned ? ")" : " once the hold has ended)"));
+    }
 }
 
 static void note_workload(struct kube_ctx *ctx, const struct kube_workload_view *workload)
 {
     const char *region = ctx->kube->target.region;
-    const struct evt_kube_app *app = kube_undoer_of(ctx, workload);
     if (workload->planned < 0 && workload->state == KUBE_WORKLOAD_UNKNOWN) {
         kube_add_note(ctx, KUBE_ISSUE_NO_COUNT, region, kube_name_of(ctx, workload->ref));
     }
@@ -101,10 +189,30 @@ static void note_workload(struct kube_ctx *ctx, const struct kube_workload_view 
                            workload->standby->images, " instead of ", workload->primary->images,
                            ")"));
     }
-    if (app != NULL && !is_frozen(ctx, app)) {
-        kube_add_note(ctx, KUBE_ISSUE_SELF_HEAL, region,
-                      JOIN(ctx->plan, kube_name_of(ctx, workload->ref), " (Application ",
-                           app->ref.name, ")"));
+    if (is_planned(ctx, workload)) {
+        note_controllers(ctx, workload);
+    }
+}
+
+static void add_hold(struct kube_ctx *ctx, const struct evt_kube_managed *scaler, int64_t replicas)
+{
+    struct plan *plan = ctx->plan;
+    const struct kube_side *side = &ctx->kube->target;
+    const struct kube_object object = {scaler->ref.kind, scaler->ref.namespace, scaler->ref.name,
+                                       .replicas = replicas};
+    struct kube_action *action = kube_add_action(ctx, side, DO_KUBE_HOLD, &object);
+    struct ready_number now, planned, time;
+    int64_t hold_ns = ctx->request->kube.autoscaler_hold_ns;
+    bool ends = ctx->is_move && !ctx->request->is_without_dns;
+    action->change =
+        JOIN(plan, "minimum ", ready_print(&now, scaler->least), " -> ",
+             ready_print(&planned, replicas), ", until ",
+             ends ? ready_print_time(&time, hold_ns) : "an unfreeze", ends ? " after the run" : "");
+    action->step.title = JOIN(plan, "hold the autoscaler ", action->object, " in ", side->region,
+                              " at ", planned.text, " or more");
+    action->step.undo = JOIN(plan, "farshore run unfreeze --to ", side->region);
+    if (ends) {
+        plan_add_number(plan, &action->step, KUBE_STEP_HOLD, (uint64_t)(hold_ns / NS_PER_MS));
     }
 }
 
@@ -115,8 +223,9 @@ static void add_workload(struct kube_ctx *ctx, const struct kube_workload_view *
     const struct kube_side *side = &ctx->kube->target;
     const struct evt_kube_workload *own = workload->standby;
     const struct kube_object object = {
-        "apps/v1", workload->ref->kind == KUBE_STATEFULSET ? "statefulsets" : "deployments",
-        workload->ref->namespace, workload->ref->name, .replicas = workload->planned};
+        workload->ref->kind, workload->ref->namespace, workload->ref->name,
+        .replicas = workload->planned,
+        .deployer = kind == DO_KUBE_READY ? find_unreached(ctx, workload) : NULL};
     struct kube_action *action = kube_add_action(ctx, side, kind, &object);
     struct ready_number now, planned;
     (void)ready_print(&planned, workload->planned);
@@ -129,6 +238,11 @@ static void add_workload(struct kube_ctx *ctx, const struct kube_workload_view *
                                   planned.text, workload->planned == 1 ? " replica" : " replicas");
         action->step.undo =
             own != NULL ? JOIN(plan, "scale it back to ", now.text) : "scale it to 0";
+    } else if (kind == DO_KUBE_VERIFY) {
+        action->change = JOIN(plan, "still ", planned.text, " or more at the end");
+        action->step.title = JOIN(plan, "verify that ", action->object, " in ", side->region,
+                                  " has kept its replicas");
+        action->step.undo = "nothing to undo";
     } else {
         action->change = JOIN(plan, ready_print(&now, own != NULL ? own->ready : 0), " of ",
                               planned.text, " pods are Ready now");
@@ -138,6 +252,19 @@ static void add_workload(struct kube_ctx *ctx, const struct kube_workload_view *
         action->step.undo = "nothing to undo";
         ctx->kube->is_unfinished =
             ctx->kube->is_unfinished || own == NULL || own->ready < workload->planned;
+    }
+}
+
+/* An idle workload's autoscaler may lower the replicas at any time before it is held. */
+static void add_workloads(struct kube_ctx *ctx, enum plan_kind kind)
+{
+    struct kube_workload_view workload;
+    for (size_t cursor = 0; view_kube_next_workload(ctx->model, ctx->pair, &cursor, &workload);) {
+        if (kind == DO_KUBE_SCALE
+                ? is_scaled(ctx, &workload) || kube_low_autoscaler_of(ctx, &workload) != NULL
+                : is_planned(ctx, &workload)) {
+            add_workload(ctx, &workload, kind);
+        }
     }
 }
 
@@ -157,13 +284,18 @@ void kube_take_workloads(struct kube_ctx *ctx)
         if (kube_is_named(ctx, workload.ref)) {
             note_workload(ctx, &workload);
         }
-        if (is_scaled(ctx, &workload)) {
-            add_workload(ctx, &workload, DO_KUBE_SCALE);
+        const struct evt_kube_managed *scaler = kube_low_autoscaler_of(ctx, &workload);
+        if (scaler != NULL) {
+            add_hold(ctx, scaler, workload.planned);
         }
     }
-    for (size_t cursor = 0; view_kube_next_workload(ctx->model, ctx->pair, &cursor, &workload);) {
-        if (is_planned(ctx, &workload)) {
-            add_workload(ctx, &workload, DO_KUBE_READY);
-        }
+    add_workloads(ctx, DO_KUBE_SCALE);
+    add_workloads(ctx, DO_KUBE_READY);
+}
+
+void kube_take_verifies(struct kube_ctx *ctx)
+{
+    if (kube_plan_count(ctx->plan, DO_KUBE_READY) > 0) {
+        add_workloads(ctx, DO_KUBE_VERIFY);
     }
 }

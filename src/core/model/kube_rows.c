@@ -56,6 +56,17 @@ enum kube_store kube_store_of(enum kube_kind kind)
         [KUBE_RESTORE] = KUBE_RESTORES,
         [KUBE_SECRET_STORE] = KUBE_SECRET_STORES,
         [KUBE_CLUSTER_SECRET_STORE] = KUBE_SECRET_STORES,
+        [KUBE_ROLLOUT] = KUBE_WORKLOADS,
+        [KUBE_APPLICATION_SET] = KUBE_APPS,
+        [KUBE_KUSTOMIZATION] = KUBE_APPS,
+        [KUBE_HELM_RELEASE] = KUBE_APPS,
+        [KUBE_HPA] = KUBE_MANAGED,
+        [KUBE_SCALED_OBJECT] = KUBE_MANAGED,
+        [KUBE_NACK_CONSUMER] = KUBE_MANAGED,
+        [KUBE_NACK_KEY_VALUE] = KUBE_MANAGED,
+        [KUBE_NACK_OBJECT_STORE] = KUBE_MANAGED,
+        [KUBE_NACK_DEPLOYMENT] = KUBE_MANAGED,
+        [KUBE_API_GATEWAY] = KUBE_GATEWAYS,
     };
     return kind < KUBE_KINDS ? stores[kind] : KUBE_STORES;
 }
@@ -125,6 +136,53 @@ bool kube_is_among(const char *name, const char *list)
         list += length + (list[length] == ' ' ? 1 : 0);
     }
     return false;
+}
+
+/* The pattern ends at a blank. It backtracks only to the last star, so no input is slow. */
+static bool fits_pattern(const char *name, const char *pattern)
+{
+    const char *star = NULL, *resume = NULL;
+    while (*name != '\0') {
+        if (*pattern == '*') {
+            star = ++pattern;
+            resume = name;
+        } else if (*pattern == *name && *pattern != ' ') {
+            pattern++;
+            name++;
+        } else if (star != NULL) {
+            pattern = star;
+            name = ++resume;
+        } else {
+            return false;
+        }
+    }
+    while (*pattern == '*') {
+        pattern++;
+    }
+    return *pattern == '\0' || *pattern == ' ';
+}
+
+bool kube_fits_any(const char *name, const char *patterns)
+{
+    while (patterns != NULL && *patterns != '\0') {
+        if (fits_pattern(name, patterns)) {
+            return true;
+        }
+        patterns += strcspn(patterns, " ");
+        patterns += *patterns == ' ' ? 1 : 0;
+    }
+    return false;
+}
+
+bool kube_next_word(const char **list, char out[KUBE_WORD_BYTES])
+{
+    if (*list == NULL || **list == '\0') {
+        return false;
+    }
+    size_t length = strcspn(*list, " ");
+    text_copy(out, length < KUBE_WORD_BYTES ? length + 1 : KUBE_WORD_BYTES, *list);
+    *list += length + ((*list)[length] == ' ' ? 1 : 0);
+    return true;
 }
 
 bool kube_is_duration(int64_t duration_ns)

@@ -42,7 +42,7 @@ struct kube_list_row {
 struct kube_cluster_row {
     uint32_t region;
     enum kube_api_state api;
-    char *context, *version, *detail;
+    char *context, *server, *version, *detail;
     int64_t rtt_ns;
     int64_t checked_mono_ns, response_mono_ns; /* NEVER */
     struct kube_list_row *lists;
@@ -82,6 +82,14 @@ const struct kube_ref *kube_search(const struct kube_cluster_row *cluster,
 
 /* Is the name one of those in a list that is joined by blanks? */
 bool kube_is_among(const char *name, const char *list);
+
+/* The same for patterns, in which a star stands for any text. The list may be NULL. */
+bool kube_fits_any(const char *name, const char *patterns);
+
+#define KUBE_WORD_BYTES 512
+
+/* Take the next word from such a list, which may be NULL; false at its end. */
+bool kube_next_word(const char **list, char out[KUBE_WORD_BYTES]);
 
 /* Is this a usable interval or timeout? */
 bool kube_is_duration(int64_t duration_ns);

@@ -259,7 +259,7 @@ static void report_argocd(struct ready_ctx *ctx, const struct kube_view *view)
     report_finding(ctx, view, KUBE_PART_ARGOCD);
     if (view->argocd.paused > 0) {
         ADD_REMEDY(ctx, "raise the replicas in Git to those that run in ", view->region,
-                   ", or self-heal will scale them down; then run `farshore run unfreeze --to ",
+                   ", or a sync will scale them down; then run `farshore run unfreeze --to ",
                    view->region, "`");
     }
     if (view->argocd.unmatched > 0) {
@@ -267,7 +267,8 @@ static void report_argocd(struct ready_ctx *ctx, const struct kube_view *view)
     }
 }
 
-static void describe_app(char out[KUBE_TEXT_BYTES], const struct evt_kube_app *app)
+static void describe_app(const struct ready_ctx *ctx, char out[KUBE_TEXT_BYTES],
+                         const struct evt_kube_app *app, size_t region)
 {
     char revision[13]; /* enough of a commit's hash */
     if (app == NULL) {
@@ -275,7 +276,7 @@ static void describe_app(char out[KUBE_TEXT_BYTES], const struct evt_kube_app *a
     }
     line_set(revision, sizeof(revision), app->revision != NULL ? app->revision : "no revision");
     const char *const parts[] = {out[0] != '\0' ? "; " : "",
-                                 app->ref.region,
+                                 view_kube_region_name(ctx->model, region),
                                  ": ",
                                  app->sync != NULL ? app->sync : "Unknown",
                                  ", ",
@@ -301,9 +302,9 @@ static void check_argocd(struct ready_ctx *ctx)
     each_cluster(ctx, report_argocd);
     for (size_t at = 0; can_list_more(ctx) && view_kube_next_app(ctx->model, roles, &at, &row);) {
         char text[KUBE_TEXT_BYTES] = "";
-        if (row.severity == SEV_WARN) {
-            describe_app(text, row.primary);
-            describe_app(text, row.standby);
+        if (row.severity == SEV_WARN && row.ref->kind == KUBE_APPLICATION) {
+            describe_app(ctx, text, row.primary, roles.primary);
+            describe_app(ctx, text, row.standby, roles.standby);
             ITEM(ctx, READY_WARN, row.ref->name, text);
             /* A sync would undo the scale that the pause protects. */
             needs_sync = needs_sync || !(is_paused(row.primary) || is_paused(row.standby));
@@ -369,64 +370,68 @@ const struct ready_check_def ready_check_secrets = {
 
 /* ---- controllers ---- */
 
-/* Are all lists in which a controller can show current? */
-static bool are_controllers_known(const struct model *model, size_t region)
+/* A move pauses the others, and external-dns may manage other records than ours. */
+static enum ready_result result_of_controller(const struct model *model, size_t region,
+                                              const struct kube_controller_view *row)
 {
-    static const enum kube_kind kinds[] = {KUBE_APPLICATION, KUBE_NACK_STREAM, KUBE_DNS_ENDPOINT,
-                                           KUBE_DEPLOYMENT};
-    for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
-        if (view_kube_list(model, region, kinds[i]).trust != TRUST_OK) {
-            return false;
-        }
-    }
-    return true;
+    bool stops_nack =
+        view_kube_config(model)->failover_freezes && view_kube_nack(model, region) != NULL;
+    return row->controller == KUBE_CONTROLLER_UNKNOWN           ? READY_UNKNOWN
+           : kube_is_nack_object(row->ref->kind) && !stops_nack ? READY_WARN
+                                                                : READY_GO;
 }
 
-/* A plan pauses self-heal, and external-dns may manage other records than ours: only NACK is sure to conflict. */
 static void report_controllers(struct ready_ctx *ctx, const struct kube_view *view)
 {
     size_t region = view_kube_region(ctx->model, view->region);
     struct kube_controller_view row;
     char name[READY_NAME_BYTES];
     struct ready_number found;
-    int64_t counts[KUBE_CONTROLLER_NACK + 1] = {0};
+    int64_t counts[KUBE_CONTROLLERS] = {0};
     const char *separator = "";
     for (size_t at = 0; view_kube_next_controller(ctx->model, region, &at, &row);) {
         counts[row.controller]++;
-        enum ready_result result = row.ref->kind == KUBE_NACK_STREAM ? READY_WARN : READY_GO;
-        if (can_list_more(ctx) || result > ctx->check->result) {
+        enum ready_result result = result_of_controller(ctx->model, region, &row);
+        if (!can_list_more(ctx) && result <= ctx->check->result) {
+            continue;
+        }
+        if (row.controller == KUBE_CONTROLLER_UNKNOWN) {
+            ITEM(ctx, result, name_object(name, row.ref), "is managed by ", row.targets, " in ",
+                 view->region, ", which farshore cannot pause; it may undo a scale");
+        } else {
             ITEM(ctx, result, name_object(name, row.ref),
                  name_of(&names_kube_controller, row.controller), " in ", view->region,
                  " can undo ", row.undoes, row.targets != NULL ? " of " : NULL, row.targets);
         }
     }
     begin_evidence(ctx, view);
-    for (unsigned i = 0; i <= KUBE_CONTROLLER_NACK; i++) {
+    for (unsigned i = 0; i < KUBE_CONTROLLERS; i++) {
         if (counts[i] > 0) {
             EVIDENCE(ctx, separator, name_of(&names_kube_controller, i), " (",
                      ready_print(&found, counts[i]), ")");
             separator = ", ";
         }
     }
-    if (are_controllers_known(ctx->model, region)) {
+    enum kube_kind kind = KUBE_KINDS;
+    if (view_kube_controller_list(ctx->model, region, &kind).trust == TRUST_OK) {
         EVIDENCE(ctx, separator[0] == '\0' ? "none found" : "");
     } else {
         EVIDENCE(ctx, separator[0] == '\0' ? "unknown" : ", others unknown");
-        ITEM(ctx, READY_UNKNOWN, view->region,
-             "Applications, Deployments, NACK's Streams or DNSEndpoints could not be listed");
+        ITEM(ctx, READY_UNKNOWN, view->region, name_of(&names_kube_kind, kind),
+             " objects could not be listed; see `farshore config rbac`");
     }
 }
 
 static void check_controllers(struct ready_ctx *ctx)
 {
     each_cluster(ctx, report_controllers);
-    advise(ctx,
-           "set `spec.preventUpdate` on NACK's Stream objects, or stop NACK before a failover");
+    advise(ctx, "name NACK's Deployment in `kubernetes.nack` and keep freeze in "
+                "`kubernetes.steps`, so that a move stops NACK");
 }
 
 const struct ready_check_def ready_check_controllers = {
     .id = "controllers",
-    .title = "NACK would not undo a failover",
+    .title = "no controller would undo a failover",
     .is_of_any_topology = true,
     .applies = has_clusters,
     .run = check_controllers,

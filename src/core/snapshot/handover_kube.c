@@ -22,7 +22,7 @@ static void put_list(const struct model *model, uint32_t region, enum kube_kind 
                                                 .skipped = list.skipped,
                                                 .is_inherited = true,
                                                 .age_ns = list.age_ns}};
-    if (list.trust != TRUST_UNKNOWN) {
+    if (list.trust != TRUST_UNKNOWN && list.state != KUBE_LIST_NOT_INSTALLED) {
         out->put(out->context, &event);
     }
 }
@@ -32,6 +32,7 @@ void hand_over_workloads(const struct model *model, const struct event_sink *out
     for (uint32_t i = 0; i < model->kube.cluster_count; i++) {
         put_list(model, model->kube.clusters[i].region, KUBE_DEPLOYMENT, out);
         put_list(model, model->kube.clusters[i].region, KUBE_STATEFULSET, out);
+        put_list(model, model->kube.clusters[i].region, KUBE_ROLLOUT, out);
     }
     for (uint32_t i = 0; i < model->kube.cluster_count; i++) {
         const struct kube_cluster_row *cluster = &model->kube.clusters[i];

@@ -83,6 +83,7 @@ static void apply_cluster(struct model *model, const struct event *any)
             .region = region, .rtt_ns = -1, .checked_mono_ns = NEVER, .response_mono_ns = NEVER};
     }
     model_set_text(model, &row->context, event->context);
+    model_set_text(model, &row->server, event->server);
 }
 
 static void apply_api(struct model *model, const struct event *any)
@@ -301,11 +302,16 @@ static const struct event_field config_fields[] = {
     TEXT("argocd_applications", kube_config.argocd_applications),
     BOOL("failover_restores", kube_config.failover_restores),
     BOOL("failover_scales", kube_config.failover_scales),
+    BOOL("failover_freezes", kube_config.failover_freezes),
+    BOOL("has_hub", kube_config.has_hub),
+    TEXT("argocd_destinations", kube_config.argocd_destinations),
+    TEXT("nack", kube_config.nack),
 };
 
 static const struct event_field cluster_fields[] = {
     KEY_TEXT("region", kube_cluster.region),
     TEXT("context", kube_cluster.context),
+    TEXT("server", kube_cluster.server),
 };
 
 static const struct event_field replicas_fields[] = {
@@ -353,6 +359,9 @@ static const struct event_field workload_fields[] = {
     TEXT("application", kube_workload.application),
     TEXT("problem", kube_workload.problem),
     BOOL("is_inherited", kube_workload.is_inherited),
+    TEXT("deployer", kube_workload.deployer),
+    TEXT("controller", kube_workload.controller),
+    BOOL("omits_replicas", kube_workload.omits_replicas),
 };
 
 static const struct event_field backup_fields[] = {
@@ -364,6 +373,9 @@ static const struct event_field backup_fields[] = {
     I64("completed_at_ns", kube_backup.completed_at_ns, UNIT_UTC_NS),
     I64("expires_at_ns", kube_backup.expires_at_ns, UNIT_UTC_NS),
     I64("errors", kube_backup.errors, UNIT_COUNT),
+    TEXT("included", kube_backup.included),
+    TEXT("excluded", kube_backup.excluded),
+    BOOL("is_filtered", kube_backup.is_filtered),
 };
 
 static const struct event_field location_fields[] = {
@@ -388,6 +400,9 @@ static const struct event_field app_fields[] = {
     BOOL("prunes", kube_app.prunes),
     BOOL("ignores_replicas", kube_app.ignores_replicas),
     BOOL("is_paused", kube_app.is_paused),
+    TEXT("destination", kube_app.destination),
+    TEXT("ignored", kube_app.ignored),
+    BOOL("rewrites", kube_app.rewrites),
 };
 
 static const struct event_field secret_fields[] = {
@@ -409,6 +424,11 @@ static const struct event_field managed_fields[] = {
     REF_FIELDS(kube_managed),
     TEXT("targets", kube_managed.targets),
     BOOL("is_passive", kube_managed.is_passive),
+    TEXT("deployer", kube_managed.deployer),
+    I64("least", kube_managed.least, UNIT_COUNT),
+    I64("most", kube_managed.most, UNIT_COUNT),
+    BOOL("is_pinned", kube_managed.is_pinned),
+    BOOL("is_paused", kube_managed.is_paused),
 };
 
 static const struct event_field schedule_fields[] = {

@@ -20,6 +20,7 @@
 
 #define MOVE_NS (2 * NS_PER_S)
 #define ALONE_NS (4 * NS_PER_S)
+#define SIDES 3   /* the two regions, and Argo CD's own cluster */
 #define THREADS 4 /* for each cluster */
 #define FAILED_RESTORES_MOST 20
 #define REVIEWS "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
@@ -39,7 +40,7 @@ struct plan_kube_query {
     const struct config *config;
     struct kube_facts *facts;
     const struct kube_action *actions[KUBE_PROBES_MOST]; /* one for each probe */
-    struct cluster_query clusters[2];
+    struct cluster_query clusters[SIDES];
     int64_t until_ns;
 };
 
@@ -182,7 +183,7 @@ static enum tri dry_run_restore(struct probe_ctx *ctx)
 
 static enum tri dry_run_unfreeze(struct probe_ctx *ctx)
 {
-    char policy[1024];
+    char policy[4096];
     if (read_object(ctx) != KUBE_OK) {
         return TRI_UNKNOWN;
     }
@@ -200,7 +201,6 @@ static enum tri dry_run_unfreeze(struct probe_ctx *ctx)
                   "the annotation " KUBE_PAUSED_POLICY " is not a JSON object");
         return TRI_NO;
     }
-    ctx->probe->self_heals = json_is_true(json_span_text(policy), "selfHeal");
     return dry_run(ctx, policy);
 }
 
@@ -210,7 +210,7 @@ static enum tri dry_run_step(struct probe_ctx *ctx)
     if (kind == DO_KUBE_RESTORE || kind == DO_KUBE_UNFREEZE) {
         return kind == DO_KUBE_RESTORE ? dry_run_restore(ctx) : dry_run_unfreeze(ctx);
     }
-    enum tri result = dry_run(ctx, "{}");
+    enum tri result = dry_run(ctx, kind == DO_KUBE_SYNC ? NULL : "{}");
     if (kind == DO_KUBE_REFRESH && ctx->response.status == 404) {
         text_copy(ctx->step.api, sizeof(ctx->step.api), "external-secrets.io/v1beta1");
         result = dry_run(ctx, NULL);
@@ -371,9 +371,11 @@ struct plan_kube_query *plan_kube_begin(const struct config *config, const struc
     query->until_ns =
         facts->read_mono_ns + (verb_has(plan->verb, VERB_ONLY_KUBERNETES) ? ALONE_NS : MOVE_NS);
     choose_actions(query, plan->kube);
-    for (size_t i = 0; i < 2; i++) {
+    const struct kube_side *sides[SIDES] = {&plan->kube->target, &plan->kube->former,
+                                            &plan->kube->hub};
+    for (size_t i = 0; i < SIDES; i++) {
         query->clusters[i].query = query;
-        query->clusters[i].region = i == 0 ? plan->kube->target.region : plan->kube->former.region;
+        query->clusters[i].region = sides[i]->region;
         start_cluster(&query->clusters[i], config);
     }
     return query;
@@ -385,7 +387,7 @@ struct kube_facts *plan_kube_finish(struct plan_kube_query *query)
         return NULL;
     }
     struct kube_facts *facts = query->facts;
-    for (size_t i = 0; i < 2; i++) {
+    for (size_t i = 0; i < SIDES; i++) {
         struct cluster_query *cluster = &query->clusters[i];
         while (cluster->thread_count > 0) {
             pthread_join(cluster->threads[--cluster->thread_count], NULL);

@@ -92,8 +92,9 @@ struct accept_list plan_accept_of(const struct config *config)
 
 struct plan_kube_settings plan_kube_settings_of(const struct config *config)
 {
-    const struct config_kube_cluster *clusters = config->kubernetes.clusters.rows;
-    struct plan_kube_settings out = {.ready_timeout_ns = config->kubernetes.ready_timeout_ns};
+    const struct config_kube_cluster *cluster = NULL;
+    struct plan_kube_settings out = {.ready_timeout_ns = config->kubernetes.ready_timeout_ns,
+                                     .autoscaler_hold_ns = config->kubernetes.autoscaler_hold_ns};
     if (!config_kube_is_used(config)) {
         return out;
     }
@@ -102,9 +103,10 @@ struct plan_kube_settings plan_kube_settings_of(const struct config *config)
                 (config_kube_has_step(config, "sync") ? KUBE_DO_SYNC : 0U) |
                 (config_kube_has_step(config, "secrets") ? KUBE_DO_SECRETS : 0U) |
                 (config_kube_has_step(config, "scale") ? KUBE_DO_SCALE : 0U);
-    for (size_t i = 0; i < config->kubernetes.clusters.count && i < PLAN_CLUSTERS_MOST; i++) {
-        if (clusters[i].operate_context != NULL) {
-            out.operable[out.operable_count++] = clusters[i].region;
+    for (size_t i = 0;
+         i < PLAN_CLUSTERS_MOST && (cluster = config_kube_cluster_at(config, i)) != NULL; i++) {
+        if (cluster->operate_context != NULL) {
+            out.operable[out.operable_count++] = cluster->region;
         }
     }
     return out;

@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "config/config_kube.h"
 #include "connect/kube_connect.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -48,7 +49,7 @@ static void open_cluster(const struct config *config, const struct plan *plan,
 enum fs_status live_run_open_clusters(struct live_run *live, struct err *err)
 {
     const struct config *config = live->order.config;
-    const struct config_kube_cluster *rows = config->kubernetes.clusters.rows;
+    const struct config_kube_cluster *row = NULL;
     struct run_kubernetes *out = &live->kubernetes;
     *out = (struct run_kubernetes){
         .clusters = calloc(config->kubernetes.clusters.count + 1, sizeof(*out->clusters)),
@@ -58,10 +59,11 @@ enum fs_status live_run_open_clusters(struct live_run *live, struct err *err)
     if (out->clusters == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    for (size_t i = 0; i < config->kubernetes.clusters.count && !out->is_left_out; i++) {
-        if (has_steps_in(&live->judged, rows[i].region)) {
+    for (size_t i = 0; !out->is_left_out && (row = config_kube_cluster_at(config, i)) != NULL;
+         i++) {
+        if (has_steps_in(&live->judged, row->region)) {
             struct run_cluster *cluster = &out->clusters[out->cluster_count++];
-            cluster->region = rows[i].region;
+            cluster->region = row->region;
             open_cluster(config, &live->judged, cluster);
         }
     }

@@ -13,6 +13,12 @@
 
 #define SMALL_REPLY_BYTES ((size_t)1 << 20)
 
+bool kube_feed_reads(const struct kube_feed_options *options, enum kube_kind kind)
+{
+    return options->part == KUBE_FEED_ALL ||
+           (kube_resource(kind)->scope == KUBE_SCOPE_ARGOCD) == (options->part == KUBE_FEED_ARGOCD);
+}
+
 void kube_feed_post(const struct kube_feed *feed, const struct event *event)
 {
     feed->options.sink.put(feed->options.sink.context, event);
@@ -164,8 +170,10 @@ void kube_feed_close(struct kube_feed *feed)
     free(feed);
 }
 
-void kube_feed_report_error(struct event_sink sink, const char *region, const char *detail)
+void kube_feed_report_error(const struct kube_feed_options *options, const char *detail)
 {
+    const struct event_sink sink = options->sink;
+    const char *region = options->region;
     struct event event = {
         .type = EVT_KUBE_API,
         .u.kube_api = {.region = region, .state = KUBE_API_ERROR, .rtt_ns = -1, .detail = detail}};
@@ -175,6 +183,8 @@ void kube_feed_report_error(struct event_sink sink, const char *region, const ch
             .type = EVT_KUBE_LIST,
             .u.kube_list = {
                 .region = region, .kind = kind, .state = KUBE_LIST_FAILED, .detail = detail}};
-        sink.put(sink.context, &event);
+        if (kube_feed_reads(options, kind)) {
+            sink.put(sink.context, &event);
+        }
     }
 }

@@ -96,6 +96,7 @@ struct kube_feed {
     struct kube_pending *decode_queue;
 };
 
+bool kube_feed_reads(const struct kube_feed_options *options, enum kube_kind kind);
 void kube_feed_post(const struct kube_feed *feed, const struct event *event);
 
 /* (Re)start a timer that fires once; a wait below zero is zero. */

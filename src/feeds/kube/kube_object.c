@@ -143,20 +143,105 @@ static void decode_node(struct kube_object *out, const struct kube_parts *parts)
 
 /*
  * Argo CD marks its objects with an annotation "APP:GROUP/KIND:NAMESPACE/NAME", or before version 3
- * with a label. APP is "NAMESPACE_NAME" for an Application outside Argo CD's own namespace.
+ * with a label. Returns false if the name is only from the label that Helm charts set too.
  */
-static const char *find_application(struct kube_object *out, const struct kube_parts *parts)
+static bool read_application(const struct kube_parts *parts, char out[TEXT_BYTES])
 {
-    static const char *const labels[] = {"argocd.argoproj.io/instance",
-                                         "app.kubernetes.io/instance"};
-    char text[TEXT_BYTES];
-    read_text(json_member(parts->annotations, "argocd.argoproj.io/tracking-id"), "", text,
-              sizeof(text));
-    text[strcspn(text, ":")] = '\0';
-    for (size_t i = 0; i < ARRAY_COUNT(labels) && text[0] == '\0'; i++) {
-        read_text(json_member(parts->labels, labels[i]), "", text, sizeof(text));
+    read_text(json_member(parts->annotations, "argocd.argoproj.io/tracking-id"), "", out,
+              TEXT_BYTES);
+    out[strcspn(out, ":")] = '\0';
+    if (out[0] == '\0') {
+        read_text(json_member(parts->labels, "argocd.argoproj.io/instance"), "", out, TEXT_BYTES);
     }
-    return store(out, text);
+    if (out[0] != '\0') {
+        return true;
+    }
+    read_text(json_member(parts->labels, "app.kubernetes.io/instance"), "", out, TEXT_BYTES);
+    return false;
+}
+
+/* Store "PREFIX/NAME"; NULL without a name. */
+static const char *store_pair(struct kube_object *out, const char *prefix, const char *name)
+{
+    char text[3 * TEXT_BYTES];
+    snprintf(text, sizeof(text), "%s/%s", prefix, name);
+    return name[0] != '\0' ? store(out, text) : NULL;
+}
+
+static const char *find_deployer(struct kube_object *out, const struct kube_parts *parts,
+                                 bool needs_proof)
+{
+    static const char *const flux[][3] = {
+        {"HelmRelease", "helm.toolkit.fluxcd.io/namespace", "helm.toolkit.fluxcd.io/name"},
+        {"Kustomization", "kustomize.toolkit.fluxcd.io/namespace",
+         "kustomize.toolkit.fluxcd.io/name"}};
+    char name[TEXT_BYTES], namespace[TEXT_BYTES / 2], prefix[TEXT_BYTES];
+    for (size_t i = 0; i < ARRAY_COUNT(flux); i++) {
+        read_text(json_member(parts->labels, flux[i][1]), "", namespace, sizeof(namespace));
+        read_text(json_member(parts->labels, flux[i][2]), "", name, sizeof(name));
+        if (name[0] != '\0') {
+            snprintf(prefix, sizeof(prefix), "%s/%s", flux[i][0], namespace);
+            return store_pair(out, prefix, name);
+        }
+    }
+    bool is_proven = read_application(parts, name);
+    return is_proven || !needs_proof ? store_pair(out, "Application", name) : NULL;
+}
+
+/* "Kind/name" of the owner of this kind, or without a kind of the controlling one; NULL none. */
+static const char *find_owner(struct kube_object *out, const struct kube_parts *parts,
+                              const char *kind)
+{
+    char found[TEXT_BYTES], name[TEXT_BYTES];
+    for (struct json_list owners = json_list(parts->owners, ""); json_list_object(&owners);) {
+        if (kind != NULL ? json_is_text(owners.item, "kind", kind)
+                         : json_is_true(owners.item, "controller")) {
+            read_text(owners.item, "kind", found, sizeof(found));
+            read_text(owners.item, "name", name, sizeof(name));
+            return store_pair(out, found, name);
+        }
+    }
+    return NULL;
+}
+
+static bool has_any(const char *text, const char *const *parts)
+{
+    while (*parts != NULL && strstr(text, *parts) == NULL) {
+        parts++;
+    }
+    return *parts != NULL;
+}
+
+/* A field manager of spec.replicas whose name is a controller's, and that farshore cannot pause. */
+static const char *find_replicas_manager(struct kube_object *out, const struct kube_parts *parts)
+{
+    static const char *const controllers[] = {"controller", "operator", "scaler", NULL};
+    static const char *const known[] = {"argocd", "kustomize-controller",    "helm-controller",
+                                        "keda",   "kube-controller-manager", "rollouts-controller",
+                                        NULL};
+    char name[TEXT_BYTES];
+    for (struct json_list list = json_list(parts->managers, ""); json_list_object(&list);) {
+        read_text(list.item, "manager", name, sizeof(name));
+        if (has_any(name, controllers) && !has_any(name, known) &&
+            json_has(list.item, "fieldsV1.f:spec.f:replicas")) {
+            return store(out, name);
+        }
+    }
+    return NULL;
+}
+
+static bool omits_replicas(const struct kube_parts *parts)
+{
+    struct json_span applied =
+        json_member(parts->annotations, "kubectl.kubernetes.io/last-applied-configuration");
+    static const char spec[] = "\\\"spec\\\"", replicas[] = "\\\"replicas\\\"";
+    return applied.length > 0 && memmem(applied.text, applied.length, spec, strlen(spec)) != NULL &&
+           memmem(applied.text, applied.length, replicas, strlen(replicas)) == NULL;
+}
+
+static bool is_paused(const struct kube_parts *parts)
+{
+    return json_member(parts->annotations, KUBE_PAUSED_POLICY).length > 0;
 }
 
 static void decode_workload(struct kube_object *out, const struct kube_parts *parts)
@@ -167,7 +252,15 @@ static void decode_workload(struct kube_object *out, const struct kube_parts *pa
     workload->replicas = count_at(parts->spec, "replicas", 1);
     workload->ready = count_at(parts->status, "readyReplicas", 0);
     workload->images = words_at(out, parts->spec, "template.spec.containers", "image");
-    workload->application = find_application(out, parts);
+    char application[TEXT_BYTES];
+    (void)read_application(parts, application);
+    workload->application = store(out, application);
+    workload->deployer = find_deployer(out, parts, true);
+    workload->controller = find_owner(out, parts, NULL);
+    if (workload->controller == NULL) {
+        workload->controller = find_replicas_manager(out, parts);
+    }
+    workload->omits_replicas = omits_replicas(parts);
     if (json_is_text(failure, "status", "True")) {
         workload->problem = text_at(out, failure, "reason");
     } else if (json_is_text(progress, "status", "False")) {
@@ -187,6 +280,14 @@ static void decode_backup(struct kube_object *out, const struct kube_parts *part
     backup->completed_at_ns = time_at(parts->status, "completionTimestamp");
     backup->expires_at_ns = time_at(parts->status, "expiration");
     backup->errors = count_at(parts->status, "errors", 0);
+    backup->included = words_at(out, parts->spec, "includedNamespaces", "");
+    backup->excluded = words_at(out, parts->spec, "excludedNamespaces", "");
+    struct json_list resources = json_list(parts->spec, "includedResources");
+    struct json_list selectors = json_list(parts->spec, "orLabelSelectors");
+    backup->is_filtered = json_has(parts->spec, "labelSelector.matchLabels") ||
+                          json_has(parts->spec, "labelSelector.matchExpressions") ||
+                          json_list_next(&selectors) ||
+                          (json_list_next(&resources) && !json_is_text(resources.item, "", "*"));
 }
 
 static void decode_location(struct kube_object *out, const struct kube_parts *parts)
@@ -229,37 +330,52 @@ static bool lists_text(struct json_span from, const char *path, const char *text
     return false;
 }
 
-/* A rule for one named object does not protect the Application's other workloads. */
-static bool ignores_replicas(struct json_span spec)
+/* Add "KIND/NAMESPACE/NAME" if the rule of ignoreDifferences is about a workload's replicas. */
+static void add_ignored(struct words *words, struct json_span rule)
 {
-    for (struct json_list rules = json_list(spec, "ignoreDifferences"); json_list_object(&rules);) {
-        if (!json_has(rules.item, "name") &&
-            (lists_text(rules.item, "jsonPointers", "/spec/replicas") ||
-             lists_text(rules.item, "jqPathExpressions", ".spec.replicas"))) {
-            return true;
+    char kind[32], namespace[TEXT_BYTES / 2], name[TEXT_BYTES], word[WORD_BYTES];
+    read_text(rule, "kind", kind, sizeof(kind));
+    read_text(rule, "namespace", namespace, sizeof(namespace));
+    read_text(rule, "name", name, sizeof(name));
+    if (!lists_text(rule, "jsonPointers", "/spec/replicas") &&
+        !lists_text(rule, "jqPathExpressions", ".spec.replicas")) {
+        return;
+    }
+    static const char *const kinds[][2] = {
+        {"apps", "Deployment"}, {"apps", "StatefulSet"}, {"argoproj.io", "Rollout"}};
+    for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
+        if ((json_is_text(rule, "group", kinds[i][0]) || json_is_text(rule, "group", "*")) &&
+            (text_equal(kind, kinds[i][1]) || text_equal(kind, "*"))) {
+            snprintf(word, sizeof(word), "%s/%s/%s", kinds[i][1],
+                     namespace[0] != '\0' ? namespace : "*", name[0] != '\0' ? name : "*");
+            add_word(words, word);
         }
     }
-    return false;
 }
 
-/* What would put back a changed sync policy: an ApplicationSet, or a parent Application. */
-static const char *find_owner(struct kube_object *out, const struct kube_parts *parts)
+/* Without RespectIgnoreDifferences the rules only hide a difference, and a sync still resets it. */
+static const char *find_ignored(struct kube_object *out, struct json_span spec)
 {
-    char name[TEXT_BYTES];
-    char owner[TEXT_BYTES + sizeof("ApplicationSet/")];
-    for (struct json_list owners = json_list(parts->owners, ""); json_list_object(&owners);) {
-        if (json_is_text(owners.item, "kind", "ApplicationSet")) {
-            read_text(owners.item, "name", name, sizeof(name));
-            snprintf(owner, sizeof(owner), "ApplicationSet/%s", name);
-            return store(out, owner);
-        }
-    }
-    const char *parent = find_application(out, parts);
-    if (parent == NULL) {
+    struct words words = {0};
+    if (!lists_text(spec, "syncPolicy.syncOptions", "RespectIgnoreDifferences=true")) {
         return NULL;
     }
-    snprintf(owner, sizeof(owner), "Application/%s", parent);
-    return store(out, owner);
+    for (struct json_list rules = json_list(spec, "ignoreDifferences"); json_list_object(&rules);) {
+        add_ignored(&words, rules.item);
+    }
+    return store_words(out, &words);
+}
+
+static const char *find_destination(struct kube_object *out, struct json_span spec)
+{
+    char text[TEXT_BYTES];
+    read_text(spec, "destination.name", text, sizeof(text));
+    if (text[0] == '\0') {
+        read_text(spec, "destination.server", text, sizeof(text));
+    }
+    return text_equal(text, "in-cluster") || text_equal(text, "https://kubernetes.default.svc")
+               ? NULL
+               : store(out, text);
 }
 
 static void decode_application(struct kube_object *out, const struct kube_parts *parts)
@@ -273,13 +389,87 @@ static void decode_application(struct kube_object *out, const struct kube_parts 
     app->revision = app->revision != NULL ? app->revision : text_at(out, sync, "revision");
     app->operation = text_at(out, parts->status, "operationState.phase");
     app->target_namespace = text_at(out, parts->spec, "destination.namespace");
-    app->owner = find_owner(out, parts);
+    app->destination = find_destination(out, parts->spec);
+    app->owner = find_owner(out, parts, "ApplicationSet");
+    app->owner = app->owner != NULL ? app->owner : find_deployer(out, parts, false);
     app->is_automated =
         json_type(automated, "") == JSON_OBJECT && json_type(automated, "enabled") != JSON_FALSE;
     app->self_heals = app->is_automated && json_is_true(automated, "selfHeal");
     app->prunes = app->is_automated && json_is_true(automated, "prune");
-    app->ignores_replicas = ignores_replicas(parts->spec);
-    app->is_paused = json_member(parts->annotations, KUBE_PAUSED_POLICY).length > 0;
+    app->ignored = find_ignored(out, parts->spec);
+    app->ignores_replicas = app->ignored != NULL;
+    app->rewrites = lists_text(parts->spec, "syncPolicy.syncOptions", "Replace=true") ||
+                    lists_text(parts->spec, "syncPolicy.syncOptions", "ServerSideApply=true");
+    app->is_paused = is_paused(parts);
+}
+
+static void decode_application_set(struct kube_object *out, const struct kube_parts *parts)
+{
+    struct evt_kube_app *app = &out->event.u.kube_app;
+    app->owner = find_deployer(out, parts, false);
+    app->is_automated = !kube_set_allows_pause(parts->spec);
+    app->is_paused = is_paused(parts);
+}
+
+/* ---- Flux and autoscalers ---- */
+
+static void decode_flux(struct kube_object *out, const struct kube_parts *parts)
+{
+    struct evt_kube_app *app = &out->event.u.kube_app;
+    struct json_span ready = find_condition(parts, "Ready");
+    bool is_ready = json_is_text(ready, "status", "True");
+    bool has_failed = json_is_text(ready, "status", "False");
+    app->sync = is_ready ? "Synced" : has_failed ? "OutOfSync" : "Unknown";
+    app->health = is_ready ? "Healthy" : has_failed ? "Degraded" : "Progressing";
+    app->revision = text_at(out, parts->status, "lastAttemptedRevision");
+    app->target_namespace = text_at(out, parts->spec, "targetNamespace");
+    app->destination = json_has(parts->spec, "kubeConfig") ? "(kubeConfig)" : NULL;
+    app->is_automated = app->self_heals = !json_is_true(parts->spec, "suspend");
+    app->prunes = app->is_automated && json_is_true(parts->spec, "prune");
+    app->rewrites = true;
+    app->is_paused = is_paused(parts);
+    /* A parent puts back only the fields that its manifest declares. */
+    char saved[TEXT_BYTES];
+    read_text(json_member(parts->annotations, KUBE_PAUSED_POLICY), "", saved, sizeof(saved));
+    if (json_type(parts->spec, "suspend") == JSON_FALSE ||
+        json_type(json_span_text(saved), "suspend") == JSON_FALSE) {
+        app->owner = find_deployer(out, parts, true);
+    }
+}
+
+static struct evt_kube_managed *decode_autoscaler(struct kube_object *out,
+                                                  const struct kube_parts *parts)
+{
+    struct evt_kube_managed *managed = &out->event.u.kube_managed;
+    char kind[TEXT_BYTES], name[TEXT_BYTES];
+    read_text(parts->spec, "scaleTargetRef.kind", kind, sizeof(kind));
+    read_text(parts->spec, "scaleTargetRef.name", name, sizeof(name));
+    managed->targets = store_pair(out, kind[0] != '\0' ? kind : "Deployment", name);
+    managed->deployer = find_deployer(out, parts, false);
+    managed->is_paused = is_paused(parts);
+    return managed;
+}
+
+static void decode_hpa(struct kube_object *out, const struct kube_parts *parts)
+{
+    struct evt_kube_managed *managed = decode_autoscaler(out, parts);
+    managed->least = count_at(parts->spec, "minReplicas", 1);
+    managed->most = count_at(parts->spec, "maxReplicas", 0);
+    managed->is_passive = find_owner(out, parts, "ScaledObject") != NULL;
+}
+
+static void decode_scaled_object(struct kube_object *out, const struct kube_parts *parts)
+{
+    struct evt_kube_managed *managed = decode_autoscaler(out, parts);
+    char pinned[24];
+    read_text(json_member(parts->annotations, "autoscaling.keda.sh/paused-replicas"), "", pinned,
+              sizeof(pinned));
+    managed->is_pinned = pinned[0] != '\0';
+    managed->least =
+        count_at(parts->spec, "idleReplicaCount", count_at(parts->spec, "minReplicaCount", 0));
+    managed->most = managed->is_pinned
+                        ? count_at(json_span_text(pinned), "", 0)
+                        : count_at(parts->spec, "maxReplicaCount", KEDA_DEFAULT_MOST);
 }
 
 /* ---- External Secrets ---- */
@@ -308,7 +498,17 @@ static void decode_secret_store(struct kube_object *out, const struct kube_parts
     out->event.u.kube_secret_store.reason = text_at(out, ready, "reason");
 }
 
-/* ---- Istio, NACK and external-dns ---- */
+/* ---- gateways, NACK and external-dns ---- */
+
+static void add_port(struct words *ports, struct json_span from, const char *number_path,
+                     const char *protocol_path)
+{
+    char protocol[16];
+    char port[48];
+    read_text(from, protocol_path, protocol, sizeof(protocol));
+    snprintf(port, sizeof(port), "%" PRId64 "/%s", count_at(from, number_path, 0), protocol);
+    add_word(ports, port);
+}
 
 static void decode_gateway(struct kube_object *out, const struct kube_parts *parts)
 {
@@ -316,15 +516,20 @@ static void decode_gateway(struct kube_object *out, const struct kube_parts *par
     struct words ports = {0};
     for (struct json_list servers = json_list(parts->spec, "servers");
          json_list_object(&servers);) {
-        char protocol[16];
-        char port[48];
-        read_text(servers.item, "port.protocol", protocol, sizeof(protocol));
-        snprintf(port, sizeof(port), "%" PRId64 "/%s", count_at(servers.item, "port.number", 0),
-                 protocol);
-        add_word(&ports, port);
+        add_port(&ports, servers.item, "port.number", "port.protocol");
         add_words(&hosts, servers.item, "hosts", "");
     }
     out->event.u.kube_gateway.hosts = store_words(out, &hosts);
+    out->event.u.kube_gateway.ports = store_words(out, &ports);
+}
+
+static void decode_api_gateway(struct kube_object *out, const struct kube_parts *parts)
+{
+    struct words ports = {0};
+    for (struct json_list list = json_list(parts->spec, "listeners"); json_list_object(&list);) {
+        add_port(&ports, list.item, "port", "protocol");
+    }
+    out->event.u.kube_gateway.hosts = words_at(out, parts->spec, "listeners", "hostname");
     out->event.u.kube_gateway.ports = store_words(out, &ports);
 }
 
@@ -332,6 +537,28 @@ static void decode_nack_stream(struct kube_object *out, const struct kube_parts 
 {
     out->event.u.kube_managed.targets = text_at(out, parts->spec, "name");
     out->event.u.kube_managed.is_passive = json_is_true(parts->spec, "preventUpdate");
+}
+
+static void decode_nack_consumer(struct kube_object *out, const struct kube_parts *parts)
+{
+    out->event.u.kube_managed.targets = text_at(out, parts->spec, "streamName");
+}
+
+static void decode_nack_bucket(struct kube_object *out, const struct kube_parts *parts)
+{
+    char stream[TEXT_BYTES + 4], bucket[TEXT_BYTES];
+    read_text(parts->spec, "bucket", bucket, sizeof(bucket));
+    snprintf(stream, sizeof(stream), "%s_%s",
+             kube_object_ref(out)->kind == KUBE_NACK_KEY_VALUE ? "KV" : "OBJ", bucket);
+    out->event.u.kube_managed.targets = store(out, stream);
+}
+
+static void decode_nack_deployment(struct kube_object *out, const struct kube_parts *parts)
+{
+    struct evt_kube_managed *managed = &out->event.u.kube_managed;
+    managed->least = managed->most = count_at(parts->spec, "replicas", 1);
+    managed->deployer = find_deployer(out, parts, false);
+    managed->is_paused = is_paused(parts);
 }
 
 static void decode_dns_endpoint(struct kube_object *out, const struct kube_parts *parts)
@@ -371,6 +598,28 @@ static const struct kube_resource resources[KUBE_KINDS] = {
         KUBE_SCOPE_NAMED_NAMESPACES, true, EVT_KUBE_SECRET_STORE, decode_secret_store},
     [KUBE_CLUSTER_SECRET_STORE] = {"external-secrets.io", "clustersecretstores", {"v1", "v1beta1"},
         KUBE_SCOPE_CLUSTER, true, EVT_KUBE_SECRET_STORE, decode_secret_store},
+    [KUBE_ROLLOUT] = {"argoproj.io", "rollouts", {"v1alpha1"},
+        KUBE_SCOPE_NAMED_NAMESPACES, true, EVT_KUBE_WORKLOAD, decode_workload},
+    [KUBE_APPLICATION_SET] = {"argoproj.io", "applicationsets", {"v1alpha1"},
+        KUBE_SCOPE_ARGOCD, true, EVT_KUBE_APP, decode_application_set},
+    [KUBE_KUSTOMIZATION] = {"kustomize.toolkit.fluxcd.io", "kustomizations", {"v1"},
+        KUBE_SCOPE_ALL_NAMESPACES, true, EVT_KUBE_APP, decode_flux},
+    [KUBE_HELM_RELEASE] = {"helm.toolkit.fluxcd.io", "helmreleases", {"v2"},
+        KUBE_SCOPE_ALL_NAMESPACES, true, EVT_KUBE_APP, decode_flux},
+    [KUBE_HPA] = {"autoscaling", "horizontalpodautoscalers", {"v2"},
+        KUBE_SCOPE_NAMED_NAMESPACES, false, EVT_KUBE_MANAGED, decode_hpa},
+    [KUBE_SCALED_OBJECT] = {"keda.sh", "scaledobjects", {"v1alpha1"},
+        KUBE_SCOPE_NAMED_NAMESPACES, true, EVT_KUBE_MANAGED, decode_scaled_object},
+    [KUBE_NACK_CONSUMER] = {"jetstream.nats.io", "consumers", {"v1beta2", "v1beta1"},
+        KUBE_SCOPE_ALL_NAMESPACES, true, EVT_KUBE_MANAGED, decode_nack_consumer},
+    [KUBE_NACK_KEY_VALUE] = {"jetstream.nats.io", "keyvalues", {"v1beta2"},
+        KUBE_SCOPE_ALL_NAMESPACES, true, EVT_KUBE_MANAGED, decode_nack_bucket},
+    [KUBE_NACK_OBJECT_STORE] = {"jetstream.nats.io", "objectstores", {"v1beta2"},
+        KUBE_SCOPE_ALL_NAMESPACES, true, EVT_KUBE_MANAGED, decode_nack_bucket},
+    [KUBE_NACK_DEPLOYMENT] = {"apps", "deployments", {"v1"},
+        KUBE_SCOPE_NACK, false, EVT_KUBE_MANAGED, decode_nack_deployment},
+    [KUBE_API_GATEWAY] = {"gateway.networking.k8s.io", "gateways", {"v1", "v1beta1"},
+        KUBE_SCOPE_ALL_NAMESPACES, true, EVT_KUBE_GATEWAY, decode_api_gateway},
 };
 /* clang-format on */
 
@@ -381,6 +630,7 @@ static const struct json_field metadata_fields[] = {
     {"labels", JSON_AS_SPAN(struct kube_parts, labels)},
     {"annotations", JSON_AS_SPAN(struct kube_parts, annotations)},
     {"ownerReferences", JSON_AS_SPAN(struct kube_parts, owners)},
+    {"managedFields", JSON_AS_SPAN(struct kube_parts, managers)},
     {0},
 };
 

@@ -9,9 +9,8 @@
 #include "farshore/core/event.h"
 #include "farshore/core/json_decode.h"
 
-#define KUBE_NAME_BYTES 254   /* a DNS subdomain */
-#define KUBE_VERSION_BYTES 64 /* a resourceVersion */
-#define KUBE_OBJECT_TEXT_BYTES 4096
+#define KUBE_NAME_BYTES 254 /* a DNS subdomain */
+#define KUBE_OBJECT_TEXT_BYTES 6144
 #define KUBE_API_VERSIONS 3
 
 /* Where a kind is listed. */
@@ -21,6 +20,7 @@ enum kube_scope {
     KUBE_SCOPE_NAMED_NAMESPACES,
     KUBE_SCOPE_VELERO,
     KUBE_SCOPE_ARGOCD,
+    KUBE_SCOPE_NACK,
 };
 
 /* The event's texts point into this struct, so it must not be copied. */
@@ -34,7 +34,8 @@ struct kube_object {
 
 /* The unparsed parts of an object. */
 struct kube_parts {
-    struct json_span name, namespace, version, labels, annotations, owners, spec, status;
+    struct json_span name, namespace, version, labels, annotations, owners, managers;
+    struct json_span spec, status;
 };
 
 struct kube_resource {

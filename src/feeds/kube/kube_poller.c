@@ -37,7 +37,9 @@ static void post_list(struct kube_poller *poller, int64_t age_ns)
     if (poller->state == KUBE_LIST_FORBIDDEN || poller->state == KUBE_LIST_FAILED) {
         event.u.kube_list.detail = poller->detail;
     }
-    kube_feed_post(poller->feed, &event);
+    if (kube_feed_reads(&poller->feed->options, poller->kind)) {
+        kube_feed_post(poller->feed, &event);
+    }
 }
 
 /* ---- between rounds: watches ---- */
@@ -254,10 +256,15 @@ bool kube_poller_open(struct kube_poller *poller, struct kube_feed *feed, enum k
     case KUBE_SCOPE_ARGOCD:
         namespaces = &feed->options.argocd_namespace;
         break;
+    case KUBE_SCOPE_NACK:
+        namespaces = &feed->options.nack_namespace;
+        count = feed->options.nack_namespace != NULL ? 1 : 0;
+        break;
     case KUBE_SCOPE_CLUSTER:
     case KUBE_SCOPE_ALL_NAMESPACES:
         break;
     }
+    count = kube_feed_reads(&feed->options, kind) ? count : 0;
     *poller = (struct kube_poller){.feed = feed, .kind = kind, .served = !resource->is_custom};
     ev_init(&poller->timer, on_timer);
     poller->timer.data = poller;

@@ -114,7 +114,7 @@ static bool is_auxiliary(const struct phases *phases, enum phase phase)
 {
     bool changes_writer = phases->steps[PHASE_PROMOTE] > 0 || phases->steps[PHASE_MOVE] > 0;
     return phase == PHASE_COMPARE || phase == PHASE_SNAPSHOT || phase == PHASE_VERIFY ||
-           phase == PHASE_OWN_STREAMS || phase == PHASE_SETUP ||
+           phase == PHASE_OWN_STREAMS || phase == PHASE_SETUP || phase == PHASE_REPLICAS ||
            (phase == PHASE_NAMES && changes_writer) ||
            (phase == PHASE_FENCE && (changes_writer || phases->objects[phase] == 0)) ||
            (phase == PHASE_NUDGE && changes_writer) ||
@@ -425,13 +425,13 @@ static void add_kube(struct summary *summary)
         add_backup(summary);
     }
     if (kube_put_left_paused(plan->steps, plan->step_count, out)) {
-        strbuf_put(out, moves_streams ? ", because self-heal would undo the scale" : "");
-        end_row(summary, SUMMARY_FACT, moves_streams ? SEV_WARN : SEV_INFO, "Argo CD");
+        strbuf_put(out, moves_streams ? ", because it would undo the move" : "");
+        end_row(summary, SUMMARY_FACT, moves_streams ? SEV_WARN : SEV_INFO, "Paused");
     }
     if (kube->paused != NULL) {
         strbuf_printf(out, "%s: frozen earlier, and until `farshore run unfreeze --to %s`",
                       kube->paused, kube->target.region);
-        end_row(summary, SUMMARY_FACT, SEV_WARN, "Argo CD");
+        end_row(summary, SUMMARY_FACT, SEV_WARN, "Paused");
     }
 }
 

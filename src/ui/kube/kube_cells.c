@@ -187,11 +187,14 @@ static bool object_text(const struct model *model, const struct kube_row *row, e
     switch (row->kind) {
     case KUBE_DEPLOYMENT:
     case KUBE_STATEFULSET:
+    case KUBE_ROLLOUT:
         return workload_text(&row->u.workload, side, out);
     case KUBE_EXTERNAL_SECRET:
         return secret_text(side == KUBE_PRIMARY ? &row->u.secret.primary : &row->u.secret.standby,
                            out);
     case KUBE_APPLICATION:
+    case KUBE_KUSTOMIZATION:
+    case KUBE_HELM_RELEASE:
         return app_text(object, out);
     case KUBE_BACKUP:
         return backup_text(model, object, out);
@@ -207,8 +210,16 @@ static bool object_text(const struct model *model, const struct kube_row *row, e
     case KUBE_RESTORE:
         return restore_text(object, out);
     case KUBE_GATEWAY:
+    case KUBE_API_GATEWAY:
         text_copy(out, TEXT_BYTES, or_unknown(((const struct evt_kube_gateway *)object)->hosts));
         break;
+    case KUBE_APPLICATION_SET:
+    case KUBE_HPA:
+    case KUBE_SCALED_OBJECT:
+    case KUBE_NACK_CONSUMER:
+    case KUBE_NACK_KEY_VALUE:
+    case KUBE_NACK_OBJECT_STORE:
+    case KUBE_NACK_DEPLOYMENT:
     case KUBE_NACK_STREAM:
     case KUBE_DNS_ENDPOINT:
     case KUBE_KINDS:

@@ -62,9 +62,10 @@ static void put_plan(struct detail *detail, const struct kube_workload_view *vie
     }
     if (view->undone_by != NULL) {
         char text[UI_LINE_BYTES];
-        (void)snprintf(text, sizeof(text), "Application %.253s undoes a scale unless it is paused.",
+        (void)snprintf(text, sizeof(text), "%s %.253s undoes a scale unless it is paused.",
+                       name_of(&names_kube_kind, view->undone_by->ref.kind),
                        view->undone_by->ref.name);
-        put_text(detail, "self-heal", text);
+        put_text(detail, "automated sync", text);
     }
 }
 
@@ -94,6 +95,7 @@ static void put_app(struct detail *detail, const struct evt_kube_app *app)
                 app->self_heals ? ", self-heal" : "", app->prunes ? ", prune" : "",
                 app->ignores_replicas ? ", ignores replicas" : "");
     put_text(detail, "destination", app->target_namespace);
+    put_text(detail, "cluster", app->destination);
     put_text(detail, "owner", app->owner);
 }
 
@@ -162,12 +164,15 @@ static void put_object(struct detail *detail, const struct kube_row *row, enum k
     switch (row->kind) {
     case KUBE_DEPLOYMENT:
     case KUBE_STATEFULSET:
+    case KUBE_ROLLOUT:
         put_workload(detail, object);
         break;
     case KUBE_EXTERNAL_SECRET:
         put_secret(detail, side == KUBE_PRIMARY ? &row->u.secret.primary : &row->u.secret.standby);
         break;
     case KUBE_APPLICATION:
+    case KUBE_KUSTOMIZATION:
+    case KUBE_HELM_RELEASE:
         put_app(detail, object);
         break;
     case KUBE_BACKUP:
@@ -190,9 +195,17 @@ static void put_object(struct detail *detail, const struct kube_row *row, enum k
         put_restore(detail, object);
         break;
     case KUBE_GATEWAY:
+    case KUBE_API_GATEWAY:
         put_text(detail, "hosts", ((const struct evt_kube_gateway *)object)->hosts);
         put_text(detail, "ports", ((const struct evt_kube_gateway *)object)->ports);
         break;
+    case KUBE_APPLICATION_SET:
+    case KUBE_HPA:
+    case KUBE_SCALED_OBJECT:
+    case KUBE_NACK_CONSUMER:
+    case KUBE_NACK_KEY_VALUE:
+    case KUBE_NACK_OBJECT_STORE:
+    case KUBE_NACK_DEPLOYMENT:
     case KUBE_NACK_STREAM:
     case KUBE_DNS_ENDPOINT:
     case KUBE_KINDS:
@@ -249,7 +262,8 @@ static void put_side(const struct kube_clusters *clusters, const struct kube_row
     if (row->type == KUBE_ROW_CONTROLLER) {
         detail_text(detail, "found as", name_of(&names_kube_kind, row->kind));
         put_text(detail, "undoes", row->u.controller.undoes);
-        put_text(detail, "manages",
+        put_text(detail,
+                 row->u.controller.controller == KUBE_CONTROLLER_UNKNOWN ? "managed by" : "manages",
                  row->u.controller.targets != NULL ? row->u.controller.targets : "unknown");
     } else if (row->object[side] != NULL) {
         put_object(detail, row, side);
@@ -263,7 +277,7 @@ void kube_row_detail(const struct kube_clusters *clusters, const struct kube_row
                      struct detail *detail)
 {
     struct line line = detail_next(detail, "state");
-    bool is_workload = row->kind == KUBE_DEPLOYMENT || row->kind == KUBE_STATEFULSET;
+    bool is_workload = kube_is_workload(row->kind);
 
     line_state(&line, row->severity, row->state);
     line_put(&line, ROLE_STALE, row->is_stale ? "  (last known)" : "");

@@ -440,12 +440,20 @@ static void walk_kind(const struct walk *walk, enum kube_kind kind,
 static void walk_controllers(const struct walk *walk, enum kube_side side)
 {
     static const char *const meanings[] = {
-        [KUBE_CONTROLLER_ARGOCD] = "Self-heal resets replicas to the count in Git. The freeze step "
-                                   "pauses it before a scale.",
+        [KUBE_CONTROLLER_ARGOCD] =
+            "An automated sync resets replicas to the count in Git. The freeze step "
+            "pauses it before a scale.",
         [KUBE_CONTROLLER_EXTERNAL_DNS] =
             "If external-dns owns the records that farshore flips, it changes them back.",
-        [KUBE_CONTROLLER_NACK] = "NACK resets the stream to its declared configuration, which "
-                                 "undoes a fence or a promotion.",
+        [KUBE_CONTROLLER_NACK] =
+            "NACK resets the stream to its declared configuration, which "
+            "undoes a fence or a promotion. A move stops it if kubernetes.nack names it.",
+        [KUBE_CONTROLLER_FLUX] =
+            "Flux resets replicas to the count in Git. The freeze step suspends it before a scale.",
+        [KUBE_CONTROLLER_AUTOSCALER] =
+            "It lowers the replicas of an idle workload. A scale holds it at the planned number.",
+        [KUBE_CONTROLLER_UNKNOWN] = "farshore cannot pause what manages this workload, and has not "
+                                    "checked what that would do after a scale.",
     };
     const struct kube_overview *overview = walk->clusters->overview;
     struct kube_controller_view view;
@@ -460,8 +468,13 @@ static void walk_controllers(const struct walk *walk, enum kube_side side)
         row.region = overview->name[side];
         row.object[side] = view.ref;
         row.u.controller = view;
-        set_state(&row, view.controller == KUBE_CONTROLLER_ARGOCD ? SEV_INFO : SEV_WARN, "MAY UNDO",
-                  meanings[view.controller]);
+        bool is_warning = view.controller == KUBE_CONTROLLER_NACK ||
+                          view.controller == KUBE_CONTROLLER_EXTERNAL_DNS;
+        set_state(&row,
+                  view.controller == KUBE_CONTROLLER_UNKNOWN ? SEV_UNKNOWN
+                  : is_warning                               ? SEV_WARN
+                                                             : SEV_INFO,
+                  "MAY UNDO", meanings[view.controller]);
         emit(walk, &row, side);
     }
 }
@@ -479,6 +492,7 @@ void kube_rows_walk(const struct kube_clusters *clusters,
     walk_kind(&walk, KUBE_CLUSTER_SECRET_STORE, set_store_state);
     walk_apps(&walk);
     walk_kind(&walk, KUBE_GATEWAY, set_gateway_state);
+    walk_kind(&walk, KUBE_API_GATEWAY, set_gateway_state);
     walk_kind(&walk, KUBE_BACKUP_LOCATION, set_location_state);
     walk_kind(&walk, KUBE_SCHEDULE, set_schedule_state);
     walk_kind(&walk, KUBE_RESTORE, set_restore_state);
