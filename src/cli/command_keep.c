@@ -26,6 +26,7 @@
 #include "config/disk_check.h"
 #include "config/state_folder.h"
 #include "connect/operator.h"
+#include "failover/run/kube_watchdog.h"
 #include "failover/run/watchdogs.h"
 #include "farshore/actions/domain_keeper.h"
 #include "farshore/actions/journal_state.h"
@@ -54,6 +55,8 @@ struct keep_args {
 struct keep {
     const struct options *options;
     struct config config;
+    char run[JOURNAL_RUN_BYTES]; /* the operand, without the Kubernetes watchdog's suffix */
+    bool is_for_kubernetes;
     struct journal_head head;     /* the run's, or one that is made up for a region */
     struct journal_state *logged; /* NULL if a region is watched without a run */
     struct journal_state *later;  /* a reread journal with more fences, now in use; or NULL */
@@ -112,7 +115,7 @@ static bool make_path(const char *folder_name, const char *run, const char *endi
 static enum fs_status read_run_journal(struct keep *keep, struct journal_state **out,
                                        struct err *err)
 {
-    const char *run = keep->options->operands[0];
+    const char *run = keep->is_for_kubernetes ? keep->run : keep->options->operands[0];
     char folder[PLACE_BYTES];
     char path[2 * PLACE_BYTES];
     struct stat file;
@@ -181,10 +184,43 @@ static bool take_region(struct keep *keep)
     return keep->head.from != NULL && keep->head.to != NULL;
 }
 
+/* For a watchdog that finds its work by itself. */
+static enum fs_status take_only_step(struct keep *keep, const char *id, const char *title,
+                                     struct err *err)
+{
+    keep->fences = malloc(sizeof(*keep->fences));
+    if (keep->fences == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    keep->fences[keep->fence_count++] =
+        (struct plan_step){.kind = DO_KEEP, .id = id, .title = title};
+    return ST_OK;
+}
+
+static enum fs_status read_kubernetes_run(struct keep *keep, struct err *err)
+{
+    enum fs_status status = read_run_journal(keep, &keep->logged, err);
+    if (status != ST_OK || keep->logged == NULL) {
+        return status;
+    }
+    keep->head = keep->logged->head;
+    keep->head.run = keep->options->operands[0];
+    return kube_watchdog_is_needed(&keep->config, keep->logged)
+               ? take_only_step(keep, KUBE_WATCHDOG_STEP, "finish the run's work in Kubernetes",
+                                err)
+               : err_set(err, ST_NOT_FOUND, "run %s has left nothing to do in Kubernetes",
+                         keep->run);
+}
+
 static enum fs_status read_run(struct keep *keep, struct err *err)
 {
-    static const struct plan_step only = {
-        .kind = DO_KEEP, .id = DOMAIN_KEEPER_STEP, .title = "fence the replaced origins"};
+    text_copy(keep->run, sizeof(keep->run), keep->options->operands[0]);
+    char *suffix = strrchr(keep->run, '.');
+    if (text_equal(suffix, KUBE_WATCHDOG_SUFFIX)) {
+        keep->run[suffix - keep->run] = '\0';
+        keep->is_for_kubernetes = true;
+        return read_kubernetes_run(keep, err);
+    }
     bool has_domains = config_has_domains(&keep->config);
     enum fs_status status =
         has_domains && take_region(keep) ? ST_OK : read_run_journal(keep, &keep->logged, err);
@@ -199,12 +235,7 @@ static enum fs_status read_run(struct keep *keep, struct err *err)
     }
     keep->head = keep->logged != NULL ? keep->logged->head : keep->head;
     if (has_domains && keep->head.from != NULL && keep->head.to != NULL) {
-        keep->fences = malloc(sizeof(only));
-        if (keep->fences == NULL) {
-            return err_set(err, ST_NO_MEMORY, "out of memory");
-        }
-        keep->fences[keep->fence_count++] = only;
-        return ST_OK;
+        return take_only_step(keep, DOMAIN_KEEPER_STEP, "fence the replaced origins", err);
     }
     if (keep->logged == NULL) {
         return err_set(err, ST_NOT_FOUND, "there is no run %s", keep->options->operands[0]);
@@ -253,7 +284,7 @@ static bool is_over(void *context)
     if (is_ended == 0 && keep->next == NULL && clock_mono_ns() - keep->seen_ns > NS_PER_S) {
         is_ended = !keep->is_in_lab || is_lab_there(&keep->config) ? 0 : 1;
         keep->seen_ns = clock_mono_ns();
-        if (!config_has_domains(&keep->config)) {
+        if (!config_has_domains(&keep->config) && !keep->is_for_kubernetes) {
             check_for_new_fences(keep);
         }
     }
@@ -407,6 +438,30 @@ static enum keeper_end watch_domain(struct keep *keep, const struct api_right *r
     return domain_keeper_work(&options, text);
 }
 
+static const struct journal_state *reread_run(void *context)
+{
+    struct keep *keep = context;
+    struct journal_state *logged = NULL;
+    if (read_run_journal(keep, &logged, NULL) == ST_OK && logged != NULL) {
+        journal_state_free(keep->later);
+        keep->later = logged;
+    }
+    return keep->later != NULL ? keep->later : keep->logged;
+}
+
+static int watch_kubernetes(struct keep *keep)
+{
+    const struct kube_watchdog_options options = {.config = &keep->config,
+                                                  .journal = keep->journal,
+                                                  .read_run = reread_run,
+                                                  .is_over = is_over,
+                                                  .report = print_line,
+                                                  .context = keep};
+    bool is_done = kube_watchdog_work(&options);
+    print_line(keep, is_done ? "nothing is left to do in Kubernetes" : "the watchdog was stopped");
+    return is_done ? 0 : EXIT_STOPPED;
+}
+
 static int work(struct keep *keep)
 {
     struct err err = {0};
@@ -416,6 +471,9 @@ static int work(struct keep *keep)
     (void)sigaction(SIGTERM, &action, NULL);
     (void)sigaction(SIGINT, &action, NULL);
     (void)signal(SIGHUP, SIG_IGN);
+    if (keep->is_for_kubernetes) {
+        return watch_kubernetes(keep);
+    }
     enum fs_status status = open_servers(keep, &err);
     const struct api_right right = {
         .permit = keep->permit, .lock = keep->lock, .journal = keep->journal};
@@ -533,6 +591,13 @@ static int stop_watchdog(const char *run)
     if (count == 0) {
         return report_none_running(run);
     }
+    if (text_equal(strrchr(run, '.'), KUBE_WATCHDOG_SUFFIX)) {
+        (void)printf("Held autoscalers now stay held, and nothing pauses the controllers of a "
+                     "cluster that returns.\n"
+                     "To start the watchdog again: farshore keep --detach %s\n",
+                     run);
+        return 0;
+    }
     (void)printf(
         "The run's fences stay, but nothing reapplies them when the fenced region returns.\n"
         "A server that misses a fence, as those before 2.9.12 can, then keeps accepting "
@@ -603,6 +668,9 @@ const struct command cmd_keep = {
                "It exits with 0 once they are mirrors. On a machine without the run's journal, "
                "give the old\n"
                "region's name as RUN.\n"
+               "RUN.kubernetes is the run's Kubernetes watchdog: it ends the holds of autoscalers, "
+               "and pauses\n"
+               "Argo CD and NACK in a cluster that returns.\n"
                "`farshore status` lists the watchdogs on this machine. Exit codes with --stop:\n"
                "  0  the watchdog was stopped\n"
                "  1  the run has no running watchdog\n"

@@ -135,6 +135,8 @@ void live_run_list_obstacles(const struct live_run *live, const struct guard_rep
 /* Fill in live->kubernetes for the steps that are run. Fails only without memory. */
 enum fs_status live_run_open_clusters(struct live_run *live, struct err *err);
 void live_run_close_clusters(struct live_run *live);
+/* After the steps: start the Kubernetes watchdog if this journal leaves it work, and say so in the report. */
+void live_run_start_kube_watchdog(struct live_run *live, const char *journal_path);
 
 /* ---- live_run_custom.c ---- */
 

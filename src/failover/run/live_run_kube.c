@@ -4,13 +4,17 @@
  * Rules: only the regions that have steps get a client. A context that cannot be loaded, or is of another
  *        cluster, fails those steps, and does not keep the streams from moving.
  */
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "config/config_kube.h"
 #include "connect/kube_connect.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "keep.h"
+#include "kube_watchdog.h"
 #include "live_run_impl.h"
 
 #define SAME_CLUSTER_NS (2 * NS_PER_S) /* short, because this check delays the stream steps */
@@ -68,6 +72,24 @@ enum fs_status live_run_open_clusters(struct live_run *live, struct err *err)
         }
     }
     return ST_OK;
+}
+
+void live_run_start_kube_watchdog(struct live_run *live, const char *journal_path)
+{
+    struct journal_state *logged = NULL;
+    if (config_kube_is_used(live->order.config) &&
+        journal_read(journal_path, &logged, NULL) == ST_OK &&
+        kube_watchdog_is_needed(live->order.config, logged)) {
+        char id[JOURNAL_RUN_BYTES + sizeof(KUBE_WATCHDOG_SUFFIX)], unused[ERR_TEXT_BYTES];
+        size_t length = strlen(live->report.text);
+        (void)snprintf(id, sizeof(id), "%s" KUBE_WATCHDOG_SUFFIX, live->run);
+        bool has_started = keep_leave(live->order.config, id, unused, sizeof(unused)) > 0;
+        (void)snprintf(live->report.text + length, sizeof(live->report.text) - length, "; %s%s%s",
+                       has_started ? "the Kubernetes watchdog runs on this machine"
+                                   : "NO KUBERNETES WATCHDOG: run `farshore keep ",
+                       has_started ? "" : id, has_started ? "" : "`");
+    }
+    journal_state_free(logged);
 }
 
 void live_run_close_clusters(struct live_run *live)

@@ -472,6 +472,9 @@ void live_run_work(struct live_run *live)
         live->report.result = status == ST_END ? RESULT_REFUSED : live->report.result;
     }
     note_created_streams(live);
+    if (journal != NULL && !live->order.options->reread) {
+        live_run_start_kube_watchdog(live, journal_path(journal));
+    }
     live->logged = NULL;
     journal_close(journal);
     permit_free(permit);
