@@ -45,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (step.kind = 0; step.kind < PLAN_KINDS; step.kind++) {
         if (step_kind_has(step.kind, STEP_IN_KUBERNETES)) {
             check_goal(&step, &(struct kube_history){.token = "run"}, object);
-            check_goal(&step, &(struct kube_history){"run", "1-a", true, true}, object);
+            check_goal(&step, &(struct kube_history){"run", "1-a", true, true, 0}, object);
         }
     }
     kube_pods_explain(object, cause);

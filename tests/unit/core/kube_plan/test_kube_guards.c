@@ -185,7 +185,6 @@ static void an_unfreeze_may_scale_down(void **state)
     struct kube_probe *probe = add_probe("kube-unfreeze.rg2/argocd/shop", TRI_YES, TRI_YES, "");
     make(VERB_UNFREEZE);
     assert_result("G44", "GO", "");
-    probe->self_heals = true;
     make(VERB_UNFREEZE);
     assert_result("G44", "WARN", "self-heal may reset the replicas of argocd/shop");
     APP("rg2", "shop", .is_paused = true, .sync = "Synced");
