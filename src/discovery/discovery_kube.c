@@ -246,8 +246,7 @@ static enum fs_status scan_region(struct scan *scan, const struct config_region 
         return status;
     }
     for (size_t i = 0; i < index; i++) {
-        if (scan->clients[i] != NULL &&
-            strcmp(kube_server(scan->clients[i]), kube_server(*view)) == 0) {
+        if (scan->clients[i] != NULL && kube_overlap(scan->clients[i], *view) == KUBE_SHARES_ALL) {
             strbuf_printf(scan->report,
                           "  %s: warning: its context has the same API server as that of %s\n",
                           region, regions[i].name);

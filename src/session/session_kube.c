@@ -7,16 +7,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "config/config_kube.h"
 #include "connect/kube_connect.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_kube.h"
 #include "farshore/feeds/kube_feed.h"
 #include "farshore/net/worker.h"
 #include "feed.h"
+
+#define COMPARE_NS (2 * NS_PER_S) /* short, because the feed starts after it */
 
 struct session_cluster {
     const struct feed_env *env;
@@ -171,33 +173,33 @@ static void report_failure(struct session_cluster *cluster)
     kube_feed_report_error(&options, detail);
 }
 
-/* On the worker's thread. */
+/*
+ * On the worker's thread. Contexts with different names can name one cluster, which would then look like
+ * its own perfect standby.
+ */
 static void read_kubeconfig(void *context)
 {
     struct session_cluster *cluster = context;
-    if (kube_connect(&cluster->client, cluster->env->config, cluster->region, KUBE_IDENTITY_VIEW,
+    const struct config *config = cluster->env->config;
+    const char *other = NULL;
+    if (kube_connect(&cluster->client, config, cluster->region, KUBE_IDENTITY_VIEW,
                      &cluster->err) != ST_OK) {
         cluster->client = NULL;
+        return;
     }
-}
-
-static void report_same_server(struct session_cluster *cluster, const struct session_cluster *other)
-{
-    (void)snprintf(cluster->warning, sizeof(cluster->warning), KUBE_SAME_SERVER "%.64s: %.256s",
-                   other->region, kube_server(other->client));
-    kube_feed_set_warning(cluster->feed, cluster->warning);
-}
-
-/* Contexts with different names can name one cluster, which would then look like its own perfect standby. */
-static void compare_servers(struct session_cluster *cluster)
-{
-    for (size_t i = 0; i < cluster->all->count; i++) {
-        struct session_cluster *other = &cluster->all->clusters[i];
-        if (other != cluster && other->feed != NULL && !is_hub(other) &&
-            strcasecmp(kube_server(other->client), kube_server(cluster->client)) == 0) {
-            report_same_server(cluster, other);
-            report_same_server(other, cluster);
-        }
+    enum fs_status status = is_hub(cluster)
+                                ? ST_OK
+                                : kube_check_distinct(config, cluster->region, cluster->client,
+                                                      clock_mono_ns() + COMPARE_NS, &other, NULL);
+    cluster->warning[0] = '\0';
+    if (status == ST_REFUSED) {
+        (void)snprintf(cluster->warning, sizeof(cluster->warning), KUBE_SAME_SERVER "%.64s: %.256s",
+                       other, kube_server(cluster->client));
+    } else if (status != ST_OK) {
+        (void)snprintf(cluster->warning, sizeof(cluster->warning),
+                       "region %.64s has the same URL, and no UID was read at the start to show "
+                       "that it is another cluster",
+                       other);
     }
 }
 
@@ -216,7 +218,9 @@ static void start_feed(void *context)
                              .u.kube_cluster = {.region = cluster->region,
                                                 .context = kube_context(cluster->client),
                                                 .server = kube_server(cluster->client)}});
-        compare_servers(cluster);
+        if (cluster->warning[0] != '\0') {
+            kube_feed_set_warning(cluster->feed, cluster->warning);
+        }
     }
 }
 

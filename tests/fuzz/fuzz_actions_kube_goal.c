@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "actions/kube/kube_goal.h"
+#include "farshore/actions/kube_goal.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/core/step_kind.h"

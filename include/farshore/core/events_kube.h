@@ -20,7 +20,8 @@
 
 #include "farshore/core/names.h"
 
-#define KUBE_VERSION_BYTES 128  /* a resourceVersion */
+#define KUBE_VERSION_BYTES 128 /* a resourceVersion */
+#define KUBE_DEPLOYER_BYTES 512
 #define KUBE_OBJECTS_MOST 50000 /* of one event type in one cluster */
 
 /* Stands for a region's name where Argo CD has a cluster of its own. The model keeps that cluster's
@@ -156,11 +157,11 @@ struct evt_kube_workload {
     int64_t ready;           /* status.readyReplicas */
     const char *images;      /* of its containers, in their order, joined by blanks */
     const char *application; /* the Application that may track it: Helm sets the same label */
+    const char *problem;     /* "ProgressDeadlineExceeded"; NULL none */
+    bool is_inherited;       /* only in a handover: another process saw it */
     const char *deployer;    /* NULL unless a mark of Argo CD or Flux proves it */
     const char *controller;  /* an operator that owns it or its replicas; NULL none */
     bool omits_replicas;     /* the manifest that was last applied has no replicas */
-    const char *problem;     /* "ProgressDeadlineExceeded"; NULL none */
-    bool is_inherited;       /* only in a handover: another process saw it */
 };
 
 struct evt_kube_backup {
@@ -192,13 +193,13 @@ struct evt_kube_app {
     const char *operation;        /* status.operationState.phase; NULL none */
     const char *target_namespace; /* spec.destination.namespace; NULL none */
     const char *owner;            /* "ApplicationSet/shop", which would undo a change; NULL none */
-    const char *destination;      /* the cluster's name or URL; NULL: the one that it is in */
     /* An ApplicationSet is automated while it would restore its Applications' sync policy. */
     bool is_automated, self_heals, prunes;
-    bool ignores_replicas; /* a sync leaves the replicas of `ignored` alone */
-    const char *ignored;   /* patterns of KIND/NAMESPACE/NAME; NULL: all workloads */
-    bool rewrites;         /* it syncs by replacing, or by server-side apply */
-    bool is_paused;        /* it has the annotation in which `freeze` saves the sync policy */
+    bool ignores_replicas;   /* a sync leaves the replicas of `ignored` alone */
+    bool is_paused;          /* it has the annotation in which `freeze` saves the sync policy */
+    const char *destination; /* the cluster's name or URL; NULL: the one that it is in */
+    const char *ignored;     /* patterns of KIND/NAMESPACE/NAME; NULL: all workloads */
+    bool rewrites;           /* it syncs by replacing, or by server-side apply */
 };
 
 /* An ExternalSecret. The Secret that it writes is never read. */

@@ -55,7 +55,6 @@
 #define KUBE_STEP_HOLD "hold_ms"
 
 #define KUBE_STEP_NAME_BYTES 256
-#define KUBE_DEPLOYER_BYTES 512
 #define KEDA_DEFAULT_MOST 100 /* a ScaledObject's maxReplicaCount */
 
 /* Where a kind that steps act on is in the API. */
@@ -66,10 +65,6 @@ struct kube_api {
 
 /* Its members are NULL if no step acts on the kind. */
 struct kube_api kube_api_of(enum kube_kind kind);
-
-/* Turn a `deployer` (events_kube.h) into a reference without a region, whose texts are in `room`. */
-bool kube_parse_deployer(const char *deployer, const char *argocd_namespace,
-                         char room[KUBE_DEPLOYER_BYTES], struct kube_ref *out);
 
 /* A step's body, decoded. */
 struct kube_step {

@@ -88,6 +88,10 @@ const char *view_kube_host(const struct model *model, const struct evt_kube_app 
 /* The region that it deploys to; KUBE_NO_REGION if its destination is no known region's. */
 size_t view_kube_destination(const struct model *model, const struct evt_kube_app *app);
 
+/* Turn a `deployer` (events_kube.h) into a reference without a region, whose texts are in `room`. */
+bool kube_parse_deployer(const char *deployer, const char *argocd_namespace,
+                         char room[KUBE_DEPLOYER_BYTES], struct kube_ref *out);
+
 /* What a `deployer` text of an object in this region names; NULL if it is not listed. */
 const struct evt_kube_app *view_kube_deployer(const struct model *model, size_t region,
                                               const char *deployer);

@@ -4,7 +4,7 @@
  * Rules: no timestamp of the cluster is compared with this machine's clock.
  * See:   core/plan_kube.h has the goals; tests/unit/actions/kube/test_kube_goal.c
  */
-#include "kube_goal.h"
+#include "farshore/actions/kube_goal.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

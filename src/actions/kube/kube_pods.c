@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/actions/kube_goal.h"
 #include "farshore/base/text.h"
 #include "farshore/net/kube.h"
-#include "kube_goal.h"
 
 #define LABEL_BYTES 320 /* a prefix of 253 bytes, a slash, and a name of 63 */
 

@@ -8,7 +8,7 @@
 #define FARSHORE_ACTIONS_STEP_KUBE_H
 
 #include "actions/steps/step.h"
-#include "kube_goal.h"
+#include "farshore/actions/kube_goal.h"
 
 /* Why the last read or request did not succeed. */
 enum kube_setback {

@@ -30,8 +30,8 @@ static const char *const kinds[] = {
     [KUBE_NACK_CONSUMER] = "Consumer",
     [KUBE_NACK_KEY_VALUE] = "KeyValue",
     [KUBE_NACK_OBJECT_STORE] = "ObjectStore",
-    [KUBE_NACK_DEPLOYMENT] = "NACK Deployment",
-    [KUBE_API_GATEWAY] = "API Gateway",
+    [KUBE_NACK_DEPLOYMENT] = "NACKDeployment",
+    [KUBE_API_GATEWAY] = "APIGateway",
 };
 TABLE(names_kube_kind, kinds);
 

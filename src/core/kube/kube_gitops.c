@@ -8,7 +8,6 @@
  */
 #include "core/util/line.h"
 #include "farshore/base/text.h"
-#include "farshore/core/plan_kube.h"
 #include "kube_impl.h"
 
 const struct evt_kube_app *view_kube_next_gitops(const struct model *model, size_t *cursor)
@@ -74,6 +73,32 @@ size_t kube_shown_in(const struct model *model, const struct evt_kube_app *app)
 {
     size_t region = view_kube_destination(model, app);
     return region != KUBE_NO_REGION ? region : view_kube_region(model, app->ref.region);
+}
+
+bool kube_parse_deployer(const char *deployer, const char *argocd_namespace,
+                         char room[KUBE_DEPLOYER_BYTES], struct kube_ref *out)
+{
+    static const enum kube_kind kinds[] = {KUBE_APPLICATION, KUBE_APPLICATION_SET,
+                                           KUBE_KUSTOMIZATION, KUBE_HELM_RELEASE, KUBE_KINDS};
+    text_copy(room, KUBE_DEPLOYER_BYTES, deployer);
+    char *name = strchr(room, '/');
+    if (name == NULL) {
+        return false;
+    }
+    *name++ = '\0';
+    const enum kube_kind *kind = kinds;
+    while (*kind != KUBE_KINDS && !text_equal(name_of(&names_kube_kind, *kind), room)) {
+        kind++;
+    }
+    *out = (struct kube_ref){.kind = *kind, .namespace = argocd_namespace, .name = name};
+    /* Argo CD writes NAMESPACE_NAME for an Application outside its own namespace. */
+    size_t length = strcspn(name, "/_");
+    if (name[length] != '\0') {
+        name[length] = '\0';
+        out->namespace = name;
+        out->name = name + length + 1;
+    }
+    return *kind != KUBE_KINDS;
 }
 
 const struct evt_kube_app *view_kube_deployer(const struct model *model, size_t region,

@@ -56,32 +56,6 @@ bool kube_step_is_of(const struct kube_step *step, enum kube_kind kind)
     return text_equal(step->resource, kube_api_of(kind).resource);
 }
 
-bool kube_parse_deployer(const char *deployer, const char *argocd_namespace,
-                         char room[KUBE_DEPLOYER_BYTES], struct kube_ref *out)
-{
-    static const enum kube_kind kinds[] = {KUBE_APPLICATION, KUBE_APPLICATION_SET,
-                                           KUBE_KUSTOMIZATION, KUBE_HELM_RELEASE, KUBE_KINDS};
-    text_copy(room, KUBE_DEPLOYER_BYTES, deployer);
-    char *name = strchr(room, '/');
-    if (name == NULL) {
-        return false;
-    }
-    *name++ = '\0';
-    const enum kube_kind *kind = kinds;
-    while (*kind != KUBE_KINDS && !text_equal(name_of(&names_kube_kind, *kind), room)) {
-        kind++;
-    }
-    *out = (struct kube_ref){.kind = *kind, .namespace = argocd_namespace, .name = name};
-    /* Argo CD writes NAMESPACE_NAME for an Application outside its own namespace. */
-    size_t length = strcspn(name, "/_");
-    if (name[length] != '\0') {
-        name[length] = '\0';
-        out->namespace = name;
-        out->name = name + length + 1;
-    }
-    return *kind != KUBE_KINDS;
-}
-
 static bool is_name_part(const char *text, size_t length)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789-.";
@@ -183,6 +157,7 @@ static void put_pause(const struct kube_step *step, const char *spec, struct jso
     struct strbuf unused;
     strbuf_init(&unused, out->buf->alloc);
     (void)kube_put_pause(step, json_span(NULL, 0), json_out_key(out, "spec"), &unused);
+    out->buf->has_failed = out->buf->has_failed || unused.has_failed;
     strbuf_destroy(&unused);
 }
 

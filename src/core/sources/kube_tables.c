@@ -17,10 +17,10 @@ static const struct state_field config_columns[] = {
     COLUMN("argocd_applications", argocd_applications, STATE_RAW),
     COLUMN("failover_restores", failover_restores, STATE_BOOL),
     COLUMN("failover_scales", failover_scales, STATE_BOOL),
-    COLUMN("failover_freezes", failover_freezes, STATE_BOOL),
-    COLUMN("has_hub", has_hub, STATE_BOOL),
-    COLUMN("argocd_destinations", argocd_destinations, STATE_RAW),
-    COLUMN("nack", nack, STATE_TEXT),
+    COLUMN_ADDED("failover_freezes", failover_freezes, STATE_BOOL),
+    COLUMN_ADDED("has_hub", has_hub, STATE_BOOL),
+    COLUMN_ADDED("argocd_destinations", argocd_destinations, STATE_RAW),
+    COLUMN_ADDED("nack", nack, STATE_TEXT),
 };
 #undef ROW
 
@@ -58,7 +58,7 @@ static const struct state_field cluster_columns[] = {
     COLUMN("rtt_ns", rtt_ns, STATE_I64),
     COLUMN("checked_mono_ns", checked_mono_ns, STATE_TIME),
     COLUMN("response_mono_ns", response_mono_ns, STATE_TIME),
-    COLUMN("server", server, STATE_TEXT),
+    COLUMN_ADDED("server", server, STATE_TEXT),
 };
 #undef ROW
 
@@ -128,9 +128,9 @@ static const struct state_field workload_columns[] = {
     COLUMN("application", application, STATE_TEXT),
     COLUMN("problem", problem, STATE_TEXT),
     COLUMN("is_inherited", is_inherited, STATE_BOOL),
-    COLUMN("deployer", deployer, STATE_TEXT),
-    COLUMN("controller", controller, STATE_TEXT),
-    COLUMN("omits_replicas", omits_replicas, STATE_BOOL),
+    COLUMN_ADDED("deployer", deployer, STATE_TEXT),
+    COLUMN_ADDED("controller", controller, STATE_TEXT),
+    COLUMN_ADDED("omits_replicas", omits_replicas, STATE_BOOL),
 };
 const struct state_table kube_workload_table = OBJECT_TABLE(31, workload, KUBE_WORKLOADS);
 #undef ROW
@@ -145,9 +145,9 @@ static const struct state_field backup_columns[] = {
     COLUMN("completed_at_ns", completed_at_ns, STATE_I64),
     COLUMN("expires_at_ns", expires_at_ns, STATE_I64),
     COLUMN("errors", errors, STATE_I64),
-    COLUMN("included", included, STATE_RAW),
-    COLUMN("excluded", excluded, STATE_RAW),
-    COLUMN("is_filtered", is_filtered, STATE_BOOL),
+    COLUMN_ADDED("included", included, STATE_RAW),
+    COLUMN_ADDED("excluded", excluded, STATE_RAW),
+    COLUMN_ADDED("is_filtered", is_filtered, STATE_BOOL),
 };
 const struct state_table kube_backup_table = OBJECT_TABLE(32, backup, KUBE_BACKUPS);
 #undef ROW
@@ -178,9 +178,9 @@ static const struct state_field app_columns[] = {
     COLUMN("prunes", prunes, STATE_BOOL),
     COLUMN("ignores_replicas", ignores_replicas, STATE_BOOL),
     COLUMN("is_paused", is_paused, STATE_BOOL),
-    COLUMN("destination", destination, STATE_TEXT),
-    COLUMN("ignored", ignored, STATE_RAW),
-    COLUMN("rewrites", rewrites, STATE_BOOL),
+    COLUMN_ADDED("destination", destination, STATE_TEXT),
+    COLUMN_ADDED("ignored", ignored, STATE_RAW),
+    COLUMN_ADDED("rewrites", rewrites, STATE_BOOL),
 };
 const struct state_table kube_app_table = OBJECT_TABLE(34, app, KUBE_APPS);
 #undef ROW
@@ -211,11 +211,11 @@ static const struct state_field managed_columns[] = {
     REF_COLUMNS,
     COLUMN("targets", targets, STATE_TEXT),
     COLUMN("is_passive", is_passive, STATE_BOOL),
-    COLUMN("deployer", deployer, STATE_TEXT),
-    COLUMN("least", least, STATE_I64),
-    COLUMN("most", most, STATE_I64),
-    COLUMN("is_pinned", is_pinned, STATE_BOOL),
-    COLUMN("is_paused", is_paused, STATE_BOOL),
+    COLUMN_ADDED("deployer", deployer, STATE_TEXT),
+    COLUMN_ADDED("least", least, STATE_I64),
+    COLUMN_ADDED("most", most, STATE_I64),
+    COLUMN_ADDED("is_pinned", is_pinned, STATE_BOOL),
+    COLUMN_ADDED("is_paused", is_paused, STATE_BOOL),
 };
 const struct state_table kube_managed_table = OBJECT_TABLE(37, managed, KUBE_MANAGED);
 #undef ROW

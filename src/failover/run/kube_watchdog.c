@@ -13,15 +13,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/kube/kube_goal.h"
 #include "config/config_kube.h"
 #include "connect/kube_connect.h"
+#include "farshore/actions/kube_goal.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_names.h"
 #include "farshore/core/step_kind.h"
-#include "feeds/kube/kube_object.h"
+#include "farshore/core/view_kube.h"
+#include "farshore/feeds/kube_object.h"
 
 #define ROUND_NS (500 * NS_PER_MS)
 #define STABLE_NS (30 * NS_PER_S) /* for the returned controllers to start, and to try an undo */

@@ -3,7 +3,7 @@
  *
  * A custom resource may contain anything, so a missing or mistyped member is treated as absent.
  */
-#include "kube_object.h"
+#include "farshore/feeds/kube_object.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,8 +7,8 @@
 #ifndef FARSHORE_FEEDS_KUBE_REPLY_H
 #define FARSHORE_FEEDS_KUBE_REPLY_H
 
+#include "farshore/feeds/kube_object.h"
 #include "farshore/net/kube.h"
-#include "kube_object.h"
 
 #define KUBE_CONTINUE_BYTES 2048
 

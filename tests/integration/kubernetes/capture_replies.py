@@ -16,6 +16,36 @@ NAMESPACES = {"Node": None, "Deployment": "shop", "StatefulSet": "shop", "Backup
               "Application": "argocd", "ExternalSecret": "shop", "Gateway": None, "Stream": None, "Schedule": "velero",
               "Restore": "velero", "SecretStore": "shop", "ClusterSecretStore": None}
 
+TARGET = {"scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "api"}}
+# Kinds whose CRD is a stand-in that accepts any spec: (API, plural, kind, spec).
+SCHEMALESS = {
+    "Rollout": ("argoproj.io/v1alpha1", "rollouts", "Rollout", {"replicas": 4}),
+    "ApplicationSet": ("argoproj.io/v1alpha1", "applicationsets", "ApplicationSet", {"generators": [], "template": {}}),
+    "Kustomization": ("kustomize.toolkit.fluxcd.io/v1", "kustomizations", "Kustomization", {"interval": "1m", "prune": True}),
+    "HelmRelease": ("helm.toolkit.fluxcd.io/v2", "helmreleases", "HelmRelease", {"suspend": True}),
+    "ScaledObject": ("keda.sh/v1alpha1", "scaledobjects", "ScaledObject", {"scaleTargetRef": {"name": "web"}}),
+    "Consumer": ("jetstream.nats.io/v1beta2", "consumers", "Consumer", {"streamName": "ORDERS"}),
+    "KeyValue": ("jetstream.nats.io/v1beta2", "keyvalues", "KeyValue", {"bucket": "carts"}),
+    "ObjectStore": ("jetstream.nats.io/v1beta2", "objectstores", "ObjectStore", {"bucket": "images"}),
+    "APIGateway": ("gateway.networking.k8s.io/v1", "gateways", "Gateway",
+                   {"listeners": [{"hostname": "shop.example.com", "port": 443, "protocol": "HTTPS"}]}),
+}
+
+
+def add_schemaless(cluster: kube.Client, api: str, plural: str, kind: str, spec: kube.Json) -> str:
+    """Returns the path that lists the new object."""
+    group, version = api.split("/")
+    path = f"/apis/{api}/namespaces/shop/{plural}"
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    if cluster.request("GET", path)[0] != 200:
+        cluster.put("CustomResourceDefinition", None, f"{plural}.{group}",
+                    metadata={"annotations": {"api-approved.kubernetes.io": "unapproved, for tests"}},
+                    spec={"group": group, "scope": "Namespaced", "names": {"kind": kind, "plural": plural},
+                          "versions": [{"name": version, "served": True, "storage": True, "schema": schema}]})
+    kube.wait_until(f"the CRD of {kind}", lambda: cluster.request("GET", path)[0] == 200)
+    cluster.must("POST", path, {"apiVersion": api, "kind": kind, "metadata": {"name": "sample"}, "spec": spec})
+    return path
+
 
 def capture(cluster: kube.Cluster, name: str, path: str) -> None:
     with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", cluster.port, timeout=60, context=cluster.tls)) as connection:
@@ -28,6 +58,13 @@ def main() -> None:
     cluster, = kube.start("east", flags=["--watch-cache=true", "--watch-cache-sizes=statefulsets.apps#0"])
     kube_samples.add_built_in(cluster)
     kube_samples.add_custom(cluster)
+    for name, row in SCHEMALESS.items():
+        capture(cluster, f"list-{name}", add_schemaless(cluster, *row))
+    autoscalers = "/apis/autoscaling/v2/namespaces/shop/horizontalpodautoscalers"
+    cluster.must("POST", autoscalers, {"metadata": {"name": "api"}, "spec": {**TARGET, "minReplicas": 2, "maxReplicas": 9}})
+    capture(cluster, "list-HPA", autoscalers)
+    cluster.add_workload("nats", "nack", image="natsio/jetstream-controller")
+    capture(cluster, "list-NACKDeployment", kube.path_of("Deployment", "nats"))
     capture(cluster, "groups", "/apis")
     for kind, namespace in NAMESPACES.items():
         capture(cluster, f"list-{kind}", kube.path_of(kind, namespace))

@@ -113,6 +113,17 @@ class SharedUrl(unittest.TestCase):
         self.expect("STOP", "each region needs its own cluster", east="west/viewer")
         self.assertEqual(farshore("config", "check", east="west/viewer").returncode, 78)
 
+    def test_check_stops_only_for_one_cluster(self) -> None:
+        def check(**logins: str) -> str:
+            for _ in range(10):
+                row = next(row for row in json.loads(farshore("check", "--json", **logins).stdout)["checks"] if row["id"] == "kubernetes")
+                if "no UID was read" not in json.dumps(row):
+                    break
+            return json.dumps(row)
+
+        self.assertNotRegex(check(), "same API server|no UID was read")
+        self.assertIn("same API server as region", check(east="west/alice"))
+
     def test_an_operator_of_the_other_cluster_is_refused(self) -> None:
         self.expect("STOP", "reaches the cluster of east", operate="east/operator")
 

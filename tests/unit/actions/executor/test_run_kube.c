@@ -194,10 +194,11 @@ static size_t add_kube(enum plan_kind kind, size_t object, bool is_optional)
 {
     size_t at = world.count++;
     (void)snprintf(world.ids[at], sizeof(world.ids[at]), "kube-%zu", at);
-    (void)snprintf(world.bodies[at], sizeof(world.bodies[at]),
-                   "{\"api\":\"a/v1\",\"resource\":\"r\",\"namespace\":\"n\",\"name\":\"o%zu\","
-                   "\"replicas\":1,\"optional\":%s}",
-                   object, is_optional ? "true" : "false");
+    (void)snprintf(
+        world.bodies[at], sizeof(world.bodies[at]),
+        "{\"api\":\"a/v1\",\"resource\":\"applications\",\"namespace\":\"n\",\"name\":\"o%zu\","
+        "\"replicas\":1,\"optional\":%s}",
+        object, is_optional ? "true" : "false");
     world.steps[at] = (struct plan_step){
         .kind = kind, .id = world.ids[at], .region = "west", .body = world.bodies[at]};
     return at;
@@ -298,7 +299,7 @@ static void a_freeze_that_hangs_delays_the_streams_by_the_timeout_only(void **st
     add(DO_KEEP, "one.A");
     world.before_read = hang_until_the_stream_is_done;
     world.options.kubernetes.timeout_ns = 10 * NS_PER_MS;
-    run(RESULT_DONE, "every step is done; automated sync stays paused in west until `farshore run "
+    run(RESULT_DONE, "every step is done; automation stays paused in west until `farshore run "
                      "unfreeze --to west`");
     assert_true(world.ended[1] < world.ended[0]);
 }
@@ -387,7 +388,7 @@ static void add_failover(void)
     add(DO_KEEP, "two.A");
 }
 
-#define PAUSED "; automated sync stays paused in west until `farshore run unfreeze --to west`"
+#define PAUSED "; automation stays paused in west until `farshore run unfreeze --to west`"
 
 static void a_failed_step_holds_later_phases_and_dns_but_no_stream(void **state)
 {

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/kube/kube_goal.h"
+#include "farshore/actions/kube_goal.h"
 
 static struct kube_history history;
 static struct kube_goal goal;
@@ -26,7 +26,7 @@ static struct json_span json(const char *text)
 static struct kube_step step_of(enum plan_kind kind)
 {
     return (struct kube_step){.kind = kind,
-                              .resource = "deployments",
+                              .resource = "applications",
                               .namespace = "shop",
                               .name = "web",
                               .replicas = 3,
@@ -83,7 +83,7 @@ static void a_missing_object_is_created_or_ignored_or_a_failure(void **state)
     step.kind = DO_KUBE_SCALE;
     kube_goal_of_missing(&step, &goal);
     assert_int_equal(goal.state, KUBE_GOAL_FAILED);
-    assert_non_null(strstr(goal.text, "deployments/web does not exist in the namespace shop"));
+    assert_non_null(strstr(goal.text, "applications/web does not exist in the namespace shop"));
 }
 
 #define AUTOMATED(policy) "'spec':{'syncPolicy':{'automated':" policy "}}"
@@ -101,7 +101,7 @@ static void a_freeze_saves_the_policy_that_an_unfreeze_restores(void **state)
     expect(DO_KUBE_UNFREEZE, SAVED("{}"), AUTOMATED("{'selfHeal':true}"), KUBE_GOAL_NEEDS_REQUEST,
            "");
     assert_string_equal(goal.policy, "");
-    expect(DO_KUBE_UNFREEZE, SAVED("{},1"), "'spec':{}", KUBE_GOAL_FAILED, "holds no sync policy");
+    expect(DO_KUBE_UNFREEZE, SAVED("{},1"), "'spec':{}", KUBE_GOAL_FAILED, "holds no settings");
     expect(DO_KUBE_UNFREEZE, "", "'spec':{}", KUBE_GOAL_REACHED, "did not pause it");
 }
 

@@ -115,7 +115,7 @@ static void the_new_primary_is_compared_with_what_the_former_one_had(void **stat
     struct kube_view view = clusters_view(&world, "rg2");
     assert_string_equal(view.summary, "1 workload of the former primary missing (and 1 more)");
     assert_string_equal(view.findings[KUBE_PART_GATEWAYS].text,
-                        "1 Istio gateway of the former primary missing");
+                        "1 gateway of the former primary missing");
     assert_int_equal(view.workloads.ready, 1);
     clusters_deploy(&world, "rg2", "cache", 1, 1, "cache:1");
     view = clusters_view(&world, "rg2");

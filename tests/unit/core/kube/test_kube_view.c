@@ -107,6 +107,7 @@ static void nothing_is_missing_from_a_standby_that_was_never_listed(void **state
     world_begin(&world, 7);
     clusters_configure(&world, clusters_config());
     clusters_deploy(&world, "rg1", "api", 3, 3, "api:1");
+    POST(&world, EVT_KUBE_NODE, kube_node, .ref = {"rg1", KUBE_NODE, NULL, "n1"}, .is_ready = true);
     clusters_poll(&world, "rg1", false);
     assert_int_equal(workload(0).state, KUBE_WORKLOAD_UNKNOWN);
     assert_int_equal(clusters_view(&world, "rg1").workloads.missing_in_standby, -1);
@@ -301,7 +302,7 @@ static void a_missing_gateway_and_a_broken_store_are_reported(void **state)
 {
     (void)state;
     POST(&world, EVT_KUBE_GATEWAY, kube_gateway, .ref = SHOP("rg1", KUBE_GATEWAY, "public"));
-    expect_summary("rg2", SEV_WARN, "1 Istio gateway of the primary missing");
+    expect_summary("rg2", SEV_WARN, "1 gateway of the primary missing");
     POST(&world, EVT_KUBE_SECRET_STORE, kube_secret_store,
          .ref = {"rg1", KUBE_CLUSTER_SECRET_STORE, NULL, "vault"});
     expect_summary("rg1", SEV_WARN, "1 secret store not ready");
@@ -325,7 +326,7 @@ static void self_heal_undoes_a_scale_unless_it_ignores_replicas(void **state)
 static void controllers_are_found_by_their_objects_and_images(void **state)
 {
     (void)state;
-    static const char *const expected[] = {"shop", "orders", "dns", "nack"};
+    static const char *const expected[] = {"shop", "orders", "passive", "dns", "nack"};
     struct evt_kube_app app = clusters_app("rg2", "abc");
     struct kube_controller_view row;
     size_t at = 0;
@@ -380,6 +381,8 @@ static void a_name_may_be_in_a_cluster_that_was_never_listed(void **state)
     world_begin(&world, 7);
     clusters_configure(&world, config);
     clusters_poll(&world, "rg2", false);
+    expect_summary("rg2", SEV_WARN, "no nodes: pods start only if an autoscaler adds some");
+    POST(&world, EVT_KUBE_NODE, kube_node, .ref = {"rg2", KUBE_NODE, NULL, "n1"}, .is_ready = true);
     assert_int_equal(clusters_view(&world, "rg2").severity, SEV_OK);
 }
 

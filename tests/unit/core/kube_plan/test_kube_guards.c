@@ -85,7 +85,7 @@ static void a_refusal_stops_a_verb_but_not_a_move(void **state)
     assert_result("G40", "GO", "1 of 1");
     assert_result("G41", "GO", "1 of 1");
     make(VERB_SWITCHOVER);
-    assert_result("G41", "NOT CHECKED", "1 of 6 requests");
+    assert_result("G41", "NOT CHECKED", "1 of 5 requests");
     probe->is_accepted = TRI_NO;
     make(VERB_SECRETS);
     assert_result("G41", "STOP", "kube-refresh.rg2/shop/db: no");
@@ -144,7 +144,8 @@ static void the_backup_is_checked(void **state)
     GONE("rg2", KUBE_BACKUP, "velero", "nightly");
     request.kube.steps = KUBE_DO_RESTORE;
     make(VERB_SWITCHOVER);
-    assert_result("G43", "WARN", "nothing is restored: no backup is Completed");
+    assert_result("G43", "WARN",
+                  "nothing is restored: no backup of kubernetes.namespaces is Completed");
 }
 
 static void argo_cd_may_undo_or_refuse_a_step(void **state)
@@ -152,7 +153,8 @@ static void argo_cd_may_undo_or_refuse_a_step(void **state)
     (void)state;
     APP("rg2", "shop", .is_automated = true, .self_heals = true);
     make(VERB_SCALE);
-    assert_result("G44", "WARN", "self-heal may reset the replicas of shop/api (Application shop)");
+    assert_result("G44", "WARN",
+                  "an automated sync may reset the replicas of shop/api (Application shop)");
     assert_has(remedy_of("G44"), "`farshore run freeze --to rg2`");
     make(VERB_SWITCHOVER);
     assert_result("G44", "GO", "");
@@ -184,9 +186,7 @@ static void an_unfreeze_may_scale_down(void **state)
     APP("rg2", "shop", .is_paused = true, .sync = "OutOfSync");
     struct kube_probe *probe = add_probe("kube-unfreeze.rg2/argocd/shop", TRI_YES, TRI_YES, "");
     make(VERB_UNFREEZE);
-    assert_result("G44", "GO", "");
-    make(VERB_UNFREEZE);
-    assert_result("G44", "WARN", "self-heal may reset the replicas of argocd/shop");
+    assert_result("G44", "WARN", "an automated sync may reset the replicas of argocd/shop");
     APP("rg2", "shop", .is_paused = true, .sync = "Synced");
     make(VERB_UNFREEZE);
     assert_result("G44", "GO", "");

@@ -62,7 +62,7 @@ static void a_failover_readies_the_standby_before_dns(void **state)
                         "kube-restore.rg2/velero/nightly kube-sync.rg2/argocd/shop "
                         "kube-refresh.rg2/shop/db kube-scale.rg2/shop/api kube-scale.rg2/shop/web "
                         "kube-ready.rg2/shop/api kube-ready.rg2/shop/web flip.main "
-                        "kube-unfreeze.rg2/argocd/shop");
+                        "kube-verify.rg2/shop/api kube-verify.rg2/shop/web");
     assert_int_equal(decoded("kube-scale.rg2/shop/api").replicas, 3);
     assert_int_equal(decoded("kube-ready.rg2/shop/api").timeout_ns, 90 * NS_PER_S);
     assert_has(plan_world_step(plan, "kube-restore.rg2/velero/nightly")->request,
@@ -76,7 +76,7 @@ static void a_switchover_pauses_both_regions(void **state)
     assert_has(outline(),
                "kube-freeze.rg2/argocd/shop kube-freeze.rg1/argocd/shop streams "
                "kube-refresh.rg2/shop/db kube-scale.rg2/shop/api kube-ready.rg2/shop/api "
-               "kube-ready.rg2/shop/web flip.main kube-unfreeze.rg2/argocd/shop "
+               "kube-ready.rg2/shop/web flip.main "
                "kube-unfreeze.rg1/argocd/shop");
     assert_true(decoded("kube-freeze.rg1/argocd/shop").is_optional);
     assert_false(decoded("kube-freeze.rg2/argocd/shop").is_optional);
@@ -173,10 +173,10 @@ static void self_heal_keeps_an_application_and_its_parent_paused(void **state)
     APP("rg2", "other", .is_automated = true, .self_heals = true);
     APP("rg2", "shop", .is_automated = true, .self_heals = true, .owner = "Application/root");
     make(VERB_FAILOVER);
-    assert_string_equal(strstr(outline(), "flip.main"), "flip.main kube-unfreeze.rg2/argocd/other");
+    assert_has(outline(), "flip.main kube-unfreeze.rg2/argocd/other kube-verify.");
     strbuf_init(&text, alloc_heap());
     assert_true(kube_put_left_paused(plan->steps, plan->step_count, &text));
-    assert_string_equal(text.text, "the automated sync of root, shop stays paused until `farshore "
+    assert_string_equal(text.text, "the automation of root, shop stays paused until `farshore "
                                    "run unfreeze --to rg2`");
     APP("rg2", "shop", .is_automated = true, .self_heals = true, .ignores_replicas = true);
     make(VERB_FAILOVER);
@@ -195,7 +195,7 @@ static void a_move_does_not_resume_what_was_paused_before(void **state)
     make(VERB_UNFREEZE);
     assert_string_equal(outline(), "kube-unfreeze.rg2/argocd/shop");
     make(VERB_FREEZE);
-    assert_has(plan->lack, "no selected Argo CD Application has an automated sync");
+    assert_has(plan->lack, "no selected Argo CD Application or Flux object is automated");
 }
 
 static void replicas_are_configured_or_seen_but_never_guessed(void **state)
@@ -292,7 +292,10 @@ static void a_restore_takes_a_completed_backup(void **state)
     assert_string_equal(outline(), "kube-restore.rg2/velero/older");
     request.backup = "partial";
     make(VERB_RESTORE);
-    assert_string_equal(plan->lack, "rg2: partial is PartiallyFailed, not Completed");
+    assert_string_equal(outline(), "kube-restore.rg2/velero/partial");
+    backup("rg2", "partial", "Failed", HOUR_NS);
+    make(VERB_RESTORE);
+    assert_string_equal(plan->lack, "rg2: partial is Failed, not Completed");
     request.backup = "none";
     make(VERB_RESTORE);
     assert_string_equal(plan->lack, "rg2: there is no backup named none");

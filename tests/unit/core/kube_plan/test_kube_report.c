@@ -32,10 +32,10 @@ static void a_failover_says_what_stays_paused(void **state)
     kill_primary();
     APP("rg2", "shop", .is_automated = true, .self_heals = true);
     print(VERB_FAILOVER, false);
-    assert_has(text.text, "This will    freeze 1 Argo CD app, promote 2 mirrors in rg2");
+    assert_has(text.text, "This will    freeze 1 controller, promote 2 mirrors in rg2");
     assert_has(text.text, "refresh 1 secret, scale 1 workload, point 2 DNS records to rg2\n");
-    assert_has(text.text, "the automated sync of shop stays paused until `farshore run unfreeze "
-                          "--to rg2`, because self-heal would undo the scale\n");
+    assert_has(text.text, "the automation of shop stays paused until `farshore run unfreeze "
+                          "--to rg2`, because it would undo the move\n");
     assert_has(text.text, "1 -> 3 replicas\n");
     assert_has(text.text, "LEFT OUT (G39)\n");
 }
@@ -57,6 +57,7 @@ static void the_command_repeats_the_operands(void **state)
     static const char *const names[] = {"shop/api"};
     request.streams = names;
     request.stream_count = 1;
+    APP("rg2", "shop", .is_paused = true);
     print(VERB_SCALE, false);
     assert_has(text.text, "farshore run scale shop/api --from rg1 --to rg2 --reason TEXT --confirm "
                           "'scale rg2 1'\n");

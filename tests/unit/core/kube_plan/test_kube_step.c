@@ -8,10 +8,10 @@
 #include "farshore/core/plan_kube_facts.h"
 
 #define BODY(namespace, name, more)                                                                \
-    "{\"api\":\"a.io/v1\",\"resource\":\"things\",\"namespace\":\"" namespace "\",\"name\":"       \
-                                                                              "\"" name "\"" more  \
-                                                                              "}"
-#define PATH "/apis/a.io/v1/namespaces/shop/things"
+    "{\"api\":\"a.io/v1\",\"resource\":\"applications\",\"namespace\":\"" namespace "\",\"name\":" \
+                                                                                    "\"" name      \
+                                                                                    "\"" more "}"
+#define PATH "/apis/a.io/v1/namespaces/shop/applications"
 
 static void assert_request(enum plan_kind kind, const char *policy, const char *expected)
 {

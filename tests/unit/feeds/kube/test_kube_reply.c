@@ -140,8 +140,8 @@ static void applications_are_decoded(void **state)
     assert_string_equal(app->operation, "Succeeded");
     assert_string_equal(app->target_namespace, "shop");
     assert_string_equal(app->owner, "ApplicationSet/regions");
-    assert_true(app->is_automated && app->self_heals && app->ignores_replicas);
-    assert_false(app->prunes || app->is_paused);
+    assert_true(app->is_automated && app->self_heals);
+    assert_false(app->prunes || app->is_paused || app->ignores_replicas);
 
     app =
         &decode(KUBE_APPLICATION,
