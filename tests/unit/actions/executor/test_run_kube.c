@@ -126,7 +126,7 @@ static int patch(struct object *object, const char *body)
 enum kube_outcome __wrap_kube_call(struct kube_client *client, const struct kube_request *request,
                                    struct kube_response *response)
 {
-    long number = strtol(strstr(request->path, "/r/o") + 4, NULL, 10);
+    long number = strtol(strstr(request->path, "s/o") + 3, NULL, 10);
     struct object *object = &world.objects[number];
     (void)client;
     if (request->method == KUBE_GET && world.before_read != NULL) {
