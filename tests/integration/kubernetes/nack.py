@@ -54,11 +54,11 @@ def deploy_nack(site: Site, region: str) -> None:
     site.repeat(lambda: follow_pods(site, region, nack))
 
 
-def streams(site: Site) -> dict[str, tuple]:
-    """Of each stream: the cluster of its leader, its placement, and its number of messages."""
+def streams(site: Site) -> dict[str, object]:
+    """Of each stream: its cluster, its placement and its number of messages, or else the server's error."""
     infos = {name: site.ask(f"STREAM.INFO.{name}") for name in SUBJECTS}
     return {name: (info["cluster"]["name"], info["config"].get("placement", {}).get("cluster"), info["state"]["messages"])
-            for name, info in infos.items()}
+            if "config" in info else info.get("error") for name, info in infos.items()}
 
 
 def publish(site: Site, region: str, number: int) -> None:
@@ -93,8 +93,8 @@ def set_up(site: Site, home: str) -> None:
 
 def check_streams(site: Site, region: str, messages: int) -> None:
     expected = dict.fromkeys(SUBJECTS, (region, region, messages))
-    site.say.wait(f"the streams are in {region} with their messages", lambda: streams(site) == expected, 30)
-    site.check_stays("the streams", lambda: streams(site), expected)
+    site.comes(lambda: streams(site) == expected, 20)
+    site.check_stays("the streams (cluster, placement, messages)", lambda: streams(site), expected)
     consumer = site.ask("CONSUMER.INFO.ORDERS.billing")
     site.say.check((consumer.get("cluster", {}).get("name"), consumer.get("num_pending")) == (region, messages),
                    f"the consumer is in {region} with {messages} pending messages {consumer.get('error', '')}")
