@@ -139,4 +139,53 @@ static inline void assert_has(const char *text, const char *part)
     }
 }
 
+static inline void assert_result(const char *id, const char *result, const char *part)
+{
+    assert_null(plan->lack);
+    for (uint32_t i = 0; i < report.count; i++) {
+        const struct guard_finding *row = &report.rows[i];
+        if (strcmp(row->id, id) == 0 && text_equal(guard_result_name(row), result) &&
+            strstr(row->text, part) != NULL) {
+            return;
+        }
+    }
+    for (uint32_t i = 0; i < report.count; i++) {
+        if (strcmp(report.rows[i].id, id) == 0) {
+            print_error("%s: %s\n", guard_result_name(&report.rows[i]), report.rows[i].text);
+        }
+    }
+    fail_msg("%s has no %s with \"%s\"", id, result, part);
+}
+
+/* The ids, with "streams" for each stretch of steps about NATS. */
+static inline const char *outline(void)
+{
+    static char text[2048];
+    struct strbuf out;
+    bool was_nats = false;
+    assert_null(plan->lack);
+    strbuf_init(&out, alloc_heap());
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        const struct plan_step *step = &plan->steps[i];
+        bool is_nats = !step_kind_has(step->kind, STEP_IN_KUBERNETES | STEP_CHANGES_DNS);
+        if (!is_nats || !was_nats) {
+            strbuf_printf(&out, "%s%s", i > 0 ? " " : "", is_nats ? "streams" : step->id);
+        }
+        was_nats = is_nats;
+        assert_int_equal(step->undo == NULL, step_kind_has(step->kind, STEP_IRREVERSIBLE));
+    }
+    text_copy(text, sizeof(text), out.text);
+    strbuf_destroy(&out);
+    return text;
+}
+
+static inline struct kube_step decoded(const char *id)
+{
+    struct kube_step step;
+    assert_true(kube_step_read(plan_world_step(plan, id), &step));
+    return step;
+}
+
+#define IN_SHOP(test) cmocka_unit_test_setup_teardown(test, begin_shop, end_shop)
+
 #endif

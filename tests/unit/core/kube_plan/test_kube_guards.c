@@ -3,24 +3,6 @@
  */
 #include "shop.h"
 
-static void assert_result(const char *id, const char *result, const char *part)
-{
-    assert_null(plan->lack);
-    for (uint32_t i = 0; i < report.count; i++) {
-        const struct guard_finding *row = &report.rows[i];
-        if (strcmp(row->id, id) == 0 && text_equal(guard_result_name(row), result) &&
-            strstr(row->text, part) != NULL) {
-            return;
-        }
-    }
-    for (uint32_t i = 0; i < report.count; i++) {
-        if (strcmp(report.rows[i].id, id) == 0) {
-            print_error("%s: %s\n", guard_result_name(&report.rows[i]), report.rows[i].text);
-        }
-    }
-    fail_msg("%s has no %s with \"%s\"", id, result, part);
-}
-
 static const char *remedy_of(const char *id)
 {
     uint32_t at = 0;
@@ -214,8 +196,6 @@ static void controllers_that_name_a_stream_or_record_warn(void **state)
     assert_result("G45", "WARN", "rg1: NACK manages EVENTS through shop/s");
     assert_result("G45", "WARN", "rg2: external-dns manages api.example.org. through shop/d");
 }
-
-#define IN_SHOP(test) cmocka_unit_test_setup_teardown(test, begin_shop, end_shop)
 
 int main(void)
 {

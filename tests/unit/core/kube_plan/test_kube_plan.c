@@ -3,28 +3,6 @@
  */
 #include "shop.h"
 
-/* The ids, with "streams" for each stretch of steps about NATS. */
-static const char *outline(void)
-{
-    static char text[2048];
-    struct strbuf out;
-    bool was_nats = false;
-    assert_null(plan->lack);
-    strbuf_init(&out, alloc_heap());
-    for (uint32_t i = 0; i < plan->step_count; i++) {
-        const struct plan_step *step = &plan->steps[i];
-        bool is_nats = !step_kind_has(step->kind, STEP_IN_KUBERNETES | STEP_CHANGES_DNS);
-        if (!is_nats || !was_nats) {
-            strbuf_printf(&out, "%s%s", i > 0 ? " " : "", is_nats ? "streams" : step->id);
-        }
-        was_nats = is_nats;
-        assert_int_equal(step->undo == NULL, step_kind_has(step->kind, STEP_IRREVERSIBLE));
-    }
-    text_copy(text, sizeof(text), out.text);
-    strbuf_destroy(&out);
-    return text;
-}
-
 static struct strbuf identity(void)
 {
     struct strbuf text;
@@ -42,13 +20,6 @@ static bool is_same_plan(struct strbuf before)
     strbuf_destroy(&before);
     strbuf_destroy(&now);
     return is_same;
-}
-
-static struct kube_step decoded(const char *id)
-{
-    struct kube_step step;
-    assert_true(kube_step_read(plan_world_step(plan, id), &step));
-    return step;
 }
 
 static void a_failover_readies_the_standby_before_dns(void **state)
@@ -336,8 +307,6 @@ static void every_allocation_may_fail(void **state)
         }
     }
 }
-
-#define IN_SHOP(test) cmocka_unit_test_setup_teardown(test, begin_shop, end_shop)
 
 int main(void)
 {
