@@ -57,7 +57,7 @@ int64_t dns_wait_ns(enum plan_verb verb);
 /*
  * Read from all providers in parallel for at most wait_ns; INT64_MAX leaves only the requests' own
  * timeouts. Frees the previous contents of `out`, which then borrows from `records`. A provider
- * that throttles gets wait_ns again after each back-off, for up to 25 s more.
+ * that throttles gets wait_ns again after each back-off, and 5 s after each page of a zone, for up to 25 s more.
  */
 void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_readings *out);
 void dns_readings_end(struct dns_readings *reported);

@@ -92,6 +92,11 @@ fs_lab_test(kube_moves kubernetes/moves.py 90 RUNS farshore stop_at PARTS DEFAUL
 fs_lab_test(kube_client kubernetes/client.py 20 RUNS kube_request DEFAULT asan EXTENDED tsan)
 
 fs_lab_test(kube_feed kubernetes/feed.py 90 RUNS farshore kube_events DEFAULT asan EXTENDED tsan)
+fs_lab_test(kube_shared_url kubernetes/shared_url.py 90 RUNS farshore EXTENDED asan)
+fs_lab_test(kube_argocd kubernetes/argocd.py 200 RUNS farshore PARTS FULL_ONLY HEAVY * TIMEOUT 3600)
+fs_lab_test(kube_flux kubernetes/flux.py 150 RUNS farshore PARTS FULL_ONLY HEAVY * TIMEOUT 3600)
+fs_lab_test(kube_nack kubernetes/nack.py 300 RUNS farshore PARTS FULL_ONLY HEAVY * TIMEOUT 3600)
+fs_lab_test(kube_scalers kubernetes/scalers.py 90 RUNS farshore stop_at PARTS FULL_ONLY TIMEOUT 3600)
 fs_lab_test(kube_plans kubernetes/plans.py 90 RUNS farshore EXTENDED asan tsan)
 
 fs_lab_test(situations situations/situations.py 200 RUNS farshore PARTS EXTENDED tsan HEAVY loss-2000-* TIMEOUT 9000)
