@@ -119,7 +119,10 @@ const struct evt_kube_app *view_kube_deployer(const struct model *model, size_t 
         if (app != NULL && destination == region) {
             return app;
         }
-        unplaced = app != NULL && destination == KUBE_NO_REGION ? app : unplaced;
+        if (app != NULL && destination == KUBE_NO_REGION &&
+            (unplaced == NULL || model->kube.clusters[i].region == region)) {
+            unplaced = app;
+        }
     }
     return unplaced;
 }

@@ -47,9 +47,21 @@ const struct evt_kube_managed *kube_nack_of(const struct kube_ctx *ctx,
     return NULL;
 }
 
-bool kube_is_going_home(const struct kube_ctx *ctx)
+struct kube_deployer *kube_deployer_of_nack(const struct kube_ctx *ctx,
+                                            const struct kube_side *side)
 {
-    return ctx->is_move && view_kube_is_configured_primary(ctx->model, ctx->pair.standby);
+    const struct evt_kube_managed *nack = kube_nack_of(ctx, side);
+    return nack != NULL ? kube_deployer_of(ctx, view_kube_deployer(ctx->model, region_of(ctx, side),
+                                                                   nack->deployer))
+                        : NULL;
+}
+
+/* A failover still renames streams after the flip, and a move across domains deletes the old region's. */
+bool kube_restarts_nack(const struct kube_ctx *ctx, const struct kube_side *side)
+{
+    return ctx->is_move && !verb_has(ctx->plan->verb, VERB_NEEDS_DEATH) &&
+           (side == &ctx->kube->target || !ctx->plan->is_across_domains) &&
+           view_kube_is_configured_primary(ctx->model, ctx->pair.standby);
 }
 
 static void involve(struct kube_deployer *deployer, const struct kube_side *side, bool is_held,
@@ -59,6 +71,18 @@ static void involve(struct kube_deployer *deployer, const struct kube_side *side
         deployer->serves = deployer->serves == target ? target : side;
         deployer->is_held = deployer->is_held || is_held;
         deployer = deployer->owner;
+    }
+}
+
+/* Nothing marks a workload that the target lacks, so any of its Applications may be the one. */
+static void hold_creators(struct kube_ctx *ctx, const struct kube_workload_view *workload)
+{
+    const struct kube_side *target = &ctx->kube->target;
+    for (size_t i = 0; i < ctx->deployer_count; i++) {
+        struct kube_deployer *each = &ctx->deployers[i];
+        if (each->serves == target && kube_may_create(ctx, each->app, workload)) {
+            involve(each, target, true, target);
+        }
     }
 }
 
@@ -72,6 +96,8 @@ static void involve_workloads(struct kube_ctx *ctx)
         bool is_undone = kube_undoer_of(ctx, &workload) != NULL;
         if (app != NULL && (is_undone || !ctx->is_move || !kube_is_flux(app->ref.kind))) {
             involve(kube_deployer_of(ctx, app), target, is_undone, target);
+        } else if (app == NULL && workload.standby == NULL) {
+            hold_creators(ctx, &workload);
         }
         if (scaler != NULL) {
             app = view_kube_deployer(ctx->model, ctx->pair.standby, scaler->deployer);
@@ -82,13 +108,8 @@ static void involve_workloads(struct kube_ctx *ctx)
 
 static void involve_nack(struct kube_ctx *ctx, const struct kube_side *side)
 {
-    const struct evt_kube_managed *nack = kube_nack_of(ctx, side);
-    if (nack != NULL) {
-        const struct evt_kube_app *app =
-            view_kube_deployer(ctx->model, region_of(ctx, side), nack->deployer);
-        involve(kube_deployer_of(ctx, app), side, ctx->is_move && !kube_is_going_home(ctx),
-                &ctx->kube->target);
-    }
+    involve(kube_deployer_of_nack(ctx, side), side, ctx->is_move && !kube_restarts_nack(ctx, side),
+            &ctx->kube->target);
 }
 
 static void involve_by_destination(struct kube_ctx *ctx, struct kube_deployer *deployer)

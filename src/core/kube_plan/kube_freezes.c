@@ -134,6 +134,10 @@ static void take_nack_freeze(struct kube_ctx *ctx, const struct kube_side *side,
         const struct kube_deployer part = {.host = side, .serves = side, .wave = wave};
         (void)add_pause(ctx, DO_KUBE_FREEZE, &nack->ref, &part);
     }
+    const struct kube_deployer *deployer = kube_deployer_of_nack(ctx, side);
+    if (nack != NULL && deployer != NULL && side->unusable == NULL) {
+        kube_note_if_running(ctx, deployer->app, side->region, kube_name_of(ctx, &nack->ref));
+    }
 }
 
 void kube_take_freezes(struct kube_ctx *ctx)
@@ -172,9 +176,26 @@ bool kube_plan_stops_nack(const struct plan *plan, const char *region)
 
 /* ---- syncing ---- */
 
+/* A sync applies what Git has: NACK's replicas, and the sync policy of an owned Application. */
+static void mark_undoers_of_pauses(struct kube_ctx *ctx)
+{
+    const struct kube_side *target = &ctx->kube->target;
+    struct kube_deployer *of_nack = kube_deployer_of_nack(ctx, target);
+    if (of_nack != NULL) {
+        of_nack->undoes_pause =
+            kube_nack_of(ctx, target)->is_paused || kube_plan_stops_nack(ctx->plan, target->region);
+    }
+    for (struct kube_deployer *each = ctx->deployers; each < end_of(ctx); each++) {
+        if (each->owner != NULL && (each->is_frozen || each->app->is_paused)) {
+            each->owner->undoes_pause = true;
+        }
+    }
+}
+
 void kube_take_syncs(struct kube_ctx *ctx)
 {
     const struct kube_side *target = &ctx->kube->target;
+    mark_undoers_of_pauses(ctx);
     if ((ctx->kube->steps & KUBE_DO_FREEZE) == 0) {
         (void)kube_has_list(ctx, KUBE_APPLICATION);
     }
@@ -184,7 +205,8 @@ void kube_take_syncs(struct kube_ctx *ctx)
         bool is_elsewhere =
             region != ctx->pair.standby && (region != KUBE_NO_REGION || app->destination == NULL);
         if (app->ref.kind != KUBE_APPLICATION || each->serves != target || is_elsewhere ||
-            !is_in_scope(ctx, each) || !kube_is_named(ctx, &app->ref)) {
+            !is_in_scope(ctx, each) || !kube_is_named(ctx, &app->ref) ||
+            (each->undoes_pause && ctx->request->stream_count == 0)) {
             continue;
         }
         const struct kube_object object = {app->ref.kind, app->ref.namespace,
@@ -257,7 +279,7 @@ static void take_nack_unfreeze(struct kube_ctx *ctx, const struct kube_side *sid
 {
     const struct evt_kube_managed *nack = find_nack(ctx, side);
     bool is_resumed =
-        nack != NULL && (ctx->is_move ? kube_is_going_home(ctx) && side->unusable == NULL &&
+        nack != NULL && (ctx->is_move ? kube_restarts_nack(ctx, side) && side->unusable == NULL &&
                                             (nack->is_paused || nack->least > 0)
                                       : nack->is_paused);
     if (is_resumed) {

@@ -19,6 +19,7 @@ struct kube_deployer {
     int64_t wave;                   /* the number of its owners */
     bool is_frozen;                 /* by this plan */
     bool is_held;                   /* it must not be resumed */
+    bool undoes_pause;              /* its sync would resume a paused object */
 };
 
 struct kube_ctx {
@@ -79,8 +80,12 @@ struct kube_deployer *kube_deployer_of(const struct kube_ctx *ctx, const struct 
 const struct evt_kube_managed *kube_nack_of(const struct kube_ctx *ctx,
                                             const struct kube_side *side);
 
-/* Is the target the configured primary, for which NACK's objects were written? */
-bool kube_is_going_home(const struct kube_ctx *ctx);
+/* What deploys that Deployment; NULL if it is not listed. */
+struct kube_deployer *kube_deployer_of_nack(const struct kube_ctx *ctx,
+                                            const struct kube_side *side);
+
+/* Does the move end with the streams that this side's NACK objects were written for? */
+bool kube_restarts_nack(const struct kube_ctx *ctx, const struct kube_side *side);
 
 /* ---- kube_freezes.c ---- */
 
@@ -105,7 +110,15 @@ void kube_take_verifies(struct kube_ctx *ctx);
 const struct evt_kube_app *kube_deployer_of_workload(const struct kube_ctx *ctx,
                                                      const struct kube_workload_view *workload);
 
-/* The same, if its sync would undo the plan's scale of the workload; else NULL. */
+/* Might the Application create this workload, which the target lacks, and then reset its replicas? */
+bool kube_may_create(const struct kube_ctx *ctx, const struct evt_kube_app *app,
+                     const struct kube_workload_view *workload);
+
+/* Note that `app` may reset the replicas of `object`, unless it is NULL, manual, paused or unreachable. */
+void kube_note_if_running(struct kube_ctx *ctx, const struct evt_kube_app *app, const char *region,
+                          const char *object);
+
+/* The workload's deployer, if its sync would undo the plan's scale of the workload; else NULL. */
 const struct evt_kube_app *kube_undoer_of(const struct kube_ctx *ctx,
                                           const struct kube_workload_view *workload);
 

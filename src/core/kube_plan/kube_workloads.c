@@ -7,7 +7,7 @@
 #include "farshore/base/text.h"
 #include "kube_plan_impl.h"
 
-/* Its store fails, as one in the dead region does, but its Secret has the values of an earlier refresh. */
+/* Does its store fail, as one in the dead region does? */
 static bool is_known_to_fail(const struct kube_ctx *ctx, const struct evt_kube_secret *secret)
 {
     const char *name = secret->store != NULL ? secret->store : "";
@@ -17,9 +17,8 @@ static bool is_known_to_fail(const struct kube_ctx *ctx, const struct evt_kube_s
         store =
             view_kube_find(ctx->model, ctx->pair.standby, KUBE_CLUSTER_SECRET_STORE, NULL, name);
     }
-    return secret->refreshed_at_ns > 0 &&
-           (!secret->is_ready ||
-            (store != NULL && !((const struct evt_kube_secret_store *)store)->is_ready));
+    return !secret->is_ready ||
+           (store != NULL && !((const struct evt_kube_secret_store *)store)->is_ready);
 }
 
 void kube_take_secrets(struct kube_ctx *ctx)
@@ -36,11 +35,15 @@ void kube_take_secrets(struct kube_ctx *ctx)
             continue;
         }
         bool is_failing = ctx->is_move && is_known_to_fail(ctx, secret);
+        bool was_read =
+            secret->refreshed_at_ns > 0; /* else the pods have no Secret to start with */
         const struct kube_object object = {KUBE_EXTERNAL_SECRET, view.ref->namespace,
-                                           view.ref->name, .is_optional = is_failing};
+                                           view.ref->name, .is_optional = is_failing && was_read};
         if (is_failing) {
-            kube_add_note(ctx, KUBE_ISSUE_SECRET_NOT_READY, side->region,
-                          kube_name_of(ctx, view.ref));
+            kube_add_note(
+                ctx, KUBE_ISSUE_SECRET_NOT_READY, side->region,
+                JOIN(ctx->plan, kube_name_of(ctx, view.ref),
+                     was_read ? "" : " (never read, so DNS waits for it even with a waiver)"));
         }
         struct kube_action *action = kube_add_action(ctx, side, DO_KUBE_REFRESH, &object);
         action->change = secret->is_ready ? "read from its store again"
@@ -83,7 +86,21 @@ static const struct evt_kube_workload *known_side(const struct kube_workload_vie
 const struct evt_kube_app *kube_deployer_of_workload(const struct kube_ctx *ctx,
                                                      const struct kube_workload_view *workload)
 {
-    return view_kube_workload_deployer(ctx->model, ctx->pair.standby, known_side(workload));
+    const struct evt_kube_workload *known = known_side(workload);
+    const struct evt_kube_app *app =
+        view_kube_workload_deployer(ctx->model, ctx->pair.standby, known);
+    bool is_primarys = workload->standby == NULL &&
+                       app == view_kube_workload_deployer(ctx->model, ctx->pair.primary, known);
+    return is_primarys ? NULL : app;
+}
+
+bool kube_may_create(const struct kube_ctx *ctx, const struct evt_kube_app *app,
+                     const struct kube_workload_view *workload)
+{
+    return is_planned(ctx, workload) && app->is_automated &&
+           (app->target_namespace == NULL ||
+            text_equal(app->target_namespace, workload->ref->namespace)) &&
+           kube_sync_resets(app, workload->primary);
 }
 
 /* A workload that an earlier run has scaled is still at risk, and its deployer then reports drift. */
@@ -130,15 +147,32 @@ static const char *find_unreached(struct kube_ctx *ctx, const struct kube_worklo
     return JOIN(ctx->plan, "Application/", known->application);
 }
 
-static void note_if_running(struct kube_ctx *ctx, const struct evt_kube_app *app,
-                            const char *object)
+void kube_note_if_running(struct kube_ctx *ctx, const struct evt_kube_app *app, const char *region,
+                          const char *object)
 {
     const struct kube_deployer *deployer = kube_deployer_of(ctx, app);
     if (deployer != NULL && app->is_automated && !deployer->is_frozen && deployer->host != NULL &&
         deployer->host->unusable == NULL) {
-        kube_add_note(ctx, KUBE_ISSUE_SELF_HEAL, ctx->kube->target.region,
+        kube_add_note(ctx, KUBE_ISSUE_SELF_HEAL, region,
                       JOIN(ctx->plan, object, " (", name_of(&names_kube_kind, app->ref.kind), " ",
                            app->ref.name, ")"));
+    }
+}
+
+/* For a workload that the target lacks, and whose deployer there is not known. */
+static void note_creators(struct kube_ctx *ctx, const struct kube_workload_view *workload)
+{
+    const struct kube_side *target = &ctx->kube->target;
+    const char *name = kube_name_of(ctx, workload->ref);
+    if (view_kube_workload_deployer(ctx->model, ctx->pair.standby, workload->primary) != NULL) {
+        kube_add_note(ctx, KUBE_ISSUE_OUT_OF_REACH, target->region,
+                      JOIN(ctx->plan, name, " (set kubernetes.argocd.destinations to find it)"));
+    }
+    for (size_t i = 0; i < ctx->deployer_count; i++) {
+        const struct kube_deployer *each = &ctx->deployers[i];
+        if (each->serves == target && kube_may_create(ctx, each->app, workload)) {
+            kube_note_if_running(ctx, each->app, target->region, name);
+        }
     }
 }
 
@@ -151,13 +185,16 @@ static void note_controllers(struct kube_ctx *ctx, const struct kube_workload_vi
     const char *unreached = find_unreached(ctx, workload);
     struct ready_number most;
     if (undoer == NULL && kube_low_autoscaler_of(ctx, workload) != NULL) {
-        note_if_running(ctx, view_kube_deployer(ctx->model, ctx->pair.standby, scaler->deployer),
-                        name);
+        kube_note_if_running(
+            ctx, view_kube_deployer(ctx->model, ctx->pair.standby, scaler->deployer), region, name);
     }
-    note_if_running(ctx, undoer, name);
+    kube_note_if_running(ctx, undoer, region, name);
     if (unreached != NULL && (known->deployer != NULL || undoer != NULL)) {
         kube_add_note(ctx, KUBE_ISSUE_OUT_OF_REACH, region,
                       JOIN(ctx->plan, name, " (", unreached, ")"));
+    }
+    if (workload->standby == NULL && kube_deployer_of_workload(ctx, workload) == NULL) {
+        note_creators(ctx, workload);
     }
     if (known->controller != NULL) {
         kube_add_note(ctx, KUBE_ISSUE_UNKNOWN_CONTROLLER, region,
