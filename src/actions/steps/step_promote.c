@@ -91,6 +91,15 @@ static bool has_content(const struct step_ctx *ctx, struct json_span info)
            (has.messages >= had.messages || has.first_seq > had.first_seq || has_each_subject);
 }
 
+/* Did a promotion across domains have to do without the origin's max_bytes? */
+static bool has_lower_limit(const struct step_ctx *ctx, struct json_span info)
+{
+    uint64_t has = json_u64(info, "config.max_bytes");
+    uint64_t wanted = json_u64(json_span_text(ctx->body), "max_bytes");
+    return plan_step_value(ctx->step, PLAN_PROMOTED_FROM) != NULL && has > 0 &&
+           (wanted == 0 || wanted > has);
+}
+
 enum step_check step_evaluate_info(struct step_ctx *ctx, struct json_span info)
 {
     const char *text = "the stream has its subjects and a leader";
@@ -108,6 +117,11 @@ enum step_check step_evaluate_info(struct step_ctx *ctx, struct json_span info)
         text = "the stream's contents differ from its snapshot";
     } else {
         checked = STEP_CHECK_YES;
+        text = has_lower_limit(ctx, info)
+                   ? "the stream has its subjects and a leader, but KEEPS ITS MIRROR'S LOWER "
+                     "max_bytes: "
+                     "the servers refused the origin's. Free some space, and raise it"
+                   : text;
     }
     text_copy(ctx->text, sizeof(ctx->text), text);
     return checked;
