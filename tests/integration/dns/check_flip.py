@@ -82,10 +82,10 @@ def with_powerdns(checker: Checker) -> None:
     expect("a wrong key stops", checker.dns(provider, {"KEY": "another-key"}), "STOP", "HTTP 401", "credentials")
     expect("a key that is not set stops", checker.dns(provider, {}), "STOP", "KEY", "credentials")
     expect("an API that is down stops", checker.dns({**provider, "url": f"http://127.0.0.1:{checker.closed_port}"}, key),
-           "STOP", "reachable")
+           "STOP", "the proxy and the firewall")
     with socket.create_server(("127.0.0.1", 0)) as silent:  # the kernel accepts connections, and nothing answers
         expect("an API that never answers stops", checker.dns({**provider, "url": f"http://127.0.0.1:{silent.getsockname()[1]}"}, key),
-               "STOP", "reachable")
+               "STOP", "the proxy and the firewall")
     expect("a record without a target in the standby stops", checker.dns(provider, key, {"rg1": [HOME]}), "STOP",
            "no target in rg2")
     expect("after a flip the way back is tested", checker.dns(provider, key, {"rg2": [HOME]}), "STOP", "no target in rg1")

@@ -162,6 +162,10 @@ class Drill:
         self.scene.say.wait("and resolves", lambda: not self.is_paging(), 60)
 
     def fail_back(self) -> None:
+        self.aws.check("rg1", content=0)
+        warnings = [row["text"] for row in self.scene.wait_plan("failback")["guards"] if (row["id"], row["state"]) == ("G18", "WARN")]
+        self.check(any("reports unhealthy" in text for text in warnings), f"G18 warns of a failback while the check fails: {warnings}")
+        self.aws.check("rg1")
         self.run("failback")
         self.check(self.records() == self.original, f"the records are as they were: {self.records()}")
         self.expect_answers(HOME, "clients are back")
