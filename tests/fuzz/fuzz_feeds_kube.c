@@ -28,6 +28,10 @@ static void check_object(struct kube_object *object, enum kube_kind kind)
             check_text(text);
         }
     }
+    if (object->event.type == EVT_KUBE_MANAGED) {
+        const struct evt_kube_managed *managed = &object->event.u.kube_managed;
+        FS_ASSERT(managed->least >= 0 && managed->most >= 0 && managed->most <= INT32_MAX);
+    }
     (void)kube_object_digest(object);
 }
 

@@ -215,7 +215,7 @@ static bool has_any(const char *text, const char *const *parts)
 /* A field manager of spec.replicas whose name is a controller's, and that farshore cannot pause. */
 static const char *find_replicas_manager(struct kube_object *out, const struct kube_parts *parts)
 {
-    static const char *const controllers[] = {"controller", "operator", "scaler", NULL};
+    static const char *const controllers[] = {"controller", "operator", "scaler", "manager", NULL};
     static const char *const known[] = {"argocd", "kustomize-controller",    "helm-controller",
                                         "keda",   "kube-controller-manager", "rollouts-controller",
                                         NULL};
@@ -340,6 +340,9 @@ static void add_ignored(struct words *words, struct json_span rule)
     if (!lists_text(rule, "jsonPointers", "/spec/replicas") &&
         !lists_text(rule, "jqPathExpressions", ".spec.replicas")) {
         return;
+    }
+    if (strchr(namespace, '*') != NULL || strchr(name, '*') != NULL) {
+        return; /* Argo CD compares these literally, so the rule matches nothing */
     }
     static const char *const kinds[][2] = {
         {"apps", "Deployment"}, {"apps", "StatefulSet"}, {"argoproj.io", "Rollout"}};

@@ -43,12 +43,15 @@ static const struct event *first_of(enum kube_kind kind)
     return next_object();
 }
 
-/* An object with a name, further metadata, and these members. */
+/* An object with a name, further metadata, and these members. An apostrophe stands for a quote. */
 static const struct event *decode(enum kube_kind kind, const char *metadata, const char *members)
 {
     strbuf_reset(&body);
     strbuf_printf(&body, "{\"items\":[{\"metadata\":{\"name\":\"a\",\"namespace\":\"b\"%s},%s}]}",
                   metadata, members);
+    for (char *at = strchr(body.text, '\''); at != NULL; at = strchr(at, '\'')) {
+        *at = '"';
+    }
     kube_reply_begin(&reply, kind, false, json_span_buf(&body));
     return next_object();
 }
@@ -157,6 +160,209 @@ static void applications_are_decoded(void **state)
     assert_false(app->is_automated || app->self_heals || app->ignores_replicas);
 }
 
+static void assert_text(const char *text, const char *expected)
+{
+    assert_string_equal(text != NULL ? text : "(none)", expected != NULL ? expected : "(none)");
+}
+
+#define REPLICAS "'jsonPointers':['/spec/replicas']"
+#define DEPLOYMENTS "'group':'apps','kind':'Deployment',"
+
+static void ignored_replicas_need_the_option_the_group_and_the_kind(void **state)
+{
+    static const char *const rows[][2] = {
+        {DEPLOYMENTS REPLICAS, "Deployment/*/*"},
+        {DEPLOYMENTS "'namespace':'shop','name':'api'," REPLICAS, "Deployment/shop/api"},
+        {DEPLOYMENTS "'jqPathExpressions':['.spec.replicas']", "Deployment/*/*"},
+        {"'group':'apps','kind':'*'," REPLICAS, "Deployment/*/* StatefulSet/*/*"},
+        {"'group':'*','kind':'Rollout'," REPLICAS, "Rollout/*/*"},
+        {"'kind':'Deployment'," REPLICAS, NULL},
+        {"'group':'apps','kind':'Rollout'," REPLICAS, NULL},
+        {DEPLOYMENTS "'jsonPointers':['/spec/template']", NULL},
+        {DEPLOYMENTS "'managedFieldsManagers':['kube-controller-manager']", NULL},
+        /* Argo CD takes patterns only for the group and the kind. */
+        {DEPLOYMENTS "'name':'*'," REPLICAS, NULL},
+        {DEPLOYMENTS "'namespace':'sh*'," REPLICAS, NULL},
+    };
+    char spec[512];
+    (void)state;
+    for (size_t i = 0; i < 2 * sizeof(rows) / sizeof(rows[0]); i++) {
+        bool is_respected = i % 2 == 0;
+        snprintf(spec, sizeof(spec),
+                 "'spec':{'ignoreDifferences':[{%s}],"
+                 "'syncPolicy':{'syncOptions':['RespectIgnoreDifferences=%s']}}",
+                 rows[i / 2][0], is_respected ? "true" : "false");
+        const struct evt_kube_app *app = &decode(KUBE_APPLICATION, "", spec)->u.kube_app;
+        assert_text(app->ignored, is_respected ? rows[i / 2][1] : NULL);
+        assert_int_equal(app->ignores_replicas, app->ignored != NULL);
+    }
+}
+
+static const struct evt_kube_app *app_of(enum kube_kind kind, const char *metadata,
+                                         const char *spec)
+{
+    return &decode(kind, metadata, spec)->u.kube_app;
+}
+
+static void an_application_has_a_destination_and_a_way_to_sync(void **state)
+{
+    static const char *const rows[][2] = {
+        {"'spec':{'destination':{'server':'https://kubernetes.default.svc'}}", NULL},
+        {"'spec':{'destination':{'name':'in-cluster'}}", NULL},
+        {"'spec':{'destination':{'name':'west'}}", "west"},
+        {"'spec':{'destination':{'name':'','server':'https://west'}}", "https://west"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        assert_text(app_of(KUBE_APPLICATION, "", rows[i][0])->destination, rows[i][1]);
+        assert_false(object.event.u.kube_app.rewrites);
+    }
+    assert_true(
+        app_of(KUBE_APPLICATION, "", "'spec':{'syncPolicy':{'syncOptions':['Replace=true']}}")
+            ->rewrites);
+}
+
+#define PAUSED(saved) ",'annotations':{'farshore/paused-automation':'" saved "'}"
+#define LABEL(name, value) ",'labels':{'" name "':'" value "'}"
+#define FLUX_LABELS(group)                                                                         \
+    ",'labels':{'" group ".toolkit.fluxcd.io/name':'apps','" group                                 \
+    ".toolkit.fluxcd.io/namespace':'flux'}"
+#define IGNORES_POLICY "'ignoreApplicationDifferences':[{'jsonPointers':['/spec/syncPolicy']}]"
+
+static void an_application_set_allows_a_pause_only_if_it_keeps_the_annotation(void **state)
+{
+    (void)state;
+    assert_true(app_of(KUBE_APPLICATION_SET, "", "'spec':{" IGNORES_POLICY "}")->is_automated);
+    const struct evt_kube_app *set =
+        app_of(KUBE_APPLICATION_SET, PAUSED("{}") LABEL("app.kubernetes.io/instance", "root"),
+               "'spec':{" IGNORES_POLICY
+               ",'preservedFields':{'annotations':['farshore/paused-automation']}}");
+    assert_true(set->is_paused && !set->is_automated);
+    assert_text(set->owner, "Application/root");
+}
+
+static void a_flux_parent_counts_only_if_it_declares_suspend(void **state)
+{
+    (void)state;
+    const struct evt_kube_app *app =
+        app_of(KUBE_HELM_RELEASE, FLUX_LABELS("kustomize"),
+               "'spec':{},'status':{'conditions':[{'type':'Ready','status':'True'}]}");
+    assert_true(app->is_automated && app->rewrites && !app->is_paused);
+    assert_true(app->owner == NULL && app->destination == NULL);
+    assert_text(app->sync, "Synced");
+    app = app_of(KUBE_HELM_RELEASE, FLUX_LABELS("kustomize"), "'spec':{'suspend':false}");
+    assert_text(app->owner, "Kustomization/flux/apps");
+    assert_text(app->sync, "Unknown");
+    app = app_of(KUBE_KUSTOMIZATION, FLUX_LABELS("kustomize") PAUSED("{\\'suspend\\':false}"),
+                 "'spec':{'suspend':true,'kubeConfig':{'secretRef':{'name':'west'}}}");
+    assert_true(!app->is_automated && app->is_paused && app->destination != NULL);
+    assert_text(app->owner, "Kustomization/flux/apps");
+}
+
+#define MANAGER(name, field)                                                                       \
+    ",'managedFields':[{'manager':'" name "','fieldsV1':{'f:spec':{'f:" field "':{}}}}]"
+#define APPLIED(spec)                                                                              \
+    ",'annotations':{'kubectl.kubernetes.io/last-applied-configuration':'{\\'spec\\':{" spec "}}'" \
+    "}"
+
+static void a_workload_names_what_may_change_its_replicas(void **state)
+{
+    static const struct {
+        const char *metadata, *deployer, *controller;
+        bool omits_replicas;
+    } rows[] = {
+        {",'annotations':{'argocd.argoproj.io/tracking-id':'team_shop:apps/Deployment:b/a'}",
+         .deployer = "Application/team_shop"},
+        {LABEL("argocd.argoproj.io/instance", "shop"), .deployer = "Application/shop"},
+        {LABEL("app.kubernetes.io/instance", "shop"), .deployer = NULL}, /* Helm sets it too */
+        {FLUX_LABELS("kustomize"), .deployer = "Kustomization/flux/apps"},
+        {FLUX_LABELS("helm"), .deployer = "HelmRelease/flux/apps"},
+        {",'ownerReferences':[{'kind':'A','name':'a'},{'kind':'Kafka','name':'k','controller':true}"
+         "]",
+         .controller = "Kafka/k"},
+        {MANAGER("kube-downscaler", "replicas"), .controller = "kube-downscaler"},
+        {MANAGER("manager", "replicas"), .controller = "manager"}, /* Kubebuilder's default */
+        {MANAGER("vault-operator", "template"), .controller = NULL},
+        {MANAGER("kubectl", "replicas"), .controller = NULL},
+        {MANAGER("farshore", "replicas"), .controller = NULL},
+        {MANAGER("argocd-controller", "replicas"), .controller = NULL},
+        {MANAGER("kube-controller-manager", "replicas"), .controller = NULL},
+        {MANAGER("keda-operator", "replicas"), .controller = NULL},
+        {APPLIED("\\'template\\':{}"), .omits_replicas = true},
+        {APPLIED("\\'replicas\\':0"), .omits_replicas = false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        const struct evt_kube_workload *workload =
+            &decode(KUBE_ROLLOUT, rows[i].metadata, "'spec':{'replicas':2}")->u.kube_workload;
+        assert_text(workload->deployer, rows[i].deployer);
+        assert_text(workload->controller, rows[i].controller);
+        assert_int_equal(workload->omits_replicas, rows[i].omits_replicas);
+    }
+}
+
+#define TARGET "'scaleTargetRef':{'name':'api'}"
+
+static void autoscalers_and_nack_are_decoded_with_their_defaults(void **state)
+{
+    static const struct {
+        enum kube_kind kind;
+        const char *spec, *targets;
+        int64_t least, most;
+    } rows[] = {
+        {KUBE_HPA, "'spec':{'scaleTargetRef':{'kind':'Rollout','name':'api'},'maxReplicas':5}",
+         "Rollout/api", 1, 5},
+        {KUBE_SCALED_OBJECT, "'spec':{" TARGET "}", "Deployment/api", 0, 100},
+        {KUBE_SCALED_OBJECT, "'spec':{" TARGET ",'minReplicaCount':4,'maxReplicaCount':6}",
+         "Deployment/api", 4, 6},
+        {KUBE_SCALED_OBJECT, "'spec':{" TARGET ",'minReplicaCount':4,'idleReplicaCount':0}",
+         "Deployment/api", 0, 100},
+        {KUBE_NACK_CONSUMER, "'spec':{'streamName':'ORDERS','durableName':'d'}", "ORDERS", 0, 0},
+        {KUBE_NACK_KEY_VALUE, "'spec':{'bucket':'carts'}", "KV_carts", 0, 0},
+        {KUBE_NACK_OBJECT_STORE, "'spec':{'bucket':'files'}", "OBJ_files", 0, 0},
+        {KUBE_NACK_DEPLOYMENT, "'spec':{'replicas':2}", NULL, 2, 2},
+    };
+    const struct evt_kube_managed *managed = &object.event.u.kube_managed;
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        (void)decode(rows[i].kind, "", rows[i].spec);
+        assert_text(managed->targets, rows[i].targets);
+        assert_int_equal(managed->least, rows[i].least);
+        assert_int_equal(managed->most, rows[i].most);
+        assert_false(managed->is_passive || managed->is_pinned || managed->is_paused);
+    }
+    (void)decode(KUBE_HPA, ",'ownerReferences':[{'kind':'ScaledObject','name':'a'}]", "'spec':{}");
+    assert_true(managed->is_passive);
+    (void)decode(KUBE_SCALED_OBJECT, ",'annotations':{'autoscaling.keda.sh/paused-replicas':'2'}",
+                 "'spec':{}");
+    assert_true(managed->is_pinned && managed->most == 2);
+    (void)decode(KUBE_NACK_DEPLOYMENT, PAUSED("{}") FLUX_LABELS("helm"), "'spec':{'replicas':0}");
+    assert_true(managed->is_paused && managed->least == 0);
+    assert_text(managed->deployer, "HelmRelease/flux/apps");
+}
+
+static void a_backup_says_what_it_leaves_out(void **state)
+{
+    static const char *const filters[] = {
+        "'spec':{'labelSelector':{'matchLabels':{'a':'b'}}}",
+        "'spec':{'labelSelector':{'matchExpressions':[{'key':'a','operator':'Exists'}]}}",
+        "'spec':{'orLabelSelectors':[{'matchLabels':{'a':'b'}}]}",
+        "'spec':{'includedResources':['configmaps']}"};
+    const struct evt_kube_backup *backup =
+        &decode(KUBE_BACKUP, "",
+                "'spec':{'includedNamespaces':['shop','pay'],'excludedNamespaces':['kube-*'],"
+                "'includedResources':['*'],'labelSelector':{}}")
+             ->u.kube_backup;
+    (void)state;
+    assert_text(backup->included, "shop pay");
+    assert_text(backup->excluded, "kube-*");
+    assert_false(backup->is_filtered);
+    for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {
+        assert_true(decode(KUBE_BACKUP, "", filters[i])->u.kube_backup.is_filtered);
+        assert_null(backup->included);
+    }
+}
+
 static int64_t refresh_interval_of(const char *members)
 {
     return decode(KUBE_EXTERNAL_SECRET, "", members)->u.kube_secret.refresh_interval_ns;
@@ -189,6 +395,12 @@ static void gateways_and_managed_objects_are_decoded(void **state)
     const struct evt_kube_gateway *gateway = &first_of(KUBE_GATEWAY)->u.kube_gateway;
     assert_string_equal(gateway->hosts, "shop.example.com api.example.com *");
     assert_string_equal(gateway->ports, "443/HTTPS 80/HTTP");
+    gateway = &decode(KUBE_API_GATEWAY, "",
+                      "'spec':{'listeners':[{'hostname':'a.org','port':443,'protocol':'HTTPS'},"
+                      "{'port':4222,'protocol':'TCP'}]}")
+                   ->u.kube_gateway;
+    assert_string_equal(gateway->hosts, "a.org");
+    assert_string_equal(gateway->ports, "443/HTTPS 4222/TCP");
     const struct evt_kube_managed *managed = &first_of(KUBE_NACK_STREAM)->u.kube_managed;
     assert_string_equal(managed->targets, "ORDERS");
     assert_true(managed->is_passive);
@@ -336,6 +548,13 @@ int main(void)
         cmocka_unit_test(nodes_and_workloads_are_decoded),
         cmocka_unit_test(velero_is_decoded),
         cmocka_unit_test(applications_are_decoded),
+        cmocka_unit_test(ignored_replicas_need_the_option_the_group_and_the_kind),
+        cmocka_unit_test(an_application_has_a_destination_and_a_way_to_sync),
+        cmocka_unit_test(an_application_set_allows_a_pause_only_if_it_keeps_the_annotation),
+        cmocka_unit_test(a_flux_parent_counts_only_if_it_declares_suspend),
+        cmocka_unit_test(a_workload_names_what_may_change_its_replicas),
+        cmocka_unit_test(autoscalers_and_nack_are_decoded_with_their_defaults),
+        cmocka_unit_test(a_backup_says_what_it_leaves_out),
         cmocka_unit_test(external_secrets_are_decoded),
         cmocka_unit_test(gateways_and_managed_objects_are_decoded),
         cmocka_unit_test(odd_members_are_cleaned_or_absent),
