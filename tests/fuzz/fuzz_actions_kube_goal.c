@@ -24,16 +24,29 @@ static void check_goal(const struct kube_step *step, const struct kube_history *
     if (goal.state != KUBE_GOAL_NEEDS_REQUEST) {
         return;
     }
-    const struct kube_step_input input = {.resource_version = goal.resource_version,
-                                          .policy = goal.policy[0] != '\0' ? goal.policy : NULL,
-                                          .token = history->token};
     strbuf_init(&path, alloc_heap());
     strbuf_init(&body, alloc_heap());
-    FS_ASSERT(kube_step_put_request(step, &input, &path, &body) != NULL);
+    FS_ASSERT(kube_goal_put_request(step, &goal, history->token, NULL, &path, &body) != NULL);
+    FS_ASSERT(json_is_valid(json_span_buf(&body)));
     FS_ASSERT(
         json_is_text(json_span_buf(&body), "metadata.resourceVersion", goal.resource_version));
     strbuf_destroy(&path);
     strbuf_destroy(&body);
+}
+
+/* Only a pause and its end differ by the kind of object. */
+static void check_resources(struct kube_step step, struct json_span object)
+{
+    static const struct kube_history later = {"run", "1-a", true, true, INT64_MAX};
+    bool is_pause =
+        step.kind == DO_KUBE_FREEZE || step.kind == DO_KUBE_UNFREEZE || step.kind == DO_KUBE_HOLD;
+    for (enum kube_kind kind = 0; kind < KUBE_KINDS; kind++) {
+        if (is_pause ? kube_api_of(kind).resource != NULL : kind == KUBE_APPLICATION) {
+            text_copy(step.resource, sizeof(step.resource), kube_api_of(kind).resource);
+            check_goal(&step, &(struct kube_history){.token = "run"}, object);
+            check_goal(&step, &later, object);
+        }
+    }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -44,8 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct strbuf path;
     for (step.kind = 0; step.kind < PLAN_KINDS; step.kind++) {
         if (step_kind_has(step.kind, STEP_IN_KUBERNETES)) {
-            check_goal(&step, &(struct kube_history){.token = "run"}, object);
-            check_goal(&step, &(struct kube_history){"run", "1-a", true, true, 0}, object);
+            check_resources(step, object);
         }
     }
     kube_pods_explain(object, cause);

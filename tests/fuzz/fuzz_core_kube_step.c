@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size > 0) {
         memcpy(text, data, size);
     }
-    for (enum plan_kind kind = DO_KUBE_FREEZE; kind <= DO_KUBE_READY; kind++) {
+    for (enum plan_kind kind = 0; kind < PLAN_KINDS; kind++) {
         struct kube_step step;
         if (kube_step_read(&(struct plan_step){.kind = kind, .body = text}, &step)) {
             check_request(&step);

@@ -36,6 +36,10 @@ static void defaults_are_filled_in(void **state)
     assert_int_equal(config.kubernetes.interval_ns, 10 * NS_PER_S);
     assert_int_equal(config.kubernetes.timeout_ns, 5 * NS_PER_S);
     assert_string_equal(config.kubernetes.velero.namespace, "velero");
+    assert_int_equal(config.kubernetes.autoscaler_hold_ns, 5 * NS_PER_MINUTE);
+    assert_null(config.kubernetes.nack);
+    assert_null(config_kube_cluster(&config, "argocd"));
+    assert_null(config_kube_cluster_at(&config, 1));
     assert_true(config_kube_has_step(&config, "scale"));
     assert_false(config_kube_has_step(&config, "restore"));
     config_destroy(&config);
@@ -57,6 +61,39 @@ static void no_steps_and_zero_replicas_survive_config_show(void **state)
     assert_false(config_kube_has_step(&config, "scale"));
     assert_int_equal(config_kube_replicas(&config, "shop", "web"), 0);
     assert_int_equal(config_kube_replicas(&config, "sho", "web"), -1);
+    config_destroy(&config);
+    strbuf_destroy(&shown);
+}
+
+static void the_keys_about_controllers_survive_config_show(void **state)
+{
+    struct config config;
+    struct strbuf shown;
+    char namespace[CONFIG_NAMESPACE_BYTES];
+    (void)state;
+    strbuf_init(&shown, alloc_heap());
+    assert_int_equal(parse(ONE "namespaces: [shop], nack: nats/nack, autoscaler_hold: 90s, argocd: "
+                               "{context: h, operate_context: o, kubeconfig: /k, destinations: "
+                               "[{cluster: \"https://west:6443\", region: b}]}",
+                           &config),
+                     ST_OK);
+    config_show(&config, &shown);
+    config_destroy(&config);
+    assert_int_equal(config_parse(shown.text, shown.length, &config, &problems), ST_OK);
+    assert_int_equal(problems.count, 0);
+    const struct config_kube_cluster *hub = config_kube_cluster(&config, "argocd");
+    const struct config_argocd_destination *row = config.kubernetes.argocd.destinations.rows;
+    assert_ptr_equal(config_kube_cluster_at(&config, 1), hub);
+    assert_null(config_kube_cluster_at(&config, 2));
+    assert_string_equal(hub->context, "h");
+    assert_string_equal(hub->operate_context, "o");
+    assert_string_equal(config_kube_kubeconfig(&config, hub), "/k");
+    assert_string_equal(row->cluster, "https://west:6443");
+    assert_string_equal(row->region, "b");
+    assert_int_equal(config.kubernetes.autoscaler_hold_ns, 90 * NS_PER_S);
+    assert_string_equal(config.kubernetes.nack, "nats/nack");
+    config_kube_nack_namespace(&config, namespace);
+    assert_string_equal(namespace, "nats");
     config_destroy(&config);
     strbuf_destroy(&shown);
 }
@@ -99,6 +136,14 @@ static void each_mistake_is_one_error_with_its_place(void **state)
         {ONE "replicas: [{workload: web, count: 1}]", "NAMESPACE/NAME"},
         {ONE "replicas: [{workload: shop/web, count: 1}]", "not in kubernetes.namespaces"},
         {ONE "argocd: {applications: [\"a?b\"]}", "lower-case"},
+        {ONE "argocd: {operate_context: o}", "need \"context\""},
+        {ONE "argocd: {kubeconfig: k}", "need \"context\""},
+        {ONE "argocd: {destinations: [{cluster: x, region: c}]}", "no region is named \"c\""},
+        {ONE "argocd: {destinations: [{cluster: x y, region: a}]}", "a blank"},
+        {ONE "argocd: {destinations: [{cluster: x}]}", "\"region\" is missing"},
+        {ONE "argocd: {destinations: [{region: a}]}", "\"cluster\" is missing"},
+        {ONE "nack: nack", "NAMESPACE/NAME"},
+        {ONE "autoscaler_hold: 1ms", "autoscaler_hold"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -129,6 +174,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(defaults_are_filled_in),
         cmocka_unit_test(no_steps_and_zero_replicas_survive_config_show),
+        cmocka_unit_test(the_keys_about_controllers_survive_config_show),
         cmocka_unit_test(a_section_without_clusters_is_not_used_or_shown),
         cmocka_unit_test(each_mistake_is_one_error_with_its_place),
         cmocka_unit_test(regions_may_use_one_context_name_from_different_files),

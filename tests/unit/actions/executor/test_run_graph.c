@@ -144,6 +144,21 @@ static void a_freeze_waits_for_the_comparisons_and_an_unfreeze_for_the_streams(v
     assert_phases(steps, 5, "0@2 1@4!");
 }
 
+static void each_wave_of_freezes_is_a_phase_and_a_verify_follows_the_unfreezes(void **state)
+{
+    const struct plan_step steps[] = {KUBE(DO_KUBE_FREEZE, ""),
+                                      KUBE(DO_KUBE_FREEZE, ",\"wave\":2"),
+                                      KUBE(DO_KUBE_FREEZE, ",\"wave\":2,\"optional\":true"),
+                                      STEP(DO_FENCE, "fence.A", "A"),
+                                      KUBE(DO_KUBE_HOLD, ""),
+                                      KUBE(DO_KUBE_SCALE, ""),
+                                      STEP(DO_FLIP, "flip.route53", NULL),
+                                      KUBE(DO_KUBE_UNFREEZE, ""),
+                                      KUBE(DO_KUBE_VERIFY, "")};
+    (void)state;
+    assert_phases(steps, 9, "0@0 1@0 1@0? 2@0 3@0 4@8! 5@9!");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -153,6 +168,7 @@ int main(void)
         cmocka_unit_test(every_comparison_ends_before_the_first_fence),
         cmocka_unit_test(kubernetes_steps_start_after_the_rescue_and_add_no_barrier),
         cmocka_unit_test(a_freeze_waits_for_the_comparisons_and_an_unfreeze_for_the_streams),
+        cmocka_unit_test(each_wave_of_freezes_is_a_phase_and_a_verify_follows_the_unfreezes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,7 +27,8 @@ struct object {
     atomic_int patches, reads;
     int read_status, patch_status; /* 0: 200 */
     int failures;                  /* so many patches get patch_status; 0: all */
-    bool applies_anyway, is_undone;
+    int undone;                    /* so many patches have no lasting effect */
+    bool applies_anyway, is_generated;
     int64_t retry_after_ns, patched_ns[2];
     char force_sync[128]; /* the annotation; a refresh follows only if it changes */
     int refreshes, held;  /* held: the version that the last refresh found in the store */
@@ -116,7 +117,7 @@ static int patch(struct object *object, const char *body)
     int before = object->patches++;
     int status = object->failures == 0 || before < object->failures ? object->patch_status : 0;
     object->patched_ns[before > 0] = clock_mono_ns();
-    object->is_patched = (status == 0 || object->applies_anyway) && !object->is_undone;
+    object->is_patched = (status == 0 || object->applies_anyway) && before >= object->undone;
     if (object->is_patched) {
         refresh(object, body);
     }
@@ -143,10 +144,11 @@ enum kube_outcome __wrap_kube_call(struct kube_client *client, const struct kube
     strbuf_init(&response->body, alloc_heap());
     strbuf_printf(&response->body,
                   "{\"metadata\":{\"name\":\"o%ld\",\"resourceVersion\":\"7\","
+                  "\"ownerReferences\":[{\"kind\":\"%s\"}],"
                   "\"annotations\":{\"force-sync\":\"%s\"}},\"spec\":%s,"
                   "\"status\":{\"readyReplicas\":%d,\"syncedResourceVersion\":\"1-%d\","
                   "\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}",
-                  number, object->force_sync,
+                  number, object->is_generated ? "ApplicationSet" : "Other", object->force_sync,
                   object->is_patched ? "{\"replicas\":1}" : "{\"syncPolicy\":{\"automated\":{}}}",
                   world.are_pods_ready == NULL || world.are_pods_ready(), object->refreshes);
     return response->outcome;
@@ -615,10 +617,94 @@ static void a_change_that_is_undone_is_not_sent_again(void **state)
 {
     (void)state;
     add_kube(DO_KUBE_SCALE, 0, false);
-    world.objects[0].is_undone = true;
+    world.objects[0].undone = 1;
     run(RESULT_STOPPED, "kube-0: the change was accepted, and then undone by a controller or a "
                         "user: spec.replicas is 0");
     assert_int_equal(world.objects[0].patches, 1);
+}
+
+/* ---- controllers ---- */
+
+static void add_to_body(size_t step, const char *member)
+{
+    size_t at = strlen(world.bodies[step]) - 1;
+    (void)snprintf(world.bodies[step] + at, sizeof(world.bodies[step]) - at, ",%s}", member);
+}
+
+static void an_owner_is_paused_before_what_it_owns(void **state)
+{
+    (void)state;
+    add_kube(DO_KUBE_FREEZE, 0, false);
+    add_to_body(add_kube(DO_KUBE_FREEZE, 1, false), "\"wave\":1");
+    add(DO_KEEP, "one.A");
+    world.objects[0] = (struct object){.patch_status = 409, .failures = 2};
+    run(RESULT_DONE, "every step is done" PAUSED);
+    assert_before(0, 1);
+    assert_before(1, 2);
+}
+
+static void the_report_names_the_region_that_a_paused_application_serves(void **state)
+{
+    (void)state;
+    add_to_body(add_kube(DO_KUBE_FREEZE, 0, false), "\"serves\":\"east\"");
+    run(RESULT_DONE, "every step is done; automation stays paused in east until `farshore run "
+                     "unfreeze --to east`");
+}
+
+static void a_freeze_that_an_application_set_undoes_is_repeated_but_not_for_ever(void **state)
+{
+    (void)state;
+    add_kube(DO_KUBE_FREEZE, 0, false);
+    add_kube(DO_KUBE_FREEZE, 1, false);
+    world.objects[0] = (struct object){.is_generated = true, .undone = 1};
+    /* Conflicts use up the same attempts, with shorter pauses. */
+    world.objects[1] =
+        (struct object){.is_generated = true, .undone = 99, .patch_status = 409, .failures = 6};
+    run(RESULT_STOPPED, "kube-1: the change was accepted, and then undone by a controller or a "
+                        "user: automated sync is on" PAUSED);
+    assert_int_equal(world.outcomes[0], OUTCOME_OK);
+    assert_int_equal(world.objects[0].patches, 2);
+    assert_int_equal(world.objects[1].patches, 8);
+}
+
+static void add_verified_move(void)
+{
+    add_kube(DO_KUBE_HOLD, 1, false);
+    add_kube(DO_KUBE_SCALE, 0, false);
+    add_kube(DO_KUBE_READY, 0, false);
+    add(DO_KEEP, "one.A");
+    add_kube(DO_KUBE_VERIFY, 0, false);
+}
+
+static void scale_back_after_the_first_look(void)
+{
+    if (world.begun[4] != 0 && ++world.stored > 1) {
+        world.objects[0].is_patched = false;
+    }
+}
+
+static void replicas_that_are_lost_at_the_end_fail_the_run(void **state)
+{
+    (void)state;
+    add_verified_move();
+    world.before_read = scale_back_after_the_first_look;
+    run(RESULT_STOPPED, "kube-4: the workload has the users, but was scaled back to 0 of 1 "
+                        "replicas. Pause what manages it, and resume the run to scale it again");
+    assert_before(3, 4);
+    assert_int_equal(world.objects[0].patches, 1);
+}
+
+static void a_resume_after_a_failed_verify_holds_and_scales_again(void **state)
+{
+    (void)state;
+    add_verified_move();
+    for (size_t i = 0; i < 4; i++) {
+        world.known[i].state = STEP_DONE;
+    }
+    run(RESULT_DONE, "every step is done");
+    assert_int_equal(world.objects[1].patches, 1);
+    assert_int_equal(world.objects[0].patches, 1);
+    assert_before(2, 4);
 }
 
 #define TEST(name) cmocka_unit_test_setup(name, reset)
@@ -651,6 +737,11 @@ int main(void)
         TEST(a_lost_response_is_settled_by_reading_back),
         TEST(a_request_that_never_gets_a_response_stays_unknown),
         TEST(a_change_that_is_undone_is_not_sent_again),
+        TEST(an_owner_is_paused_before_what_it_owns),
+        TEST(the_report_names_the_region_that_a_paused_application_serves),
+        TEST(a_freeze_that_an_application_set_undoes_is_repeated_but_not_for_ever),
+        TEST(replicas_that_are_lost_at_the_end_fail_the_run),
+        TEST(a_resume_after_a_failed_verify_holds_and_scales_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,9 +9,14 @@
 #include <string.h>
 
 #include "farshore/actions/kube_goal.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
 
 static struct kube_history history;
 static struct kube_goal goal;
+static enum kube_kind kind_of_object;
+static int64_t planned;
 
 static struct json_span json(const char *text)
 {
@@ -25,12 +30,10 @@ static struct json_span json(const char *text)
 
 static struct kube_step step_of(enum plan_kind kind)
 {
-    return (struct kube_step){.kind = kind,
-                              .resource = "applications",
-                              .namespace = "shop",
-                              .name = "web",
-                              .replicas = 3,
-                              .backup = "daily"};
+    struct kube_step step = {
+        .kind = kind, .namespace = "shop", .name = "web", .replicas = planned, .backup = "daily"};
+    text_copy(step.resource, sizeof(step.resource), kube_api_of(kind_of_object).resource);
+    return step;
 }
 
 static void expect(enum plan_kind kind, const char *metadata, const char *members,
@@ -51,6 +54,8 @@ static int reset(void **state)
 {
     (void)state;
     history = (struct kube_history){.token = "run-1"};
+    kind_of_object = KUBE_APPLICATION;
+    planned = 3;
     return 0;
 }
 
@@ -206,6 +211,248 @@ static void a_workload_is_ready_by_the_status_of_its_present_spec(void **state)
     expect(DO_KUBE_READY, "", WORKLOAD(0, "'readyReplicas':3"), KUBE_GOAL_FAILED, "scaled back");
 }
 
+/* ---- each kind of controller, on an object to which the requests are applied ---- */
+
+static char stored[2048];
+
+/* RFC 7386. A member keeps its place, and a new one comes last. */
+static void merge(struct json_span old, struct json_span patch, struct strbuf *text)
+{
+    if (json_type(patch, "") != JSON_OBJECT) {
+        strbuf_put_bytes(text, patch.text, patch.length);
+        return;
+    }
+    struct json_out out = json_out_object(text);
+    for (int is_patch = 0; is_patch < 2; is_patch++) {
+        struct json_reader in = json_reader(is_patch ? patch : old);
+        for (bool is_object = json_enter_object(&in); is_object && json_key(&in);) {
+            char key[64];
+            (void)snprintf(key, sizeof(key), "%.*s", (int)in.token_length, in.token);
+            struct json_span before = json_member(old, key), change = json_member(patch, key);
+            (void)json_skip(&in);
+            if (change.length == 0) {
+                json_raw_span(&out, key, before);
+            } else if (json_type(change, "") != JSON_NULL && (!is_patch || before.length == 0)) {
+                merge(before, change, json_out_key(&out, key));
+            }
+        }
+    }
+    json_close(&out, '}');
+}
+
+static void change_stored(struct json_span patch)
+{
+    struct strbuf after;
+    strbuf_init(&after, alloc_heap());
+    merge(json_span_text(stored), patch, &after);
+    text_copy(stored, sizeof(stored), after.text);
+    strbuf_destroy(&after);
+}
+
+static void store(enum kube_kind kind, const char *spec)
+{
+    kind_of_object = kind;
+    (void)snprintf(stored, sizeof(stored),
+                   "{\"metadata\":{\"name\":\"web\",\"resourceVersion\":\"41\"},\"spec\":%s}",
+                   json(spec).text);
+}
+
+/* The step needs one request, which reaches its goal and leaves this spec. */
+static void run_step(enum plan_kind kind, const char *spec)
+{
+    const struct kube_step step = step_of(kind);
+    struct strbuf path, body;
+    strbuf_init(&path, alloc_heap());
+    strbuf_init(&body, alloc_heap());
+    assert_true(kube_goal_read(&step, &history, json_span_text(stored), &goal));
+    assert_int_equal(goal.state, KUBE_GOAL_NEEDS_REQUEST);
+    assert_string_equal(kube_goal_put_request(&step, &goal, "run-1", NULL, &path, &body), "PATCH");
+    assert_true(json_is_valid(json_span_buf(&body)));
+    change_stored(json_span_buf(&body));
+    assert_true(kube_goal_read(&step, &history, json_span_text(stored), &goal));
+    assert_int_equal(goal.state, KUBE_GOAL_REACHED);
+    struct json_span now = json_get(json_span_text(stored), "spec");
+    strbuf_reset(&body);
+    strbuf_put_bytes(&body, now.text, now.length);
+    assert_string_equal(body.text, json(spec).text);
+    assert_int_equal(strstr(stored, "farshore/paused-by\":") == NULL, kind == DO_KUBE_UNFREEZE);
+    strbuf_destroy(&path);
+    strbuf_destroy(&body);
+}
+
+#define IGNORES "{'jsonPointers':['/spec/syncPolicy']}"
+#define IGNORES_ONE "{'name':'x','jsonPointers':['/spec/syncPolicy']}"
+#define PRESERVES "'farshore/paused-automation','farshore/paused-by'"
+
+static void a_resume_gives_each_kind_its_spec_back(void **state)
+{
+    static const struct {
+        enum kube_kind kind;
+        const char *running, *paused;
+    } rows[] = {
+        {KUBE_APPLICATION, "{'syncPolicy':{'retry':{},'automated':{'prune':true}}}",
+         "{'syncPolicy':{'retry':{}}}"},
+        {KUBE_APPLICATION_SET, "{'generators':[]}",
+         "{'generators':[],'ignoreApplicationDifferences':[" IGNORES "],"
+         "'preservedFields':{'annotations':[" PRESERVES "]}}"},
+        {KUBE_APPLICATION_SET,
+         "{'ignoreApplicationDifferences':[" IGNORES_ONE "],"
+         "'preservedFields':{'annotations':['a']}}",
+         "{'ignoreApplicationDifferences':[" IGNORES_ONE "," IGNORES "],"
+         "'preservedFields':{'annotations':['a'," PRESERVES "]}}"},
+        {KUBE_APPLICATION_SET, "{'preservedFields':{'labels':['a']}}",
+         "{'preservedFields':{'labels':['a'],'annotations':[" PRESERVES "]},"
+         "'ignoreApplicationDifferences':[" IGNORES "]}"},
+        {KUBE_KUSTOMIZATION, "{'path':'a'}", "{'path':'a','suspend':true}"},
+        {KUBE_HELM_RELEASE, "{'suspend':false}", "{'suspend':true}"},
+        {KUBE_NACK_DEPLOYMENT, "{'replicas':2}", "{'replicas':0}"},
+        {KUBE_HPA, "{'maxReplicas':9}", "{'maxReplicas':9,'minReplicas':3}"},
+        {KUBE_HPA, "{'minReplicas':1,'maxReplicas':2}", "{'minReplicas':3,'maxReplicas':3}"},
+        {KUBE_SCALED_OBJECT, "{'triggers':[]}", "{'triggers':[],'minReplicaCount':3}"},
+        {KUBE_SCALED_OBJECT, "{'minReplicaCount':4,'idleReplicaCount':0}", "{'minReplicaCount':4}"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        bool is_scaler = rows[i].kind == KUBE_HPA || rows[i].kind == KUBE_SCALED_OBJECT;
+        store(rows[i].kind, rows[i].running);
+        run_step(is_scaler ? DO_KUBE_HOLD : DO_KUBE_FREEZE, rows[i].paused);
+        run_step(DO_KUBE_UNFREEZE, rows[i].running);
+    }
+}
+
+static void a_second_hold_keeps_the_limits_that_the_first_saved(void **state)
+{
+    (void)state;
+    store(KUBE_HPA, "{'minReplicas':1,'maxReplicas':9}");
+    run_step(DO_KUBE_HOLD, "{'minReplicas':3,'maxReplicas':9}");
+    planned = 5;
+    run_step(DO_KUBE_HOLD, "{'minReplicas':5,'maxReplicas':9}");
+    run_step(DO_KUBE_UNFREEZE, "{'minReplicas':1,'maxReplicas':9}");
+}
+
+static void what_someone_else_paused_or_resumed_is_left_as_it_is(void **state)
+{
+    (void)state;
+    store(KUBE_NACK_DEPLOYMENT, "{'replicas':1}");
+    run_step(DO_KUBE_FREEZE, "{'replicas':0}");
+    change_stored(json("{'spec':{'replicas':2}}"));
+    run_step(DO_KUBE_UNFREEZE, "{'replicas':2}");
+    kind_of_object = KUBE_KUSTOMIZATION;
+    expect(DO_KUBE_FREEZE, "", "'spec':{'suspend':true}", KUBE_GOAL_REACHED, "suspended");
+    expect(DO_KUBE_UNFREEZE, "", "'spec':{'suspend':true}", KUBE_GOAL_REACHED, "did not pause it");
+    kind_of_object = KUBE_HPA;
+    expect(DO_KUBE_HOLD, "", "'spec':{'minReplicas':4,'maxReplicas':9}", KUBE_GOAL_REACHED, "");
+}
+
+static void nack_is_stopped_only_once_its_pods_are_gone(void **state)
+{
+    (void)state;
+    kind_of_object = KUBE_NACK_DEPLOYMENT;
+    expect(DO_KUBE_FREEZE, "", WORKLOAD(0, "'replicas':1"), KUBE_GOAL_PENDING, "have not stopped");
+    expect(DO_KUBE_FREEZE, "", WORKLOAD(0, ""), KUBE_GOAL_REACHED, "NACK is stopped");
+}
+
+#define OWNED_BY(kind) ",'ownerReferences':[{'kind':'" kind "','name':'all'}]"
+
+static void only_a_generated_application_may_need_a_second_freeze(void **state)
+{
+    (void)state;
+    expect(DO_KUBE_FREEZE, OWNED_BY("ApplicationSet"), AUTOMATED("{}"), KUBE_GOAL_NEEDS_REQUEST,
+           "");
+    assert_true(goal.may_repeat);
+    expect(DO_KUBE_FREEZE, "", AUTOMATED("{}"), KUBE_GOAL_NEEDS_REQUEST, "");
+    assert_false(goal.may_repeat);
+}
+
+/* ---- ordinary clusters ---- */
+
+static void a_sync_takes_the_applications_options_and_does_not_wait_for_a_window(void **state)
+{
+    (void)state;
+    expect(DO_KUBE_SYNC, "", "'spec':{'syncPolicy':{'syncOptions':['CreateNamespace=true']}}",
+           KUBE_GOAL_NEEDS_REQUEST, "");
+    assert_string_equal(goal.policy, "[\"CreateNamespace=true\"]");
+    expect(DO_KUBE_SYNC, "", AUTOMATED("{}"), KUBE_GOAL_NEEDS_REQUEST, "");
+    assert_string_equal(goal.policy, "");
+    expect(DO_KUBE_SYNC, "", STATE("run-1", "Running"), KUBE_GOAL_PENDING, "is Running");
+    expect(DO_KUBE_SYNC, "",
+           "'status':{'operationState':{" OPERATION(
+               "run-1") ",'phase':'Running',"
+                        "'message':'Sync operation blocked by sync window'}}",
+           KUBE_GOAL_FAILED, "Allow manual syncs");
+}
+
+/* Its parent removes the annotation at once, which also gives syncedResourceVersion its old value. */
+static void a_child_of_a_cluster_external_secret_is_refreshed_by_its_time(void **state)
+{
+    static const char owner[] = OWNED_BY("ClusterExternalSecret");
+    (void)state;
+    expect(DO_KUBE_REFRESH, owner,
+           SECRET("'syncedResourceVersion':'1-a','refreshTime':'1'", "True"),
+           KUBE_GOAL_NEEDS_REQUEST, "");
+    assert_string_equal(goal.marker, "1");
+    history = (struct kube_history){"run-1", "1", .has_sent = true, .is_accepted = true};
+    expect(DO_KUBE_REFRESH, owner,
+           SECRET("'syncedResourceVersion':'1-a','refreshTime':'1'", "True"),
+           KUBE_GOAL_NEEDS_REQUEST, "");
+    assert_true(goal.may_repeat);
+    expect(DO_KUBE_REFRESH, owner,
+           SECRET("'syncedResourceVersion':'1-a','refreshTime':'2'", "True"), KUBE_GOAL_REACHED,
+           "was refreshed");
+    expect(DO_KUBE_REFRESH, owner, SECRET("'refreshTime':'1'", "False"), KUBE_GOAL_PENDING,
+           "not Ready: denied");
+}
+
+static void a_store_that_keeps_failing_ends_the_wait(void **state)
+{
+    (void)state;
+    history = (struct kube_history){"run-1", "1-a", .has_sent = true, .waited_ns = NS_PER_S};
+    expect(DO_KUBE_REFRESH, FORCED, SECRET("'syncedResourceVersion':'1-a'", "False"),
+           KUBE_GOAL_PENDING, "denied");
+    history.waited_ns = NS_PER_MINUTE;
+    expect(DO_KUBE_REFRESH, FORCED, SECRET("'syncedResourceVersion':'1-a'", "False"),
+           KUBE_GOAL_FAILED, "denied. Repair its store");
+    expect(DO_KUBE_REFRESH, FORCED, SECRET("'syncedResourceVersion':'1-a'", "True"),
+           KUBE_GOAL_PENDING, "has not refreshed");
+}
+
+/* Velero leaves out a count of 0. */
+static void a_restore_of_nothing_fails(void **state)
+{
+    (void)state;
+    expect(DO_KUBE_RESTORE, "", RESTORE("'phase':'Completed','warnings':1,'progress':{}"),
+           KUBE_GOAL_FAILED, "has nothing of kubernetes.namespaces");
+    expect(DO_KUBE_RESTORE, "", RESTORE("'phase':'InProgress','progress':{}"), KUBE_GOAL_PENDING,
+           "");
+    expect(DO_KUBE_RESTORE, "",
+           RESTORE("'phase':'Completed','progress':{'itemsRestored':1,'totalItems':1}"),
+           KUBE_GOAL_REACHED, "1 item,");
+}
+
+static void a_verify_watches_the_replicas_for_a_moment(void **state)
+{
+    (void)state;
+    expect(DO_KUBE_VERIFY, "", WORKLOAD(3, ""), KUBE_GOAL_PENDING, "still 3");
+    expect(DO_KUBE_VERIFY, "", WORKLOAD(2, "'readyReplicas':3"), KUBE_GOAL_FAILED,
+           "back to 2 of 3");
+    history.waited_ns = NS_PER_MINUTE;
+    expect(DO_KUBE_VERIFY, "", WORKLOAD(4, ""), KUBE_GOAL_REACHED, "still 4");
+    expect(DO_KUBE_VERIFY, "", WORKLOAD(0, ""), KUBE_GOAL_FAILED, "back to 0 of 3");
+}
+
+static void a_rollout_has_its_observed_generation_as_a_string(void **state)
+{
+    (void)state;
+    kind_of_object = KUBE_ROLLOUT;
+    expect(DO_KUBE_READY, ",'generation':12",
+           WORKLOAD(3, "'observedGeneration':'9','readyReplicas':3"), KUBE_GOAL_PENDING,
+           "has not seen");
+    expect(DO_KUBE_READY, ",'generation':12",
+           WORKLOAD(3, "'observedGeneration':'12','readyReplicas':3"), KUBE_GOAL_REACHED, "3 of 3");
+}
+
+/* ---- pods ---- */
+
 static void expect_cause(const char *status, const char *expected)
 {
     char list[1024], cause[KUBE_CAUSE_BYTES];
@@ -263,6 +510,17 @@ int main(void)
         TEST(a_refresh_is_done_by_a_change_of_the_status_and_not_by_any_clock),
         TEST(a_secret_that_never_refreshes_only_has_to_be_ready),
         TEST(a_workload_is_ready_by_the_status_of_its_present_spec),
+        TEST(a_resume_gives_each_kind_its_spec_back),
+        TEST(a_second_hold_keeps_the_limits_that_the_first_saved),
+        TEST(what_someone_else_paused_or_resumed_is_left_as_it_is),
+        TEST(nack_is_stopped_only_once_its_pods_are_gone),
+        TEST(only_a_generated_application_may_need_a_second_freeze),
+        TEST(a_sync_takes_the_applications_options_and_does_not_wait_for_a_window),
+        TEST(a_child_of_a_cluster_external_secret_is_refreshed_by_its_time),
+        TEST(a_store_that_keeps_failing_ends_the_wait),
+        TEST(a_restore_of_nothing_fails),
+        TEST(a_verify_watches_the_replicas_for_a_moment),
+        TEST(a_rollout_has_its_observed_generation_as_a_string),
         TEST(the_first_pod_that_is_not_ready_says_why),
         TEST(pods_are_listed_by_the_escaped_selector),
     };

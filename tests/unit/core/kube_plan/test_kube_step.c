@@ -53,6 +53,33 @@ static void a_scale_uses_the_subresource_and_a_wait_sends_nothing(void **state)
                    "PATCH " PATH
                    "/x/scale {\"metadata\":{\"resourceVersion\":\"7\"},\"spec\":{\"replicas\":3}}");
     assert_request(DO_KUBE_READY, NULL, "none  ");
+    assert_request(DO_KUBE_VERIFY, NULL, "none  ");
+}
+
+static void a_restore_imports_no_object_of_nack_or_external_dns(void **state)
+{
+    (void)state;
+    assert_request(DO_KUBE_RESTORE, NULL,
+                   "POST " PATH " {\"apiVersion\":\"a.io/v1\",\"kind\":\"Restore\",\"metadata\":{"
+                   "\"name\":\"x\",\"namespace\":\"shop\",\"labels\":{"
+                   "\"app.kubernetes.io/managed-by\":\"farshore\"}},\"spec\":{\"backupName\":\"b\","
+                   "\"excludedResources\":[\"streams.jetstream.nats.io\","
+                   "\"consumers.jetstream.nats.io\",\"keyvalues.jetstream.nats.io\","
+                   "\"objectstores.jetstream.nats.io\",\"dnsendpoints.externaldns.k8s.io\"],"
+                   "\"existingResourcePolicy\":\"none\"}}");
+}
+
+#define SYNC(options)                                                                              \
+    "PATCH " PATH "/x {\"metadata\":{\"resourceVersion\":\"7\"},\"operation\":{\"initiatedBy\":{"  \
+    "\"username\":\"farshore\"},\"info\":[{\"name\":\"farshore-run\",\"value\":\"r1\"}],"          \
+    "\"sync\":{\"prune\":false,\"syncStrategy\":{\"hook\":{}}" options "}},"                       \
+    "\"status\":{\"operationState\":null}}"
+
+static void a_sync_has_the_options_in_its_operation(void **state)
+{
+    (void)state;
+    assert_request(DO_KUBE_SYNC, NULL, SYNC(""));
+    assert_request(DO_KUBE_SYNC, "[\"Replace=true\"]", SYNC(",\"syncOptions\":[\"Replace=true\"]"));
 }
 
 static void a_name_cannot_change_the_path(void **state)
@@ -90,6 +117,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_freeze_saves_the_policy_in_the_same_request),
         cmocka_unit_test(a_scale_uses_the_subresource_and_a_wait_sends_nothing),
+        cmocka_unit_test(a_restore_imports_no_object_of_nack_or_external_dns),
+        cmocka_unit_test(a_sync_has_the_options_in_its_operation),
         cmocka_unit_test(a_name_cannot_change_the_path),
         cmocka_unit_test(long_backup_names_give_valid_distinct_restores),
     };
