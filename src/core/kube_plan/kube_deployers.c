@@ -37,14 +37,15 @@ const struct evt_kube_managed *kube_nack_of(const struct kube_ctx *ctx,
                                             const struct kube_side *side)
 {
     size_t region = region_of(ctx, side);
-    for (enum kube_kind kind = 0; kind < KUBE_KINDS && side->has_cluster; kind++) {
+    const struct evt_kube_managed *nack = view_kube_nack(ctx->model, region);
+    for (enum kube_kind kind = 0; kind < KUBE_KINDS && nack != NULL; kind++) {
         size_t cursor = 0;
         if (kube_is_nack_object(kind) &&
             view_kube_next(ctx->model, region, kind, &cursor) != NULL) {
-            return view_kube_nack(ctx->model, region);
+            return nack;
         }
     }
-    return NULL;
+    return nack != NULL && nack->is_paused ? nack : NULL;
 }
 
 struct kube_deployer *kube_deployer_of_nack(const struct kube_ctx *ctx,

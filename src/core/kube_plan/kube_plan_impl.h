@@ -76,7 +76,7 @@ void kube_forget_deployers(struct kube_ctx *ctx);
 /* NULL if the app is. */
 struct kube_deployer *kube_deployer_of(const struct kube_ctx *ctx, const struct evt_kube_app *app);
 
-/* NACK's Deployment in that side's cluster, if NACK has objects there; else NULL. */
+/* NACK's Deployment in that side's cluster, if NACK has objects there or was stopped; else NULL. */
 const struct evt_kube_managed *kube_nack_of(const struct kube_ctx *ctx,
                                             const struct kube_side *side);
 

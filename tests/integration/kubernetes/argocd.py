@@ -102,8 +102,10 @@ def manage_both(argocd: ArgoCD, clusters: dict[str, Json], **settings: object) -
 def fail_back(argocd: ArgoCD) -> None:
     """Git has lowered a workload of the former primary, so the failback must scale it against Argo CD too."""
     site = argocd.site
-    argocd.commit({f"{PRIMARY}/web.json": manifest("web", 0)})
-    site.scale(PRIMARY, "web", 0)
+    revision = argocd.commit({f"{PRIMARY}/web.json": manifest("web", 0)})
+    site.say.wait("Argo CD has applied the commit", lambda: argocd.status(f"shop-{PRIMARY}")["sync"]["revision"] == revision and
+                  site.replicas(PRIMARY)["web"] == 0, 120)
+    argocd.wait_synced(f"shop-{PRIMARY}")
     site.run("failback")
     site.check_serves(PRIMARY, argocd.reconciles_twice(f"shop-{PRIMARY}"))
 
@@ -131,12 +133,12 @@ def in_third_cluster(site: Site) -> None:
     argocd = ArgoCD(site, HUB)
     argocd.register(STANDBY, "west", "api_port")
     manage_both(argocd, {PRIMARY: {"server": argocd.register(PRIMARY, "east", "wan_api_port")}, STANDBY: {"name": "west"}},
-                context=f"{HUB}-view", operate_context=f"{HUB}-operate", destinations={"west": STANDBY})
+                context=f"{HUB}-view", operate_context=f"{HUB}-operate", destinations=[{"cluster": "west", "region": STANDBY}])
     fail_over_and_back(argocd)
 
 
 def in_primary(site: Site) -> None:
-    """Argo CD dies with the primary, so only the failover's fence watchdog can freeze it, when it returns.
+    """Argo CD dies with the primary, so only the failover's Kubernetes watchdog can freeze it, when it returns.
 
     Argo CD may be faster than the watchdog. The replicas may therefore dip at the return, but must come back and stay."""
     argocd = ArgoCD(site, PRIMARY)

@@ -86,7 +86,7 @@ def set_up(site: Site, home: str) -> None:
         site.say.check("config" in reply, f"{name} has a mirror {reply.get('error', '')}")
     site.say.wait("the mirrors have the message", lambda: all(
         site.ask(f"STREAM.INFO.{name}_MIRROR")["state"]["messages"] == 1 for name in SUBJECTS), 60)
-    site.configure(namespaces=["shop", NAMESPACE])
+    site.configure(namespaces=["shop", NAMESPACE], nack=f"{NAMESPACE}/{DEPLOYMENT}")
     site.ask("STREAM.UPDATE.ORDERS", {**site.ask("STREAM.INFO.ORDERS")["config"], "subjects": ["other.>"]})
     site.say.wait("NACK undoes a manual change", lambda: site.owner("orders.1") == "ORDERS", 60)
 
@@ -100,9 +100,11 @@ def check_streams(site: Site, region: str, messages: int) -> None:
                    f"the consumer is in {region} with {messages} pending messages {consumer.get('error', '')}")
 
 
-def in_standby(site: Site) -> None:
-    """NACK survives the primary, and would create its streams again or move them back."""
-    set_up(site, STANDBY)
+def nack_replicas(site: Site) -> list[int]:
+    return [site.clusters[region].get("Deployment", NAMESPACE, DEPLOYMENT)["spec"]["replicas"] for region in REGIONS]
+
+
+def fail_over_and_back(site: Site) -> None:
     site.kill_primary()
     site.run("failover", "--keep-names")
     check_streams(site, STANDBY, 1)
@@ -114,6 +116,19 @@ def in_standby(site: Site) -> None:
     site.run("failback")
     check_streams(site, PRIMARY, 2)
     publish(site, PRIMARY, 3)
+    site.say.check(nack_replicas(site) == [1, 1], "NACK runs again in both clusters")
+
+
+def in_standby(site: Site) -> None:
+    """NACK survives the primary, and would create its streams again or move them back."""
+    set_up(site, STANDBY)
+    fail_over_and_back(site)
+
+
+def returns_with_primary(site: Site) -> None:
+    """NACK dies with the primary, so only the Kubernetes watchdog can stop it."""
+    set_up(site, PRIMARY)
+    fail_over_and_back(site)
 
 
 def in_primary(site: Site) -> None:
@@ -126,4 +141,4 @@ def in_primary(site: Site) -> None:
 
 
 if __name__ == "__main__":
-    kube_operators.main([in_standby, in_primary], nack_folder)
+    kube_operators.main([in_standby, returns_with_primary, in_primary], nack_folder)
