@@ -462,6 +462,25 @@ const struct guard guard_kube_backup = {
             "storage location is not available, or a move has no backup to restore.",
 };
 
+/* NACK's objects still declare the streams as they were before the move. */
+static void report_nack_restart(struct guard_ctx *ctx)
+{
+    const struct kube_plan *kube = ctx->plan->kube;
+    for (uint32_t i = 0; i < kube->action_count && ctx->plan->verb == VERB_UNFREEZE; i++) {
+        const struct kube_action *action = &kube->actions[i];
+        const struct kube_probe *probe = kube_find_probe(ctx->facts->kube, action->step.id);
+        struct kube_step step;
+        if (probe != NULL && probe->was_paused_by_move && kube_step_read(&action->step, &step) &&
+            kube_step_is_of(&step, KUBE_NACK_DEPLOYMENT)) {
+            FIND_REASON(ctx, "nack", NULL, action->step.region, GUARD_WARN, 0, action->step.region,
+                        ": a move stopped NACK (", action->object,
+                        "), which can undo the fence or promotion once it runs again");
+            SET_REMEDY(ctx, "Name the other objects after `unfreeze`, so that NACK stays stopped. "
+                            "If its objects declare the streams as they are now, use --waive G44.");
+        }
+    }
+}
+
 static void check_argocd(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -479,6 +498,7 @@ static void check_argocd(struct guard_ctx *ctx)
     report_issue(ctx, KUBE_ISSUE_OWNED, GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_OUT_OF_REACH, GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_AUTOSCALER, GUARD_WARN);
+    report_nack_restart(ctx);
     report_issue(ctx, KUBE_ISSUE_UNKNOWN_CONTROLLER, GUARD_GO);
     if (list.trust != TRUST_OK) {
         NOT_CHECKED(ctx, "the ", name_of(&names_kube_kind, kind), " objects of ", target,

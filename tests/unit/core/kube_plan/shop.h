@@ -74,9 +74,11 @@ static inline void configure_clusters(void)
          .velero_objective_ns = 25 * HOUR_NS, .argocd_namespace = "argocd");
     POST(EVT_KUBE_CLUSTER, kube_cluster, .region = "rg1", .context = "east");
     POST(EVT_KUBE_CLUSTER, kube_cluster, .region = "rg2", .context = "west");
-    request = (struct plan_request){
-        .kube = {
-            KUBE_DO_FREEZE | KUBE_DO_SECRETS | KUBE_DO_SCALE, 90 * NS_PER_S, {"rg1", "rg2"}, 2}};
+    request =
+        (struct plan_request){.kube = {.steps = KUBE_DO_FREEZE | KUBE_DO_SECRETS | KUBE_DO_SCALE,
+                                       .ready_timeout_ns = 90 * NS_PER_S,
+                                       .operable = {"rg1", "rg2"},
+                                       .operable_count = 2}};
     memset(&probes, 0, sizeof(probes));
 }
 

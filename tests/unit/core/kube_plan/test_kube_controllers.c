@@ -614,6 +614,11 @@ static void nack_is_stopped_before_the_streams_move_and_stays_stopped(void **sta
     NACK("rg2", .is_paused = true);
     make(VERB_UNFREEZE);
     ASSERT_STEPS(UNFREEZE, "rg2/nats/deployment/nack");
+    assert_only_go("G44");
+    add_probe("kube-unfreeze.rg2/nats/deployment/nack", TRI_YES, TRI_YES, "")->was_paused_by_move =
+        true;
+    make(VERB_UNFREEZE);
+    assert_result("G44", "WARN", "rg2: a move stopped NACK (nats/nack)");
 }
 
 static void nack_that_the_plan_does_not_stop_is_a_warning(void **state)
