@@ -155,6 +155,49 @@ def secrets(scene: Scene) -> None:
     scene.say.check(versions(scene) == [(None, None), (3, 3)], "a dead region's versions are unknown")
 
 
+def create(scene: Scene, region: str, api: str, kind: str, metadata: Json, spec: Json) -> None:
+    file = pathlib.Path(scene.lab.dir, "object.json")
+    file.write_text(json.dumps({"apiVersion": api, "kind": kind, "metadata": metadata, "spec": spec}))
+    kubectl(scene, region, "create", "--validate=false", f"--filename={file}")
+
+
+def cluster_secrets(scene: Scene) -> None:
+    """The parent removes the annotation that requests a refresh from its child."""
+    spec = get(scene, STANDBY, "shop", "externalsecret/database")["spec"]
+    create(scene, STANDBY, "external-secrets.io/v1", "ClusterExternalSecret", {"name": "shared"},
+           {"namespaces": ["shop"], "externalSecretSpec": {key: spec[key] for key in ("refreshInterval", "secretStoreRef", "data")}})
+
+    def value() -> bytes:
+        return base64.b64decode(get(scene, STANDBY, "shop", "secret/shared")["data"]["password"])
+    scene.say.wait("the child has its Secret", lambda: value() == b"version-1", 60)
+    for version in (2, 3, 4):
+        versions(scene, "--rotate", PRIMARY)
+        run(scene, "secrets", "shared")
+        scene.say.check(value() == b"version-%d" % version, f"the child's Secret is at version {version}")
+
+
+def other_backups(scene: Scene) -> None:
+    """The newest backup is of another namespace, and the one before it has an object of NACK."""
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    for region in (PRIMARY, STANDBY):
+        create(scene, region, "apiextensions.k8s.io/v1", "CustomResourceDefinition", {"name": "streams.jetstream.nats.io"},
+               {"group": "jetstream.nats.io", "scope": "Namespaced", "names": {"kind": "Stream", "plural": "streams"},
+                "versions": [{"name": "v1beta2", "served": True, "storage": True, "schema": schema}]})
+        kubectl(scene, region, "wait", "--for=condition=Established", "crd/streams.jetstream.nats.io")
+    create(scene, PRIMARY, "jetstream.nats.io/v1beta2", "Stream", {"namespace": "shop", "name": "events"}, {"name": "EVENTS"})
+    labels = get(scene, PRIMARY, "velero", "backups.velero.io")["items"][0]["metadata"]["labels"]
+    for name, namespace in (("of-shop", "shop"), ("of-default", "default")):
+        create(scene, PRIMARY, "velero.io/v1", "Backup", {"namespace": "velero", "name": name, "labels": labels},
+               {"includedNamespaces": [namespace]})
+        scene.say.wait(f"the standby lists the backup {name}", lambda name=name: get(
+            scene, STANDBY, "velero", f"backups.velero.io/{name}")["status"]["phase"] == "Completed", 90)
+    run(scene, "restore")
+    restores = get(scene, STANDBY, "velero", "restores.velero.io")["items"]
+    scene.say.check([item["spec"]["backupName"] for item in restores] == ["of-shop"], "the backup of the shop was restored")
+    scene.say.check(bool(get(scene, STANDBY, "shop", "configmap/catalog")), "the standby has the primary's ConfigMap")
+    scene.say.check(not get(scene, STANDBY, "shop", "streams.jetstream.nats.io/events"), "the standby has no object of NACK")
+
+
 def commit_image(scene: Scene) -> str:
     """Commit a new image for both regions, and a ConfigMap in a second sync wave; return the revision."""
     repository = pathlib.Path(scene.lab.dir, "kubernetes", "repository")
@@ -223,7 +266,8 @@ def check_missing_operators(server: str) -> None:
             Say(option).check(done.returncode == 1 and f"`scripts/operators {name}`" in done.stderr, done.stderr.strip())
 
 
-OPTIONS = {velero: ["--velero"], secrets: ["--secrets"], argocd: ["--argocd"], failover: ["--velero", "--secrets", "--argocd"]}
+OPTIONS = {velero: ["--velero"], secrets: ["--secrets"], cluster_secrets: ["--secrets"], other_backups: ["--velero"],
+           argocd: ["--argocd"], failover: ["--velero", "--secrets", "--argocd"]}
 
 
 def main() -> None:
