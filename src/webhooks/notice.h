@@ -18,7 +18,8 @@ enum notice_kind {
     NOTICE_VERDICT,
     NOTICE_BLIND, /* the observer reaches no region */
     NOTICE_RUN,
-    NOTICE_RETURN, /* an alarm: the harm of a return without a gate, or misdirected clients */
+    NOTICE_RETURN, /* an alarm: the harm of a return without a gate */
+    NOTICE_DNS,    /* DNS sends clients to a region that accepts no writes */
     NOTICE_TEST,
 };
 

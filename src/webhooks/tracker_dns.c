@@ -39,8 +39,7 @@ void tracker_update_dns(struct tracker *tracker, const struct tracker_input *inp
     }
     bool was_raised = topic->is_tracked && topic->severity == NOTICE_CRITICAL;
     int64_t for_ns = input->mono_ns - tracker->dns_wrong_mono_ns;
-    struct notice notice = {
-        .kind = NOTICE_RETURN, .at_ns = input->at_ns, .subject = "dns-no-writes"};
+    struct notice notice = {.kind = NOTICE_DNS, .at_ns = input->at_ns, .subject = "no-writes"};
     if (state == TRI_YES && !was_raised && for_ns >= TRACKER_DNS_NS) {
         notice.severity = NOTICE_CRITICAL;
         notice.at_ns -= for_ns;

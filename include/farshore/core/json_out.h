@@ -59,4 +59,7 @@ void json_age(struct json_out *out, const char *key, int64_t age_ns);
 /* A point in time in ISO 8601; null at 0 and before. */
 void json_time(struct json_out *out, const char *key, int64_t at_ns);
 
+/* Append valid JSON without white space between its tokens, and with invisible characters as \u escapes. */
+void json_put_compact(struct strbuf *out, struct json_span json);
+
 #endif

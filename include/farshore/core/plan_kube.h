@@ -99,8 +99,9 @@ struct kube_step_input {
     /* JSON. KUBE_FREEZE, KUBE_HOLD: what to save in KUBE_PAUSED_POLICY. KUBE_UNFREEZE: what that holds; NULL only
      * removes the annotations, for an object that was resumed by hand. KUBE_SYNC: the syncOptions; NULL none. */
     const char *policy;
-    const char
-        *spec; /* KUBE_FREEZE, KUBE_HOLD: from kube_put_pause(); NULL: as for an empty object */
+    /* A merge patch of the spec. KUBE_FREEZE, KUBE_HOLD: from kube_put_pause(); NULL: as for an empty object.
+     * KUBE_REFRESH: NULL none. */
+    const char *spec;
     const char *token; /* KUBE_SYNC, KUBE_REFRESH: a value unique to the run, such as its id */
     const char *user;  /* KUBE_SYNC: the initiator that Argo CD shows; NULL for "farshore" */
 };

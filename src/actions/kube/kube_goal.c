@@ -14,6 +14,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
 
 #define PHASE_BYTES 64
 #define VERIFY_NS (2 * NS_PER_S) /* for a controller that was just resumed to act */
@@ -105,6 +106,28 @@ static enum tri needs_pause(const struct kube_step *step, struct json_span objec
     return !is_needed ? TRI_NO : fits ? TRI_YES : TRI_UNKNOWN;
 }
 
+/* A second hold must not save the limits that the first one has set. */
+static void keep_earlier_limits(struct json_span earlier, struct kube_goal *goal)
+{
+    static const char *const keys[] = {"minReplicas", "maxReplicas", "minReplicaCount",
+                                       "maxReplicaCount", "idleReplicaCount"};
+    struct strbuf merged;
+    strbuf_init(&merged, alloc_heap());
+    struct json_out out = json_out_object(&merged);
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
+        struct json_span value = json_member(earlier, keys[i]);
+        value = value.length > 0 ? value : json_member(json_span_text(goal->policy), keys[i]);
+        if (value.length > 0) {
+            json_raw_span(&out, keys[i], value);
+        }
+    }
+    json_close(&out, '}');
+    if (!merged.has_failed && merged.length < sizeof(goal->policy)) {
+        text_copy(goal->policy, sizeof(goal->policy), merged.text);
+    }
+    strbuf_destroy(&merged);
+}
+
 static void read_pause(const struct kube_step *step, struct json_span object,
                        struct kube_goal *goal)
 {
@@ -112,8 +135,7 @@ static void read_pause(const struct kube_step *step, struct json_span object,
     enum tri is_needed = needs_pause(step, object, goal);
     goal->may_repeat = has_owner(object, "ApplicationSet");
     if (step->kind == DO_KUBE_HOLD && read_saved(object, earlier)) {
-        text_copy(goal->policy, sizeof(goal->policy),
-                  earlier); /* not the limits of the last hold */
+        keep_earlier_limits(json_span_text(earlier), goal);
     }
     if (is_needed == TRI_UNKNOWN) {
         conclude(goal, KUBE_GOAL_FAILED, "its settings are too long to be saved; pause it by hand");
@@ -270,6 +292,17 @@ static bool is_synced_once(struct json_span spec)
            (is_zero && !json_is_text(spec, "refreshPolicy", "OnChange"));
 }
 
+/* A ClusterExternalSecret removes the annotation from its child at once, and the refresh is then lost.
+ * The same interval in other words raises the generation, which no parent can undo. */
+static void respell_interval(struct json_span secret, struct kube_goal *goal)
+{
+    char interval[64] = "1h";
+    (void)json_get_text(secret, "spec.refreshInterval", interval, sizeof(interval));
+    if (strspn(interval, "0123456789.hmsun") == strlen(interval)) {
+        (void)snprintf(goal->spec, sizeof(goal->spec), "{\"refreshInterval\":\"%s0s\"}", interval);
+    }
+}
+
 /* syncedResourceVersion holds a hash of the annotations that the last successful refresh saw. So a
  * periodic refresh that began before the request does not change it, although it does change
  * refreshTime. */
@@ -280,21 +313,16 @@ static void read_refresh(struct json_span secret, const struct kube_history *his
     struct json_span ready = kube_find_condition(secret, "Ready");
     bool is_once = is_synced_once(json_get(secret, "spec"));
     (void)json_get_text(ready, "message", message, sizeof(message));
-    /* A ClusterExternalSecret removes the annotation from its child again, usually after the refresh
-     * has begun. That also restores the hash, so only the time shows the refresh. */
-    goal->may_repeat = has_owner(secret, "ClusterExternalSecret");
-    if (!goal->may_repeat) {
-        (void)json_get_text(secret, "status.syncedResourceVersion", goal->marker,
-                            sizeof(goal->marker));
-    }
+    (void)json_get_text(secret, "status.syncedResourceVersion", goal->marker, sizeof(goal->marker));
     if (goal->marker[0] == '\0') {
         (void)json_get_text(secret, "status.refreshTime", goal->marker, sizeof(goal->marker));
     }
     bool is_requested = history->marker != NULL &&
                         json_is_text(find_annotation(secret, KUBE_FORCE_SYNC), "", history->token);
     bool has_failed = ready.text != NULL && !json_is_text(ready, "status", "True");
-    if (goal->may_repeat && history->marker != NULL && history->has_sent) {
-        is_requested = is_requested || has_failed || strcmp(goal->marker, history->marker) != 0;
+    if (has_owner(secret, "ClusterExternalSecret")) {
+        respell_interval(secret, goal);
+        is_requested = is_requested || (history->marker != NULL && history->is_accepted);
     }
     if (!is_once && !is_requested) {
         conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "the refresh is not requested");

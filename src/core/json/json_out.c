@@ -6,6 +6,7 @@
 #include "farshore/core/json_out.h"
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 
 struct json_out json_out(struct strbuf *buf)
 {
@@ -99,4 +100,41 @@ void json_time(struct json_out *out, const char *key, int64_t at_ns)
     char text[DURATION_TEXT_BYTES];
     time_print_iso(text, at_ns);
     json_text(out, key, at_ns > 0 ? text : NULL);
+}
+
+static void put_escape(struct strbuf *out, uint32_t unit)
+{
+    strbuf_put(out, "\\u");
+    for (int shift = 12; shift >= 0; shift -= 4) {
+        strbuf_put_char(out, "0123456789abcdef"[(unit >> shift) & 0xf]);
+    }
+}
+
+/* Append one character of a string, and return its length. An invalid byte is copied. */
+static size_t put_character(struct strbuf *out, const char *text, size_t count)
+{
+    uint32_t point = 0;
+    size_t length = text_decode(text, count, &point);
+    if (length == 0 || text_is_clean(text, length)) {
+        length = length > 0 ? length : 1;
+        strbuf_put_bytes(out, text, length);
+    } else if (point > 0xffff) {
+        put_escape(out, 0xd800 + ((point - 0x10000) >> 10));
+        put_escape(out, 0xdc00 + (point & 0x3ff));
+    } else {
+        put_escape(out, point);
+    }
+    return length;
+}
+
+void json_put_compact(struct strbuf *out, struct json_span json)
+{
+    bool is_in_string = false, is_escaped = false;
+    for (size_t i = 0; i < json.length;) {
+        char c = json.text[i];
+        bool is_space = !is_in_string && (c == ' ' || c == '\t' || c == '\n' || c == '\r');
+        i += is_space ? 1 : put_character(out, json.text + i, json.length - i);
+        is_in_string = is_in_string != (c == '"' && !is_escaped);
+        is_escaped = is_in_string && c == '\\' && !is_escaped;
+    }
 }

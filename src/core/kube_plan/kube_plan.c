@@ -348,7 +348,7 @@ static bool is_due(const struct model *model, const char *name, int64_t waited_n
 bool kube_plan_is_pending(const struct model *model, const struct plan *plan, int64_t waited_ns)
 {
     const struct evt_kube_config *config = view_kube_config(model);
-    if (config == NULL || plan->to == NULL || plan->is_without_kubernetes ||
+    if (config == NULL || plan->to == NULL ||
         !verb_has(plan->verb, VERB_ONLY_KUBERNETES | VERB_PROMOTES | VERB_CHANGES_DNS)) {
         return false;
     }
@@ -356,6 +356,10 @@ bool kube_plan_is_pending(const struct model *model, const struct plan *plan, in
                *former = target == plan->to ? plan->from : plan->to;
     bool is_urgent = verb_has(plan->verb, VERB_NEEDS_DEATH | VERB_ONLY_DNS);
     int64_t full_ns = config->timeout_ns + SILENT_NS;
+    if (plan->is_without_kubernetes) { /* G45 still needs the lists, but they get only a moment */
+        return is_due(model, target, waited_ns, SILENT_NS, SILENT_NS) ||
+               is_due(model, former, waited_ns, SILENT_NS, SILENT_NS);
+    }
     return is_due(model, target, waited_ns, plan->kube != NULL ? full_ns : SILENT_NS, LISTS_NS) ||
            is_due(model, former, waited_ns, is_urgent ? SILENT_NS : full_ns,
                   is_urgent ? config->timeout_ns : LISTS_NS);

@@ -208,6 +208,8 @@ static void put_patch(const struct kube_step *step, const struct kube_step_input
         put_pause(step, input->spec, out);
     } else if (step->kind == DO_KUBE_UNFREEZE && input->policy != NULL) {
         put_resume(step, input->policy, out);
+    } else if (step->kind == DO_KUBE_REFRESH && input->spec != NULL) {
+        json_raw(out, "spec", input->spec);
     } else if (step->kind == DO_KUBE_READ_ONLY) {
         json_raw(out, "spec", "{\"accessMode\":\"ReadOnly\"}");
     } else if (step->kind == DO_KUBE_SYNC) {

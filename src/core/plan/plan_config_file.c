@@ -25,44 +25,6 @@ static enum fs_status invalid(struct err *err, const char *text)
     return err_set(err, ST_INVALID, "%s", text);
 }
 
-static void put_escape(struct strbuf *out, uint32_t unit)
-{
-    strbuf_put(out, "\\u");
-    for (int shift = 12; shift >= 0; shift -= 4) {
-        strbuf_put_char(out, "0123456789abcdef"[(unit >> shift) & 0xf]);
-    }
-}
-
-/* Append one character of a string, and return its length. An invalid byte is copied. */
-static size_t put_character(struct strbuf *out, const char *text, size_t count)
-{
-    uint32_t point = 0;
-    size_t length = text_decode(text, count, &point);
-    if (length == 0 || text_is_clean(text, length)) {
-        length = length > 0 ? length : 1;
-        strbuf_put_bytes(out, text, length);
-    } else if (point > 0xffff) {
-        put_escape(out, 0xd800 + ((point - 0x10000) >> 10));
-        put_escape(out, 0xdc00 + (point & 0x3ff));
-    } else {
-        put_escape(out, point);
-    }
-    return length;
-}
-
-/* Append the JSON, which must be valid, without white space between tokens. */
-static void put_compact(struct strbuf *out, struct json_span json)
-{
-    bool is_in_string = false, is_escaped = false;
-    for (size_t i = 0; i < json.length;) {
-        char c = json.text[i];
-        bool is_space = !is_in_string && (c == ' ' || c == '\t' || c == '\n' || c == '\r');
-        i += is_space ? 1 : put_character(out, json.text + i, json.length - i);
-        is_in_string = is_in_string != (c == '"' && !is_escaped);
-        is_escaped = is_in_string && c == '\\' && !is_escaped;
-    }
-}
-
 /* ---- the types of StreamConfig in nats-server's server/stream.go; other members pass unchecked ---- */
 
 enum member_type {
@@ -321,7 +283,7 @@ enum fs_status plan_parse_config_file(const char *text, size_t length,
         return not_json(json_span(text, length), err);
     }
     strbuf_init(&compact, out->raw.alloc);
-    put_compact(&compact, json_span(text, length));
+    json_put_compact(&compact, json_span(text, length));
     enum fs_status status = compact.has_failed
                                 ? ST_NO_MEMORY
                                 : take_parts(json_span(compact.text, compact.length), out, err);

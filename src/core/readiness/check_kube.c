@@ -376,9 +376,7 @@ static enum ready_result result_of_controller(const struct model *model, size_t 
 {
     bool stops_nack =
         view_kube_config(model)->failover_freezes && view_kube_nack(model, region) != NULL;
-    return row->controller == KUBE_CONTROLLER_UNKNOWN           ? READY_UNKNOWN
-           : kube_is_nack_object(row->ref->kind) && !stops_nack ? READY_WARN
-                                                                : READY_GO;
+    return kube_is_nack_object(row->ref->kind) && !stops_nack ? READY_WARN : READY_GO;
 }
 
 static void report_controllers(struct ready_ctx *ctx, const struct kube_view *view)
@@ -391,6 +389,7 @@ static void report_controllers(struct ready_ctx *ctx, const struct kube_view *vi
     const char *separator = "";
     for (size_t at = 0; view_kube_next_controller(ctx->model, region, &at, &row);) {
         counts[row.controller]++;
+        ctx->check->is_unchecked |= row.controller == KUBE_CONTROLLER_UNKNOWN;
         enum ready_result result = result_of_controller(ctx->model, region, &row);
         if (!can_list_more(ctx) && result <= ctx->check->result) {
             continue;
@@ -413,11 +412,17 @@ static void report_controllers(struct ready_ctx *ctx, const struct kube_view *vi
         }
     }
     enum kube_kind kind = KUBE_KINDS;
-    if (view_kube_controller_list(ctx->model, region, &kind).trust == TRUST_OK) {
+    struct kube_list_view list = view_kube_controller_list(ctx->model, region, &kind);
+    if (list.trust == TRUST_OK) {
         EVIDENCE(ctx, separator[0] == '\0' ? "none found" : "");
     } else {
         EVIDENCE(ctx, separator[0] == '\0' ? "unknown" : ", others unknown");
-        ITEM(ctx, READY_UNKNOWN, view->region, name_of(&names_kube_kind, kind),
+        /* A role that an earlier release printed lacks the newer kinds, and `check` passed with it. */
+        bool has_old_role = list.state == KUBE_LIST_FORBIDDEN && kind >= KUBE_ROLLOUT;
+        ctx->check->is_unchecked |= has_old_role;
+        EVIDENCE(ctx, has_old_role ? " (apply `farshore config rbac` again)" : "");
+        ITEM(ctx, has_old_role ? READY_GO : READY_UNKNOWN, view->region,
+             name_of(&names_kube_kind, kind),
              " objects could not be listed; see `farshore config rbac`");
     }
 }

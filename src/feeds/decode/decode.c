@@ -15,6 +15,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_limit.h"
+#include "farshore/core/json_out.h"
 
 #define NOTE_BYTES 400
 
@@ -30,7 +31,7 @@ static bool is_clean(const char *bytes, size_t count)
     return true;
 }
 
-const char *decode_raw(struct decode *decode, struct json_span raw)
+static const char *copy_raw(struct decode *decode, struct json_span raw)
 {
     size_t count = raw.length;
     if (count > DECODE_RAW_BYTES || !is_clean(raw.text, count)) {
@@ -48,6 +49,28 @@ const char *decode_raw(struct decode *decode, struct json_span raw)
     memcpy(decode->raw, raw.text, count);
     decode->raw[count] = '\0';
     return decode->raw;
+}
+
+static bool is_clean_at(struct json_span object, const char *name)
+{
+    struct json_span value = json_member(object, name);
+    return is_clean(value.text, value.length);
+}
+
+const char *decode_raw(struct decode *decode, struct json_span raw)
+{
+    const char *copy = copy_raw(decode, raw);
+    if (copy == NULL && raw.length <= DECODE_RAW_BYTES && json_is_valid(raw) &&
+        is_clean_at(raw, "name") && is_clean_at(raw, "subjects")) {
+        /* A description may have any character, such as the joiner inside an emoji. A name that the
+         * model had to clean is no longer the stream's, so nothing may be planned with it. */
+        struct strbuf escaped;
+        strbuf_init(&escaped, alloc_heap());
+        json_put_compact(&escaped, raw);
+        copy = escaped.has_failed ? NULL : copy_raw(decode, json_span_buf(&escaped));
+        strbuf_destroy(&escaped);
+    }
+    return copy;
 }
 
 void decode_put(const struct decode *decode, const struct event *event)

@@ -110,7 +110,7 @@ const char *decode_raft_members(const struct jsz_stream *stream, const char *ser
 void decode_sources(const struct decode *decode, struct json_span sources,
                     const struct evt_source *stream);
 
-/* A NUL-terminated copy of raw bytes, valid until the next call; NULL when long or unclean. */
+/* A NUL-terminated copy of raw bytes, valid until the next call, with invisible characters escaped; NULL when long or invalid. */
 const char *decode_raw(struct decode *decode, struct json_span raw);
 
 /* Report how many parts of a reply were over their limit, if any. */

@@ -90,10 +90,10 @@ class Drill:
         return found
 
     def is_paging(self) -> bool:
-        return any(key.endswith("/dns-no-writes") for key in set(self.receiver.open_alerts))
+        return any(key.endswith("/dns/no-writes") for key in set(self.receiver.open_alerts))
 
     def notices(self) -> list[Json]:
-        return [one for one in self.receiver.accepted("/json") if one["dedup_key"].endswith("/dns-no-writes")]
+        return [one for one in self.receiver.accepted("/json") if one["dedup_key"].endswith("/dns/no-writes")]
 
     @contextlib.contextmanager
     def observer(self) -> Iterator[None]:

@@ -307,20 +307,20 @@ static void misdirected_clients_page_until_that_is_known_to_have_ended(void **st
     set(scene, 1, VERDICT_OK);
     EXPECT(scene, 10, "", "-blind -rg1 -rg2 ");
     dns.is_raised = TRI_NO;
-    EXPECT(scene, 10, "", "-dns-no-writes ");
+    EXPECT(scene, 10, "", "-no-writes ");
     dns.is_raised = TRI_YES;
     scene->input.is_acting = true;
     EXPECT(scene, 60, "", "");
     scene->input.is_acting = false;
     EXPECT(scene, 10, "", "");
-    EXPECT(scene, 60, "dns-no-writes=DNS NO WRITES ", "+dns-no-writes ");
+    EXPECT(scene, 60, "no-writes=DNS NO WRITES ", "+no-writes ");
     assert_string_equal(
         scene->last.summary,
         "DNS sends the clients of api.example.org. and 1 more to rg2, which accepts no writes");
     dns.is_raised = TRI_UNKNOWN;
     EXPECT(scene, 60, "", "");
     dns.is_raised = TRI_NO;
-    EXPECT(scene, 10, "dns-no-writes=ENDED ", "-dns-no-writes ");
+    EXPECT(scene, 10, "no-writes=ENDED ", "-no-writes ");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)

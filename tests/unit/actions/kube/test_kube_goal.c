@@ -327,6 +327,8 @@ static void a_second_hold_keeps_the_limits_that_the_first_saved(void **state)
     run_step(DO_KUBE_HOLD, "{'minReplicas':3,'maxReplicas':9}");
     planned = 5;
     run_step(DO_KUBE_HOLD, "{'minReplicas':5,'maxReplicas':9}");
+    planned = 12;
+    run_step(DO_KUBE_HOLD, "{'minReplicas':12,'maxReplicas':12}");
     run_step(DO_KUBE_UNFREEZE, "{'minReplicas':1,'maxReplicas':9}");
 }
 
@@ -382,25 +384,18 @@ static void a_sync_takes_the_applications_options_and_does_not_wait_for_a_window
            KUBE_GOAL_FAILED, "Allow manual syncs");
 }
 
-/* Its parent removes the annotation at once, which also gives syncedResourceVersion its old value. */
-static void a_child_of_a_cluster_external_secret_is_refreshed_by_its_time(void **state)
+/* Its parent removes the annotation at once. */
+static void a_child_of_a_cluster_external_secret_gets_a_new_generation(void **state)
 {
     static const char owner[] = OWNED_BY("ClusterExternalSecret");
     (void)state;
-    expect(DO_KUBE_REFRESH, owner,
-           SECRET("'syncedResourceVersion':'1-a','refreshTime':'1'", "True"),
-           KUBE_GOAL_NEEDS_REQUEST, "");
-    assert_string_equal(goal.marker, "1");
-    history = (struct kube_history){"run-1", "1", .has_sent = true, .is_accepted = true};
-    expect(DO_KUBE_REFRESH, owner,
-           SECRET("'syncedResourceVersion':'1-a','refreshTime':'1'", "True"),
-           KUBE_GOAL_NEEDS_REQUEST, "");
-    assert_true(goal.may_repeat);
-    expect(DO_KUBE_REFRESH, owner,
-           SECRET("'syncedResourceVersion':'1-a','refreshTime':'2'", "True"), KUBE_GOAL_REACHED,
-           "was refreshed");
-    expect(DO_KUBE_REFRESH, owner, SECRET("'refreshTime':'1'", "False"), KUBE_GOAL_PENDING,
-           "not Ready: denied");
+    expect(DO_KUBE_REFRESH, owner, "'spec':{'refreshInterval':'15m'}", KUBE_GOAL_NEEDS_REQUEST, "");
+    assert_string_equal(goal.spec, "{\"refreshInterval\":\"15m0s\"}");
+    history = (struct kube_history){"run-1", "1-a", .has_sent = true, .is_accepted = true};
+    expect(DO_KUBE_REFRESH, owner, SECRET("'syncedResourceVersion':'1-a'", "True"),
+           KUBE_GOAL_PENDING, "has not refreshed");
+    expect(DO_KUBE_REFRESH, owner, SECRET("'syncedResourceVersion':'3-a'", "True"),
+           KUBE_GOAL_REACHED, "was refreshed");
 }
 
 static void a_store_that_keeps_failing_ends_the_wait(void **state)
@@ -516,7 +511,7 @@ int main(void)
         TEST(nack_is_stopped_only_once_its_pods_are_gone),
         TEST(only_a_generated_application_may_need_a_second_freeze),
         TEST(a_sync_takes_the_applications_options_and_does_not_wait_for_a_window),
-        TEST(a_child_of_a_cluster_external_secret_is_refreshed_by_its_time),
+        TEST(a_child_of_a_cluster_external_secret_gets_a_new_generation),
         TEST(a_store_that_keeps_failing_ends_the_wait),
         TEST(a_restore_of_nothing_fails),
         TEST(a_verify_watches_the_replicas_for_a_moment),

@@ -67,7 +67,7 @@ static void assert_only_go(const char *id)
 }
 
 /* The check `controllers` of `farshore check`. */
-static void assert_check(enum ready_result result, const char *part)
+static void assert_check(const char *result, const char *part)
 {
     static struct ready_report ready;
     struct ready_facts facts;
@@ -79,7 +79,7 @@ static void assert_check(enum ready_result result, const char *part)
         at++;
     }
     assert_has(ready.checks[at].evidence.text, part);
-    assert_int_equal(ready.checks[at].result, result);
+    assert_string_equal(ready_check_word(&ready.checks[at]), result);
     ready_report_end(&ready);
     ready_facts_end(&facts);
 }
@@ -300,7 +300,7 @@ static void argo_cd_in_a_third_cluster_is_paused_if_it_is_configured(void **stat
     API("rg2", 1, .deployer = "Application/west");
     make(VERB_SWITCHOVER);
     assert_west_is_out_of_reach();
-    assert_check(READY_UNKNOWN, "rg2: unknown controller (1)");
+    assert_check("NOT CHECKED", "rg2: unknown controller (1)");
 
     CONFIGURE(.has_hub = true);
     add_one_argo_cd("rg1", "rg1", "rg2", NULL);
@@ -459,7 +459,7 @@ static void only_the_flux_objects_that_would_undo_a_scale_are_suspended(void **s
     ASSERT_STEPS(FREEZE, "rg2/flux/kustomization/apps rg2/flux/helmrelease/api");
     ASSERT_STEPS(UNFREEZE, "");
     assert_only_go("G44");
-    assert_check(READY_GO, "rg2: Flux (3)");
+    assert_check("GO", "rg2: Flux (3)");
     make(VERB_SCALE);
     assert_result("G44", "WARN", "may reset the replicas of shop/api (HelmRelease api)");
 
@@ -551,16 +551,16 @@ static void an_unknown_controller_or_list_is_never_taken_as_none(void **state)
 {
     (void)state;
     remove_argo_cd();
-    assert_check(READY_GO, "rg2: none found");
+    assert_check("GO", "rg2: none found");
     API("rg2", 1, .controller = "Kafka/main");
     make(VERB_SWITCHOVER);
     assert_result("G44", "NOT CHECKED", "owns the replicas of shop/api (Kafka/main)");
-    assert_check(READY_UNKNOWN, "rg2: unknown controller (1)");
+    assert_check("NOT CHECKED", "rg2: unknown controller (1)");
     API("rg2", 1, .controller = NULL);
     POST(EVT_KUBE_LIST, kube_list, "rg2", KUBE_SCALED_OBJECT, .state = KUBE_LIST_FORBIDDEN);
     make(VERB_SWITCHOVER);
     assert_result("G44", "NOT CHECKED", "the ScaledObject objects of rg2 cannot be listed");
-    assert_check(READY_UNKNOWN, "rg2: unknown");
+    assert_check("NOT CHECKED", "rg2: unknown (apply");
     POST(EVT_KUBE_LIST, kube_list, "rg2", KUBE_SCALED_OBJECT, .state = KUBE_LIST_NOT_INSTALLED);
     make(VERB_SWITCHOVER);
     assert_only_go("G44");
@@ -588,7 +588,7 @@ static void each_kind_of_nack_object_warns_unless_nack_is_configured(void **stat
         MANAGED("rg2", kinds[i], "nats", "x", .targets = "EVENTS", .is_passive = true);
         make(VERB_SWITCHOVER);
         assert_result("G45", "WARN", "rg2: NACK manages EVENTS through nats/x");
-        assert_check(READY_WARN, "NACK (1)");
+        assert_check("WARN", "NACK (1)");
         GONE("rg2", kinds[i], "nats", "x");
     }
     POST(EVT_KUBE_LIST, kube_list, "rg2", KUBE_NACK_KEY_VALUE, .state = KUBE_LIST_FORBIDDEN);
@@ -605,7 +605,7 @@ static void nack_is_stopped_before_the_streams_move_and_stays_stopped(void **sta
                           "kube-freeze.rg1/nats/deployment/nack streams");
     ASSERT_STEPS(UNFREEZE, "");
     assert_only_go("G45");
-    assert_check(READY_GO, "rg2: NACK (1)");
+    assert_check("GO", "rg2: NACK (1)");
     kill_primary();
     make(VERB_FAILOVER);
     ASSERT_STEPS(FREEZE, "rg2/nats/deployment/nack");

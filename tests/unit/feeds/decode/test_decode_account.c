@@ -57,6 +57,30 @@ static void a_leader_reports_the_mirror_and_no_server(void **state)
     assert_int_equal(counts[EVT_REPLICA], 0);
 }
 
+static void copy_config(void *context, const struct event *event)
+{
+    if (event->type == EVT_STREAM_CONFIG) {
+        strbuf_put(context, event->u.stream_config.raw != NULL ? event->u.stream_config.raw : "");
+    }
+}
+
+static void a_config_with_an_invisible_character_is_kept(void **state)
+{
+    struct stream_info info;
+    struct strbuf raw;
+    (void)state;
+    strbuf_init(&raw, alloc_heap());
+    const struct event_sink copier = {.put = copy_config, .context = &raw};
+    assert_true(decode_stream_info(
+        json_span_text(
+            "{\"config\":{\"name\":\"M\",\"description\":\"a\xe2\x80\x8dz\"},\"state\":{}}"),
+        &info));
+    decode_report_stream(&(struct account_reporter){ENDPOINT, "west", &account, &copier}, &info,
+                         true);
+    assert_string_equal(raw.text, "{\"name\":\"M\",\"description\":\"a\\u200dz\"}");
+    strbuf_destroy(&raw);
+}
+
 static void a_replica_without_a_leader_reports_only_its_state(void **state)
 {
     (void)state;
@@ -119,6 +143,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_leader_reports_the_mirror_and_no_server),
+        cmocka_unit_test(a_config_with_an_invisible_character_is_kept),
         cmocka_unit_test(a_replica_without_a_leader_reports_only_its_state),
         cmocka_unit_test(an_error_or_a_cut_reply_is_no_stream),
         cmocka_unit_test(names_that_would_change_a_subject_are_left_out),
