@@ -107,6 +107,7 @@ enum fs_status config_fill_kube(struct config *config)
         kube->autoscaler_hold_ns = 5 * NS_PER_MINUTE;
     }
     kube->argocd.hub.region = KUBE_HUB;
+    kube->argocd.hub.place = kube->argocd.place;
     if (kube->velero.objective_ns == 0) {
         kube->velero.objective_ns = 25 * 60 * NS_PER_MINUTE;
     }
@@ -203,6 +204,18 @@ static void check_argocd(const struct config *config, struct config_problems *pr
         if (rows[i].region != NULL && !has_region(config, rows[i].region)) {
             ERROR(rows[i].place, "kubernetes.argocd.destinations: no region is named \"%s\"",
                   config_shown(config, rows[i].region));
+        }
+        if (has_region(config, rows[i].region) &&
+            config_kube_cluster(config, rows[i].region) == NULL) {
+            ERROR(rows[i].place,
+                  "kubernetes.argocd.destinations: region %s has no entry in kubernetes.clusters",
+                  config_shown(config, rows[i].region));
+        }
+        for (size_t k = 0; k < i && rows[i].cluster != NULL; k++) {
+            if (text_equal(rows[k].cluster, rows[i].cluster)) {
+                ERROR(rows[i].place,
+                      "kubernetes.argocd.destinations: this cluster is listed twice");
+            }
         }
         if (rows[i].cluster != NULL && strchr(rows[i].cluster, ' ') != NULL) {
             ERROR(rows[i].place, "kubernetes.argocd.destinations: a cluster's name or URL cannot "

@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 
 #include "config/config.h"
+#include "config/config_kube.h"
 #include "config/config_schema.h"
 #include "config/secret.h"
 #include "farshore/base/clock.h"
@@ -247,10 +248,8 @@ static void check_cluster_url(const struct reach *reach, const struct config_kub
 /* Opening a client reads its files, and runs no exec plugin. */
 static void check_clusters(const struct reach *reach, enum kube_identity identity)
 {
-    const struct config_list *list = &reach->config->kubernetes.clusters;
-    for (size_t i = 0; i < list->count; i++) {
-        const struct config_kube_cluster *cluster =
-            (const struct config_kube_cluster *)list->rows + i;
+    const struct config_kube_cluster *cluster = NULL;
+    for (size_t i = 0; (cluster = config_kube_cluster_at(reach->config, i)) != NULL; i++) {
         struct kube_client *client = NULL;
         struct err err = {0};
         char text[ERR_TEXT_BYTES];

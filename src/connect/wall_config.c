@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "config/config_kube.h"
 #include "config/config_schema.h"
 #include "config/secret.h"
 #include "farshore/base/text.h"
@@ -213,7 +214,7 @@ static void check_region(const struct config *config, const struct config_region
 bool wall_config_check(const struct config *config, struct config_problems *problems)
 {
     const struct config_region *regions = config->regions.rows;
-    const struct config_kube_cluster *clusters = config->kubernetes.clusters.rows;
+    const struct config_kube_cluster *cluster = NULL;
 
     memset(problems, 0, sizeof(*problems));
     problems->file = config->path != NULL ? config->path : "configuration";
@@ -222,14 +223,14 @@ bool wall_config_check(const struct config *config, struct config_problems *prob
             check_region(config, &regions[i], problems);
         }
     }
-    for (size_t i = 0; i < config->kubernetes.clusters.count; i++) {
-        if (text_equal(clusters[i].context, clusters[i].operate_context)) {
+    for (size_t i = 0; (cluster = config_kube_cluster_at(config, i)) != NULL; i++) {
+        if (text_equal(cluster->context, cluster->operate_context)) {
             config_problem_add(
-                problems, CONFIG_ERROR, clusters[i].place,
+                problems, CONFIG_ERROR, cluster->place,
                 "region %.40s: its Kubernetes context is also its operate_context. The "
                 "wallboard needs a read-only one; \"farshore config rbac\" prints its "
                 "permissions",
-                config_shown(config, clusters[i].region));
+                config_shown(config, cluster->region));
         }
     }
     return problems->errors == 0;
@@ -302,6 +303,7 @@ void wall_config_strip(struct config *config)
     for (size_t i = 0; i < config->kubernetes.clusters.count; i++) {
         clusters[i].operate_context = NULL;
     }
+    config->kubernetes.argocd.hub.operate_context = NULL;
     for (size_t i = 0; i < config->dns.providers.count; i++) {
         providers[i].command = (struct config_list){0}; /* a program that can write */
         wipe(&providers[i].key);

@@ -63,6 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     unsigned served[KUBE_KINDS];
     (void)kube_decode_groups(body, served);
+    kube_decode_resources(body, "argoproj.io", served);
     for (enum kube_kind kind = 0; kind < KUBE_KINDS; kind++) {
         for (unsigned i = 0; served[kind] >> i != 0; i++) {
             FS_ASSERT(i < KUBE_API_VERSIONS && kube_resource(kind)->versions[i] != NULL);

@@ -221,8 +221,9 @@ struct evt_kube_gateway {
 /* An object from which a controller keeps a stream, DNS records or replicas as they are declared. */
 struct evt_kube_managed {
     struct kube_ref ref;
-    const char *targets; /* the stream's name, DNS names joined by blanks, or "Deployment/api" */
-    bool is_passive;     /* an HPA that KEDA owns; NACK's spec.preventUpdate, which still creates */
+    const char *
+        targets; /* the stream's name, DNS names joined by blanks, "Deployment/api", or a Deployment's images */
+    bool is_passive; /* an HPA that KEDA owns; NACK's spec.preventUpdate, which still creates */
     const char *deployer; /* NULL none */
     int64_t least, most;  /* an autoscaler's limits; a Deployment's replicas */
     bool is_pinned;       /* KEDA is paused, at `most` replicas */

@@ -246,7 +246,7 @@ struct kube_nodes_view {
 };
 
 struct kube_workloads_view {
-    struct kube_list_view list; /* the worse of Deployments and StatefulSets */
+    struct kube_list_view list; /* the worst of the workloads' lists */
     int64_t ready,
         of; /* workloads with all replicas of their spec ready, which may be 0 unless `stopped` */
     int64_t pods_ready, pods;
@@ -257,6 +257,7 @@ struct kube_workloads_view {
     int64_t unmatched; /* only in the standby's view: configured names that neither region has */
     int64_t suspended, held; /* Flux objects and autoscalers that farshore has changed */
     bool is_nack_stopped;    /* by farshore */
+    bool hides_rollouts;     /* listing them is forbidden */
     enum severity severity;
 };
 

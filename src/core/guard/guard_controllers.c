@@ -108,8 +108,9 @@ const struct guard guard_controllers = {
     .title = "NACK and external-dns",
     .judge = check_controllers,
     .day = {.check = "controllers",
-            .remedy = "name NACK's Deployment in kubernetes.nack, or take the record out of the "
-                      "DNSEndpoint"},
+            .remedy = "for NACK, set kubernetes.nack and accept the rest: in a dead region, the "
+                      "watchdog can stop it only when that returns; for external-dns, take the "
+                      "record out of the DNSEndpoint"},
     .verbs = VERB_PROMOTES | VERB_DEMOTES | VERB_ONLY_FENCES | VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
     .remedy =

@@ -167,10 +167,9 @@ const struct guard guard_steering = {
                       "external-dns"},
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
-    .remedy = "Repair the target's endpoint if its health check fails. To keep clients in the "
-              "target, detach the health check from the target's record. Disabling a check does "
-              "not help: Route 53 then counts it as healthy, which can send clients to the old "
-              "region. Or accept the risk with --waive G18.",
+    .remedy =
+        "Repair the target's endpoint, or detach the health check from the target's record. Do not "
+        "disable a check: Route 53 then counts it as healthy. Or accept the risk with --waive G18.",
     .go = "No health check of the provider controls the records, or the flip pins a failover pair "
           "or restores it for the primary. No TXT record of external-dns "
           "claims them. Other automation, such as Terraform, cannot be seen.",

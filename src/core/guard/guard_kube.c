@@ -92,7 +92,7 @@ static const struct {
                             "Wait until the sync has ended, or terminate it in Argo CD."},
     [KUBE_ISSUE_SELF_HEAL] = {"self-heal", "an automated sync may reset the replicas of ",
                               KUBE_APPLICATION, NULL},
-    [KUBE_ISSUE_SHRINKS] = {"self-heal", "an automated sync may reset the replicas of ",
+    [KUBE_ISSUE_SHRINKS] = {"self-heal", "these may shrink the region to the replicas in Git: ",
                             KUBE_APPLICATION,
                             "Commit the present replicas to Git, or leave them out of Git. If Git "
                             "has them, or the region may shrink, use --waive G44."},
@@ -396,6 +396,11 @@ static void check_workloads(struct guard_ctx *ctx)
     report_issue(ctx, KUBE_ISSUE_MISSING, GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_OTHER_IMAGE, GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_NO_COUNT, GUARD_WARN);
+    if (view_kube_list(ctx->model, view_kube_region(ctx->model, target), KUBE_ROLLOUT).state ==
+        KUBE_LIST_FORBIDDEN) {
+        NOT_CHECKED(ctx, "the Rollouts of ", target,
+                    " cannot be listed, so none is scaled; see `farshore config rbac`");
+    }
     if (has_issue(plan->kube, KUBE_ISSUE_NO_BASELINE)) {
         NOT_CHECKED(ctx, "the workloads of ", other, " were never seen, so those of ", target,
                     " were not compared with them");
@@ -424,7 +429,8 @@ const struct guard guard_kube_workloads = {
           "step may create it.",
     .warn = "A workload is missing, has other images, or has no known number of planned replicas; "
             "or an ExternalSecret cannot read its store.",
-    .not_checked = "The other region's workloads were never seen.",
+    .not_checked =
+        "The other region's workloads were never seen, or listing Rollouts is forbidden.",
 };
 
 static void check_backup(struct guard_ctx *ctx)
@@ -514,8 +520,9 @@ const struct guard guard_kube_argocd = {
     .title = "Argo CD, Flux and autoscalers",
     .judge = check_argocd,
     .day = {.check = "argocd",
-            .remedy = "leave the replicas out of Git, or let the failover pause what deploys them: "
-                      "keep freeze in kubernetes.steps, and select the parent Applications too"},
+            .remedy = "leave the replicas out of Git, or ignore /spec/replicas with "
+                      "ignoreDifferences and the sync option RespectIgnoreDifferences=true; an "
+                      "Argo CD that dies with the primary cannot be paused before it returns"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
     .remedy =

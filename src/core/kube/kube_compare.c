@@ -163,7 +163,7 @@ static const struct evt_kube_app *app_of(const struct model *model, const struct
 bool view_kube_next_app(const struct model *model, struct kube_pair pair, size_t *cursor,
                         struct kube_app_view *out)
 {
-    struct kube_match match;
+    struct kube_match match = {0};
     const struct evt_kube_app *primary = NULL, *standby = NULL;
     while (primary == NULL && standby == NULL) {
         if (!kube_next_match(model, pair, KUBE_APPS, cursor, &match)) {

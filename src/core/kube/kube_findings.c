@@ -156,8 +156,14 @@ static void judge_workloads(const struct model *model, const struct kube_view *v
              view->region, "\"");
     }
     if (workloads->is_nack_stopped) {
-        FIND(out, SEV_WARN, "NACK is stopped until the failback, or \"farshore run unfreeze --to ",
+        FIND(out, SEV_WARN,
+             "NACK is stopped; fail back, or change its objects' placement and then run \"farshore "
+             "run unfreeze --to ",
              view->region, "\"");
+    }
+    if (workloads->hides_rollouts) {
+        FIND(out, SEV_INFO,
+             "Rollouts are not checked: listing them is forbidden; see \"farshore config rbac\"");
     }
     if (workloads->held > 0) {
         FIND(out, SEV_INFO, PLURAL(workloads->held, " autoscaler is", " autoscalers are"),

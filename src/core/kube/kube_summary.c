@@ -43,16 +43,25 @@ static struct kube_nodes_view count_nodes(const struct kube_summary_ctx *ctx)
 
 /* ---- workloads ---- */
 
-static struct kube_list_view workload_list(const struct model *model, size_t region)
+static struct kube_list_view worse_list(struct kube_list_view one, struct kube_list_view other)
 {
-    struct kube_list_view one = view_kube_list(model, region, KUBE_DEPLOYMENT);
-    struct kube_list_view other = view_kube_list(model, region, KUBE_STATEFULSET);
     bool is_other_worse =
         other.trust != one.trust ? other.trust > one.trust : other.state > one.state;
     struct kube_list_view out = is_other_worse ? other : one;
     out.age_ns = out.trust == TRUST_UNKNOWN ? -1 : wide_later(one.age_ns, other.age_ns);
     out.skipped = wide_add(one.skipped, other.skipped);
     return out;
+}
+
+/* Rollouts count once they have been listed: recordings and roles of earlier releases have none. */
+static struct kube_list_view workload_list(const struct model *model, size_t region)
+{
+    struct kube_list_view rollouts = view_kube_list(model, region, KUBE_ROLLOUT);
+    struct kube_list_view list = worse_list(view_kube_list(model, region, KUBE_DEPLOYMENT),
+                                            view_kube_list(model, region, KUBE_STATEFULSET));
+    bool has_rollouts =
+        rollouts.trust != TRUST_UNKNOWN && rollouts.state != KUBE_LIST_NOT_INSTALLED;
+    return has_rollouts ? worse_list(list, rollouts) : list;
 }
 
 static void compare_workloads(const struct kube_summary_ctx *ctx, struct kube_workloads_view *out)
@@ -116,6 +125,8 @@ static struct kube_workloads_view count_workloads(const struct kube_summary_ctx 
     }
     compare_workloads(ctx, &out);
     count_paused(ctx, &out);
+    out.hides_rollouts =
+        view_kube_list(ctx->model, ctx->region, KUBE_ROLLOUT).state == KUBE_LIST_FORBIDDEN;
     if (ctx->region == ctx->roles.primary) {
         count_shortfalls(ctx, &out);
     } else if (ctx->region == ctx->roles.standby) {

@@ -55,6 +55,19 @@ static bool is_namespace_used(const struct model *model, const char *namespace)
            exists(model, KUBE_NACK_STREAM, namespace, NULL);
 }
 
+static bool has_nack(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->kube.cluster_count; i++) {
+        const struct evt_kube_managed *nack = view_kube_nack(model, model->kube.clusters[i].region);
+        if (nack != NULL &&
+            (nack->targets == NULL || strstr(nack->targets, "jetstream-controller") != NULL ||
+             strstr(nack->targets, "nack") != NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct kube_unmatched kube_unmatched_workloads(const struct model *model)
 {
     struct kube_unmatched out = {0};
@@ -74,6 +87,11 @@ struct kube_unmatched kube_unmatched_workloads(const struct model *model)
             UNMATCHED(&out, "the workload ", entry->namespace, "/", entry->name,
                       " of `kubernetes.replicas`");
         }
+    }
+    if (model->kube.config->nack != NULL && is_listed_everywhere(model, KUBE_NACK_DEPLOYMENT) &&
+        !has_nack(model)) {
+        UNMATCHED(&out, "NACK's image in a Deployment ", model->kube.config->nack,
+                  " of `kubernetes.nack`");
     }
     return out;
 }

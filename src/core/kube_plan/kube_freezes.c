@@ -247,9 +247,7 @@ static void note_if_shrinking(struct kube_ctx *ctx, const struct kube_action *ac
     bool may_differ = !text_equal(app->sync, "Synced") || kube_is_flux(app->ref.kind) ||
                       (probe != NULL && probe->was_paused_by_move);
     if (may_differ && !app->is_automated && may_shrink(ctx, app)) {
-        kube_add_note(
-            ctx, KUBE_ISSUE_SHRINKS, region,
-            JOIN(ctx->plan, action->object, " to those in Git, which may shrink ", region));
+        kube_add_note(ctx, KUBE_ISSUE_SHRINKS, region, action->object);
     }
 }
 

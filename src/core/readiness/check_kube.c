@@ -139,8 +139,12 @@ static void report_workloads(struct ready_ctx *ctx, const struct kube_view *view
                   (int64_t[]){view->workloads.ready, view->workloads.of}, " ready");
     report_finding(ctx, view, KUBE_PART_WORKLOADS);
     report_finding(ctx, view, KUBE_PART_GATEWAYS);
+    if (view->workloads.hides_rollouts) {
+        ctx->check->is_unchecked = true;
+        EVIDENCE(ctx, ", Rollouts unknown (apply `farshore config rbac` again)");
+    }
     if (view->workloads.unmatched > 0) {
-        ADD_REMEDY(ctx, "check the names in `kubernetes.namespaces` and `kubernetes.replicas`");
+        ADD_REMEDY(ctx, "check the names in `kubernetes.namespaces`, `replicas` and `nack`");
     }
     if (view->role != ROLE_STANDBY || view->workloads.to_start <= 0) {
         return;

@@ -11,6 +11,7 @@
 #include "farshore/base/text.h"
 #include "kube_impl.h"
 
+#define ARGO_GROUP "argoproj.io"
 #define SMALL_REPLY_BYTES ((size_t)1 << 20)
 
 bool kube_feed_reads(const struct kube_feed_options *options, enum kube_kind kind)
@@ -90,21 +91,40 @@ static void on_version(void *context, const struct kube_response *response)
     }
 }
 
+static void end_discovery(struct kube_feed *feed)
+{
+    for (size_t kind = 0; kind < KUBE_KINDS; kind++) {
+        kube_poller_set_served(&feed->pollers[kind], feed->served[kind]);
+    }
+}
+
+/* Argo CD and Argo Rollouts share a group. Listing the one that is not installed may be forbidden, and
+ * the 403 would hide the 404. */
+static void on_argo_discovery(void *context, const struct kube_response *response)
+{
+    struct kube_feed *feed = context;
+    feed->discovery_call = NULL;
+    if (response->outcome == KUBE_OK) {
+        kube_decode_resources(json_span_buf(&response->body), ARGO_GROUP, feed->served);
+    }
+    end_discovery(feed);
+}
+
 static void on_discovery(void *context, const struct kube_response *response)
 {
     struct kube_feed *feed = context;
-    unsigned served[KUBE_KINDS];
     feed->discovery_call = NULL;
     bool is_ok = response->outcome == KUBE_OK;
-    bool is_valid = is_ok && kube_decode_groups(json_span_buf(&response->body), served);
-    for (size_t kind = 0; kind < KUBE_KINDS; kind++) {
-        if (is_valid) {
-            kube_poller_set_served(&feed->pollers[kind], served[kind]);
-        } else {
+    if (!is_ok || !kube_decode_groups(json_span_buf(&response->body), feed->served)) {
+        for (size_t kind = 0; kind < KUBE_KINDS; kind++) {
             kube_poller_fail_discovery(&feed->pollers[kind], response->status,
                                        is_ok ? "/apis did not return a list of API groups"
                                              : response->message);
         }
+    } else if (feed->served[KUBE_APPLICATION] != 0) {
+        get(feed, "/apis/" ARGO_GROUP "/v1alpha1", on_argo_discovery, &feed->discovery_call);
+    } else {
+        end_discovery(feed);
     }
 }
 

@@ -87,6 +87,7 @@ struct kube_feed {
     struct kube_async *async;
     ev_timer timer;
     struct kube_async_call *health_call, *version_call, *discovery_call;
+    unsigned served[KUBE_KINDS]; /* of the discovery under way */
     enum kube_api_state api_state;
     const char *warning; /* the detail of a successful health check; NULL none */
     char server_version[KUBE_VERSION_BYTES]; /* "" until it is read, and after a failure */

@@ -560,6 +560,7 @@ static void decode_nack_deployment(struct kube_object *out, const struct kube_pa
 {
     struct evt_kube_managed *managed = &out->event.u.kube_managed;
     managed->least = managed->most = count_at(parts->spec, "replicas", 1);
+    managed->targets = words_at(out, parts->spec, "template.spec.containers", "image");
     managed->deployer = find_deployer(out, parts, false);
     managed->is_paused = is_paused(parts);
 }

@@ -148,6 +148,21 @@ bool kube_decode_groups(struct json_span body, unsigned served[KUBE_KINDS])
     return !groups.in.has_failed;
 }
 
+void kube_decode_resources(struct json_span body, const char *group, unsigned served[KUBE_KINDS])
+{
+    if (!json_is_valid(body) || json_type(body, "resources") != JSON_ARRAY) {
+        return;
+    }
+    for (enum kube_kind kind = 0; kind < KUBE_KINDS; kind++) {
+        bool is_served = !text_equal(kube_resource(kind)->group, group);
+        for (struct json_list list = json_list(body, "resources");
+             !is_served && json_list_object(&list);) {
+            is_served = json_is_text(list.item, "name", kube_resource(kind)->plural);
+        }
+        served[kind] = is_served ? served[kind] : 0;
+    }
+}
+
 /* ---- health ---- */
 
 /* Turn the lines "[-]etcd failed: reason withheld" into "failed checks: etcd". False if there is none. */

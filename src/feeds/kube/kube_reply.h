@@ -45,6 +45,9 @@ enum kube_item kube_reply_next(struct kube_reply *reply, struct kube_object *out
  */
 bool kube_decode_groups(struct json_span body, unsigned served[KUBE_KINDS]);
 
+/* Clear the kinds of a group that its APIResourceList lacks. Any other reply changes nothing. */
+void kube_decode_resources(struct json_span body, const char *group, unsigned served[KUBE_KINDS]);
+
 /* What the outcome of GET /readyz means. `detail` is "" for KUBE_API_OK. */
 enum kube_api_state kube_decode_health(const struct kube_response *response,
                                        char detail[KUBE_MESSAGE_BYTES]);

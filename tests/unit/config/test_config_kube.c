@@ -74,7 +74,7 @@ static void the_keys_about_controllers_survive_config_show(void **state)
     strbuf_init(&shown, alloc_heap());
     assert_int_equal(parse(ONE "namespaces: [shop], nack: nats/nack, autoscaler_hold: 90s, argocd: "
                                "{context: h, operate_context: o, kubeconfig: /k, destinations: "
-                               "[{cluster: \"https://west:6443\", region: b}]}",
+                               "[{cluster: \"https://west:6443\", region: a}]}",
                            &config),
                      ST_OK);
     config_show(&config, &shown);
@@ -89,7 +89,7 @@ static void the_keys_about_controllers_survive_config_show(void **state)
     assert_string_equal(hub->operate_context, "o");
     assert_string_equal(config_kube_kubeconfig(&config, hub), "/k");
     assert_string_equal(row->cluster, "https://west:6443");
-    assert_string_equal(row->region, "b");
+    assert_string_equal(row->region, "a");
     assert_int_equal(config.kubernetes.autoscaler_hold_ns, 90 * NS_PER_S);
     assert_string_equal(config.kubernetes.nack, "nats/nack");
     config_kube_nack_namespace(&config, namespace);

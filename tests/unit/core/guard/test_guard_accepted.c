@@ -42,7 +42,7 @@ static void confirm(void)
     struct strbuf text;
     dns_world_begin();
     dns_records[0].ttl_s = 3600;
-    dns_records[0].how = "failover";
+    dns_records[0].how = "pool";
     judge();
     accepted.alloc = alloc_heap();
     guard_accepted_add(&accepted, world.model, &report);

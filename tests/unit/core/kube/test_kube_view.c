@@ -372,6 +372,30 @@ static void configured_names_that_match_nothing_are_reported(void **state)
                    "neither region has the workload shop/apii of `kubernetes.replicas`");
 }
 
+static void a_mistyped_nack_is_reported(void **state)
+{
+    (void)state;
+    struct evt_kube_config config = clusters_config();
+    config.nack = "nats/nack";
+    clusters_configure(&world, config);
+    POST(&world, EVT_KUBE_MANAGED, kube_managed, {"rg1", KUBE_NACK_DEPLOYMENT, "nats", "nack"},
+         .targets = "shop/web:1");
+    expect_summary(
+        "rg2", SEV_WARN,
+        "neither region has NACK's image in a Deployment nats/nack of `kubernetes.nack`");
+    POST(&world, EVT_KUBE_MANAGED, kube_managed, {"rg1", KUBE_NACK_DEPLOYMENT, "nats", "nack"},
+         .targets = "natsio/jetstream-controller");
+    assert_int_equal(clusters_view(&world, "rg2").severity, SEV_OK);
+}
+
+static void rollouts_that_can_no_longer_be_listed_make_the_workloads_unknown(void **state)
+{
+    (void)state;
+    POST(&world, EVT_KUBE_LIST, kube_list, "rg2", KUBE_ROLLOUT, .state = KUBE_LIST_FORBIDDEN);
+    assert_true(clusters_view(&world, "rg2").workloads.hides_rollouts);
+    assert_int_equal(clusters_view(&world, "rg2").workloads.severity, SEV_UNKNOWN);
+}
+
 static void a_name_may_be_in_a_cluster_that_was_never_listed(void **state)
 {
     (void)state;
@@ -440,6 +464,9 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(configured_names_that_match_nothing_are_reported, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(a_mistyped_nack_is_reported, begin, end),
+        cmocka_unit_test_setup_teardown(
+            rollouts_that_can_no_longer_be_listed_make_the_workloads_unknown, begin, end),
         cmocka_unit_test_setup_teardown(a_name_may_be_in_a_cluster_that_was_never_listed, begin,
                                         end),
         cmocka_unit_test_setup_teardown(a_long_error_is_cut_between_words, begin, end),

@@ -467,7 +467,7 @@ static void only_the_flux_objects_that_would_undo_a_scale_are_suspended(void **s
     FLUX("rg2", KUBE_KUSTOMIZATION, "apps", .is_paused = true);
     make(VERB_UNFREEZE);
     ASSERT_STEPS(UNFREEZE, "rg2/flux/helmrelease/api rg2/flux/kustomization/apps");
-    assert_result("G44", "WARN", "flux/helmrelease/api to those in Git, which may shrink rg2");
+    assert_result("G44", "WARN", "the replicas in Git: flux/helmrelease/api");
 }
 
 static void a_rollout_is_scaled_instead_of_the_deployment_that_it_refers_to(void **state)

@@ -168,13 +168,13 @@ static void an_unfreeze_may_scale_down(void **state)
     APP("rg2", "shop", .is_paused = true, .sync = "OutOfSync");
     struct kube_probe *probe = add_probe("kube-unfreeze.rg2/argocd/shop", TRI_YES, TRI_YES, "");
     make(VERB_UNFREEZE);
-    assert_result("G44", "WARN", "an automated sync may reset the replicas of argocd/shop");
+    assert_result("G44", "WARN", "the replicas in Git: argocd/shop");
     APP("rg2", "shop", .is_paused = true, .sync = "Synced");
     make(VERB_UNFREEZE);
     assert_result("G44", "GO", "");
     probe->was_paused_by_move = true;
     make(VERB_UNFREEZE);
-    assert_result("G44", "WARN", "which may shrink rg2");
+    assert_result("G44", "WARN", "rg2: these may shrink the region");
     assert_has(remedy_of("G44"), "Commit the present replicas to Git");
 }
 

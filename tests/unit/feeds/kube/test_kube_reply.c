@@ -494,6 +494,12 @@ static void discovery_finds_the_served_versions(void **state)
     for (enum kube_kind kind = 0; kind < KUBE_KINDS; kind++) {
         assert_int_equal(served[kind], kube_resource(kind)->is_custom);
     }
+    kube_decode_resources(json_span_text("<html>"), "argoproj.io", served);
+    assert_int_equal(served[KUBE_APPLICATION], 1);
+    kube_decode_resources(json_span_text("{\"resources\":[{\"name\":\"rollouts\"}]}"),
+                          "argoproj.io", served);
+    assert_true(served[KUBE_APPLICATION] == 0 && served[KUBE_ROLLOUT] == 1 &&
+                served[KUBE_BACKUP] == 1);
     assert_true(kube_decode_groups(
         json_span_text("{\"groups\":[{\"name\":\"external-secrets.io\",\"versions\":"
                        "[{\"version\":\"v1beta1\"},{\"version\":\"v1alpha1\"}]}]}"),
