@@ -234,8 +234,7 @@ static void put_domain_procedure(const struct return_view *view, struct strbuf *
         "3. Start all servers, in any order. A stream can be fenced only once it has a leader.\n",
         "4. Run this command again until each server shows the fence. Without a watchdog, run\n",
         "   `farshore plan fence --from ", view->region, "`.\n",
-        "5. Run `farshore plan reconcile`, which also copies what clients wrote there "
-        "meanwhile.\n");
+        "5. Run `farshore plan reconcile`, which also copies what clients wrote there since.\n");
 }
 
 static void put_gated_procedure(const struct return_view *view, struct strbuf *out)

@@ -104,13 +104,13 @@ bool plan_from_responds(const struct plan_ctx *ctx)
 static const char *refusal_across_domains(const struct plan_request *request)
 {
     static const char *const refusals[VERBS] = {
-        [VERB_RESCUE] = "across JetStream domains there is nothing to rescue: each region has its "
-                        "own meta quorum",
+        [VERB_RESCUE] =
+            "across JetStream domains there is nothing to rescue: each has its own meta quorum",
         [VERB_REOPEN] = "across JetStream domains a failover opens no fence window to reopen",
         [VERB_RECLAIM] =
             "across JetStream domains there is no name to reclaim: a failover deletes no origin",
-        [VERB_RETIRE] = "across JetStream domains there is nothing to retire: no meta group counts "
-                        "the dead region's servers",
+        [VERB_RETIRE] =
+            "across JetStream domains there is nothing to retire: no meta group has both regions",
         [VERB_LEADER] =
             "across JetStream domains there is no meta leader to move: each region has its own"};
     if (request->recipe != RECIPE_BY_VERSION && request->recipe != RECIPE_IN_PLACE) {

@@ -102,7 +102,8 @@ def unknown_controller(site: Site) -> None:
     owner = {"apiVersion": "example.com/v1", "kind": "Shop", "name": "shop", "uid": "1", "controller": True}
     site.clusters[STANDBY].patch("Deployment", "shop", "web", {"metadata": {"ownerReferences": [owner]}})
     item = site.check_item("controllers")
-    site.say.check(item["check"] == "NOT_CHECKED" and "rg2: unknown controller" in item["evidence"], f"with an unknown owner, it is not: {item}")
+    site.say.check(item["check"] == "NOT_CHECKED" and "rg2: unknown controller" in item["evidence"],
+                   f"with an unknown owner, it is not: {item}")
 
 
 def lowered_after_flip(site: Site) -> None:

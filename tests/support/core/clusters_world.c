@@ -19,8 +19,8 @@ struct evt_kube_config clusters_config(void)
 void clusters_configure(struct world *world, struct evt_kube_config config)
 {
     world_post(world, &(struct event){.type = EVT_KUBE_CONFIG, .u.kube_config = config});
-    POST(world, EVT_KUBE_CLUSTER, kube_cluster, "rg1", "east");
-    POST(world, EVT_KUBE_CLUSTER, kube_cluster, "rg2", "west");
+    POST(world, EVT_KUBE_CLUSTER, kube_cluster, "rg1", .context = "east");
+    POST(world, EVT_KUBE_CLUSTER, kube_cluster, "rg2", .context = "west");
 }
 
 void clusters_poll(struct world *world, const char *region, bool is_with_velero)

@@ -332,10 +332,10 @@ static void controllers_are_found_by_their_objects_and_images(void **state)
     size_t at = 0;
     app.is_automated = app.self_heals = true;
     post_app(app);
-    POST(&world, EVT_KUBE_MANAGED, kube_managed, SHOP("rg2", KUBE_NACK_STREAM, "orders"), "ORDERS",
-         false);
-    POST(&world, EVT_KUBE_MANAGED, kube_managed, SHOP("rg2", KUBE_NACK_STREAM, "passive"), "LOGS",
-         true);
+    POST(&world, EVT_KUBE_MANAGED, kube_managed, SHOP("rg2", KUBE_NACK_STREAM, "orders"),
+         .targets = "ORDERS", .is_passive = false);
+    POST(&world, EVT_KUBE_MANAGED, kube_managed, SHOP("rg2", KUBE_NACK_STREAM, "passive"),
+         .targets = "LOGS", .is_passive = true);
     clusters_deploy(&world, "rg2", "dns", 1, 1,
                     "registry.k8s.io/external-dns/external-dns:v0.15.0");
     clusters_deploy(&world, "rg2", "lookalike", 1, 1, "my-external-dns:1 external-dns/webhook:1");

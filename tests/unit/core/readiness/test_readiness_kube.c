@@ -106,8 +106,8 @@ static void applications_secrets_and_nack_are_named(void **state)
                                        .u.kube_secret =
                                            clusters_secret(&world, "rg2", 180 * NS_PER_MINUTE)});
     expect_text("secrets", READY_WARN, "was last refreshed 3h00m ago in rg2");
-    POST(&world, EVT_KUBE_MANAGED, kube_managed, SHOP("rg2", KUBE_NACK_STREAM, "orders"), "ORDERS",
-         false);
+    POST(&world, EVT_KUBE_MANAGED, kube_managed, SHOP("rg2", KUBE_NACK_STREAM, "orders"),
+         .targets = "ORDERS", .is_passive = false);
     expect_text("controllers", READY_WARN, "NACK in rg2 can undo a fence or promotion of ORDERS");
     expect_text("controllers", READY_WARN, "rg2: NACK (1)");
 }
