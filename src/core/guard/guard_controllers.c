@@ -79,6 +79,13 @@ static void check_region(struct guard_ctx *ctx, const char *name)
                         view.ref->name, "; unknown whether it manages these records");
         }
     }
+    const char *nack = view_kube_config(ctx->model)->nack;
+    if (has_streams && nack != NULL &&
+        view_kube_list(ctx->model, region, KUBE_NACK_DEPLOYMENT).state != KUBE_LIST_OK) {
+        FIND_REASON(ctx, "nack", NULL, name, GUARD_WARN, 0, name, ": NACK (", nack,
+                    ") cannot be stopped now; if it starts before the watchdog stops it, it moves "
+                    "its streams back");
+    }
     for (enum kube_kind kind = 0; kind < KUBE_KINDS; kind++) {
         enum kube_list_state state = view_kube_list(ctx->model, region, kind).state;
         if ((kind == KUBE_DNS_ENDPOINT ? has_dns : has_streams && kube_is_nack_object(kind)) &&
@@ -108,16 +115,14 @@ const struct guard guard_controllers = {
     .title = "NACK and external-dns",
     .judge = check_controllers,
     .day = {.check = "controllers",
-            .remedy = "for NACK, set kubernetes.nack and accept the rest: in a dead region, the "
-                      "watchdog can stop it only when that returns; for external-dns, take the "
-                      "record out of the DNSEndpoint"},
+            .remedy =
+                "for NACK, set kubernetes.nack, and preventUpdate on its objects in the primary, "
+                "then accept the rest; for external-dns, take the record out of the DNSEndpoint"},
     .verbs = VERB_PROMOTES | VERB_DEMOTES | VERB_ONLY_FENCES | VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
-    .remedy =
-        "Name NACK's Deployment in kubernetes.nack, so that a move or `farshore run freeze` stops "
-        "it, or change the DNSEndpoint. In a dead region, accept it with --waive G45: a watchdog "
-        "then "
-        "stops that Deployment when the region returns.",
+    .remedy = "Set kubernetes.nack, so that a move stops NACK, or change the DNSEndpoint. For a "
+              "dead region use --waive G45. Unless its objects have preventUpdate, keep NACK from "
+              "starting there until the watchdog has scaled it to 0.",
     .go = "NACK is stopped, or none of its objects names a stream of the plan; and no DNSEndpoint "
           "names one of its "
           "records.",

@@ -181,7 +181,10 @@ static bool object_text(const struct model *model, const struct kube_row *row, e
     const void *object = row->object[side];
 
     if (row->type == KUBE_ROW_CONTROLLER) {
-        (void)snprintf(out, TEXT_BYTES, "undoes %s", row->u.controller.undoes);
+        (void)snprintf(out, TEXT_BYTES, "%s %s",
+                       row->u.controller.controller == KUBE_CONTROLLER_UNKNOWN ? "may undo"
+                                                                               : "undoes",
+                       row->u.controller.undoes);
         return row->severity < SEV_WARN;
     }
     switch (row->kind) {

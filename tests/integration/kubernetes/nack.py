@@ -113,6 +113,7 @@ def fail_over_and_back(site: Site) -> None:
     site.say.wait("the former primary is back", lambda: len(site.lab.meta_leaders()[1]) == len(site.lab.nodes) and
                   site.clusters[PRIMARY].request("GET", "/readyz")[0] == 200, 120)
     check_streams(site, STANDBY, 2)
+    site.say.wait("the watchdog has stopped the former primary's NACK", lambda: nack_replicas(site)[0] == 0, 30)
     site.run("failback")
     check_streams(site, PRIMARY, 2)
     publish(site, PRIMARY, 3)
@@ -126,8 +127,10 @@ def in_standby(site: Site) -> None:
 
 
 def returns_with_primary(site: Site) -> None:
-    """NACK dies with the primary, so only the Kubernetes watchdog can stop it."""
+    """NACK dies with the primary, and may start before the Kubernetes watchdog stops it. preventUpdate covers that moment."""
     set_up(site, PRIMARY)
+    for kind in OBJECTS:
+        site.clusters[PRIMARY].patch(kind, NAMESPACE, kind.lower(), {"spec": {"preventUpdate": True}})
     fail_over_and_back(site)
 
 

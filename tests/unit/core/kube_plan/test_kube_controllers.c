@@ -782,9 +782,20 @@ static void a_move_verifies_the_replicas_after_everything_was_resumed(void **sta
 
 #define AFTER_FAILOVER(test) cmocka_unit_test_setup_teardown(test, begin_failed_over, end_shop)
 
+static void a_nack_in_a_dead_cluster_is_a_warning_even_if_its_objects_are_unknown(void **state)
+{
+    (void)state;
+    CONFIGURE(.nack = "nats/nack");
+    kill_primary();
+    POST(EVT_KUBE_LIST, kube_list, "rg1", KUBE_NACK_DEPLOYMENT, .state = KUBE_LIST_FAILED);
+    make(VERB_FAILOVER);
+    assert_result("G45", "WARN", "rg1: NACK (nats/nack) cannot be stopped now");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        IN_SHOP(a_nack_in_a_dead_cluster_is_a_warning_even_if_its_objects_are_unknown),
         IN_SHOP(an_application_without_self_heal_stays_paused),
         IN_SHOP(a_scale_of_an_earlier_run_is_protected_too),
         IN_SHOP(ignored_replicas_protect_only_the_workloads_that_a_rule_names),
