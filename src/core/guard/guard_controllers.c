@@ -83,8 +83,7 @@ static void check_region(struct guard_ctx *ctx, const char *name)
     if (has_streams && nack != NULL &&
         view_kube_list(ctx->model, region, KUBE_NACK_DEPLOYMENT).state != KUBE_LIST_OK) {
         FIND_REASON(ctx, "nack", NULL, name, GUARD_WARN, 0, name, ": NACK (", nack,
-                    ") cannot be stopped now; if it starts before the watchdog stops it, it moves "
-                    "its streams back");
+                    ") cannot be stopped now, and may move its streams back when it returns");
     }
     for (enum kube_kind kind = 0; kind < KUBE_KINDS; kind++) {
         enum kube_list_state state = view_kube_list(ctx->model, region, kind).state;
