@@ -197,8 +197,8 @@ static void check_argocd(const struct config *config, struct config_problems *pr
                              "leave all three out if Argo CD runs in a region's cluster");
     }
     if (argocd->hub.context != NULL && has_region(config, KUBE_HUB)) {
-        ERROR(config->kubernetes.place, "kubernetes: a region cannot be named " KUBE_HUB
-                                        ", which stands for Argo CD's cluster");
+        ERROR(config->kubernetes.place,
+              "kubernetes: a region cannot be named " KUBE_HUB ", the name of Argo CD's cluster");
     }
     for (size_t i = 0; i < argocd->destinations.count; i++) {
         if (rows[i].region != NULL && !has_region(config, rows[i].region)) {

@@ -24,7 +24,7 @@
 #define KUBE_DEPLOYER_BYTES 512
 #define KUBE_OBJECTS_MOST 50000 /* of one event type in one cluster */
 
-/* Stands for a region's name where Argo CD has a cluster of its own. The model keeps that cluster's
+/* Replaces a region's name where Argo CD has a cluster of its own. The model keeps that cluster's
  * Applications with the first region's objects. */
 #define KUBE_HUB "argocd"
 

@@ -330,7 +330,7 @@ static void read_refresh(struct json_span secret, const struct kube_history *his
         conclude(
             goal, KUBE_GOAL_FAILED,
             "the ExternalSecret is not Ready: %s. Repair its store and resume the run, or make a "
-            "new plan, which can go on with the Secret as it is",
+            "new plan, which can use the Secret as it is",
             message);
     } else if (has_failed) {
         conclude(goal, KUBE_GOAL_PENDING, "the ExternalSecret is not Ready: %s", message);

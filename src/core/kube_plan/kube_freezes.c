@@ -1,7 +1,7 @@
 /*
  * kube_freezes.c - choose the controllers that a plan pauses and resumes, and the Applications that it syncs.
  *
- * Rules: a move resumes only what it paused itself, and NACK on the way home. What would undo a step stays
+ * Rules: a move resumes only what it paused itself, and NACK in a failback. What would undo a step stays
  *        paused, and so do the owners of everything that stays paused.
  * See:   docs/KUBERNETES-ACTIONS.md; tests/unit/core/kube_plan/test_kube_controllers.c
  */

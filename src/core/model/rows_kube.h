@@ -83,7 +83,7 @@ const struct kube_ref *kube_search(const struct kube_cluster_row *cluster,
 /* Is the name one of those in a list that is joined by blanks? */
 bool kube_is_among(const char *name, const char *list);
 
-/* The same for patterns, in which a star stands for any text. The list may be NULL. */
+/* The same for patterns, in which a star matches any text. The list may be NULL. */
 bool kube_fits_any(const char *name, const char *patterns);
 
 #define KUBE_WORD_BYTES 512

@@ -25,10 +25,10 @@ const struct aws_partition *aws_partition_of_region(const char *region);
 /* For a driver's check(): are the credential settings usable? Fetches nothing. */
 enum fs_status aws_check_options(const struct provider_options *options, struct err *err);
 
-/* For a driver's set_defaults(): AWS_CA_BUNDLE stands in for `ca_file`. */
+/* For a driver's set_defaults(): AWS_CA_BUNDLE is the default of `ca_file`. */
 enum fs_status aws_set_defaults(struct provider_options *options, struct err *err);
 
-/* The same for Route 53, whose `url` the AWS SDKs' variables stand in for too. */
+/* The same for Route 53, whose `url` also defaults to the AWS SDKs' variables. */
 enum fs_status route53_set_defaults(struct provider_options *options, struct err *err);
 
 struct aws_request {
