@@ -16,11 +16,13 @@
 
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "farshore/core/estimate.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/step_kind.h"
 #include "farshore/core/verb.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_run.h"
+#include "farshore/core/wide.h"
 
 #define PATH_BYTES 4096
 
@@ -69,6 +71,21 @@ static void take_originals(struct plan_past *past, const struct journal_state *l
     }
 }
 
+/* A step that sent nothing, although its kind sends, found its work done. */
+static void take_rates(struct plan_past *past, const struct journal_state *logged)
+{
+    struct rate_meter meter = {0};
+    for (size_t i = 0; logged->state == RUN_DONE && i < logged->step_count; i++) {
+        const struct journal_step *step = &logged->steps[i];
+        if (step->state == STEP_DONE &&
+            (step->sent > 0 || step_kind_has(step->plan.kind, STEP_SENDS_NOTHING))) {
+            rate_meter_add(&meter, &step->plan, wide_scale(step->took_ms, NS_PER_MS, 1),
+                           step->ended_at_ns);
+        }
+    }
+    rate_meter_end(&meter, &past->measured);
+}
+
 bool plan_past_cluster_of(const struct journal_state *logged, char out[PAST_CLUSTER_BYTES])
 {
     const struct journal_step *setup = logged->step_count > 0 ? &logged->steps[0] : NULL;
@@ -104,6 +121,7 @@ void plan_past_read(const char *folder, const char *cluster, struct plan_past *o
             if (is_of_cluster(logged, cluster) && !verb_name_has(logged->head.verb, VERB_REPAIRS)) {
                 out->runs[out->run_count++] = logged;
                 take_originals(out, logged);
+                take_rates(out, logged);
             } else {
                 journal_state_free(logged);
             }
@@ -158,6 +176,7 @@ static const char *find_custom_step(const struct plan_past *past, const char *ta
 void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_facts *facts)
 {
     size_t newest = 0;
+    facts->measured = &past->measured;
     facts->originals = past->originals;
     facts->original_count = past->original_count;
     while (newest < past->run_count && !has_moved(past->runs[newest])) {

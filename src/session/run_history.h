@@ -1,6 +1,6 @@
 /*
- * run_history.h - facts for a plan from this machine's journals: the last run, and the configs that
- * streams had before they were fenced.
+ * run_history.h - facts for a plan from this machine's journals: the last run, the configs that
+ * streams had before they were fenced, and how long steps took.
  */
 #ifndef FARSHORE_SESSION_RUN_HISTORY_H
 #define FARSHORE_SESSION_RUN_HISTORY_H
@@ -23,6 +23,7 @@ struct plan_past {
     size_t run_count;
     struct plan_original originals[PAST_ORIGINALS_MOST];
     size_t original_count;
+    struct measured_rates measured;
 };
 
 /* Write the deployment's identity, which is its lock bucket's creation time; region names are not

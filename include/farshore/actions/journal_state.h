@@ -36,9 +36,10 @@ struct journal_value {
 struct journal_step {
     struct plan_step plan; /* as planned when the run began */
     enum step_state state;
-    size_t sent, refused; /* requests sent, and how many of them were refused */
-    int64_t code;         /* of the last answer; 0 if none */
-    const char *text;     /* the last message about the step; NULL if none */
+    size_t sent, refused;         /* requests sent, and how many of them were refused */
+    int64_t code;                 /* of the last answer; 0 if none */
+    int64_t took_ms, ended_at_ns; /* of the last outcome; 0 if none */
+    const char *text;             /* the last message about the step; NULL if none */
     struct journal_value values[PLAN_VALUES_MOST]; /* read at this step */
     size_t value_count;
 };

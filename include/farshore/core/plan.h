@@ -157,6 +157,7 @@ struct plan {
     struct accept_list accept; /* the only borrowed part: the configuration outlives each plan */
     struct plan_retirement retirement;
     struct plan_repair repair;
+    struct plan_rates rates;
     bool is_without_dns, is_without_kubernetes, keeps_names;
     bool assumes_death;     /* as requested */
     bool is_across_domains; /* `from` and `to` are JetStream domains of their own */

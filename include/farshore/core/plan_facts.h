@@ -15,6 +15,7 @@
 #include "farshore/core/move.h"
 #include "farshore/core/names_run.h"
 #include "farshore/core/plan_origin.h"
+#include "farshore/core/plan_rates.h"
 #include "farshore/core/plan_record.h"
 #include "farshore/core/plan_repair.h"
 #include "farshore/core/plan_retire.h"
@@ -123,6 +124,7 @@ struct plan_facts {
     struct plan_lock lock;
     struct plan_journal journal;
     struct plan_last_run last_run;
+    const struct measured_rates *measured; /* from the journals; may be NULL */
     const struct plan_original *originals; /* pre-fence configs from the journal */
     size_t original_count;
     /* Fresh configs, which take precedence over the model's. Sorted by plan_compare_names(), then

@@ -66,6 +66,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
@@ -89,6 +90,8 @@ struct plan_value {
 #define PLAN_NO_ACK "no_ack" /* VERIFY: read the config, because the stream sends no acks */
 /* UTC time of a failover's config change */
 #define PLAN_CONFIGURED_NS "configured_ns"
+/* A move waits until that change is this old: a stream compacts its Raft log at least every 180 s. */
+#define PLAN_COMPACTED_NS (185 * INT64_C(1000000000))
 #define PLAN_NEEDS_ROOM "needs_room" /* the copy may exceed the max_bytes of its origin */
 #define PLAN_ALWAYS "always"         /* WAKE: run even if the mirror appears connected */
 #define PLAN_SOURCE "source"         /* MOVE: the region that the stream leaves */
@@ -140,6 +143,12 @@ struct plan_value {
 #define PLAN_FILLED ".fill."           /* follows PLAN_RESTORED and the name, during a FILL */
 #define PLAN_PAUSED "FARSHORE_PAUSED_" /* prefix of a paused source's name */
 
+/* What a step copies and waits for, as of planning time. Only estimates use it. */
+struct copy_size {
+    int64_t replicas;        /* that are written; 0 if it waits for no copy */
+    int64_t bytes, messages; /* of one replica; -1 if unknown */
+};
+
 struct plan_step {
     enum plan_kind kind;
     bool is_read;            /* read-only, so it needs neither a permit nor a quorum */
@@ -162,6 +171,7 @@ struct plan_step {
     /* values known at planning time */
     struct plan_value values[PLAN_VALUES_MOST];
     size_t value_count;
+    struct copy_size copy;
 };
 
 /* The key of the step's account, or else its name. NULL for the system account. */

@@ -51,9 +51,11 @@ enum ready_plan_state {
 
 struct ready_plan {
     enum ready_plan_state state;
-    const char *why;     /* there is no plan; may be NULL if the state is UNKNOWN */
-    const char *confirm; /* the confirmation phrase; NULL if a guard refuses the plan */
-    bool has_logins;     /* the operator's logins have fetched its live facts */
+    const char *why;        /* there is no plan; may be NULL if the state is UNKNOWN */
+    const char *confirm;    /* the confirmation phrase; NULL if a guard refuses the plan */
+    bool has_logins;        /* the operator's logins have fetched its live facts */
+    int64_t writes_ns;      /* estimated time until the last stream accepts writes; 0 if unknown */
+    bool is_writes_partial; /* a part of that time is unknown */
     struct ready_finding *findings;
     uint32_t count, capacity;
 };

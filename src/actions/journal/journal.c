@@ -247,6 +247,11 @@ static void put_steps(struct json_out *json, const struct plan_step *steps, size
         if (step->is_read) {
             json_bool(json, "is_read", true);
         }
+        if (step->copy.replicas > 0 && step->copy.bytes >= 0) {
+            json_int(json, "replicas", step->copy.replicas);
+            json_int(json, "bytes", step->copy.bytes);
+            json_int(json, "messages", step->copy.messages);
+        }
         if (step->value_count > 0) {
             json_open(json, "values", '{');
             for (size_t k = 0; k < step->value_count; k++) {

@@ -106,6 +106,9 @@ static void read_step(struct json_reader *in, void *target)
     static const struct json_field fields[] = {
         {"kind", JSON_AS_TEXT(struct begin, kind)},
         {"is_read", JSON_AS_BOOL(struct begin, step.is_read)},
+        {"replicas", JSON_AS_I64(struct begin, step.copy.replicas)},
+        {"bytes", JSON_AS_I64(struct begin, step.copy.bytes)},
+        {"messages", JSON_AS_I64(struct begin, step.copy.messages)},
         {"values", JSON_AS_MAP(read_step_value)},
         {JSON_AS_CALL(read_step_text)},
     };
@@ -150,7 +153,7 @@ struct line {
     struct line_text step, name, value, text;
     char result[16], outcome[16];
     uint64_t epoch, request;
-    int64_t code, at_ns;
+    int64_t code, at_ns, took_ms;
 };
 
 static void read_line_text(struct json_reader *in, void *target)
@@ -171,6 +174,7 @@ static const struct json_field line_fields[] = {
     {"epoch", JSON_AS_U64(struct line, epoch)},
     {"request", JSON_AS_U64(struct line, request)},
     {"code", JSON_AS_I64(struct line, code)},
+    {"ms", JSON_AS_I64(struct line, took_ms)},
     {0},
 };
 
@@ -220,6 +224,8 @@ static void take_outcome(struct journal_step *step, const struct line *line)
     }
     step->code = line->code;
     step->text = line->text.text;
+    step->took_ms = line->took_ms;
+    step->ended_at_ns = line->at_ns;
 }
 
 /* A later value of the same name replaces the earlier one. */

@@ -16,6 +16,7 @@
 #include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/stream_ref.h"
 #include "guard_lines.h"
+#include "report/plan/plan_estimate.h"
 #include "report/plan/plan_out.h"
 
 #define STREAMS_SHOWN 24
@@ -280,9 +281,25 @@ static void add_summary_row(void *context, const struct summary_row *row)
                   : row->kind == SUMMARY_STEPS ? " (^R lists all)"
                                                : "");
     struct ui_form_line head = {
-        .severity = row->severity, .age_ns = -1, .is_minor = row->kind == SUMMARY_STEPS};
+        .severity = row->severity, .age_ns = -1, .is_minor = row->kind >= SUMMARY_ESTIMATE};
     text_copy(head.mark, sizeof(head.mark), row->label);
     ui_form_add_text(summary->form, &head, text.text);
+    strbuf_destroy(&text);
+}
+
+/* The summary has no space for each phase's time, and for the rates that were used. */
+static void add_estimate(const struct plan *plan, struct ui_form *out)
+{
+    struct estimate estimate;
+    struct strbuf text;
+
+    strbuf_init(&text, alloc_heap());
+    plan_estimate(plan, &estimate);
+    if (estimate.phases.count > 0) {
+        plan_estimate_put_phases(&estimate, &text);
+        strbuf_printf(&text, "; %s", plan_estimate_basis(&estimate));
+        ui_form_add(out, SEV_INFO, "Estimate", "", -1, text.text);
+    }
     strbuf_destroy(&text);
 }
 
@@ -308,6 +325,7 @@ static void add_page(const struct plan *plan, const struct guard_report *report,
             add_streams(plan, out);
         }
         add_dns_records(plan, UINT32_MAX, out);
+        add_estimate(plan, out);
         add_blank(out);
         add_steps(plan, out);
         break;

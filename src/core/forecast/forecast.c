@@ -12,6 +12,7 @@
 #include "core/health/judge.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
+#include "farshore/core/estimate.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/view_account.h"
@@ -252,6 +253,10 @@ static void take_plan(const struct model *model, struct plan_facts facts, const 
     for (uint32_t i = 0; i < report.count; i++) {
         add_finding(model, &report.rows[i], out);
     }
+    struct estimate estimate;
+    estimate_plan(plan, &estimate_default_limits, out->alloc, &estimate);
+    out->plan.writes_ns = estimate.writes.ns > 0 ? estimate_round(estimate.writes.ns) : 0;
+    out->plan.is_writes_partial = estimate.writes.is_partial;
     out->plan.state = READY_PLAN_MADE;
     out->plan.has_logins = facts.logins.is_asked;
     out->plan.confirm = make_phrase(plan, &report, out);

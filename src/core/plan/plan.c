@@ -257,6 +257,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         plan_part_custom.add(&ctx, CUSTOM_AFTER_DNS);
     }
     plan_add_account_keys(&ctx);
+    plan_part_sizes.take(&ctx);
     return plan;
 }
 

@@ -354,6 +354,8 @@ struct plan_part {
 };
 /* Fills in plan->kube if Kubernetes is involved. May set plan->lack for Kubernetes-only verbs. */
 extern const struct plan_part plan_part_kube;
+/* Fills in plan->rates and each step's `copy`, once the steps are added. */
+extern const struct plan_part plan_part_sizes;
 
 /* Add the steps of plan->kube that have this trait: STEP_BEFORE_STREAMS, STEP_BESIDE_STREAMS or STEP_AFTER_STREAMS. */
 void plan_add_kube_steps(struct plan_ctx *ctx, unsigned trait);

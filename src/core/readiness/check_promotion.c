@@ -4,37 +4,17 @@
  *
  * Rules: the lowest version decides. From 2.12 on one update promotes in place. Below, a mirror is
  *        taken as a snapshot by this machine, deleted and restored with the origin's subjects.
- * Source figures measured on loopback with R3 streams, 2.9.10 to 2.15.2: fence 25 ms and first
- *        acknowledged write 9 ms after an in-place update; 109 MB: snapshot 0.51 s (before "go"),
- *        delete 0.06 s, first acknowledged write 0.94 s after the restore began.
+ *        The time is the estimate of the plan for the primary's death (estimate.h).
  */
 #include <string.h>
 
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
-#include "farshore/core/wide.h"
 #include "readiness_impl.h"
-
-#define FENCE_NS (25 * NS_PER_MS)
-#define IN_PLACE_NS (13 * NS_PER_MS)
-#define DELETE_NS (60 * NS_PER_MS)
-#define RESTORE_LEAST_NS (100 * NS_PER_MS)
-#define RESTORE_BYTES_PER_MS INT64_C(116000) /* 109 MB in 0.94 s */
 
 static bool is_in_place(const struct version *version)
 {
     return version_compare(version, &(struct version){2, 12, 0}) >= 0;
-}
-
-/* The write outage, from the fence to the first acknowledged write. */
-static int64_t estimate_outage_ns(const struct ready_stream *mirror, bool in_place)
-{
-    if (in_place) {
-        return FENCE_NS + IN_PLACE_NS;
-    }
-    int64_t bytes = mirror->bytes > 0 ? mirror->bytes : 0;
-    int64_t restore_ns = wide_scale(bytes, NS_PER_MS, RESTORE_BYTES_PER_MS);
-    return wide_add(FENCE_NS + DELETE_NS + RESTORE_LEAST_NS, restore_ns);
 }
 
 /* Clients cannot use a bucket under another name, so its mirror is left to serve reads. */
@@ -47,21 +27,18 @@ static bool is_promoted(const struct ready_ctx *ctx, const struct ready_stream *
 static void judge_recipe(struct ready_ctx *ctx, const struct ready_stream *mirror, bool in_place)
 {
     char name[READY_NAME_BYTES];
-    struct ready_number time;
     struct ready_number bytes;
     ready_name_item(ctx, name, mirror->account, mirror->name);
-    const char *about = ready_print_time(&time, estimate_outage_ns(mirror, in_place));
     if (!is_promoted(ctx, mirror)) {
         ITEM(ctx, READY_GO, name, "not promoted without keep_names; see the check `names`");
     } else if (in_place) {
-        ITEM(ctx, READY_GO, name, "in place, about ", about);
+        ITEM(ctx, READY_GO, name, "in place");
     } else if (text_equal(mirror->storage, "memory")) {
         ITEM(ctx, READY_WARN, name,
              "restoring a memory stream is untested on all server versions; use --recipe sources "
              "instead");
     } else {
-        ITEM(ctx, READY_GO, name, "by restore, about ", about, "; ",
-             ready_print_bytes(&bytes, mirror->bytes),
+        ITEM(ctx, READY_GO, name, "by restore; ", ready_print_bytes(&bytes, mirror->bytes),
              " are copied to this machine beforehand, and back");
     }
 }
@@ -90,20 +67,28 @@ int64_t ready_snapshot_bytes(const struct ready_ctx *ctx, bool *is_certain)
     return bytes;
 }
 
-static void report_total(struct ready_ctx *ctx, uint32_t promoted, int64_t total_ns, bool in_place)
+static void report_total(struct ready_ctx *ctx, uint32_t promoted, bool in_place)
 {
+    const struct ready_plan *plan = &ctx->facts->plan;
     struct ready_number streams;
     struct ready_number total;
     struct ready_number limit;
     EVIDENCE(ctx, ready_print(&streams, promoted), promoted == 1 ? " mirror " : " mirrors ",
-             in_place ? "in place" : "by restore", ", about ", ready_print_time(&total, total_ns),
-             " in sequence",
-             in_place ? "" : " (assuming 116 MB/s, as on loopback; a slower network takes longer)");
-    if (ctx->facts->stream_rto_ns > 0 && total_ns > ctx->facts->stream_rto_ns) {
+             in_place ? "in place" : "by restore");
+    if (plan->writes_ns > 0) {
+        EVIDENCE(ctx, ", writes resume in ", plan->is_writes_partial ? "at least " : "about ",
+                 ready_print_time(&total, plan->writes_ns));
+    } else if (promoted > 0) {
+        EVIDENCE(ctx, ", in an unknown time");
+    }
+    if (ctx->facts->stream_rto_ns > 0 && plan->writes_ns > ctx->facts->stream_rto_ns) {
         ready_raise(ctx, READY_WARN);
         EVIDENCE(ctx, ", over objectives.stream_rto ",
                  ready_print_time(&limit, ctx->facts->stream_rto_ns));
-        REMEDY(ctx, "upgrade all servers to 2.12.7 or newer: mirrors are then promoted in place");
+        REMEDY(ctx,
+               in_place
+                   ? "see which phase is slow in `farshore plan failover`, or raise the objective"
+                   : "upgrade all servers to 2.12.7 or newer: mirrors are then promoted in place");
     } else if (ctx->check->result != READY_GO) {
         REMEDY(ctx, "store the mirrors on disk, or upgrade all servers to 2.12.7 or newer: mirrors "
                     "are then promoted in place");
@@ -114,7 +99,6 @@ static void check_promotion(struct ready_ctx *ctx)
 {
     struct version lowest = {0};
     const char *text = NULL;
-    int64_t total_ns = 0;
     uint32_t promoted = 0;
     if (!ready_need_region(ctx, ctx->standby)) {
         return;
@@ -136,9 +120,7 @@ static void check_promotion(struct ready_ctx *ctx)
         const struct ready_stream *mirror = &ctx->facts->streams[i];
         if (ready_is_mirror(ctx, mirror)) {
             judge_recipe(ctx, mirror, in_place);
-            int64_t more_ns = is_promoted(ctx, mirror) ? estimate_outage_ns(mirror, in_place) : 0;
             promoted += is_promoted(ctx, mirror) ? 1 : 0;
-            total_ns = total_ns < INT64_MAX - more_ns ? total_ns + more_ns : INT64_MAX;
         }
     }
     if (ctx->check->item_count == 0 && !ready_has_region(ctx, ctx->standby)) {
@@ -151,7 +133,7 @@ static void check_promotion(struct ready_ctx *ctx)
         REMEDY(ctx, "create a mirror of each stream of the primary: `farshore setup --mirrors`");
         return;
     }
-    report_total(ctx, promoted, total_ns, in_place);
+    report_total(ctx, promoted, in_place);
 }
 
 const struct ready_check_def ready_check_promotion = {

@@ -6,6 +6,7 @@
  */
 #include "farshore/actions/plan_hash.h"
 #include "farshore/core/json_out.h"
+#include "plan_estimate.h"
 #include "plan_out.h"
 #include "report/status/status_inventory.h"
 
@@ -230,6 +231,7 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
     put_inventory(&out, plan);
     put_dns_records(&out, plan);
     plan_kube_json(plan, &out);
+    plan_estimate_json(plan, &out);
     put_guards(&out, report);
     put_steps(&out, plan);
     plan_tails_json(plan, &out);

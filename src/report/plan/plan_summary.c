@@ -14,12 +14,14 @@
 #include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/plan_phase.h"
 #include "guard_groups.h"
+#include "plan_estimate.h"
 #include "plan_out.h"
 
 struct summary {
     const struct plan *plan;
-    struct phases phases;
-    struct strbuf text; /* of the row that is being written */
+    struct estimate estimate;
+    const struct phases *phases; /* of the estimate */
+    struct strbuf text;          /* of the row that is being written */
     summary_row_fn *add;
     void *context;
 };
@@ -27,8 +29,11 @@ struct summary {
 static void end_row(struct summary *summary, enum summary_kind kind, enum severity severity,
                     const char *label)
 {
-    const struct summary_row row = {
-        .kind = kind, .severity = severity, .label = label, .text = summary->text.text};
+    const struct summary_row row = {.kind = kind,
+                                    .severity = severity,
+                                    .label = label,
+                                    .text = summary->text.text,
+                                    .estimate = &summary->estimate};
     summary->add(summary->context, &row);
     strbuf_reset(&summary->text);
 }
@@ -132,11 +137,11 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
     }
     if (phase == PHASE_MOVE && !verb_has(plan->verb, VERB_MOVES_LIVE)) { /* a demote */
         strbuf_put(out, "move ");
-        phase_put_count(summary->phases.objects[phase], "mirror", out);
+        phase_put_count(summary->phases->objects[phase], "mirror", out);
         strbuf_printf(out, " to %s", plan->from);
         return;
     }
-    phase_put_label(&summary->phases, phase, out);
+    phase_put_label(summary->phases, phase, out);
     if (phase == PHASE_PROMOTE || phase == PHASE_MOVE) {
         uint32_t accounts = count_accounts(plan);
         if (accounts > 1) {
@@ -150,7 +155,7 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
     } else if (phase == PHASE_MIRRORS && verb_has(plan->verb, VERB_RETIRES)) {
         strbuf_printf(out, " in %s", plan->to);
     } else if (phase == PHASE_MIRRORS) {
-        bool removes_origins = summary->phases.steps[phase] > summary->phases.objects[phase];
+        bool removes_origins = summary->phases->steps[phase] > summary->phases->objects[phase];
         strbuf_put(out, removes_origins ? " in place of the old origins" : " again");
     }
 }
@@ -163,7 +168,7 @@ static bool is_custom(enum phase phase)
 static void add_effects(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
-    const struct phases *phases = &summary->phases;
+    const struct phases *phases = summary->phases;
     struct strbuf *out = &summary->text;
     for (uint32_t i = 0; i < phases->count; i++) {
         if (!is_auxiliary(phases, phases->order[i]) && !is_custom(phases->order[i])) {
@@ -314,7 +319,7 @@ static void add_loss(struct summary *summary)
     } else {
         strbuf_put(out, "no messages");
     }
-    if (summary->phases.objects[PHASE_FENCE] > 0 && !verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+    if (summary->phases->objects[PHASE_FENCE] > 0 && !verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
         strbuf_put(out, verb_has(plan->verb, VERB_MOVES_LIVE)
                             ? "; each stream rejects writes while it moves"
                             : "; fenced streams accept no writes");
@@ -421,7 +426,7 @@ static void add_kube(struct summary *summary)
     const struct kube_plan *kube = plan->kube;
     struct strbuf *out = &summary->text;
     bool moves_streams = !verb_has(plan->verb, VERB_ONLY_KUBERNETES);
-    if (summary->phases.steps[PHASE_BACKUP] > 0) {
+    if (summary->phases->steps[PHASE_BACKUP] > 0) {
         add_backup(summary);
     }
     if (kube_put_left_paused(plan->steps, plan->step_count, out)) {
@@ -536,28 +541,19 @@ static void add_guards(struct summary *summary, const struct guard_report *repor
 static void add_phases(struct summary *summary)
 {
     struct strbuf *out = &summary->text;
-    for (uint32_t i = 0; i < summary->phases.count; i++) {
+    for (uint32_t i = 0; i < summary->phases->count; i++) {
         put_separator(" > ", out);
-        phase_put_label(&summary->phases, summary->phases.order[i], out);
+        phase_put_label(summary->phases, summary->phases->order[i], out);
     }
     strbuf_put(out, out->length == 0 ? "none" : "");
     end_row(summary, SUMMARY_STEPS, SEV_INFO, "Steps");
 }
 
-/* The rest of a reclaim whose origin is gone comes first in the plan, and looks like a fence and a promotion. */
-static void count_phases(const struct plan *plan, struct phases *phases)
+static void add_estimate(struct summary *summary)
 {
-    for (uint32_t i = 0; i < plan->step_count; i++) {
-        const struct plan_step *step = &plan->steps[i];
-        if (phases->steps[PHASE_NAMES] > 0 || plan_step_value(step, PLAN_INTERIM) == NULL ||
-            (step->kind == DO_ADOPT && step->consumer != NULL)) {
-            (void)phases_add(phases, step->id);
-        }
-    }
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan_reclaims(&plan->streams[i]) && plan_is_past_origin(&plan->streams[i])) {
-            (void)phases_add(phases, "erase");
-        }
+    if (summary->phases->count > 0) {
+        plan_estimate_put(&summary->estimate, &summary->text);
+        end_row(summary, SUMMARY_ESTIMATE, SEV_INFO, "Estimate");
     }
 }
 
@@ -583,7 +579,8 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
 {
     struct summary summary = {.plan = plan, .add = add, .context = context};
     strbuf_init(&summary.text, alloc_heap());
-    count_phases(plan, &summary.phases);
+    plan_estimate(plan, &summary.estimate);
+    summary.phases = &summary.estimate.phases;
     add_effects(&summary);
     add_continued(&summary);
     if (!verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
@@ -604,6 +601,7 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
                    : verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
     end_row(&summary, SUMMARY_FACT, SEV_INFO, "Undo");
     add_guards(&summary, report);
+    add_estimate(&summary);
     add_phases(&summary);
     strbuf_destroy(&summary.text);
 }

@@ -7,6 +7,7 @@
 #define FARSHORE_REPORT_PLAN_SUMMARY_H
 
 #include "farshore/base/strbuf.h"
+#include "farshore/core/estimate.h"
 #include "farshore/core/guard.h"
 
 enum summary_kind {
@@ -15,6 +16,7 @@ enum summary_kind {
     SUMMARY_AFTERWARDS, /* what to do after the run, which NEXT repeats then */
     SUMMARY_FINDING,
     SUMMARY_PASSED,
+    SUMMARY_ESTIMATE,
     SUMMARY_STEPS,
 };
 
@@ -26,6 +28,7 @@ struct summary_row {
     const char *text;
     const struct guard_finding *finding; /* of SUMMARY_FINDING */
     uint32_t more;                       /* further findings like it, which have no row */
+    const struct estimate *estimate;     /* of SUMMARY_ESTIMATE and SUMMARY_STEPS */
 };
 
 typedef void summary_row_fn(void *context, const struct summary_row *row);

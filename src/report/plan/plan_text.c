@@ -10,6 +10,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "plan_command.h"
+#include "plan_estimate.h"
 #include "plan_out.h"
 #include "plan_summary.h"
 #include "report/format/table.h"
@@ -108,12 +109,18 @@ static void print_summary_row(void *context, const struct summary_row *row)
     } else if (row->kind == SUMMARY_FINDING) {
         strbuf_printf(out, "%-4s (%s) ", row->finding->id, row->finding->title);
     }
-    strbuf_put(out, row->text);
+    if (row->kind == SUMMARY_STEPS && row->estimate->phases.count > 0) {
+        plan_estimate_put_phases(row->estimate, out);
+    } else {
+        strbuf_put(out, row->text);
+    }
     if (row->more > 0) {
         strbuf_printf(out, " (and %u more like it%s)", row->more,
                       summary->is_verbose ? "" : "; --verbose lists them");
     } else if (row->kind == SUMMARY_PASSED && !summary->is_verbose) {
         strbuf_put(out, " (--verbose lists them, and every request)");
+    } else if (row->kind == SUMMARY_ESTIMATE) {
+        strbuf_printf(out, "; %s", plan_estimate_basis(row->estimate));
     }
     strbuf_put(out, "\n");
 }

@@ -137,12 +137,53 @@ static int end(void **state)
     return system(line);
 }
 
+static void write_timed_run(const char *cluster, const char *run, int64_t fence_ns, bool is_done)
+{
+    const struct plan_step steps[] = {
+        {.kind = DO_FENCE, .id = "fence.A", .title = "", .subject = "a"},
+        {.kind = DO_MOVE, .id = "move.A", .title = "", .subject = "a", .copy = {2, 500000000, 0}},
+        {.kind = DO_FENCE, .id = "fence.FOUND_DONE", .title = ""}};
+    const int64_t took_ns[] = {fence_ns, 1000 * NS_PER_S, 0};
+    const struct journal_head head = {.run = run, .verb = "switchover", .cluster = cluster};
+    struct journal *journal = NULL;
+    assert_int_equal(journal_begin(&journal, folder, &head, steps, 3, NULL), ST_OK);
+    for (size_t i = 0; i < 3; i++) {
+        const struct journal_request request = {.step = steps[i].id, .subject = "a"};
+        const struct journal_answer answer = {.outcome = OUTCOME_OK, .took_ns = took_ns[i]};
+        uint64_t number = 0;
+        if (steps[i].subject != NULL) {
+            assert_int_equal(journal_intent(journal, &request, &number, NULL), ST_OK);
+        }
+        assert_int_equal(journal_outcome(journal, steps[i].id, &answer, NULL), ST_OK);
+    }
+    assert_int_equal(is_done ? journal_end(journal, true, "", NULL) : ST_OK, ST_OK);
+    journal_close(journal);
+}
+
+static void rates_come_from_the_deployments_newest_finished_run(void **state)
+{
+    static const char cluster[] = "2026-10-01T00:00:00.000Z";
+    struct plan_past past;
+    struct plan_facts facts = {0};
+    (void)state;
+    write_timed_run(cluster, "20261001T010000Z-switchover-0001", 1 * NS_PER_S, true);
+    write_timed_run(cluster, "20261001T020000Z-switchover-0002", 2 * NS_PER_S, true);
+    write_timed_run(cluster, "20261001T030000Z-switchover-0003", 3 * NS_PER_S, false);
+    write_timed_run("other", "20261001T040000Z-switchover-0004", 4 * NS_PER_S, true);
+    plan_past_read(folder, cluster, &past);
+    plan_take_past(&past, 1, &facts);
+    assert_int_equal(facts.measured->step_ns[DO_FENCE], 2 * NS_PER_S);
+    assert_in_range(facts.measured->bytes_per_s[COPY_BETWEEN_REGIONS], 1000000, 1020000);
+    plan_past_end(&past);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_newest_run_and_fence_count),
         cmocka_unit_test(the_last_run_went_where_the_writes_went),
         cmocka_unit_test(runs_on_other_servers_are_passed_over),
+        cmocka_unit_test(rates_come_from_the_deployments_newest_finished_run),
         cmocka_unit_test(without_a_folder_nothing_is_known),
     };
     return cmocka_run_group_tests(tests, begin, end);

@@ -125,9 +125,9 @@ static void a_failover_fits_at_every_size(void **state)
     (void)state;
     make_plan(true, false);
     fill_plan_form(PLAN_PAGE_SUMMARY);
-    shoot_sizes("failover",
-                IN_VIEW("This will", "20-58 messages", "[ ] keep names (^N", "Undo", "NOT CHECKED",
-                        "PASSED", "update DNS", "^N keep names", "^G", "^R"));
+    shoot_sizes("failover", IN_VIEW("This will", "20-58 messages", "[ ] keep names (^N", "Undo",
+                                    "NOT CHECKED", "PASSED", "point 2 DNS", "done in about",
+                                    "Steps", "^N keep names", "^G", "^R"));
     fill_plan_form(PLAN_PAGE_CHECKS);
     shoot("failover-checks", 120, 36, IN_VIEW("PASSED       G1 ", "^G summary"));
     fill_plan_form(PLAN_PAGE_STEPS);

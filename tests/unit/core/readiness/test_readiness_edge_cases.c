@@ -95,7 +95,10 @@ static void a_restore_is_timed_by_its_bytes(void **state)
     (void)state;
     ready_world_begin(7);
     post_version("rg3-n1", "rg3", "2.9.10");
-    stream("AGENTESE_MIRROR")->bytes = INT64_C(116000000000); /* 1,000 s */
+    stream("AGENTESE_MIRROR")->bytes = INT64_C(116000000000);
+    struct event large = world_stream("APP", "AGENTESE_MIRROR", 3, 1000);
+    large.u.stream.bytes = stream("AGENTESE_MIRROR")->bytes;
+    world_post(&world, &large);
     expect_text("promotion", READY_WARN, "objectives.stream_rto");
     facts.places[0].free_bytes = INT64_C(200000000000);
     expect_text("places", READY_STOP, "needed"); /* room for twice its size */

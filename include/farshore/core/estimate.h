@@ -1,0 +1,72 @@
+/*
+ * estimate.h - how long a plan will take, from its steps' sizes and the deployment's rates.
+ *
+ * An estimate is only displayed. No step, guard, hash or confirmation phrase depends on it.
+ *
+ * Source  docs/FORMATS.md "Estimate"
+ */
+#ifndef FARSHORE_CORE_ESTIMATE_H
+#define FARSHORE_CORE_ESTIMATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "farshore/core/plan.h"
+#include "farshore/core/plan_phase.h"
+
+/* How much the executor does at a time. Each is at least 1. */
+struct estimate_limits {
+    int64_t streams, moves;
+    int64_t large_copies; /* as many as fit into its limit for bytes in flight */
+};
+
+#define ESTIMATE_STREAMS 64
+extern const struct estimate_limits estimate_default_limits; /* those of `farshore run` */
+
+struct estimate_time {
+    int64_t ns;      /* not rounded */
+    bool is_partial; /* a part is unknown, so `ns` is only the time of the rest */
+};
+
+enum estimate_basis {
+    ESTIMATE_BUILT_IN,
+    ESTIMATE_MEASURED,
+    ESTIMATE_MIXED, /* earlier runs had only some of the plan's kinds of steps */
+};
+
+struct estimate {
+    struct phases phases;
+    struct estimate_time times[PHASES];
+    int64_t timeouts_ns[PHASES]; /* of a phase's unknown part; 0 if it has no timeout */
+    struct estimate_time total;
+    bool resumes_writes;         /* the plan promotes streams whose region is dead */
+    struct estimate_time writes; /* until the last of them accepts writes */
+    /* For how long clients may use the old addresses after the DNS phase; 0 without one, -1 unknown. */
+    int64_t dns_ttl_ns;
+    enum estimate_basis basis;
+};
+
+/* Pure. If memory runs out, the phases are still counted, and their times are unknown. */
+void estimate_plan(const struct plan *plan, const struct estimate_limits *limits,
+                   const struct fs_alloc *alloc, struct estimate *out);
+
+/* Round up to whole seconds, and from 20 s on to steps of at most a quarter of the value. */
+int64_t estimate_round(int64_t ns);
+
+/* Collects the steps of one finished run. All zero before the first. */
+struct rate_meter {
+    int64_t sums_ns[PLAN_KINDS], counts[PLAN_KINDS];
+    struct metered_copies {
+        int64_t bytes, first_ns, last_ns;
+        enum plan_kind kind;
+    } copies[COPY_ROUTES];
+};
+
+/* Add a step that did its work, rather than find it done. The times may be any numbers. */
+void rate_meter_add(struct rate_meter *meter, const struct plan_step *step, int64_t took_ns,
+                    int64_t ended_at_ns);
+
+/* Set the rates that are not set yet, so call it for the newest run first. */
+void rate_meter_end(const struct rate_meter *meter, struct measured_rates *rates);
+
+#endif

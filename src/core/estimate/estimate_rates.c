@@ -1,0 +1,193 @@
+/*
+ * estimate_rates.c - what a step costs: the built-in rates, and those measured by earlier runs.
+ *
+ * Rules:  a measured rate replaces the built-in one, and already includes the round trips.
+ * Source: docs/BENCHMARKS.md. tests/bench/plan_estimate.py prints the time of each kind of step.
+ * See:    tests/unit/core/estimate/test_estimate.c
+ */
+#include "estimate_rates.h"
+
+#include "farshore/base/duration.h"
+#include "farshore/core/wide.h"
+
+#define MB INT64_C(1000000)
+
+/* ---- the built-in rates, as measured on loopback ---- */
+
+static const struct kind_rate {
+    int64_t ms;          /* of one step on idle servers, with an empty stream of three replicas */
+    int64_t round_trips; /* one after another */
+    int64_t changes;     /* the servers' work, counted in stream updates */
+} kind_rates[PLAN_KINDS] = {
+    [DO_RESCUE] = {5000, 6, 1},      [DO_TRIAL] = {130, 12, 6},
+    [DO_ERASE] = {270, 6, 1},        [DO_CLONE] = {160, 6, 3},
+    [DO_DRAIN] = {550, 4, 0},        [DO_REMOVE] = {300, 6, 1},
+    [DO_MIRROR] = {600, 6, 3},       [DO_RESTORE] = {300, 6, 3},
+    [DO_SOURCE] = {500, 6, 3},       [DO_MOVE] = {2500, 20, 80},
+    [DO_FOLLOW] = {1500, 20, 1},     [DO_RENEW_TAIL] = {100, 8, 4},
+    [DO_LEAD] = {2000, 6, 0},        [DO_REMOVE_PEER] = {1000, 6, 1},
+    [DO_FLIP] = {3000, 0, 0}, /* until all authoritative servers have the change */
+    [DO_KUBE_VERIFY] = {2000, 2, 0},
+};
+
+/* Any other kind, by its traits. */
+static const struct kind_rate changing_rate = {30, 4, 1}, other_rate = {10, 2, 0};
+
+static const int64_t copy_bytes_per_s[COPY_ROUTES] = {
+    [COPY_WITHIN_REGION] = 160 * MB,
+    [COPY_BETWEEN_REGIONS] = 50 * MB,
+    [COPY_THROUGH_FARSHORE] = 150 * MB,
+};
+
+#define MESSAGE_BYTES 800         /* storing a message costs as much as this many more bytes */
+#define REPUBLISHED_PER_S 3000    /* messages of a reconcile */
+#define CHANGE_NS (2 * NS_PER_MS) /* of one change by the meta group, */
+#define CHANGE_PER_STREAM_NS 3000 /* plus this for each stream, as it searches them all */
+#define WINDOW_BYTES (4 * MB)     /* per round trip: Linux's default limit of a TCP send buffer */
+#define ASSUMED_RTT_NS (30 * NS_PER_MS)
+#define LARGE_BYTES (32 * MB)
+
+/* ---- the cost of a step ---- */
+
+static const struct kind_rate *rate_of(enum plan_kind kind)
+{
+    return kind_rates[kind].ms > 0                  ? &kind_rates[kind]
+           : step_kind_has(kind, STEP_CHANGES_META) ? &changing_rate
+                                                    : &other_rate;
+}
+
+static enum copy_route route_of(enum plan_kind kind)
+{
+    return step_kind_has(kind, STEP_USES_DISK | STEP_SETS_SUCCESSOR)     ? COPY_THROUGH_FARSHORE
+           : step_kind_has(kind, STEP_MOVES_STREAM) || kind == DO_MIRROR ? COPY_BETWEEN_REGIONS
+                                                                         : COPY_WITHIN_REGION;
+}
+
+/* The work of a copy, as bytes written to all replicas. */
+static int64_t weigh(const struct copy_size *copy)
+{
+    int64_t each = wide_add(wide_count(copy->bytes), wide_scale(copy->messages, MESSAGE_BYTES, 1));
+    return wide_scale(each, copy->replicas, 1);
+}
+
+bool rates_is_large(const struct copy_size *copy)
+{
+    return weigh(copy) >= LARGE_BYTES;
+}
+
+/* Pods, backups, people and the team's own programs; and a repair, which reads whole streams. */
+static bool is_unpredictable(enum plan_kind kind)
+{
+    return step_kind_has(kind, STEP_CUSTOM | STEP_ERASES_COPY) || kind == DO_KICK ||
+           kind == DO_KUBE_RESTORE || kind == DO_KUBE_SYNC || kind == DO_KUBE_REFRESH ||
+           kind == DO_KUBE_READY;
+}
+
+static int64_t rtt_or_assumed(int64_t rtt_ns)
+{
+    return rtt_ns > 0 ? rtt_ns : ASSUMED_RTT_NS;
+}
+
+static void price_copy(const struct plan_rates *rates, const struct plan_step *step,
+                       struct step_cost *cost)
+{
+    enum copy_route route = route_of(step->kind);
+    int64_t measured = rates->measured.bytes_per_s[route];
+    cost->copy_ns =
+        wide_scale(weigh(&step->copy), NS_PER_S, measured > 0 ? measured : copy_bytes_per_s[route]);
+    if (measured == 0 && route != COPY_WITHIN_REGION) {
+        /* The leader of a moving stream sends each new replica a copy of its own. */
+        int64_t copies = step_kind_has(step->kind, STEP_MOVES_STREAM) ? step->copy.replicas : 1;
+        int64_t rtt_ns = route == COPY_BETWEEN_REGIONS ? rates->link_rtt_ns : rates->request_rtt_ns;
+        cost->copy_ns =
+            wide_later(cost->copy_ns, wide_scale(wide_scale(step->copy.bytes, copies, 1),
+                                                 rtt_or_assumed(rtt_ns), WINDOW_BYTES));
+    }
+    cost->is_unknown = step->copy.bytes < 0;
+    if (rates_is_large(&step->copy)) {
+        *(measured > 0 ? &cost->uses_measured : &cost->uses_built_in) = true;
+    }
+}
+
+struct step_cost rates_price(const struct plan *plan, const struct plan_step *step)
+{
+    const struct plan_rates *rates = &plan->rates;
+    if (is_unpredictable(step->kind)) {
+        return (struct step_cost){.is_unknown = true};
+    }
+    bool copies_nothing = step_kind_has(step->kind, STEP_COPIES_DATA) && step->copy.replicas == 0;
+    const struct kind_rate *rate = copies_nothing ? &changing_rate : rate_of(step->kind);
+    int64_t measured_ns = copies_nothing ? 0 : rates->measured.step_ns[step->kind];
+    /* The meta leader may be in another region, and its quorum always needs one. */
+    int64_t trip_ns = wide_add(
+        rtt_or_assumed(rates->request_rtt_ns),
+        rate->changes > 0 && !plan->is_across_domains ? rtt_or_assumed(rates->link_rtt_ns) : 0);
+    struct step_cost cost = {
+        .own_ns = measured_ns > 0
+                      ? measured_ns
+                      : wide_add(rate->ms * NS_PER_MS, wide_scale(trip_ns, rate->round_trips, 1)),
+        .servers_ns =
+            measured_ns > 0
+                ? 0
+                : rate->changes * (CHANGE_NS + CHANGE_PER_STREAM_NS * (int64_t)plan->stream_count),
+        .uses_measured = measured_ns > 0,
+        .uses_built_in = measured_ns == 0 && !copies_nothing};
+    if (step->copy.replicas > 0) {
+        price_copy(rates, step, &cost);
+    }
+    return cost;
+}
+
+int64_t rates_republish_ns(uint64_t messages)
+{
+    return wide_scale(wide_signed(messages), NS_PER_S, REPUBLISHED_PER_S);
+}
+
+/* ---- measuring ---- */
+
+void rate_meter_add(struct rate_meter *meter, const struct plan_step *step, int64_t took_ns,
+                    int64_t ended_at_ns)
+{
+    /* Without its size, or with a wait in it, a step's time does not apply to other steps. */
+    bool is_sized = !step_kind_has(step->kind, STEP_COPIES_DATA) ||
+                    (step->copy.replicas > 0 && step->copy.bytes >= 0);
+    if (!is_sized || took_ns < 0 || ended_at_ns <= took_ns ||
+        plan_step_value(step, PLAN_CONFIGURED_NS) != NULL) {
+        return;
+    }
+    if (!rates_is_large(&step->copy)) {
+        meter->sums_ns[step->kind] = wide_add(meter->sums_ns[step->kind], took_ns);
+        meter->counts[step->kind]++;
+        return;
+    }
+    struct metered_copies *copies = &meter->copies[route_of(step->kind)];
+    int64_t begun_at_ns = ended_at_ns - took_ns;
+    copies->first_ns =
+        copies->bytes == 0 || begun_at_ns < copies->first_ns ? begun_at_ns : copies->first_ns;
+    copies->last_ns = wide_later(copies->last_ns, ended_at_ns);
+    copies->bytes = wide_add(copies->bytes, weigh(&step->copy));
+    copies->kind = step->kind;
+}
+
+void rate_meter_end(const struct rate_meter *meter, struct measured_rates *rates)
+{
+    for (size_t kind = 0; kind < PLAN_KINDS; kind++) {
+        if (rates->step_ns[kind] == 0 && meter->counts[kind] > 0) { /* journals round down to ms */
+            rates->step_ns[kind] =
+                wide_later(meter->sums_ns[kind] / meter->counts[kind], NS_PER_MS);
+        }
+    }
+    for (size_t route = 0; route < COPY_ROUTES; route++) {
+        const struct metered_copies *copies = &meter->copies[route];
+        if (rates->bytes_per_s[route] > 0 || copies->bytes == 0) {
+            continue;
+        }
+        /* Copies share the bandwidth, so it is their sum over the time that they spanned. */
+        int64_t span_ns = copies->last_ns - copies->first_ns;
+        int64_t fixed_ns = rates->step_ns[copies->kind] > 0 ? rates->step_ns[copies->kind]
+                                                            : rate_of(copies->kind)->ms * NS_PER_MS;
+        if (span_ns - fixed_ns >= span_ns / 4) { /* else the rest is mostly noise */
+            rates->bytes_per_s[route] = wide_scale(copies->bytes, NS_PER_S, span_ns - fixed_ns);
+        }
+    }
+}

@@ -1,0 +1,160 @@
+/*
+ * plan_estimate.c - a plan's estimate as text and JSON.
+ *
+ * See: docs/FORMATS.md "Estimate"; tests/unit/core/estimate/test_estimate.c
+ */
+#include "plan_estimate.h"
+
+#include "farshore/actions/run.h"
+#include "farshore/base/duration.h"
+
+void plan_estimate(const struct plan *plan, struct estimate *out)
+{
+    _Static_assert(ESTIMATE_STREAMS == RUN_PARALLEL_DEFAULT, "estimate with the limit of a run");
+    estimate_plan(plan, &estimate_default_limits, alloc_heap(), out);
+}
+
+/* "45s", "1m30s", "5m", "1h10m". */
+static void put_duration(int64_t ns, struct strbuf *out)
+{
+    const long long seconds = ns / NS_PER_S;
+    if (seconds >= 3600) {
+        strbuf_printf(out, "%lldh", seconds / 3600);
+    }
+    if (seconds / 60 % 60 > 0) {
+        strbuf_printf(out, "%lldm", seconds / 60 % 60);
+    }
+    if (ns < NS_PER_S) {
+        strbuf_printf(out, "%lldms", (long long)(ns / NS_PER_MS));
+    } else if (seconds % 60 > 0) {
+        strbuf_printf(out, "%llds", seconds % 60);
+    }
+}
+
+static void put_time(struct estimate_time time, const char *about, struct strbuf *out)
+{
+    if (time.is_partial && time.ns == 0) {
+        strbuf_put(out, "unknown");
+        return;
+    }
+    strbuf_put(out, time.is_partial ? "" : about);
+    put_duration(estimate_round(time.ns), out);
+    strbuf_put(out, time.is_partial ? " + unknown" : "");
+}
+
+static void put_ttl(const struct estimate *estimate, struct strbuf *out)
+{
+    if (estimate->dns_ttl_ns > 0) {
+        strbuf_put(out, " (DNS TTL ");
+        put_duration(estimate->dns_ttl_ns, out);
+        strbuf_put(out, ")");
+    } else if (estimate->dns_ttl_ns < 0) {
+        strbuf_put(out, " (+ DNS TTL)");
+    }
+}
+
+void plan_estimate_put(const struct estimate *estimate, struct strbuf *out)
+{
+    if (estimate->total.is_partial && estimate->total.ns == 0) {
+        strbuf_put(out, "the duration is unknown");
+        return;
+    }
+    if (estimate->resumes_writes) {
+        strbuf_put(out, "writes resume in ");
+        put_time(estimate->writes, "about ", out);
+        strbuf_put(out, ", ");
+    }
+    strbuf_put(out, "done in ");
+    put_time(estimate->total, "about ", out);
+    put_ttl(estimate, out);
+}
+
+void plan_estimate_put_phase(const struct estimate *estimate, enum phase phase, struct strbuf *out)
+{
+    const struct estimate_time time = estimate->times[phase];
+    if (time.ns < NS_PER_S && !time.is_partial) {
+        strbuf_put(out, "<1s");
+        return;
+    }
+    put_time(time, "", out);
+    if (estimate->timeouts_ns[phase] > 0) {
+        strbuf_put(out, ", timeout ");
+        put_duration(estimate->timeouts_ns[phase], out);
+    }
+}
+
+void plan_estimate_put_phases(const struct estimate *estimate, struct strbuf *out)
+{
+    for (uint32_t i = 0; i < estimate->phases.count; i++) {
+        strbuf_put(out, i > 0 ? " > " : "");
+        phase_put_label(&estimate->phases, estimate->phases.order[i], out);
+        strbuf_put(out, " (");
+        plan_estimate_put_phase(estimate, estimate->phases.order[i], out);
+        strbuf_put(out, ")");
+    }
+}
+
+static const struct {
+    const char *key, *text;
+} bases[] = {
+    [ESTIMATE_BUILT_IN] = {"built-in", "from built-in rates"},
+    [ESTIMATE_MEASURED] = {"measured", "from the rates of earlier runs"},
+    [ESTIMATE_MIXED] = {"mixed", "from the rates of earlier runs, and built-in ones"},
+};
+
+const char *plan_estimate_basis(const struct estimate *estimate)
+{
+    return bases[estimate->basis].text;
+}
+
+/* Tenths of a second below one, so that short phases do not add up to more than the run. */
+static int64_t rounded_ms(int64_t ns)
+{
+    const int64_t tenth_ns = 100 * NS_PER_MS;
+    return ns < NS_PER_S ? (ns + tenth_ns - 1) / tenth_ns * 100 : estimate_round(ns) / NS_PER_MS;
+}
+
+static void put_phases(const struct estimate *estimate, struct json_out *out)
+{
+    struct strbuf title;
+    strbuf_init(&title, alloc_heap());
+    json_open(out, "phases", '[');
+    for (uint32_t i = 0; i < estimate->phases.count; i++) {
+        enum phase phase = estimate->phases.order[i];
+        const struct estimate_time time = estimate->times[phase];
+        strbuf_reset(&title);
+        phase_put_label(&estimate->phases, phase, &title);
+        json_open(out, NULL, '{');
+        json_text(out, "title", title.text);
+        json_int_or_null(out, "ms", !time.is_partial, rounded_ms(time.ns));
+        json_int_or_null(out, "timeout_ms", estimate->timeouts_ns[phase] > 0,
+                         estimate->timeouts_ns[phase] / NS_PER_MS);
+        json_close(out, '}');
+        out->buf->has_failed = out->buf->has_failed || title.has_failed;
+    }
+    json_close(out, ']');
+    strbuf_destroy(&title);
+}
+
+void plan_estimate_json(const struct plan *plan, struct json_out *out)
+{
+    struct estimate estimate;
+    if (plan->lack != NULL || plan->has_failed) {
+        json_raw(out, "estimate", "null");
+        return;
+    }
+    plan_estimate(plan, &estimate);
+    json_open(out, "estimate", '{');
+    json_text(out, "rates", bases[estimate.basis].key);
+    json_int_or_null(out, "total_ms", !estimate.total.is_partial, rounded_ms(estimate.total.ns));
+    json_int(out, "known_ms", rounded_ms(estimate.total.ns));
+    if (estimate.resumes_writes) {
+        json_int_or_null(out, "writes_resume_ms", !estimate.writes.is_partial,
+                         rounded_ms(estimate.writes.ns));
+    }
+    if (estimate.phases.steps[PHASE_DNS] > 0) {
+        json_age(out, "dns_ttl_ms", estimate.dns_ttl_ns);
+    }
+    put_phases(&estimate, out);
+    json_close(out, '}');
+}

@@ -1,0 +1,29 @@
+/*
+ * plan_estimate.h - a plan's estimate as text and JSON. All times are rounded.
+ */
+#ifndef FARSHORE_REPORT_PLAN_ESTIMATE_H
+#define FARSHORE_REPORT_PLAN_ESTIMATE_H
+
+#include "farshore/base/strbuf.h"
+#include "farshore/core/estimate.h"
+#include "farshore/core/json_out.h"
+
+/* For a run with the default limits. */
+void plan_estimate(const struct plan *plan, struct estimate *out);
+
+/* Append "writes resume in about 1s (+1m DNS TTL), done in about 9s". */
+void plan_estimate_put(const struct estimate *estimate, struct strbuf *out);
+
+/* Append "3s", "unknown, timeout 5m" or "3s + unknown". */
+void plan_estimate_put_phase(const struct estimate *estimate, enum phase phase, struct strbuf *out);
+
+/* Append "fence 2 origins (<1s) > update DNS (3s)". */
+void plan_estimate_put_phases(const struct estimate *estimate, struct strbuf *out);
+
+/* "from built-in rates" */
+const char *plan_estimate_basis(const struct estimate *estimate);
+
+/* The member `estimate`. */
+void plan_estimate_json(const struct plan *plan, struct json_out *out);
+
+#endif

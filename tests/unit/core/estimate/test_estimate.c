@@ -1,0 +1,297 @@
+/*
+ * test_estimate.c - how sizes, limits, waits and measurements change an estimate, and how it is shown.
+ *
+ * No test depends on the value of a built-in rate, so those can be adjusted freely.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "report/plan/plan_estimate.h"
+#include "support/core/plan_world.h"
+
+#define STREAMS 10
+#define GB INT64_C(1000000000)
+
+static const struct estimate_limits wide = {64, 64, 64};
+
+static struct {
+    struct plan plan;
+    struct plan_stream streams[STREAMS];
+    struct plan_step steps[4 * STREAMS];
+    char ids[4 * STREAMS][32];
+} made;
+
+static struct plan *begin(enum plan_verb verb)
+{
+    static const char *const names[STREAMS] = {"A", "B", "C", "D", "E", "F", "G", "H", "I", "J"};
+    memset(&made, 0, sizeof(made));
+    for (size_t i = 0; i < STREAMS; i++) {
+        made.streams[i] = (struct plan_stream){.account = "APP", .origin = names[i]};
+    }
+    made.plan = (struct plan){.verb = verb,
+                              .streams = made.streams,
+                              .stream_count = STREAMS,
+                              .steps = made.steps,
+                              .made_ns = 1000 * NS_PER_S};
+    return &made.plan;
+}
+
+/* One step for each of the first streams; for 0, one of the whole run. took_s 0: never measured. */
+static struct plan_step *add(enum plan_kind kind, const char *prefix, size_t streams,
+                             int64_t took_s)
+{
+    uint32_t first = made.plan.step_count;
+    for (size_t i = 0; i < streams || i == 0; i++) {
+        uint32_t at = made.plan.step_count++;
+        (void)snprintf(made.ids[at], sizeof(made.ids[at]), "%s.%s", prefix, made.streams[i].origin);
+        made.steps[at] = (struct plan_step){
+            .kind = kind,
+            .id = made.ids[at],
+            .account = streams > 0 ? "APP" : NULL,
+            .copy.replicas = kind != DO_COPY && step_kind_has(kind, STEP_COPIES_DATA) ? 3 : 0};
+    }
+    made.plan.rates.measured.step_ns[kind] = took_s * NS_PER_S;
+    return &made.steps[first];
+}
+
+static struct estimate estimate_with(struct estimate_limits limits)
+{
+    struct estimate estimate;
+    estimate_plan(&made.plan, &limits, alloc_heap(), &estimate);
+    return estimate;
+}
+
+static int64_t total_s(struct estimate_limits limits)
+{
+    return estimate_with(limits).total.ns / NS_PER_S;
+}
+
+/* The summary, and after a bar one phase. */
+static void expect_text(enum phase phase, const char *wanted)
+{
+    const struct estimate estimate = estimate_with(wide);
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    plan_estimate_put(&estimate, &text);
+    strbuf_put(&text, " | ");
+    plan_estimate_put_phase(&estimate, phase, &text);
+    assert_string_equal(text.text, wanted);
+    strbuf_destroy(&text);
+}
+
+static void streams_overlap_up_to_the_limits(void **state)
+{
+    (void)state;
+    (void)begin(VERB_SWITCHOVER);
+    (void)add(DO_HOME, "mark", STREAMS, 1);
+    (void)add(DO_MOVE, "move", STREAMS, 4);
+    assert_int_equal(total_s(wide), 5);
+    assert_int_equal(total_s((struct estimate_limits){2, 64, 64}), 25);
+    assert_int_equal(total_s((struct estimate_limits){64, 1, 64}), 40);
+    (void)add(DO_FOLLOW, "follow", 3, 2); /* these run one after another */
+    assert_int_equal(total_s(wide), 11);
+}
+
+static void copies_share_the_bandwidth(void **state)
+{
+    (void)state;
+    begin(VERB_SWITCHOVER)->rates.measured.bytes_per_s[COPY_BETWEEN_REGIONS] = GB;
+    struct plan_step *moves = add(DO_MOVE, "move", 2, 4);
+    moves[0].copy.bytes = 10 * GB;
+    assert_int_equal(total_s(wide), 34);
+    moves[1].copy = (struct copy_size){.replicas = 1, .bytes = 10 * GB};
+    assert_int_equal(total_s((struct estimate_limits){64, 64, 2}), 44);
+    assert_int_equal(total_s((struct estimate_limits){64, 64, 1}), 48);
+    moves[1].copy.bytes = -1;
+    expect_text(PHASE_MOVE, "done in 35s + unknown | 35s + unknown");
+    moves[1].copy = (struct copy_size){INT64_MAX, INT64_MAX, INT64_MAX};
+    assert_true(estimate_round(estimate_with(wide).total.ns) > 86400 * NS_PER_S);
+}
+
+static void built_in_rates_follow_the_round_trip_times(void **state)
+{
+    (void)state;
+    struct plan *plan = begin(VERB_SWITCHOVER);
+    struct plan_step *move = add(DO_MOVE, "move", 1, 0);
+    plan->rates.request_rtt_ns = plan->rates.link_rtt_ns = NS_PER_MS;
+    int64_t near_s = total_s(wide);
+    plan->rates.request_rtt_ns = NS_PER_S;
+    assert_true(total_s(wide) > near_s + 1);
+    plan->rates.request_rtt_ns = NS_PER_MS;
+    move->copy.bytes = 100 * GB;
+    near_s = total_s(wide);
+    plan->rates.link_rtt_ns = NS_PER_S;
+    assert_true(total_s(wide) > 2 * near_s);
+    assert_int_equal(estimate_with(wide).basis, ESTIMATE_BUILT_IN);
+    plan->rates.measured.step_ns[DO_MOVE] = NS_PER_S;
+    assert_int_equal(estimate_with(wide).basis, ESTIMATE_MIXED);
+    plan->rates.measured.bytes_per_s[COPY_BETWEEN_REGIONS] = GB;
+    assert_int_equal(estimate_with(wide).basis, ESTIMATE_MEASURED);
+}
+
+static void moves_after_a_failover_wait_once_for_the_compaction(void **state)
+{
+    (void)state;
+    struct plan *plan = begin(VERB_FAILBACK);
+    struct plan_step *moves = add(DO_MOVE, "move", 2, 4);
+    for (size_t i = 0; i < 2; i++) {
+        moves[i].values[moves[i].value_count++] =
+            (struct plan_value){PLAN_CONFIGURED_NS, "915000000000"};
+    }
+    assert_int_equal(total_s((struct estimate_limits){64, 1, 64}), 100 + 8);
+    plan->made_ns += 101 * NS_PER_S;
+    assert_int_equal(total_s(wide), 4);
+    plan->made_ns = 0; /* a server's clock is ahead */
+    assert_int_equal(total_s(wide), 185 + 4);
+    moves[0].copy.replicas = moves[1].copy.replicas = 1; /* no Raft log */
+    assert_int_equal(total_s(wide), 4);
+}
+
+static void a_failover_says_when_writes_resume(void **state)
+{
+    struct plan_lead leads[] = {{.before = "[]", .ttl_s = 90}, {.ttl_s = 999, .is_there = true}};
+    (void)state;
+    struct plan *plan = begin(VERB_FAILOVER);
+    (void)add(DO_FENCE, "fence", 2, 1);
+    (void)add(DO_PROMOTE, "promote", 2, 2);
+    (void)add(DO_FLIP, "flip", 0, 4);
+    (void)add(DO_ERASE, "erase", 2, 60);
+    (void)add(DO_PROMOTE, "promote", 2, 2);
+    plan->leads = leads;
+    plan->lead_count = 2;
+    expect_text(PHASE_DNS, "writes resume in about 3s, done in about 1m10s (DNS TTL 1m30s) | 4s");
+    leads[0].is_alias = true;
+    expect_text(PHASE_NAMES, "writes resume in about 3s, done in about 1m10s (+ DNS TTL) | 1m10s");
+}
+
+static void what_cannot_be_predicted_is_unknown(void **state)
+{
+    (void)state;
+    (void)begin(VERB_FAILOVER);
+    add(DO_APPROVAL, "approval", 0, 7)->body = "{\"timeout_ms\":300000}";
+    add(DO_APPROVAL, "approval", 0, 7)->body = "{\"timeout_ms\":30000}";
+    expect_text(PHASE_APPROVAL, "the duration is unknown | unknown, timeout 5m30s");
+    (void)add(DO_PROMOTE, "promote", 1, 2);
+    for (size_t i = 0; i < 2; i++) {
+        struct plan_step *ready = add(DO_KUBE_READY, "kube-ready", 0, 0);
+        ready->body =
+            "{\"api\":\"apps/v1\",\"resource\":\"deployments\",\"namespace\":\"a\",\"name\":\"b\"}";
+        ready->values[ready->value_count++] = (struct plan_value){"timeout_ms", "600000"};
+    }
+    expect_text(PHASE_READY,
+                "writes resume in 2s + unknown, done in 2s + unknown | unknown, timeout 10m");
+
+    struct strbuf json;
+    strbuf_init(&json, alloc_heap());
+    struct json_out out = json_out_object(&json);
+    plan_estimate_json(&made.plan, &out);
+    assert_non_null(
+        strstr(json.text, "\"total_ms\":null,\"known_ms\":2000,\"writes_resume_ms\":null,"));
+    assert_non_null(strstr(json.text, "workloads\",\"ms\":null,\"timeout_ms\":600000}"));
+    strbuf_destroy(&json);
+}
+
+static void a_reconcile_needs_the_count_of_its_messages(void **state)
+{
+    struct plan_tail tail = {.missing = 100000000};
+    (void)state;
+    struct plan *plan = begin(VERB_RECONCILE);
+    (void)add(DO_COPY, "copy", 1, 0);
+    assert_true(estimate_with(wide).total.is_partial);
+    plan->tails = &tail;
+    plan->tail_count = 1;
+    assert_false(estimate_with(wide).total.is_partial);
+    assert_true(total_s(wide) > 60);
+    tail.why[0] = '?';
+    assert_true(estimate_with(wide).total.is_partial);
+}
+
+static void without_memory_the_phases_remain(void **state)
+{
+    struct counting_alloc counting;
+    struct estimate estimate;
+    (void)state;
+    counting_begin(&counting);
+    counting.fail_at = 1;
+    (void)begin(VERB_FENCE);
+    (void)add(DO_FENCE, "fence", 2, 1);
+    estimate_plan(&made.plan, &wide, &counting.alloc, &estimate);
+    assert_int_equal(estimate.phases.objects[PHASE_FENCE], 2);
+    assert_true(estimate.total.is_partial);
+}
+
+static void a_measured_run_is_predicted_again(void **state)
+{
+    struct rate_meter meter = {0};
+    (void)state;
+    struct plan *plan = begin(VERB_SWITCHOVER);
+    struct plan_step *moves = add(DO_MOVE, "move", 5, 0);
+    moves[0].copy.bytes = moves[1].copy.bytes = 10 * GB;
+    moves[3].values[moves[3].value_count++] = (struct plan_value){PLAN_CONFIGURED_NS, "1"};
+    moves[4].copy.replicas = 0; /* as in the journal of an older version */
+    static const int64_t took_s[] = {64, 64, 4, 189, 500};
+    for (size_t i = 0; i < 5; i++) {
+        rate_meter_add(&meter, &moves[i], took_s[i] * NS_PER_S, (1000 + took_s[i]) * NS_PER_S);
+    }
+    rate_meter_add(&meter, &moves[0], INT64_MAX, INT64_MIN);
+    rate_meter_end(&meter, &plan->rates.measured);
+    assert_int_equal(plan->rates.measured.step_ns[DO_MOVE], 4 * NS_PER_S);
+    assert_int_equal(total_s((struct estimate_limits){64, 64, 2}), 64);
+}
+
+static void times_are_rounded_up(void **state)
+{
+    static const int64_t cases[][2] = {{0, 1},     {19, 19},     {21, 25},      {61, 70},
+                                       {241, 300}, {3601, 4200}, {14401, 18000}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        assert_int_equal(estimate_round(cases[i][0] * NS_PER_S), cases[i][1] * NS_PER_S);
+    }
+}
+
+static void a_plan_has_the_sizes_but_its_hash_has_not(void **state)
+{
+    const struct plan_request request = {.verb = VERB_SWITCHOVER, .keeps_names = true};
+    const struct measured_rates measured = {.step_ns[DO_MOVE] = NS_PER_S};
+    struct plan_facts facts = plan_world_told;
+    struct strbuf hashed[2];
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    for (size_t i = 0; i < 2; i++) {
+        struct plan *plan = plan_make(world.model, &facts, &request, alloc_heap());
+        const struct copy_size *origin = &plan_world_step(plan, "move.EVENTS")->copy;
+        const struct copy_size *mirror = &plan_world_step(plan, "move-mirror.EVENTS")->copy;
+        assert_true(origin->replicas > 0 && mirror->bytes > 0);
+        assert_int_equal(origin->bytes, mirror->bytes + 1000); /* its lag */
+        assert_true(plan->rates.request_rtt_ns > 0 && plan->rates.link_rtt_ns > 0);
+        assert_int_equal(plan->rates.measured.step_ns[DO_MOVE], (int64_t)i * NS_PER_S);
+        strbuf_init(&hashed[i], alloc_heap());
+        plan_canonical(plan, &hashed[i]);
+        plan_destroy(plan);
+        plan_world_second();
+        facts.measured = &measured;
+    }
+    assert_string_equal(hashed[0].text, hashed[1].text);
+    strbuf_destroy(&hashed[0]);
+    strbuf_destroy(&hashed[1]);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(streams_overlap_up_to_the_limits),
+        cmocka_unit_test(copies_share_the_bandwidth),
+        cmocka_unit_test(built_in_rates_follow_the_round_trip_times),
+        cmocka_unit_test(moves_after_a_failover_wait_once_for_the_compaction),
+        cmocka_unit_test(a_failover_says_when_writes_resume),
+        cmocka_unit_test(what_cannot_be_predicted_is_unknown),
+        cmocka_unit_test(a_reconcile_needs_the_count_of_its_messages),
+        cmocka_unit_test(without_memory_the_phases_remain),
+        cmocka_unit_test(a_measured_run_is_predicted_again),
+        cmocka_unit_test(times_are_rounded_up),
+        cmocka_unit_test_teardown(a_plan_has_the_sizes_but_its_hash_has_not, plan_world_end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
