@@ -40,11 +40,9 @@ def seconds(milliseconds):
 def report(verb, estimate, steps):
     print(f"\n| {verb}, {estimate.get('rates')} rates | estimated | actual |\n|---|---|---|")
     if estimate.get("writes_resume_ms") is not None:
-        promotions = {}
-        for step in steps:
-            if step["step"].startswith("promote."):
-                promotions.setdefault(step["step"].split(".")[1], step["end"])
-        print(f"| writes resume | {seconds(estimate['writes_resume_ms'])} | {max(promotions.values()):.1f} |")
+        # A reclaim promotes again, under the mirror's name.
+        promotions = [step["end"] for step in steps if step["step"].startswith("promote.") and not step["step"].endswith("_MIRROR")]
+        print(f"| writes resume | {seconds(estimate['writes_resume_ms'])} | {max(promotions):.1f} |")
     print(f"| done | {seconds(estimate.get('total_ms'))} | {max(step['end'] for step in steps):.1f} |")
     print(", ".join(f"{phase['title']} {seconds(phase['ms'])}" for phase in estimate.get("phases", ())))
     kinds = collections.defaultdict(list)
