@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What a recording console costs on a terminal of 200x50.
 
-peers:      CPU, threads and private memory at 40 mirrors, beside nats-top and `nats server watch` from the PATH
+peers:      CPU, threads and private memory at 40 mirrors (or --mirrors), beside nats-top and `nats server watch` from the PATH
 recording:  the growth of the recording on the default lab
 
 A missed target is printed and is no failure. The server is the last of FARSHORE_NATS_SERVERS. full_size.py measures 10,000 mirrors.
@@ -70,7 +70,7 @@ def recorded_bytes(lab: Lab) -> int:
 
 def peers(options: argparse.Namespace) -> None:
     say = Say("peers")
-    with (Lab(options.farshore, nats_servers()[-1], say, "--streams", str(MIRRORS - 2), has_observer=True) as lab,
+    with (Lab(options.farshore, nats_servers()[-1], say, "--streams", str(options.mirrors - 2), has_observer=True) as lab,
           contextlib.ExitStack() as stack):
         allow_all_probes(lab.config)
         commands = {
@@ -93,10 +93,12 @@ def peers(options: argparse.Namespace) -> None:
         print(f"| {name} | {cost.cpu_percent:.2f} | {ours.cpu_percent / max(cost.cpu_percent, 1e-6):.2f} | {cost.threads} "
               f"| {cost.private_mib:.1f} MiB |")
     print()
+    if options.mirrors != MIRRORS:
+        print(f"The targets are those of {MIRRORS} mirrors.")
     if "nats-top" in costs:
-        judge(f"CPU at {MIRRORS} mirrors", ours.cpu_percent, SHARE_OF_NATS_TOP * costs["nats-top"].cpu_percent, "% of a core")
-    judge(f"threads at {MIRRORS} mirrors", ours.threads, THREADS, "threads")
-    judge(f"private memory at {MIRRORS} mirrors", ours.private_mib, PRIVATE_MIB, "MiB")
+        judge(f"CPU at {options.mirrors} mirrors", ours.cpu_percent, SHARE_OF_NATS_TOP * costs["nats-top"].cpu_percent, "% of a core")
+    judge(f"threads at {options.mirrors} mirrors", ours.threads, THREADS, "threads")
+    judge(f"private memory at {options.mirrors} mirrors", ours.private_mib, PRIVATE_MIB, "MiB")
 
 
 def recording(options: argparse.Namespace) -> None:
@@ -114,6 +116,7 @@ def main() -> None:
     words = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     words.add_argument("farshore", type=os.path.abspath)
     words.add_argument("row", nargs="?", choices=rows, help="measure only this")
+    words.add_argument("--mirrors", type=int, default=MIRRORS, help=f"of the lab for peers (default: {MIRRORS})")
     words.add_argument("--seconds", type=float, help="how long to measure (default: 60 for peers, 300 for recording)")
     words.add_argument("--warm-up", type=float, default=10, metavar="SECONDS", help="how long to wait first (default: 10)")
     options = words.parse_args()

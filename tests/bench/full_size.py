@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """The console with 10,000 mirrors beside a real lab: private memory, loop holds, CPU, bytes.
 
-usage: full_size.py BUILD_DIR [--mirrors N] [--seconds S] [--warm-up S] [--nats-server PATH] [--strict]
+usage: full_size.py BUILD_DIR [--mirrors N] [--seconds S] [--warm-up S] [--nats-server PATH] [--primary] [--strict]
 
 A stand-in answers for two more regions as real servers do (standin.c); the shipped program runs on a
 pseudo terminal of 200x50, with loop_hold.so before its loop. Keys are typed while it is measured. Figures
 count after the warm-up; the first replies are printed beside them. With --strict it ends with 1 when a
-target is missed: 5 % of a core, 44 MiB of private memory, 20 ms of own work at once.
+target is missed: 5 % of a core, 44 MiB of private memory, 20 ms of own work at once. A busy machine slows the
+stand-in, so the console polls it less often and costs less: compare `paces_ms` between runs.
 """
 import argparse
 import glob
@@ -28,11 +29,11 @@ RSS_ANON_KIB = 44 * 1024
 HOLD_US = 20000
 CPU_PERCENT = 5
 KEYS = (b"\t", b"s", b"z", b"\x1b[B", b"\x1b[6~", b"\x1b[6~", b"z", b"?", b"\x1b", b"\x1b[5~")
+# Not the system account: the real server would answer too, and make its region a single server with a JetStream of its own.
 ACCOUNTS = """
 accounts {
-  SYS { users: [ {user: sys, password: sys}, {user: view, password: view} ] }
+  STANDIN { users: [ {user: sys, password: sys}, {user: view, password: view} ] }
 }
-system_account: SYS
 """
 
 
@@ -44,17 +45,20 @@ def parse():
     words.add_argument("--warm-up", type=int, default=30)
     words.add_argument("--nats-server", default=None)
     words.add_argument("--keys", type=int, default=len(KEYS), help="how many of the keys to type")
+    words.add_argument("--primary", action="store_true", help="make the stand-in's regions the primary and the standby")
     words.add_argument("--strict", action="store_true")
     return words.parse_args()
 
 
-def write_config(lab, port):
+def write_config(lab, port, is_primary):
     """The lab's regions and two more, which the stand-in answers for."""
     with open(lab.config, encoding="utf-8") as file:
         text = file.read()
-    more = "".join('  - {name: %s, role: arbiter, nats: {urls: ["nats://127.0.0.1:%d"], view: {user: view, '
-                   'password_file: "%s/password.view"}}}\n' % (name, port, lab.dir)
-                   for name in ("big1", "big2"))
+    if is_primary:
+        text = text.replace("role: primary", "role: arbiter").replace("role: standby", "role: arbiter")
+    more = "".join('  - {name: %s, role: %s, nats: {urls: ["nats://127.0.0.1:%d"], view: {user: view, '
+                   'password_file: "%s/password.view"}}}\n' % (name, role if is_primary else "arbiter", port, lab.dir)
+                   for name, role in (("big1", "primary"), ("big2", "standby")))
     path = os.path.join(lab.dir, "full-size.yaml")
     with open(path, "w", encoding="utf-8") as file:
         file.write(text.replace("controls:", more + "controls:", 1))
@@ -140,7 +144,7 @@ def main():
                                str(count), life], stdout=subprocess.PIPE) as fake:
             try:
                 fake.stdout.readline()
-                config = write_config(lab, port)
+                config = write_config(lab, port, options.primary)
                 figures = {**look(program, config),
                            **measure(program, config, os.path.join(tools, "loop_hold.so"), options),
                            "recorded_events": recorded(program, config)}
@@ -149,6 +153,8 @@ def main():
     beside.end()
     for name, value in figures.items():
         print("%-18s %s" % (name, json.dumps(value)))
+    if figures["mirrors"] < count or figures["overflow"]["streams"] > 0:
+        sys.exit(f"FAIL  the model holds {figures['mirrors']} of {count} mirrors, so the figures are not of that size")
     is_met = all([judge("CPU", figures["cpu_percent"], CPU_PERCENT, "% of a core"),
                   judge("private memory", figures["rss_anon_most_kib"] / 1024, RSS_ANON_KIB / 1024, "MiB"),
                   judge("longest work in one turn of the loop", figures["later"]["longest_cpu_us"] / 1000, HOLD_US / 1000, "ms")])
