@@ -14,9 +14,15 @@
 
 void codec_put_key(struct strbuf *buf, const char *name)
 {
-    strbuf_put(buf, ",\"");
-    strbuf_put(buf, name);
-    strbuf_put(buf, "\":");
+    size_t length = strlen(name);
+    if (strbuf_reserve(buf, length + 4)) { /* in one piece: a large poll writes 300,000 keys */
+        char *at = buf->text + buf->length;
+        at[0] = ',';
+        at[1] = '"';
+        memcpy(at + 2, name, length + 1);
+        memcpy(at + 2 + length, "\":", sizeof("\":"));
+        buf->length += length + 4;
+    }
 }
 
 void codec_put_field(struct strbuf *buf, const struct event *event, const struct event_field *field)

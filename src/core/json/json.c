@@ -41,33 +41,59 @@ static void skip_blanks(struct json_reader *in)
 {
     while (in->at < in->length) {
         char c = in->text[in->at];
-        if (c != ' ' && c != '\n' && c != '\r' && c != '\t') {
+        if (c > ' ' || (c != ' ' && c != '\n' && c != '\r' && c != '\t')) {
             return;
         }
         in->at++;
     }
 }
 
+/* The high bit of the lowest byte that equals c, and maybe those of higher bytes; 0 if none does. */
+static uint64_t mark_byte(uint64_t word, unsigned char c)
+{
+    const uint64_t ones = UINT64_C(0x0101010101010101);
+    word ^= ones * c;
+    return (word - ones) & ~word & ones << 7;
+}
+
+/* The position of the next quote or backslash, eight bytes at a time; at least `length` if there is none. */
+static size_t find_quote_or_backslash(const char *text, size_t at, size_t length)
+{
+    for (; at + sizeof(uint64_t) <= length; at += sizeof(uint64_t)) {
+        uint64_t word = 0;
+        memcpy(&word, text + at, sizeof(word));
+#if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
+        word = __builtin_bswap64(word);
+#endif
+        uint64_t marks = mark_byte(word, '"') | mark_byte(word, '\\');
+        if (marks != 0) {
+            return at + (size_t)__builtin_ctzll(marks) / 8;
+        }
+    }
+    while (at < length && text[at] != '"' && text[at] != '\\') {
+        at++;
+    }
+    return at;
+}
+
 /* Read the string whose opening quote is at in->at, and advance past its closing quote. */
 static bool take_string(struct json_reader *in)
 {
     size_t start = in->at + 1;
-    const char *from = in->text + start;
     in->token_has_escape = false;
-    for (size_t i = start; i < in->length; i++) {
-        char c = in->text[i];
-        if (c == '"') {
-            in->token = from;
+    for (size_t i = start;; i += 2) {
+        i = find_quote_or_backslash(in->text, i, in->length);
+        if (i >= in->length) {
+            return false;
+        }
+        if (in->text[i] == '"') {
+            in->token = in->text + start;
             in->token_length = i - start;
             in->at = i + 1;
             return true;
         }
-        if (c == '\\') {
-            in->token_has_escape = true;
-            i++;
-        }
+        in->token_has_escape = true;
     }
-    return false;
 }
 
 static bool is_digit(char c)
@@ -201,48 +227,54 @@ static enum json_token take_key(struct json_reader *in)
     return JSON_KEY;
 }
 
-static enum json_token take_after(struct json_reader *in)
+/* After a value: false unless the comma before another member or element follows. */
+static bool take_comma(struct json_reader *in)
 {
-    char c = in->text[in->at];
-    if (c == '}' || c == ']') {
-        return close_container(in, c == '}');
-    }
-    if (c != ',' || in->depth == 0) {
-        return fail(in);
+    if (in->at >= in->length || in->text[in->at] != ',' || in->depth == 0) {
+        return false;
     }
     in->at++;
     in->expect = is_in_object(in) ? EXPECT_KEY : EXPECT_VALUE;
-    return json_next(in);
+    return true;
 }
 
-enum json_token json_next(struct json_reader *in)
+/* Most of the time of decoding is spent here, so the three callers each get it in one piece. */
+static enum json_token take_token(struct json_reader *in)
 {
     if (in->has_failed) {
         return JSON_ERROR;
     }
     skip_blanks(in);
+    if (in->expect == EXPECT_AFTER && take_comma(in)) {
+        skip_blanks(in);
+    }
     if (in->at >= in->length) {
         return in->expect == EXPECT_AFTER && in->depth == 0 ? JSON_END : fail(in);
     }
     char c = in->text[in->at];
     switch ((enum expect)in->expect) {
-    case EXPECT_VALUE:
-        return take_value(in);
     case EXPECT_FIRST_KEY:
-        return c == '}' ? close_container(in, true) : take_key(in);
     case EXPECT_KEY:
-        return take_key(in);
+        return c == '}' && in->expect == EXPECT_FIRST_KEY ? close_container(in, true)
+                                                          : take_key(in);
     case EXPECT_FIRST_ELEMENT:
-        return c == ']' ? close_container(in, false) : take_value(in);
+    case EXPECT_VALUE:
+        return c == ']' && in->expect == EXPECT_FIRST_ELEMENT ? close_container(in, false)
+                                                              : take_value(in);
     case EXPECT_AFTER:
-        return take_after(in);
+        return c == '}' || c == ']' ? close_container(in, c == '}') : fail(in);
     }
     return fail(in);
 }
 
-bool json_key(struct json_reader *in)
+__attribute__((flatten)) enum json_token json_next(struct json_reader *in)
 {
-    enum json_token token = json_next(in);
+    return take_token(in);
+}
+
+__attribute__((flatten)) bool json_key(struct json_reader *in)
+{
+    enum json_token token = take_token(in);
     if (token != JSON_KEY && token != JSON_OBJECT_END) {
         fail(in);
     }
@@ -269,18 +301,21 @@ bool json_has_element(struct json_reader *in)
     return !in->has_failed;
 }
 
+/* It works on a copy, which the compiler keeps in registers. */
+__attribute__((flatten, noinline)) static void skip_container(struct json_reader *in)
+{
+    struct json_reader copy = *in;
+    while (copy.depth >= in->depth && take_token(&copy) != JSON_ERROR) {
+    }
+    *in = copy;
+}
+
 bool json_skip_rest(struct json_reader *in, enum json_token first)
 {
-    if (first != JSON_OBJECT && first != JSON_ARRAY) {
-        return !in->has_failed;
+    if ((first == JSON_OBJECT || first == JSON_ARRAY) && in->depth > 0) {
+        skip_container(in);
     }
-    unsigned outside = in->depth - 1;
-    while (in->depth > outside) {
-        if (json_next(in) == JSON_ERROR) {
-            return false;
-        }
-    }
-    return true;
+    return !in->has_failed;
 }
 
 bool json_skip(struct json_reader *in)

@@ -216,6 +216,12 @@ bool json_token_equals(const struct json_reader *in, const char *text, size_t le
 
 bool json_key_is(const struct json_reader *in, const char *name)
 {
-    bool may_be = in->token_has_escape || in->token_length == 0 || name[0] == in->token[0];
-    return may_be && json_token_equals(in, name, strlen(name));
+    if (in->token_has_escape) {
+        return json_token_equals(in, name, strlen(name));
+    }
+    size_t same = 0;
+    while (same < in->token_length && name[same] != '\0' && name[same] == in->token[same]) {
+        same++;
+    }
+    return same == in->token_length && name[same] == '\0';
 }

@@ -101,10 +101,20 @@ void write_decode_info(const char *data, size_t length, int status, struct write
 
 void write_decode_listing(const char *data, size_t length, struct write_listing *out)
 {
-    struct json_span reply = json_span(data, length);
-    bool is_connz = json_has(reply, "data");
-    struct json_list rows = json_list(reply, is_connz ? "data.connections" : "streams");
-    *out = (struct write_listing){.is_valid = is_connz || json_has(reply, "streams")};
+    struct reply {
+        struct json_span connections, streams;
+        bool is_connz;
+    } reply = {0};
+    static const struct json_field connz_fields[] = {
+        {"connections", JSON_AS_SPAN(struct reply, connections)}, {0}};
+    static const struct json_field fields[] = {
+        {"data", JSON_AS_OBJECT(connz_fields), JSON_SEEN(struct reply, is_connz)},
+        {"streams", JSON_AS_SPAN(struct reply, streams)},
+        {0},
+    };
+    (void)json_decode(json_span(data, length), fields, &reply);
+    struct json_list rows = json_list(reply.is_connz ? reply.connections : reply.streams, "");
+    *out = (struct write_listing){.is_valid = reply.is_connz || reply.streams.length > 0};
     out->is_empty = !json_list_next(&rows);
     (void)json_get_text(rows.item, "", out->first, sizeof(out->first));
 }

@@ -405,6 +405,31 @@ static void an_escaped_name_of_255_bytes_is_compared_whole(void **state)
     assert_false(json_is_text(json_span(json, strlen(json)), "k", name));
 }
 
+/* Strings are scanned eight bytes at a time. */
+static void a_string_ends_at_its_quote_wherever_that_and_an_escape_lie(void **state)
+{
+    (void)state;
+    for (size_t length = 0; length < 40; length++) {
+        for (size_t escape = 0; escape <= length; escape++) {
+            char text[64];
+            bool has_escape = escape + 2 <= length;
+            memset(text, length % 2 == 0 ? '#' : 0xa2,
+                   sizeof(text)); /* near a quote in value, or in its low bits */
+            text[0] = text[length + 1] = text[length + 3] = '"';
+            if (has_escape) {
+                text[escape + 1] = '\\';
+                text[escape + 2] = escape % 2 == 0 ? '"' : '\\';
+            }
+            struct json_reader in = json_reader(json_span(text, sizeof(text)));
+            assert_int_equal(json_next(&in), JSON_STRING);
+            assert_int_equal(in.token_length, length);
+            assert_int_equal(in.token_has_escape, has_escape);
+            in = json_reader(json_span(text, length + 1));
+            assert_int_equal(json_next(&in), JSON_ERROR);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -422,6 +447,7 @@ int main(void)
         cmocka_unit_test(lone_surrogates_are_shown_as_bytes),
         cmocka_unit_test(broken_escapes_are_taken_as_they_stand),
         cmocka_unit_test(a_long_text_is_cut_at_a_whole_character),
+        cmocka_unit_test(a_string_ends_at_its_quote_wherever_that_and_an_escape_lie),
         cmocka_unit_test(keys_compare_decoded),
         cmocka_unit_test(a_member_equals_a_text_however_it_is_escaped),
         cmocka_unit_test(an_escaped_name_of_255_bytes_is_compared_whole),
