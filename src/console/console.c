@@ -2,8 +2,8 @@
  * console.c - the live console's event loop, and the scheduling of its frames.
  *
  * How:   watchers only record that something changed. Before the loop sleeps, a frame is drawn if
- *        there is something new: at once after a key, else at most 10 a second, or 2 if only
- *        round-trip times and loads changed. The first frame is sent before any network or secret
+ *        there is something new: at once after a key, else at most 10 a second, or 1 if only
+ *        round-trip times, loads and the clock changed. The first frame is sent before any network or secret
  *        is accessed.
  * Rules: a blocked terminal drops frames, but never delays the session's ticks. The terminal is
  *        restored on every exit path.
@@ -20,10 +20,12 @@
 #include "console_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/view_streams.h"
 #include "farshore/ui/connections.h"
 
 #define FRAME_NS (100 * NS_PER_MS)
-#define SLOW_FRAME_NS (500 * NS_PER_MS) /* frame interval if no stream or state changed */
+#define SLOW_FRAME_NS NS_PER_S /* frame interval if no stream or state changed */
+#define MANY_MIRRORS 1000
 #define KEY_FRAME_NS (15 * NS_PER_MS)
 #define TURN_NS (5 * NS_PER_MS) /* a longer loop iteration defers the frame to the next one */
 
@@ -56,7 +58,7 @@ static void draw_now(struct console *console)
     console->drawn_second = model_at_ns(model) / NS_PER_S;
     console->drawn_revision = model_revision(model);
     console->drawn_lines = model_lines(model);
-    console->drawn_mirrors = model_mirrors_revision(model);
+    console->drawn_mirrors = view_streams_revision(model);
     screen_loop_sent(&console->tty);
 }
 
@@ -71,7 +73,8 @@ static bool is_stale(const struct console *console)
 /*
  * When the next frame is due. Keys and state changes are shown soonest. A stream update waits for
  * the other replies to the same poll, so that one poll costs one frame. Round-trip times and loads
- * change constantly, so they get the slowest rate.
+ * change constantly, so they get the slowest rate. So do the numbers of thousands of streams, which are
+ * polled seconds apart, and whose replies take longer than a frame to arrive.
  */
 static int64_t frame_due_ns(struct console *console, int64_t now_ns)
 {
@@ -82,7 +85,8 @@ static int64_t frame_due_ns(struct console *console, int64_t now_ns)
     if (console->wants_draw || model_lines(model) != console->drawn_lines) {
         return console->drawn_mono_ns + FRAME_NS;
     }
-    if (model_mirrors_revision(model) == console->drawn_mirrors) {
+    if (view_streams_revision(model) == console->drawn_mirrors ||
+        view_mirrors(model) > MANY_MIRRORS) {
         return console->drawn_mono_ns + SLOW_FRAME_NS;
     }
     if (console->streams_mono_ns == 0) {

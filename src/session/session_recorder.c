@@ -31,6 +31,8 @@
 #define PATH_BYTES 4096
 #define NO_FOLDER "neither XDG_STATE_HOME nor HOME is set"
 
+#define MANY_MIRRORS 1000
+#define SAME_POLL_NS (2 * NS_PER_S)
 #define STEP_SYNCS_MOST 50 /* per second; more would compete with the syncs of a run's journal */
 
 struct session_recorder {
@@ -42,6 +44,7 @@ struct session_recorder {
     bool has_published;
     int64_t second; /* of the last step event; step_syncs counts the syncs within it */
     int step_syncs;
+    int64_t next_loss_mono_ns; /* an earlier summary has no loss */
 };
 
 static void put_snapshot(void *context, struct strbuf *lines)
@@ -59,10 +62,10 @@ static uint64_t digest(void *context)
 /* {"verdicts":{"rg1":"OK"},"loss":{"known":true,"low":0,"high":12}} */
 static void put_summary(void *context, struct strbuf *object)
 {
-    const struct session_recorder *recorder = context;
+    struct session_recorder *recorder = context;
     const struct model *model = recorder->bus->model;
-    struct region_view region;
     struct total_loss_view loss;
+    struct region_view region;
     struct json_out out = json_out_object(object);
     json_open(&out, "verdicts", '{');
     for (size_t i = 0; i < view_regions(model); i++) {
@@ -70,6 +73,12 @@ static void put_summary(void *context, struct strbuf *object)
         json_text(&out, region.name, name_of(&names_verdict, region.verdict));
     }
     json_close(&out, '}');
+    /* One poll of thousands of streams fills several frames within moments, and one total serves them all. */
+    if (view_mirrors(model) > MANY_MIRRORS && model_mono_ns(model) < recorder->next_loss_mono_ns) {
+        json_close(&out, '}');
+        return;
+    }
+    recorder->next_loss_mono_ns = model_mono_ns(model) + SAME_POLL_NS;
     view_total_loss(model, SIZE_MAX, &loss);
     json_open(&out, "loss", '{');
     json_bool(&out, "known", loss.mirrors > 0 && loss.unknown == 0 && loss.high >= 0);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../support/core/marks.h"
 #include "farshore/base/assert.h"
 #include "farshore/core/advice.h"
 #include "farshore/core/event_codec.h"
@@ -187,6 +188,7 @@ static uint64_t fold(const char *text, size_t size)
         size_t length = line_length(text + at, size - at);
         if (event_decode(text + at, length, &event, &texts, NULL) == ST_OK) {
             model_apply(model, &event);
+            assert_notable_streams_are_marked(model);
             is_judged = event.type == EVT_TICK;
             if (applied++ % 8 == 0) {
                 read_all(model);

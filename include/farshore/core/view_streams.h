@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/core/fate.h"
 #include "farshore/core/model.h"
 #include "farshore/core/view_value.h"
 
@@ -57,6 +58,25 @@ uint32_t view_stream_group(const struct model *model, size_t index);
 
 /* The index of the origin of the mirror with this index of view_mirror(). */
 size_t view_mirror_origin(const struct model *model, size_t mirror_index);
+
+/* What it takes to put thousands of mirrors in order, at a fraction of the cost of view_mirror(). */
+struct mirror_brief {
+    const char *account, *stream, *origin;
+    const char *region; /* NULL: not seen */
+    enum mirror_state state;
+    bool is_healthy; /* caught up, protected, and without known holes */
+};
+void view_mirror_brief(const struct model *model, size_t mirror_index, struct mirror_brief *out);
+struct value view_mirror_lag_msgs(const struct model *model, size_t mirror_index);
+
+/* stream_fate() and fate_next(), except that the loss of a stream with a mirror is left unknown. */
+bool view_fate_brief(const struct model *model, size_t index, const struct fate_options *options,
+                     struct stream_fate *out);
+bool view_next_fate_brief(const struct model *model, const struct fate_options *options,
+                          size_t *index, struct stream_fate *out);
+
+/* Advances when a reply about streams arrives. */
+uint64_t view_streams_revision(const struct model *model);
 
 /* Worst first. */
 enum consumer_state {

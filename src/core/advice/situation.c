@@ -96,6 +96,21 @@ static bool is_stuck(const struct model *model, const struct mirror_row *mirror)
            copy->sample_mono_ns - moved_ns >= (is_at_least ? model->interval_ns : STUCK_NS);
 }
 
+/* False only if find_refusal() would find nothing. Thousands of mirrors can be stuck at once, so this parses nothing. */
+static bool may_refuse(const struct stream_row *copy, const struct stream_row *origin)
+{
+    const struct stream_traits *own = &copy->traits, *its = &origin->traits;
+    if (copy->raw_config == NULL || origin->raw_config == NULL) {
+        return false;
+    }
+    return !own->is_known || !its->is_known || (own->max_msgs > 0 && copy->msgs >= own->max_msgs) ||
+           (own->max_bytes > 0 && copy->bytes > own->max_bytes - own->max_bytes / 4) ||
+           (own->max_msg_bytes > 0 &&
+            (its->max_msg_bytes == 0 || its->max_msg_bytes > own->max_msg_bytes)) ||
+           (its->has_rollups && !own->has_rollups) || (its->has_ttls && !own->has_ttls) ||
+           strstr(origin->raw_config, "allow_msg_schedules") != NULL;
+}
+
 /* What in a stuck mirror's config refuses a message of its origin; NULL if nothing is known to. */
 static const char *find_refusal(const struct model *model, const struct mirror_row *mirror)
 {
@@ -145,7 +160,10 @@ static const char *mirror_problem(const struct model *model, const struct mirror
     case ORIGIN_PURGED:
         break;
     }
-    return is_deleted || !is_stuck(model, mirror) ? NULL : find_refusal(model, mirror);
+    const struct stream_row *copy = &model->streams[mirror->stream];
+    bool is_suspect = !is_deleted && copy->raw_config != NULL && is_stuck(model, mirror) &&
+                      may_refuse(copy, &model->streams[mirror->origin]);
+    return is_suspect ? find_refusal(model, mirror) : NULL;
 }
 
 static void count_stream(struct stream_count *streams, const char *name)
@@ -166,7 +184,7 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     uint32_t successor = moved_successor_of(model, origin);
     bool is_left_behind =
         (!region->is_domain || stream_cannot_move(origin)) &&
-        (moved_is_left_behind(model, origin) || (moved_stays(origin) && region->successor != NULL));
+        (moved_is_left_behind(model, origin) || (region->successor != NULL && moved_stays(origin)));
     bool has_moved =
         is_left_behind || (successor != ROW_NONE && model->streams[successor].region != home);
     if (is_left_behind && !stream_cannot_move(origin) && at == standby && !mirror->is_partial &&
@@ -212,6 +230,7 @@ static void read_mirrors(const struct model *model, uint32_t standby, struct sit
     }
     for (uint32_t i = 0; i < model->shown_count; i++) {
         const struct mirror_row *mirror = &model->mirrors[model->shown[i]];
+        mirrors_read_ahead(model, i);
         uint32_t home = stream_home(model, &model->streams[mirror->origin]);
         if (home < out->region_count && model->streams[mirror->stream].region != home) {
             count_mirror(model, mirror, home, standby, targets, out);
@@ -258,7 +277,7 @@ static void read_renamed(const struct model *model, uint32_t region, struct step
 {
     bool is_from_2_10 = versions_all_from(model, region, 2, 10, 0) == TRI_YES;
     bool is_from_2_12 = versions_all_from(model, region, 2, 12, 0) == TRI_YES;
-    for (uint32_t i = 0; i < model->stream_count; i++) {
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->region != region || row->gone_mono_ns != NEVER ||
             moved_successor_of(model, row) == ROW_NONE) {
@@ -280,7 +299,7 @@ static void read_renamed(const struct model *model, uint32_t region, struct step
 /* Streams that kept their names through a failover, and the tail mirrors that it left. */
 static void read_displaced(const struct model *model, struct situation *out)
 {
-    for (uint32_t i = 0; i < model->stream_count; i++) {
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         uint32_t former = moved_former_region(model, row);
         if (row->stream == NULL || row->region >= out->region_count) {
@@ -310,7 +329,7 @@ static void read_displaced(const struct model *model, struct situation *out)
 /* Where the promoted streams are now, and whether they have a copy elsewhere. */
 static void read_successors(const struct model *model, struct situation *out)
 {
-    for (uint32_t i = 0; i < model->stream_count; i++) {
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->stream == NULL || row->successor == NULL || row->gone_mono_ns != NEVER) {
             continue;
@@ -483,7 +502,7 @@ static void read_region(const struct model *model, uint32_t index, struct role_p
 static enum tri has_lock(const struct model *model, const char **home)
 {
     uint32_t reported = 0;
-    for (uint32_t i = 0; i < model->stream_count; i++) {
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->stream == NULL || strcmp(row->stream, "KV_FARSHORE_LOCK") != 0 ||
             row->gone_mono_ns != NEVER || row->region == ROW_NONE) {

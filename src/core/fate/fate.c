@@ -56,12 +56,20 @@ static void add_content_reasons(const struct model *model, const struct mirror_r
     add_if(out, is_short && missing->limit == NULL && !is_late, FATE_GAPS);
 }
 
+/* The lengths are in the rows, and settle most pairs without reading their names. */
+static bool has_same_name(const struct stream_row *one, const struct stream_row *other)
+{
+    return one->key_bytes - (one->stream - one->account) ==
+               other->key_bytes - (other->stream - other->account) &&
+           text_equal(one->stream, other->stream);
+}
+
 static void evaluate_mirrored(const struct model *model, const struct mirror_choice *choice,
-                              bool keeps_names, struct stream_fate *out)
+                              bool keeps_names, const struct loss_writes *writes,
+                              struct stream_fate *out)
 {
     const struct mirror_row *row = &model->mirrors[model->streams[choice->best].mirror];
     const struct stream_row *origin = &model->streams[row->origin];
-    struct loss_writes writes;
     out->mirror = model->streams[choice->best].stream;
     out->choice = choice->why;
     out->runner_up = choice->why != CHOICE_ONLY ? model->streams[choice->runner_up].stream : NULL;
@@ -72,8 +80,8 @@ static void evaluate_mirrored(const struct model *model, const struct mirror_cho
         return;
     }
     /* In another domain, a mirror may have its origin's name from the start. */
-    keeps_names =
-        keeps_names || (!mirror_is_foreign(model, row) && text_equal(out->mirror, origin->stream));
+    keeps_names = keeps_names || (!mirror_is_foreign(model, row) &&
+                                  has_same_name(&model->streams[choice->best], origin));
     bool keeps_name = keeps_names && !row->is_partial && !row->renames;
     /* Only a stream that gets its name back is sealed again. */
     add_if(out, origin->traits.is_sealed && !keeps_name, FATE_SEALED);
@@ -83,8 +91,7 @@ static void evaluate_mirrored(const struct model *model, const struct mirror_cho
     add_if(out, mirror_is_foreign(model, row), FATE_EXTERNAL);
     add_if(out, out->reasons == 0 && !keeps_names && stream_is_bucket(origin->stream), FATE_BUCKET);
     out->action = out->reasons != 0 ? FATE_LEAVE_OUT : FATE_PROMOTE;
-    loss_writes_read(model, &writes);
-    loss_of_mirror(model, row, &writes, &out->loss);
+    loss_of_mirror(model, row, writes, &out->loss);
     add_content_reasons(model, row, out);
     if (out->action == FATE_PROMOTE) {
         add_if(out, out->sources != NULL && !keeps_name, FATE_HAS_SOURCES);
@@ -175,7 +182,8 @@ static bool has_fate(const struct model *model, const struct stream_row *row, ui
 }
 
 static bool evaluate_fate(const struct model *model, const struct stream_row *row, uint32_t to,
-                          const struct fate_options *options, struct stream_fate *out)
+                          const struct fate_options *options, const struct loss_writes *writes,
+                          struct stream_fate *out)
 {
     uint32_t successor = moved_successor_of(model, row);
     out->has_successor = successor != ROW_NONE && model->streams[successor].region == to;
@@ -188,7 +196,7 @@ static bool evaluate_fate(const struct model *model, const struct stream_row *ro
     }
     const struct mirror_choice choice = fate_choose_mirror(model, row, to, options);
     if (choice.best != ROW_NONE && model->streams[choice.best].gone_mono_ns == NEVER) {
-        evaluate_mirrored(model, &choice, options->keeps_names, out);
+        evaluate_mirrored(model, &choice, options->keeps_names, writes, out);
         return true;
     }
     if (row->gone_mono_ns != NEVER || row->mirror != ROW_NONE ||
@@ -228,13 +236,19 @@ static struct stream_fate fate_of_name(const struct model *model, const char *ac
                                 .is_loss_accepted = judge_is_loss_accepted(model, account, stream)};
 }
 
-bool stream_fate(const struct model *model, size_t index, const struct fate_options *options,
-                 struct stream_fate *out)
+/* The region that the stream would fail over to; ROW_NONE if it has no fate. */
+static uint32_t target_of(const struct model *model, size_t index,
+                          const struct fate_options *options)
 {
     uint32_t to = options->to != NULL ? model_find_region(model, options->to) : ROW_NONE;
-    if (index >= model->stream_count || !has_fate(model, &model->streams[index], to)) {
-        return false;
-    }
+    return index < model->stream_count && has_fate(model, &model->streams[index], to) ? to
+                                                                                      : ROW_NONE;
+}
+
+static bool read_fate(const struct model *model, size_t index, uint32_t to,
+                      const struct fate_options *options, const struct loss_writes *writes,
+                      struct stream_fate *out)
+{
     const struct stream_row *row = &model->streams[index];
     const struct stream_row *sourcer = linked(model, row->sourcer);
     *out = fate_of_name(model, row->account, row->stream);
@@ -243,12 +257,31 @@ bool stream_fate(const struct model *model, size_t index, const struct fate_opti
     out->sources = row->sources;
     out->sourcer = sourcer != NULL ? sourcer->stream : NULL;
     out->msgs = row->sample_mono_ns != NEVER ? row->msgs : -1;
-    if (!evaluate_fate(model, row, to, options, out)) {
+    if (!evaluate_fate(model, row, to, options, writes, out)) {
         return false;
     }
     set_level(out);
     fate_apply_emptying(model, row, row->raw_config, options, out);
     return true;
+}
+
+bool fate_with_writes(const struct model *model, size_t index, const struct fate_options *options,
+                      const struct loss_writes *writes, struct stream_fate *out)
+{
+    uint32_t to = target_of(model, index, options);
+    return to != ROW_NONE && read_fate(model, index, to, options, writes, out);
+}
+
+bool stream_fate(const struct model *model, size_t index, const struct fate_options *options,
+                 struct stream_fate *out)
+{
+    uint32_t to = target_of(model, index, options);
+    struct loss_writes writes;
+    if (to == ROW_NONE) {
+        return false;
+    }
+    loss_writes_read(model, &writes);
+    return read_fate(model, index, to, options, &writes, out);
 }
 
 void fate_of_unseen(const struct model *model, const char *account, const char *stream,

@@ -21,6 +21,11 @@ struct mirror_choice fate_choose_mirror(const struct model *model, const struct 
 /* True if this --mirror argument names the stream. */
 bool fate_is_named(const struct model *model, const char *ref, const struct stream_row *mirror);
 
+/* stream_fate() for callers that read all streams. `writes` is as for loss_of_mirror(). */
+struct loss_writes;
+bool fate_with_writes(const struct model *model, size_t index, const struct fate_options *options,
+                      const struct loss_writes *writes, struct stream_fate *out);
+
 /* The fate of a stream without a mirror that is not in the model. `to` is for the caller to set. */
 void fate_of_unseen(const struct model *model, const char *account, const char *stream,
                     struct stream_fate *out);

@@ -14,6 +14,7 @@
 #include "fate_impl.h"
 
 #define PREFIXES 16u
+#define NAMES_AHEAD 8u /* rows; each name is a block of its own, and would be waited for */
 
 /* API prefixes of external mirrors with unknown origins. Many mirrors share a few prefixes. */
 struct prefixes {
@@ -62,7 +63,11 @@ static void link_copies(struct model *model, uint32_t standby, struct prefixes *
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->account == NULL || row->gone_mono_ns != NEVER ||
+        if (i + NAMES_AHEAD < model->stream_count) {
+            __builtin_prefetch(row[NAMES_AHEAD].stream);
+        }
+        bool is_copy = row->sources != NULL || (row->region == standby && row->mirror != ROW_NONE);
+        if (!is_copy || row->account == NULL || row->gone_mono_ns != NEVER ||
             tail_mirror_origin(row->stream) != NULL) {
             continue;
         }
@@ -116,6 +121,7 @@ void fate_link_copies(struct model *model)
             continue;
         }
         row->bare_mono_ns = row->bare_mono_ns == NEVER ? model->mono_ns : row->bare_mono_ns;
+        stream_mark(model, row);
         link_foreign_mirror(model, &prefixes, row);
     }
 }
@@ -127,7 +133,7 @@ void view_coverage(const struct model *model, struct coverage_view *out)
     *out = (struct coverage_view){.primary = options.from, .standby = options.to};
     out->is_known = options.from != NULL && options.to != NULL &&
                     judge_has_reported(model, model_find_region(model, options.to));
-    for (uint32_t i = 0; i < model->stream_count; i++) {
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         if (model->streams[i].bare_mono_ns != NEVER && stream_fate(model, i, &options, &fate) &&
             fate.action == FATE_LOSE && !fate.is_recent && !fate.is_loss_accepted &&
             out->bare++ == 0) {

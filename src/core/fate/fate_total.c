@@ -44,9 +44,12 @@ void view_total_loss(const struct model *model, size_t origin_region, struct tot
 {
     const struct fate_options configured = fate_as_configured(model);
     const struct role_pair roles = model_roles(model);
+    struct loss_writes writes;
+    loss_writes_index(model, &writes);
     loss_begin(out);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
+        streams_read_ahead(model, i);
         /* An origin that was never seen may be in any region, so it counts for each. */
         if (row->account == NULL || (origin_region != SIZE_MAX && row->region != ROW_NONE &&
                                      row->region != origin_region)) {
@@ -57,7 +60,7 @@ void view_total_loss(const struct model *model, size_t origin_region, struct tot
         if (options.to == NULL || row->region != roles.primary || row->region == ROW_NONE) {
             options.to = find_target(model, row, roles.standby);
         }
-        if (stream_fate(model, i, &options, &fate)) {
+        if (fate_with_writes(model, i, &options, &writes, &fate)) {
             fate_add_loss(out, &fate);
         } else if (has_unplaced_mirror(model, row)) {
             loss_add(out, &(struct loss_view){.high = -1, .sample_age_ns = -1, .rpo_ns = -1});

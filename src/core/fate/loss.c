@@ -13,9 +13,12 @@
  */
 #include "loss.h"
 
+#include <string.h>
+
 #include "core/health/judge.h"
 #include "core/health/origin_break.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/wide.h"
@@ -29,6 +32,7 @@
 void loss_writes_read(const struct model *model, struct loss_writes *out)
 {
     out->count = 0;
+    out->is_indexed = false;
     for (uint32_t i = 0; i < model->write_count; i++) {
         if (model->writes[i].result == WRITE_TAKEN) {
             out->rows[out->count++] = i;
@@ -36,13 +40,31 @@ void loss_writes_read(const struct model *model, struct loss_writes *out)
     }
 }
 
+static size_t bucket_of(const char *stream)
+{
+    return (size_t)(hash_finish(hash_text(HASH_SEED, stream)) % LOSS_BUCKETS);
+}
+
+void loss_writes_index(const struct model *model, struct loss_writes *out)
+{
+    loss_writes_read(model, out);
+    memset(out->first, 0, sizeof(out->first));
+    for (uint32_t i = 0; i < out->count; i++) {
+        uint16_t *first = &out->first[bucket_of(model->writes[out->rows[i]].stream)];
+        out->next[i] = *first;
+        *first = (uint16_t)(i + 1);
+    }
+    out->is_indexed = out->count > 0;
+}
+
 /* When a write probe last succeeded on the origin, or NEVER. */
 static int64_t last_probe_success(const struct model *model, const struct loss_writes *writes,
                                   const struct stream_row *origin)
 {
     int64_t last = NEVER;
-    for (uint32_t i = 0; i < writes->count; i++) {
-        const struct write_row *row = &model->writes[writes->rows[i]];
+    uint32_t at = writes->is_indexed ? writes->first[bucket_of(origin->stream)] : writes->count;
+    for (; at > 0; at = writes->is_indexed ? writes->next[at - 1] : at - 1) {
+        const struct write_row *row = &model->writes[writes->rows[at - 1]];
         /* A stream of the same name in another region belongs to another account. */
         bool is_here = row->owner_region == ROW_NONE || row->owner_region == origin->region;
         if (row->mono_ns > last && is_here && text_equal(row->stream, origin->stream) &&
@@ -212,7 +234,7 @@ void loss_of_mirror(const struct model *model, const struct mirror_row *row,
         out->is_partial = true;
         return; /* counts give no upper bound for filtered-out messages */
     }
-    if (!history_has_rate(&origin->history)) {
+    if (writes == NULL || !history_has_rate(&origin->history)) {
         return; /* one sample gives no write rate */
     }
     out->is_known = true;

@@ -8,14 +8,22 @@
 #include "core/model/rows_stream.h"
 #include "farshore/core/advice.h"
 
+#define LOSS_BUCKETS 1024
+
 /* The write probes that succeeded. Collected once, then reused for all mirrors. */
 struct loss_writes {
     uint32_t count;
     uint32_t rows[WRITES_MOST];
+    /* Chains by the hash of the stream's name, of positions in rows plus 1. */
+    bool is_indexed;
+    uint16_t first[LOSS_BUCKETS], next[WRITES_MOST];
 };
 
 void loss_writes_read(const struct model *model, struct loss_writes *out);
+/* The same with an index, which pays off from a few mirrors on. */
+void loss_writes_index(const struct model *model, struct loss_writes *out);
 
+/* Without writes, only out->missing is worked out, and the loss is left unknown. */
 void loss_of_mirror(const struct model *model, const struct mirror_row *row,
                     const struct loss_writes *writes, struct loss_view *out);
 

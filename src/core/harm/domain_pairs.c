@@ -338,6 +338,9 @@ void pairs_evaluate(struct model *model)
         struct stream_row *row = &model->streams[i];
         enum writers_cause was = row->pair.alarm;
         row->pair.alarm = find_cause(model, row);
+        if (row->pair.alarm != WRITERS_NO_CAUSE) {
+            stream_mark(model, row);
+        }
         before += was != WRITERS_NO_CAUSE ? 1 : 0;
         after += row->pair.alarm != WRITERS_NO_CAUSE ? 1 : 0;
         if (row->pair.alarm != WRITERS_NO_CAUSE && was != row->pair.alarm) {

@@ -187,7 +187,7 @@ static bool evaluate_stream(struct model *model, struct stream_row *row)
 void harm_evaluate(struct model *model)
 {
     struct alarm_log log = {0};
-    for (uint32_t i = 0; i < model->stream_count; i++) {
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         struct stream_row *row = &model->streams[i];
         if (row->account != NULL && evaluate_stream(model, row)) {
             alarms_log_each(model, &log, alarms_kind_of_harm(row), i);

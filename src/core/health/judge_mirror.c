@@ -117,7 +117,9 @@ static int64_t silence_of(const struct mirror_row *row)
     return row->contact_mono_ns != NEVER ? row->report_mono_ns - row->contact_mono_ns : INT64_MAX;
 }
 
-static enum mirror_state state_of_mirror(const struct model *model, const struct mirror_row *row)
+/* *lag is set only if the state depends on it. */
+static enum mirror_state state_of_mirror(const struct model *model, const struct mirror_row *row,
+                                         int64_t *lag)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
     const struct stream_row *origin = &model->streams[row->origin];
@@ -148,15 +150,16 @@ static enum mirror_state state_of_mirror(const struct model *model, const struct
     if (silence_of(row) > CONTACT_STALLED_NS || is_unreported) {
         return is_just_back(model, row) ? MIRROR_ASLEEP : MIRROR_STALLED;
     }
-    if (judge_lag(model, row, &lag_ns, &is_at_least) > 0 && is_at_least &&
-        lag_ns <= LAG_BEHIND_NS) {
+    *lag = judge_lag(model, row, &lag_ns, &is_at_least);
+    if (*lag > 0 && is_at_least && lag_ns <= LAG_BEHIND_NS) {
         return MIRROR_UNKNOWN; /* behind since before we started; the time lag is not known yet */
     }
     return lag_ns > LAG_BEHIND_NS ? MIRROR_BEHIND : MIRROR_CAUGHT_UP;
 }
 
 /* The highest lag of each step of five seconds; -1 where none was known. */
-static void draw_lags(const struct model *model, struct mirror_row *row, enum mirror_state state)
+static void draw_lags(const struct model *model, struct mirror_row *row, enum mirror_state state,
+                      int64_t lag)
 {
     int64_t step = model->mono_ns / STEP_NS;
     int64_t lag_ns = 0;
@@ -169,7 +172,7 @@ static void draw_lags(const struct model *model, struct mirror_row *row, enum mi
     if (state == MIRROR_UNKNOWN || state == MIRROR_LAST_KNOWN) {
         return;
     }
-    int64_t lag = judge_lag(model, row, &lag_ns, &is_at_least);
+    lag = lag >= 0 ? lag : judge_lag(model, row, &lag_ns, &is_at_least);
     row->lags[STEPS - 1] = lag > row->lags[STEPS - 1] ? lag : row->lags[STEPS - 1];
 }
 
@@ -179,8 +182,9 @@ void judge_mirror(struct model *model, uint32_t mirror)
     if (row->is_gone) {
         return; /* it is not shown, so its changes are not logged */
     }
-    enum mirror_state state = state_of_mirror(model, row);
-    draw_lags(model, row, state);
+    int64_t lag = -1;
+    enum mirror_state state = state_of_mirror(model, row, &lag);
+    draw_lags(model, row, state, lag);
     if (state == row->state) {
         return;
     }

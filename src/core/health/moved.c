@@ -64,7 +64,7 @@ bool moved_stays(const struct stream_row *row)
 bool moved_is_left_behind(const struct model *model, const struct stream_row *row)
 {
     uint32_t home = stream_home(model, row);
-    return moved_stays(row) && home != ROW_NONE && model->regions[home].successors > 0;
+    return home != ROW_NONE && model->regions[home].successors > 0 && moved_stays(row);
 }
 
 /* ---- input ---- */
@@ -356,7 +356,7 @@ void moved_count(struct model *model)
         model->regions[i].displaced = 0;
         model->regions[i].is_retired = false;
     }
-    for (uint32_t i = 0; i < model->stream_count; i++) {
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         struct stream_row *row = &model->streams[i];
         uint32_t home = home_of(model, row);
         count_displaced(model, row);
@@ -494,7 +494,7 @@ void moved_evaluate(struct model *model)
 
 bool view_moved_stream(const struct model *model, size_t *at, struct moved_stream_view *out)
 {
-    for (; *at < model->stream_count; (*at)++) {
+    for (; (*at = stream_next_marked(model, *at)) < model->stream_count; (*at)++) {
         const struct stream_row *row = &model->streams[*at];
         uint32_t home = home_of(model, row);
         if (home == ROW_NONE) {

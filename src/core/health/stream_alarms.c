@@ -183,6 +183,9 @@ static void evaluate_streams(struct model *model)
         struct stream_row *row = &model->streams[i];
         bool was_unprotected = row->is_unprotected;
         row->is_unprotected = row->account != NULL && is_unprotected(model, &pair, row);
+        if (row->is_unprotected) {
+            stream_mark(model, row);
+        }
         before += was_unprotected ? 1 : 0;
         after += row->is_unprotected ? 1 : 0;
         if (row->is_unprotected && !was_unprotected && !row->is_interim && raised++ == 0) {
@@ -392,8 +395,11 @@ bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out)
         size_t rows = kind == ALARM_UNFINISHED ? model->move_count
                       : is_of_consumer(kind)   ? model->consumer_count
                                                : model->stream_count;
+        bool is_of_stream = kind != ALARM_UNFINISHED && !is_of_consumer(kind);
         while (*at < begin + rows) {
-            if (read_alarm(model, kind, (*at)++ - begin, out)) {
+            size_t row = is_of_stream ? stream_next_marked(model, *at - begin) : *at - begin;
+            *at = begin + (row < rows ? row + 1 : rows);
+            if (row < rows && read_alarm(model, kind, row, out)) {
                 return true;
             }
         }

@@ -53,6 +53,9 @@ void config_keep(struct model *model, struct stream_row *row, const char *raw, i
     row->config_mono_ns = mono_ns;
     row->is_held_tail =
         tail_mirror_origin(row->stream) != NULL && tail_mirror_is_held(json_span_text(raw), NULL);
+    if (row->is_held_tail) {
+        stream_mark(model, row);
+    }
     if (row->mirror != ROW_NONE) {
         read_scope(model, &model->mirrors[row->mirror]);
     }

@@ -45,6 +45,10 @@ void model_set_text(struct model *model, char **slot, const char *text)
     }
     model_free_text(model, slot);
     *slot = copy;
+    size_t stream = ((uintptr_t)slot - (uintptr_t)model->streams) / sizeof(*model->streams);
+    if (copy != NULL && stream < model->stream_count) { /* the slot is in a stream's row */
+        stream_mark(model, &model->streams[stream]);
+    }
 }
 
 void model_set_raw(struct model *model, char **slot, const char *text)

@@ -117,6 +117,7 @@ struct model {
     uint32_t split_count, split_capacity;
     struct change_row *log;
     uint32_t log_count, log_capacity, log_next;
+    uint64_t notable[NOTABLE_ROWS / 64]; /* a bit for each stream's row; see stream_is_notable() */
 };
 
 /* ---- memory.c, model.c, roles.c ---- */

@@ -15,6 +15,7 @@
 #define SPLITS_MOST 1024 /* streams whose servers disagree, at once */
 #define SPLIT_SERVERS 5  /* replicas that a stream can have */
 #define CONTACT_REGIONS 16
+#define NOTABLE_ROWS 20480 /* a row beyond these always counts as notable */
 
 /* An account whose name differs from its key, as in operator mode. Streams have its display name. */
 struct account_row {
@@ -288,6 +289,21 @@ uint32_t consumer_take(struct model *model, uint32_t stream, const char *name);
 /* Remove a consumer; the last row takes its number. */
 void consumer_forget(struct model *model, uint32_t consumer);
 void consumers_forget_stream(struct model *model, uint32_t stream);
+
+/*
+ * Has the stream anything to do with a failover, an alarm or the lock, or does it lack a copy? Few have, so whatever
+ * looks for such streams walks only the marked rows. Every notable row is marked, and so may others be until
+ * the next sweep. Setting a text of a row marks it; after setting another member that counts, call stream_mark().
+ */
+bool stream_is_notable(const struct stream_row *row);
+void stream_mark(struct model *model, const struct stream_row *row);
+void streams_unmark_plain(struct model *model);
+/* The first marked row from this one on; stream_count after the last. */
+uint32_t stream_next_marked(const struct model *model, size_t from);
+
+/* In a pass over all streams, or over all shown mirrors: start loading the rows that follow this one. */
+void streams_read_ahead(const struct model *model, size_t stream);
+void mirrors_read_ahead(const struct model *model, size_t shown);
 
 /* Index a row that was read from a snapshot; a free one needs nothing. */
 bool stream_adopt(struct model *model, uint32_t stream);

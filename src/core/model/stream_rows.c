@@ -174,6 +174,7 @@ uint32_t stream_take_in(struct model *model, uint32_t domain, const char *accoun
     model->stream_count += has_free ? 0 : 1;
     row.domain = domain;
     model->streams[taken] = row;
+    stream_mark(model, &model->streams[taken]);
     if (strcmp(stream, STATE_BUCKET) == 0) {
         model->observer.bucket = taken;
     }
@@ -230,4 +231,105 @@ void streams_rename_account(struct model *model, const char *from, const char *t
             model->subjects_revision++;
         }
     }
+}
+
+/* ---- notable streams ---- */
+
+bool stream_is_notable(const struct stream_row *row)
+{
+    return row->account != NULL &&
+           (row->successor != NULL || row->former_region != NULL || row->replaced_from != NULL ||
+            row->moved_from != NULL || row->harm.region != NULL || row->is_held_tail ||
+            row->is_unprotected || row->pair.alarm != WRITERS_NO_CAUSE ||
+            row->bare_mono_ns != NEVER || strcmp(row->stream, "KV_FARSHORE_LOCK") == 0);
+}
+
+void stream_mark(struct model *model, const struct stream_row *row)
+{
+    size_t at = (size_t)(row - model->streams);
+    if (at < NOTABLE_ROWS) {
+        model->notable[at / 64] |= UINT64_C(1) << at % 64;
+    }
+}
+
+void streams_unmark_plain(struct model *model)
+{
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
+        if (i < NOTABLE_ROWS && !stream_is_notable(&model->streams[i])) {
+            model->notable[i / 64] &= ~(UINT64_C(1) << i % 64);
+        }
+    }
+}
+
+uint32_t stream_next_marked(const struct model *model, size_t from)
+{
+    while (from < model->stream_count && from < NOTABLE_ROWS) {
+        uint64_t bits = model->notable[from / 64] >> from % 64;
+        if (bits != 0) {
+            from += (size_t)__builtin_ctzll(bits);
+            break;
+        }
+        from += 64 - from % 64;
+    }
+    return from < model->stream_count ? (uint32_t)from : model->stream_count;
+}
+
+/* ---- passes over thousands of rows, which would spend most of their time waiting for memory ---- */
+
+#define CACHE_LINE_BYTES 64
+#define AHEAD ((size_t)4) /* rows; what a row points to is loaded this much later than the row */
+
+/* What follows `harm` is read only for notable streams. */
+static void load_stream(const struct stream_row *row)
+{
+    for (size_t at = 0; at < offsetof(struct stream_row, harm) + CACHE_LINE_BYTES;
+         at += CACHE_LINE_BYTES) {
+        __builtin_prefetch((const char *)row + at);
+    }
+}
+
+static void load_mirror(const struct mirror_row *row)
+{
+    for (size_t at = 0; at < sizeof(*row); at += CACHE_LINE_BYTES) {
+        __builtin_prefetch((const char *)row + at);
+    }
+}
+
+static void load_name_and_history(const struct stream_row *row)
+{
+    __builtin_prefetch(row->account);
+    if (row->history.count > 0) {
+        __builtin_prefetch(&row->history.samples[row->history.count - 1]);
+    }
+}
+
+void streams_read_ahead(const struct model *model, size_t stream)
+{
+    if (stream + 3 * AHEAD >= model->stream_count) {
+        return;
+    }
+    const struct stream_row *row = &model->streams[stream];
+    __builtin_prefetch(&row[3 * AHEAD].first_mirror);
+    if (row[2 * AHEAD].first_mirror != ROW_NONE) {
+        load_stream(&row[2 * AHEAD]);
+        load_mirror(&model->mirrors[row[2 * AHEAD].first_mirror]);
+    }
+    if (row[AHEAD].first_mirror != ROW_NONE) {
+        load_stream(&model->streams[model->mirrors[row[AHEAD].first_mirror].stream]);
+        load_name_and_history(&row[AHEAD]);
+    }
+}
+
+void mirrors_read_ahead(const struct model *model, size_t shown)
+{
+    if (shown + 3 * AHEAD >= model->shown_count) {
+        return;
+    }
+    const struct mirror_row *later = &model->mirrors[model->shown[shown + 2 * AHEAD]];
+    const struct mirror_row *next = &model->mirrors[model->shown[shown + AHEAD]];
+    load_mirror(&model->mirrors[model->shown[shown + 3 * AHEAD]]);
+    load_stream(&model->streams[later->stream]);
+    load_stream(&model->streams[later->origin]);
+    load_name_and_history(&model->streams[next->origin]);
+    load_name_and_history(&model->streams[next->stream]);
 }

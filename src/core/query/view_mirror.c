@@ -11,6 +11,7 @@
 #include "core/health/judge.h"
 #include "core/health/origin_break.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/view_streams.h"
 #include "farshore/core/wide.h"
 
 #define RATE_WINDOW_NS (5 * NS_PER_S)
@@ -36,19 +37,58 @@ static struct value value_at(const struct model *model, int64_t number, int64_t 
                           .trust = is_live ? TRUST_OK : TRUST_LAST_KNOWN};
 }
 
+static bool is_measured(const struct mirror_row *row)
+{
+    return row->state != MIRROR_LAST_KNOWN && row->state != MIRROR_UNKNOWN;
+}
+
+/* The older of the two samples; NEVER unless both exist. */
+static int64_t sampled_mono_ns(const struct model *model, const struct mirror_row *row)
+{
+    int64_t mirror_ns = model->streams[row->stream].sample_mono_ns;
+    int64_t origin_ns = model->streams[row->origin].sample_mono_ns;
+    return mirror_ns == NEVER || origin_ns == NEVER ? NEVER
+           : origin_ns < mirror_ns                  ? origin_ns
+                                                    : mirror_ns;
+}
+
+struct value view_mirror_lag_msgs(const struct model *model, size_t mirror_index)
+{
+    const struct mirror_row *row = &model->mirrors[model->shown[mirror_index]];
+    int64_t older = sampled_mono_ns(model, row);
+    int64_t lag_ns = 0;
+    bool is_at_least = false;
+    return value_at(model, older != NEVER ? judge_lag(model, row, &lag_ns, &is_at_least) : 0, older,
+                    is_measured(row));
+}
+
+void view_mirror_brief(const struct model *model, size_t mirror_index, struct mirror_brief *out)
+{
+    const struct mirror_row *row = &model->mirrors[model->shown[mirror_index]];
+    const struct stream_row *mirror = &model->streams[row->stream];
+    const struct stream_row *origin = &model->streams[row->origin];
+    mirrors_read_ahead(model, mirror_index);
+    *out = (struct mirror_brief){
+        .account = mirror->account,
+        .stream = mirror->stream,
+        .origin = origin->stream,
+        .region = mirror->region != ROW_NONE ? model->regions[mirror->region].name : NULL,
+        .state = row->state,
+        .is_healthy = row->state == MIRROR_CAUGHT_UP && !origin->is_unprotected &&
+                      loss_of_holes(model, row) <= 0};
+}
+
 static void view_lag(const struct model *model, const struct mirror_row *row,
                      struct mirror_view *out)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
     const struct stream_row *origin = &model->streams[row->origin];
-    bool is_known = origin->sample_mono_ns != NEVER && mirror->sample_mono_ns != NEVER;
-    bool is_live = row->state != MIRROR_LAST_KNOWN && row->state != MIRROR_UNKNOWN;
-    int64_t older = origin->sample_mono_ns < mirror->sample_mono_ns ? origin->sample_mono_ns
-                                                                    : mirror->sample_mono_ns;
+    bool is_live = is_measured(row);
+    int64_t older = sampled_mono_ns(model, row);
     int64_t lag_ns = 0;
-    int64_t lag = is_known ? judge_lag(model, row, &lag_ns, &out->is_lag_at_least) : 0;
-    out->lag_msgs = value_at(model, lag, is_known ? older : NEVER, is_live);
-    out->lag_ns = value_at(model, lag_ns, is_known ? older : NEVER, is_live);
+    int64_t lag = older != NEVER ? judge_lag(model, row, &lag_ns, &out->is_lag_at_least) : 0;
+    out->lag_msgs = value_at(model, lag, older, is_live);
+    out->lag_ns = value_at(model, lag_ns, older, is_live);
     int64_t holes = loss_of_holes(model, row);
     out->holes = value_at(model, holes, holes >= 0 ? older : NEVER, is_live);
     out->msgs = value_at(model, mirror->msgs, mirror->sample_mono_ns, is_live);

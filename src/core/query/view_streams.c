@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "core/fate/fate_impl.h"
 #include "core/health/judge.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_decode.h"
@@ -119,6 +120,32 @@ uint32_t view_stream_group(const struct model *model, size_t index)
 size_t view_mirror_origin(const struct model *model, size_t mirror_index)
 {
     return model->mirrors[model->shown[mirror_index]].origin;
+}
+
+uint64_t view_streams_revision(const struct model *model)
+{
+    return model->streams_revision;
+}
+
+bool view_fate_brief(const struct model *model, size_t index, const struct fate_options *options,
+                     struct stream_fate *out)
+{
+    return fate_with_writes(model, index, options, NULL, out);
+}
+
+bool view_next_fate_brief(const struct model *model, const struct fate_options *options,
+                          size_t *index, struct stream_fate *out)
+{
+    uint32_t from = model_find_region(model, options->from);
+    while (*index < model->stream_count) {
+        streams_read_ahead(model, *index);
+        uint32_t region = model->streams[(*index)++].region;
+        if ((region == from || region == ROW_NONE) &&
+            view_fate_brief(model, *index - 1, options, out)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* A handover has the consumers that a failover moves, but not the number of all. */

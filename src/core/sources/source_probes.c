@@ -268,10 +268,12 @@ static uint32_t region_of_answer(const struct model *model, const struct write_r
     bool is_found = false;
     bool is_across = wiring_has_configured_domains(model);
     const char *account = view_account_name(model, write->account_key);
-    for (uint32_t i = 0; i < model->stream_count; i++) {
-        const struct stream_row *row = &model->streams[i];
-        if (!text_equal(row->stream, write->stream) || !is_reachable(model, row) ||
-            (account != NULL && !text_equal(row->account, account))) {
+    /* An account has one stream of a name in each domain, so only an unknown account needs a search. */
+    uint32_t candidates = account != NULL ? model->region_count + 1 : model->stream_count;
+    for (uint32_t i = 0; i < candidates; i++) {
+        uint32_t at = account != NULL ? stream_find_in(model, i, account, write->stream) : i;
+        const struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
+        if (row == NULL || !text_equal(row->stream, write->stream) || !is_reachable(model, row)) {
             continue;
         }
         if (is_across &&

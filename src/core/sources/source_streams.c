@@ -1015,6 +1015,8 @@ static void derive(struct model *model)
     for (uint32_t i = 0; i < model->mirror_count; i++) {
         roles_count_mirror(model, i);
     }
+    memset(model->notable, 0xff, sizeof(model->notable));
+    streams_unmark_plain(model);
 }
 
 static void init(struct model *model)
@@ -1032,8 +1034,10 @@ static void init(struct model *model)
 static void sweep(struct model *model)
 {
     for (uint32_t i = 0; i < model->mirror_count; i++) {
+        mirrors_read_ahead(model, i); /* the two orders differ only where rows were reused */
         judge_mirror(model, i);
     }
+    streams_unmark_plain(model);
     identity_evaluate(model);
     pairs_evaluate(model);
     fate_link_copies(model);

@@ -124,7 +124,7 @@ void identity_note_reclaimed(struct model *model, struct stream_row *row)
 
 void identity_evaluate(struct model *model)
 {
-    for (uint32_t i = 0; i < model->stream_count; i++) {
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         struct stream_row *row = &model->streams[i];
         if (row->replaced_from == NULL || row->region == ROW_NONE) {
             continue;

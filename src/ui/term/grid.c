@@ -282,30 +282,34 @@ struct area area_part(const struct area *area, int x, int y, int cols, int rows)
     return part;
 }
 
-/* Set one cell; the other half of a wide cluster that it cuts becomes a blank. */
-static void cell_set(struct grid *grid, int x, int y, const char *text, int width,
-                     enum theme_role role, unsigned marks)
+/* The first of `count` cells that the caller overwrites. The other half of a wide cluster that they cut becomes a blank. */
+static struct cell *begin_run(struct grid *grid, int x, int y, int count)
 {
     struct cell *row = &grid->cells[(size_t)y * (size_t)grid->cols];
-    struct cell *cell = &row[x];
 
-    if (cell->width == 0 && x > 0) {
+    if (row[x].width == 0 && x > 0) {
         row[x - 1].width = 1;
         memset(row[x - 1].text, 0, sizeof(row[x - 1].text));
         row[x - 1].text[0] = ' ';
     }
-    if (x + width < grid->cols && row[x + width].width == 0) {
-        row[x + width].width = 1;
-        row[x + width].text[0] = ' ';
+    if (x + count < grid->cols && row[x + count].width == 0) {
+        row[x + count].width = 1;
+        row[x + count].text[0] = ' ';
     }
+    return &row[x];
+}
+
+static void cell_set(struct grid *grid, int x, int y, const char *text, int width,
+                     enum theme_role role, unsigned marks)
+{
+    struct cell *cell = begin_run(grid, x, y, width);
+
     *cell = (struct cell){.width = (uint8_t)width, .role = (uint8_t)role, .marks = (uint8_t)marks};
     for (size_t i = 0; i < sizeof(cell->text) && text[i] != '\0'; i++) {
         cell->text[i] = text[i];
     }
     if (width == 2) {
-        memset(&row[x + 1], 0, sizeof(row[x + 1]));
-        row[x + 1].role = (uint8_t)role;
-        row[x + 1].marks = (uint8_t)marks;
+        cell[1] = (struct cell){.role = (uint8_t)role, .marks = (uint8_t)marks};
     }
 }
 
@@ -330,10 +334,15 @@ static void put_plain(const struct area *area, int x, int y, const char *text, i
 {
     int first = x < 0 ? -x : 0;
     int last = x + count > area->cols ? area->cols - x : count;
+    struct cell cell = {.width = 1, .role = (uint8_t)role, .marks = (uint8_t)marks};
 
+    if (first >= last) {
+        return;
+    }
+    struct cell *cells = begin_run(area->grid, area->x + x + first, area->y + y, last - first);
     for (int i = first; i < last; i++) {
-        char one[2] = {text[i], '\0'};
-        cell_set(area->grid, area->x + x + i, area->y + y, one, 1, role, marks);
+        cells[i - first] = cell;
+        cells[i - first].text[0] = text[i];
     }
 }
 

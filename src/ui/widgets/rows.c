@@ -2,7 +2,7 @@
  * rows.c - filters and sorts mirrors, sources and unmirrored streams when the model changes.
  *
  * How:   unhealthy rows come first, in a total order, so equal models give equal screens. Rows are
- *        rebuilt in their previous order, and sorted only if that no longer holds.
+ *        put back in their previous order, and only those that have moved are sorted again.
  * Rules: rows are borrowed from the model and valid until its revision grows.
  * See:   tests/unit/ui/screen/test_sizes.c
  */
@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/view_sourcing.h"
+#include "farshore/core/view_streams.h"
 #include "farshore/core/view_topology.h"
 
 const char *sort_name(enum ui_sort sort)
@@ -44,8 +45,7 @@ void mirror_rows_init(struct mirror_rows *rows, const struct fs_alloc *alloc)
 void mirror_rows_destroy(struct mirror_rows *rows)
 {
     alloc_release(rows->alloc, rows->rows, rows->capacity * sizeof(struct mirror_row));
-    rows->rows = NULL;
-    rows->capacity = 0;
+    mirror_rows_init(rows, rows->alloc);
 }
 
 bool text_holds(const char *text, const char *part)
@@ -188,32 +188,50 @@ static void add_row(const struct build_ctx *build_ctx, struct mirror_row row, co
                                                             : row.rank;
     /* Healthy rows sort by name, because their small lags would reorder them constantly. */
     row.key = has_ranks && !row.is_trouble ? 0 : row.key;
-    rows->region = rows->count == 0 || text_equal(rows->region, region) ? region : NULL;
+    rows->region = rows->count == 0 || rows->region == region || text_equal(rows->region, region)
+                       ? region
+                       : NULL;
     rows->has_accounts =
         rows->has_accounts || (rows->count > 0 && strcmp(row.account, rows->rows[0].account) != 0);
     rows->trouble += row.is_trouble ? 1 : 0;
     rows->rows[rows->count++] = row;
 }
 
+static int64_t key_of_mirror(const struct build_ctx *build_ctx, uint32_t index, bool is_trouble)
+{
+    enum ui_sort sort = build_ctx->state->sort;
+
+    if (sort == SORT_LOSS) {
+        struct mirror_view view;
+        view_mirror(build_ctx->model, index, &view);
+        return key_of(&view.loss, &view.lag_msgs, sort);
+    }
+    if (sort == SORT_NAME || (sort == SORT_TROUBLE && !is_trouble)) {
+        return 0;
+    }
+    const struct value lag = view_mirror_lag_msgs(build_ctx->model, index);
+    return key_of(&(struct loss_view){0}, &lag, sort);
+}
+
 static void add_mirror(const struct build_ctx *build_ctx, uint32_t index)
 {
-    struct mirror_view view;
+    const struct model *model = build_ctx->model;
+    struct mirror_brief view;
     struct stream_fate fate;
 
-    (build_ctx->state->sort == SORT_LOSS ? view_mirror : view_mirror_lag)(build_ctx->model, index,
-                                                                          &view);
+    view_mirror_brief(model, index, &view);
     build_ctx->rows->states[view.state]++;
-    bool is_trouble = view.state != MIRROR_CAUGHT_UP || view.is_unprotected ||
-                      (view.holes.trust != TRUST_UNKNOWN && view.holes.number > 0) ||
-                      (build_ctx->has_warnings &&
-                       fate_of_origin(build_ctx->model, index, &build_ctx->rows->failover, &fate) &&
-                       fate.level > FATE_NOTE && text_equal(fate.mirror, view.stream));
+    bool is_trouble =
+        !view.is_healthy || (build_ctx->has_warnings &&
+                             view_fate_brief(model, view_mirror_origin(model, index),
+                                             &build_ctx->rows->failover, &fate) &&
+                             fate.level > FATE_NOTE && text_equal(fate.mirror, view.stream));
     add_row(build_ctx,
             (struct mirror_row){.kind = ROW_OF_MIRROR,
                                 .index = index,
                                 .rank = rank_of(view.state),
                                 .is_trouble = is_trouble,
-                                .key = key_of(&view.loss, &view.lag_msgs, build_ctx->state->sort),
+                                .key = key_of_mirror(build_ctx, index, is_trouble),
                                 .account = view.account,
                                 .stream = view.stream,
                                 .origin = view.origin},
@@ -253,7 +271,8 @@ static void add_unmirrored(struct build_ctx *build_ctx)
 {
     struct stream_fate fate;
 
-    for (size_t next = 0; fate_next(build_ctx->model, &build_ctx->rows->failover, &next, &fate);) {
+    for (size_t next = 0;
+         view_next_fate_brief(build_ctx->model, &build_ctx->rows->failover, &next, &fate);) {
         bool is_trouble = fate.level > FATE_NOTE || fate.action == FATE_UNKNOWN;
         if (fate.mirror != NULL) {
             build_ctx->has_warnings = build_ctx->has_warnings || is_trouble;
@@ -277,14 +296,44 @@ static void add_unmirrored(struct build_ctx *build_ctx)
     }
 }
 
-static bool is_sorted(const struct mirror_rows *rows)
+/*
+ * Sort rows that are mostly in order. One that is below its predecessor is set aside together with it,
+ * which leaves the others in order. The few are then sorted and merged back.
+ */
+static void sort_rows(struct mirror_rows *rows)
 {
-    for (size_t i = 1; i < rows->count; i++) {
-        if (compare_rows(&rows->rows[i - 1], &rows->rows[i]) > 0) {
-            return false;
+    struct mirror_row *all = rows->rows;
+    size_t kept = 0, moved = 0;
+
+    while (kept < rows->count && (kept == 0 || compare_rows(&all[kept - 1], &all[kept]) <= 0)) {
+        kept++;
+    }
+    if (kept == rows->count) {
+        return;
+    }
+    for (size_t i = kept; i < rows->count; i++) { /* those set aside are between kept and i */
+        if (kept > 0 && compare_rows(&all[kept - 1], &all[i]) > 0) {
+            kept--;
+        } else {
+            struct mirror_row row = all[i];
+            all[i] = all[kept];
+            all[kept++] = row;
         }
     }
-    return true;
+    moved = rows->count - kept;
+    struct mirror_row *aside = alloc_zeroed(rows->alloc, moved, sizeof(*aside));
+    if (aside == NULL) {
+        qsort(all, rows->count, sizeof(*all), compare_rows);
+        return;
+    }
+    memcpy(aside, all + kept, moved * sizeof(*aside));
+    qsort(aside, moved, sizeof(*aside), compare_rows);
+    for (size_t left = moved; left > 0;) {
+        struct mirror_row *last = &all[kept + left - 1];
+        *last = kept > 0 && compare_rows(&all[kept - 1], &aside[left - 1]) > 0 ? all[--kept]
+                                                                               : aside[--left];
+    }
+    alloc_release(rows->alloc, aside, moved * sizeof(*aside));
 }
 
 const char *mirror_rows_none(const struct mirror_rows *rows, const struct model *model)
@@ -302,18 +351,39 @@ const char *mirror_rows_none(const struct mirror_rows *rows, const struct model 
                : "?  no mirror is known yet";
 }
 
-/* True if the previous rows were exactly the mirrors, so that their order can be reused. */
-static bool has_old_order(const struct mirror_rows *rows, const struct model *model, size_t count)
+/* The indices of all mirrors in the order of the previous rows; NULL if those had not all, or memory is out. */
+static uint32_t *copy_old_order(const struct mirror_rows *rows, size_t count)
 {
-    return rows->model == model && rows->count == count && rows->all == count &&
-           rows->mirrors == count && rows->filter[0] == '\0' && !rows->has_failed;
+    bool has_all = count > 0 && rows->mirrors == count && rows->count == rows->all;
+    uint32_t *order = has_all ? alloc_zeroed(rows->alloc, count, sizeof(*order)) : NULL;
+
+    for (size_t i = 0, used = 0; order != NULL && i < rows->count; i++) {
+        if (rows->rows[i].kind == ROW_OF_MIRROR) {
+            order[used++] = rows->rows[i].index;
+        }
+    }
+    return order;
+}
+
+/* Move the row at order[i] to i, for every i. This overwrites order. */
+static void rearrange(struct mirror_row *rows, uint32_t *order, size_t count)
+{
+    for (uint32_t start = 0; start < count; start++) {
+        const struct mirror_row displaced = rows[start];
+        for (uint32_t at = start; order[at] != at;) {
+            uint32_t from = order[at];
+            rows[at] = from == start ? displaced : rows[from];
+            order[at] = at;
+            at = from;
+        }
+    }
 }
 
 static void build(struct mirror_rows *rows, const struct model *model, const struct ui_state *state)
 {
     struct build_ctx build_ctx = {rows, model, state, false};
     size_t count = view_mirrors(model);
-    bool reuses_order = has_old_order(rows, model, count) && state->filter[0] == '\0';
+    uint32_t *order = copy_old_order(rows, count);
 
     rows->count = rows->all = rows->trouble = 0;
     rows->mirrors = count;
@@ -322,14 +392,18 @@ static void build(struct mirror_rows *rows, const struct model *model, const str
     rows->failover = fate_as_configured(model);
     memset(rows->states, 0, sizeof(rows->states));
     add_unmirrored(&build_ctx);
-    reuses_order = reuses_order && rows->all == 0; /* else they have overwritten that order */
+    size_t first = rows->count;
     for (size_t i = 0; i < count; i++) {
-        add_mirror(&build_ctx, reuses_order ? rows->rows[i].index : (uint32_t)i);
+        add_mirror(&build_ctx, (uint32_t)i);
+    }
+    if (order != NULL && rows->count - first == count) {
+        rearrange(rows->rows + first, order, count);
+    }
+    if (order != NULL) {
+        alloc_release(rows->alloc, order, count * sizeof(*order));
     }
     add_sources(&build_ctx);
-    if (!is_sorted(rows)) {
-        qsort(rows->rows, rows->count, sizeof(struct mirror_row), compare_rows);
-    }
+    sort_rows(rows);
 }
 
 /* "READ < WRITE_EAST" for a source; no stream's name has a space. */

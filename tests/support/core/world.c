@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include "support/core/marks.h"
+
 static const char *const names[WORLD_SERVERS] = {"rg1-n1", "rg1-n2", "rg1-n3", "rg2-n1",
                                                  "rg2-n2", "rg2-n3", "rg3-n1"};
 static const char *const regions[3] = {"rg1", "rg2", "rg3"};
@@ -72,6 +74,7 @@ void world_post(struct world *world, struct event *event)
         world->also.put(world->also.context, event);
     }
     model_apply(world->model, event);
+    assert_notable_streams_are_marked(world->model);
 }
 
 void world_pass(struct world *world, int64_t ns)

@@ -8,6 +8,7 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
+#include "support/core/marks.h"
 
 #define START_NS INT64_C(1795489200000000000) /* 2026-11-24T03:00:00Z */
 #define LAG_WARN_NS (180 * NS_PER_S)
@@ -31,6 +32,7 @@ void world_put(struct world *world, struct event event)
     event.mono_ns = world->mono_ns;
     event.at_ns = START_NS + world->mono_ns;
     model_apply(world->model, &event);
+    assert_notable_streams_are_marked(world->model);
 }
 
 void world_init(struct world *world, int regions)

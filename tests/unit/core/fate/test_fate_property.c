@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/view_streams.h"
 #include "support/cmocka_all.h"
 #include "support/core/random_deployment.h"
 #include "support/random.h"
@@ -85,6 +86,35 @@ static int check_stream(const struct store_plan *made, const struct store *store
     return truth;
 }
 
+/* The table of streams is ordered by the brief views, and drawn from the full ones. */
+static void check_briefs(void)
+{
+    const struct fate_options options = fate_as_configured(world.model);
+    struct stream_fate full, brief;
+    size_t next = 0, next_brief = 0;
+    while (fate_next(world.model, &options, &next, &full)) {
+        assert_true(view_next_fate_brief(world.model, &options, &next_brief, &brief));
+        assert_int_equal(next_brief, next);
+        assert_int_equal(brief.action, full.action);
+        assert_int_equal(brief.reasons, full.reasons);
+        assert_int_equal(brief.level, full.level);
+        assert_ptr_equal(brief.mirror, full.mirror);
+        assert_true(full.mirror != NULL ||
+                    (brief.loss.low == full.loss.low && brief.loss.high == full.loss.high));
+    }
+    assert_false(view_next_fate_brief(world.model, &options, &next_brief, &brief));
+    for (size_t i = 0; i < view_mirrors(world.model); i++) {
+        struct mirror_view view;
+        struct mirror_brief mirror;
+        view_mirror(world.model, i, &view);
+        view_mirror_brief(world.model, i, &mirror);
+        assert_int_equal(mirror.is_healthy, view.state == MIRROR_CAUGHT_UP &&
+                                                !view.is_unprotected && view.holes.number <= 0);
+        assert_int_equal(view_mirror_lag_msgs(world.model, i).number, view.lag_msgs.number);
+        assert_int_equal(view_mirror_lag_msgs(world.model, i).trust, view.lag_msgs.trust);
+    }
+}
+
 static void check_deployment(void)
 {
     struct test_random dice = {~(uint64_t)seed};
@@ -96,6 +126,7 @@ static void check_deployment(void)
         store_fill(&stores[i], endings[i].lag);
     }
     store_seconds(1);
+    check_briefs();
     const struct ready_report *report = store_check();
     for (unsigned i = 0; i < store_count; i++) {
         endings[i].by_day =
@@ -110,6 +141,7 @@ static void check_deployment(void)
     if (test_random_below(&dice, 2) == 0) {
         store_hand_over();
     }
+    check_briefs();
     const struct store_plan *made = store_plan(NULL);
     int total = 0;
     if (made->plan->lack != NULL) {

@@ -25,6 +25,13 @@ static void set_up(struct world *world)
     world_run(world, 10);
 }
 
+static bool is_in_order(const struct mirror_row *a, const struct mirror_row *b)
+{
+    return a->rank != b->rank ? a->rank < b->rank
+           : a->key != b->key ? a->key > b->key
+                              : strcmp(mirror_row_origin(a), mirror_row_origin(b)) < 0;
+}
+
 static void assert_like_fresh(const struct mirror_rows *rows, const struct world *world,
                               const struct ui_state *state)
 {
@@ -39,6 +46,7 @@ static void assert_like_fresh(const struct mirror_rows *rows, const struct world
     assert_memory_equal(rows->states, fresh.states, sizeof(fresh.states));
     for (size_t i = 0; i < fresh.count; i++) {
         assert_string_equal(rows->rows[i].stream, fresh.rows[i].stream);
+        assert_true(i == 0 || is_in_order(&rows->rows[i - 1], &rows->rows[i]));
     }
     mirror_rows_destroy(&fresh);
 }
@@ -63,6 +71,14 @@ static void rows_kept_up_are_like_rows_made_afresh(void **unused)
         (void)strcpy(state.selected[PANEL_MIRRORS].group, "APP");
         state.selected[PANEL_MIRRORS].is_set = round > 5;
         world_run(&world, 1);
+        if (round == 20) { /* a row that is no mirror */
+            world_put(&world, (struct event){.type = EVT_STREAM,
+                                             .u.stream = {.server = "rg1-n1",
+                                                          .cluster = "rg1",
+                                                          .account = "APP",
+                                                          .stream = "BARE",
+                                                          .is_leader = true}});
+        }
         if (round == 50) {
             world_kill(&world, 0);
         }
