@@ -67,9 +67,10 @@ static void *open_entry(void *context)
         .config = cmd->config,
         .name = "-",
         .run = "plan",
-        /* for G34 and G51 */
-        .has_system = request->keeps_names ||
-                      verb_has(request->verb, VERB_RECLAIMS | VERB_RETIRES | VERB_REPAIRS),
+        /* for G34, G38 and G51 */
+        .has_system =
+            request->keeps_names ||
+            verb_has(request->verb, VERB_ONLY_FLAGS | VERB_RECLAIMS | VERB_RETIRES | VERB_REPAIRS),
         .cancel_fd = cmd->cancel_fd};
     cmd->status = operator_open(&cmd->link, &options, &cmd->err);
     if (verb_has(cmd->asked->request.verb, VERB_CHANGES_DNS) &&

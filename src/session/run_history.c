@@ -139,8 +139,8 @@ void plan_past_end(struct plan_past *past)
     memset(past, 0, sizeof(*past));
 }
 
-/* False for a run whose requests were all refused, or that changed only leaders or Kubernetes
- * objects. Such a run moved no stream and left no move half done. */
+/* False for a run whose requests were all refused, or that changed only leaders, offline flags or
+ * Kubernetes objects. Such a run moved no stream and left no move half done. */
 static bool has_moved(const struct journal_state *logged)
 {
     bool has_sent = logged->state != RUN_STOPPED;
@@ -148,7 +148,8 @@ static bool has_moved(const struct journal_state *logged)
         has_sent = logged->steps[i].plan.kind != DO_SETUP &&
                    logged->steps[i].sent > logged->steps[i].refused;
     }
-    return has_sent && !verb_name_has(logged->head.verb, VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES);
+    return has_sent && !verb_name_has(logged->head.verb,
+                                      VERB_ONLY_ELECTS | VERB_ONLY_FLAGS | VERB_ONLY_KUBERNETES);
 }
 
 /* Find a command or HTTP step that a recent run to `target` started. The search stops at the newest

@@ -32,7 +32,8 @@
     VERB(VERB_SCALE, scale)                                                                        \
     VERB(VERB_SECRETS, secrets)                                                                    \
     VERB(VERB_RETIRE, retire)                                                                      \
-    VERB(VERB_REPAIR, repair)
+    VERB(VERB_REPAIR, repair)                                                                      \
+    VERB(VERB_OFFLINE, offline)
 
 /*
  * STEP_KIND(constant, id, name): the descriptor is DEFINE_STEP_KIND(id, ...) in core (step_kind.h),
@@ -102,7 +103,8 @@
     STEP_KIND(DO_UNMIRROR, unmirror, "UNMIRROR")                                                   \
     STEP_KIND(DO_PURGE, purge, "PURGE")                                                            \
     STEP_KIND(DO_HANDOVER, handover, "HANDOVER")                                                   \
-    STEP_KIND(DO_KICK, kick, "KICK")
+    STEP_KIND(DO_KICK, kick, "KICK")                                                               \
+    STEP_KIND(DO_OFFLINE, offline, "OFFLINE")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -48,6 +48,7 @@ enum phase {
     PHASE_PEERS,
     PHASE_RETIRE,
     PHASE_REPAIR,
+    PHASE_OFFLINE,
     PHASE_CUSTOM_FIRST, /* commands and HTTP calls, by where they are in the plan */
     PHASE_CUSTOM_SECOND,
     PHASE_CUSTOM_THIRD,

@@ -48,6 +48,7 @@ enum verb_trait {
     VERB_ONLY_KUBERNETES = 1 << 20, /* its operands and its phrase's count are Kubernetes objects */
     VERB_RETIRES = 1 << 21, /* it gives up the region `from`, with all that only that region has */
     VERB_REPAIRS = 1 << 22, /* it changes only the copies of living origins; takes --max-erase */
+    VERB_ONLY_FLAGS = 1 << 23, /* it only flags servers offline; its phrase counts those */
 };
 
 /* The verbs that can leave a stream's move unfinished, finish one, or be misled by one (move.h). */

@@ -1,5 +1,6 @@
 /*
  * step_rescue.c - RESCUE: lower the meta group's quorum for five minutes after it lost a region.
+ *                 OFFLINE: have the meta leader flag one of that region's servers offline.
  *
  * Facts: servers from 2.15 on accept the request individually. They refuse it while they still know
  *        a leader: for 5 s after the leader crashed, or 17 s if it survived. A new leader is then
@@ -61,18 +62,23 @@ static bool has_leader_reply(const struct api_reply *reply)
     return false;
 }
 
-/* Only the leader replies to leader_only, and it does so quickly. */
-bool step_query_meta_leader(struct step_ctx *ctx, struct meta_leader *out)
+/* Only the leader replies to leader_only, and it does so quickly. False without a quorum. */
+static bool query_leader(struct step_ctx *ctx, int64_t wait_ns, struct api_reply *reply)
 {
-    struct api_reply reply = {0};
     const struct api_request request = {.region = ctx->step->region,
                                         .is_system = true,
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
                                         .body = "{\"leader_only\":true}",
-                                        .wait_ns = GATHER_NS};
-    enum fs_status status = api_read(ctx->api, &request, &reply, NULL);
+                                        .wait_ns = wait_ns};
+    return api_read(ctx->api, &request, reply, NULL) == ST_OK && reply->body.length > 0 &&
+           is_leader_with_quorum(json_span_buf(&reply->body));
+}
+
+bool step_query_meta_leader(struct step_ctx *ctx, struct meta_leader *out)
+{
+    struct api_reply reply = {0};
+    bool is_there = query_leader(ctx, GATHER_NS, &reply);
     struct json_span answer = json_span_buf(&reply.body);
-    bool is_there = status == ST_OK && answer.length > 0 && is_leader_with_quorum(answer);
     if (is_there) {
         *out = (struct meta_leader){0};
         (void)json_get_text(answer, "server.name", out->name, sizeof(out->name));
@@ -179,3 +185,58 @@ int64_t step_rescue_again(struct step_ctx *ctx)
     strbuf_destroy(&body);
     return clock_mono_ns();
 }
+
+/* ---- OFFLINE ---- */
+
+struct step_offline {
+    bool is_silent; /* the leader has just reported that it is not in contact with the server */
+};
+
+static enum step_check check_offline(struct step_ctx *ctx)
+{
+    struct step_offline *state = ctx->state;
+    struct api_reply reply = {0};
+    const char *server = ctx->step->expect;
+    enum step_check checked = STEP_CHECK_NO_RESPONSE;
+    bool has_leader = query_leader(ctx, API_WAIT_NS, &reply);
+    struct json_list peers = json_list(json_span_buf(&reply.body), "data.meta_cluster.replicas");
+    state->is_silent = false;
+    (void)snprintf(ctx->text, sizeof(ctx->text), "no meta leader with a quorum reports on %.255s",
+                   server);
+    while (has_leader && json_list_object(&peers)) {
+        if (json_is_text(peers.item, "name", server)) {
+            uint64_t active_ns = json_u64(peers.item, "active");
+            bool is_flagged = json_is_true(peers.item, "offline");
+            state->is_silent = active_ns == 0 || active_ns >= ALIVE_NS;
+            checked = is_flagged ? STEP_CHECK_YES : STEP_CHECK_NO;
+            (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", server,
+                           is_flagged ? "is flagged offline"
+                           : state->is_silent
+                               ? "is not flagged offline yet"
+                               : "is running: the meta leader is in contact with it");
+        }
+    }
+    api_reply_end(&reply);
+    return checked;
+}
+
+/* The guards judge the region. This checks the server itself, whose region may be a guess. */
+static enum fs_status execute_offline(struct step_ctx *ctx, struct api_reply *reply,
+                                      struct err *err)
+{
+    const struct step_offline *state = ctx->state;
+    const struct api_request request = {.region = ctx->step->region,
+                                        .is_system = true,
+                                        .is_unanswered = true,
+                                        .subject = ctx->step->subject,
+                                        .body = ctx->body};
+    return state->is_silent ? api_change(ctx->api, &ctx->right, &request, reply, err)
+                            : err_set(err, ST_REFUSED, "%s", ctx->text);
+}
+
+const struct step_ops step_ops_offline = {
+    .check = check_offline,
+    .execute = execute_offline,
+    .timeout_ns = 10 * NS_PER_S,
+    .state_bytes = sizeof(struct step_offline),
+};

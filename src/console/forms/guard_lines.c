@@ -24,6 +24,7 @@ static void put_for_console(const struct plan *plan, const char *text, struct st
     } words[] = {{"--assert-death REASON", " dead REASON", true},
                  {"--waive ", " waive ", true},
                  {"--create-empty STREAM", " create-empty STREAM", true},
+                 {"`farshore plan offline`", ":offline", false},
                  {"--no-keep-names", "^N", false},
                  {"--keep-names", "^N", false},
                  {"farshore run --resume", ":run", false}};

@@ -60,6 +60,7 @@ DECLARE(rescue, LIST(SYS(REQUIRED, "$JS.API.META.RESCUE"), JSZ(REQUIRED)));
 DECLARE(lead, LIST(SYS(REQUIRED, "$JS.API.META.LEADER.STEPDOWN"), JSZ(REQUIRED)));
 DECLARE(announce, LIST(SYS(SOMETIMES, "$SYS.SERVER.*.STATSZ")), .failover = ORIGIN);
 DECLARE(withdraw, LIST(SYS(SOMETIMES, "$SYS.SERVER.*.SHUTDOWN")), .failover = ORIGIN);
+DECLARE(offline, LIST(SYS(REQUIRED, "$SYS.SERVER.*.SHUTDOWN"), JSZ(REQUIRED)));
 DECLARE(prove, LIST(PROVES(REQUIRED)), .failover = MIRROR, .recipe = RECIPE_RESTORE);
 
 #define SETS_SUBJECTS                                                                              \

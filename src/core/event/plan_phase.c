@@ -19,6 +19,7 @@ static const struct step_prefix {
 } prefixes[] = {
     {"setup", PHASE_SETUP, false, STEP_ROLE_NONE},
     {"rescue", PHASE_QUORUM, false, STEP_ROLE_NONE},
+    {"offline", PHASE_OFFLINE, true, STEP_ROLE_NONE},
     {"compare", PHASE_COMPARE, true, STEP_ROLE_NONE},
     {"snapshot", PHASE_SNAPSHOT, true, STEP_ROLE_NONE},
     {"prove", PHASE_SNAPSHOT, false, STEP_ROLE_NONE},
@@ -131,6 +132,7 @@ static const struct {
     [PHASE_OTHER] = {"other steps", NULL},
     [PHASE_SETUP] = {"create farshore's buckets", NULL},
     [PHASE_QUORUM] = {"restore the meta quorum", NULL},
+    [PHASE_OFFLINE] = {"flag", "dead server"},
     [PHASE_COMPARE] = {"compare", "mirror"},
     [PHASE_SNAPSHOT] = {"snapshot", "stream"},
     [PHASE_FENCE] = {"fence", "origin"},

@@ -20,6 +20,12 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
         SET_REMEDY(ctx, ctx->plan->from,
                    " is up, but has not reported the config yet: ", "try again with --for 15s.",
                    or_else);
+    } else if (is_missing && !ctx->plan->is_across_domains &&
+               model_has_system_account(ctx->model)) {
+        SET_REMEDY(ctx,
+                   "Have the meta leader list the config now: `farshore plan offline`. Wait up to ",
+                   "4 minutes otherwise, or add --stream-config FILE, the saved output of ",
+                   "`nats stream info STREAM --json`.", or_else);
     } else if (is_missing && !ctx->plan->is_across_domains) {
         SET_REMEDY(ctx, "Wait: the meta leader lists a dead stream's config within 4 minutes of ",
                    "the crash, and farshore waits for it unless --for is given. Or add ",
@@ -97,8 +103,8 @@ const struct guard guard_configs = {
     .title = "Stream configs",
     .judge = check_configs,
     .day = {.check = "coverage", .remedy = "remove what keeps the stream out of the plan"},
-    .except =
-        VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES | VERB_REPAIRS,
+    .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES |
+              VERB_REPAIRS | VERB_ONLY_FLAGS,
     .waiver = WAIVE_WARN,
     .remedy = "Correct what the plan lists for the stream, or name only the other streams with "
               "--streams.",

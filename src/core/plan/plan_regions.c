@@ -106,6 +106,7 @@ static const char *refusal_across_domains(const struct plan_request *request)
     static const char *const refusals[VERBS] = {
         [VERB_RESCUE] =
             "across JetStream domains there is nothing to rescue: each has its own meta quorum",
+        [VERB_OFFLINE] = "across JetStream domains no meta leader lists the other region's streams",
         [VERB_REOPEN] = "across JetStream domains a failover opens no fence window to reopen",
         [VERB_RECLAIM] =
             "across JetStream domains there is no name to reclaim: a failover deletes no origin",

@@ -90,6 +90,12 @@ static uint64_t count_of(const struct plan *plan)
     if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         return plan->kube != NULL ? plan->kube->object_count : 0;
     }
+    if (verb_has(plan->verb, VERB_ONLY_FLAGS)) {
+        for (uint32_t i = 0; i < plan->step_count; i++) {
+            moving += plan->steps[i].kind == DO_OFFLINE ? 1 : 0;
+        }
+        return moving;
+    }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         moving += plan->leads[i].is_there ? 0 : 1;
     }

@@ -1,6 +1,8 @@
 /*
- * plan_unseen.c - plan with origins that farshore never saw alive.
+ * plan_unseen.c - plan with origins that farshore never saw alive, and the verb `offline`.
  *
+ * Facts: the meta leader lists a dead stream once its servers are flagged offline. A server's SHUTDOWN
+ *        event sets that flag at once, whoever publishes it, and the server's next STATSZ clears it.
  * Rules: a config that the model has outranks the meta leader's list, and that outranks a file. A plan
  *        whose origins were all seen is not changed by anything here.
  * See:   plan_unseen.h; tests/unit/core/plan/test_plan_unseen.c
@@ -202,3 +204,87 @@ bool plan_has_offline_peer(const struct plan_ctx *ctx)
     }
     return false;
 }
+
+/* ---- the verb `offline` ---- */
+
+/* Publish a silent server's SHUTDOWN event, and wait until the meta leader has flagged it. */
+DEFINE_STEP_KIND(offline, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE,
+                 .traits = STEP_ASSUMES_DEATH, .non_stream_prefix = "offline.");
+
+/* The flag closes the fence window, so it is set only where it gains a config. */
+static bool has_unseen_config(const struct plan_ctx *ctx)
+{
+    const struct model *model = ctx->model;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        struct kept_config kept = {0};
+        if (row->stream != NULL && (row->first_mirror != ROW_NONE || row->successor != NULL) &&
+            (row->region == ctx->from || row->region == ROW_NONE) &&
+            !view_kept_config_in(model, NULL, row->account, row->stream, &kept)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *obstacle_of_offline(struct plan_ctx *ctx)
+{
+    if (!model_has_system_account(ctx->model)) {
+        return "flagging servers offline needs the system account, and no_system_account is set";
+    }
+    if (ctx->request->stream_count > 0) {
+        return "offline flags servers, and takes no streams";
+    }
+    if (hold_leader_claim(ctx->model) == NULL) {
+        return PLAN_NO_META_LEADER;
+    }
+    if (has_unseen_config(ctx)) {
+        return NULL;
+    }
+    const char *silence = plan_lack_of_news(ctx);
+    return silence != NULL ? silence
+                           : JOIN(ctx->plan, "nothing to do: no origin in ", ctx->plan->from,
+                                  " has an unknown config");
+}
+
+static void take_servers(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    plan->lack = obstacle_of_offline(ctx);
+    if (plan->lack == NULL && plan_next_silent_peer(ctx, "") == NULL) {
+        plan->lack = JOIN(plan, "the meta leader names no server of ", plan->from);
+    }
+}
+
+/*
+ * The event has the server's name only. With its id, servers would also forget its connections, and
+ * farshore's own sessions would take the event for a sign of life.
+ */
+static void add_offline_steps(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    for (const char *name = plan_next_silent_peer(ctx, ""); name != NULL && !plan->has_failed;
+         name = plan_next_silent_peer(ctx, name)) {
+        struct plan_step *step = plan_add_step(
+            ctx, DO_OFFLINE, JOIN(plan, "offline.", name),
+            JOIN(plan, "flag ", name, " offline, so that the meta leader lists its streams"));
+        step->region = plan->to;
+        step->subject = "$SYS.SERVER.FARSHORE.SHUTDOWN";
+        step->body = "{\"name\":{server}}";
+        step->values[step->value_count++] = (struct plan_value){"server", plan_quote(plan, name)};
+        step->expect = plan_keep(plan, name);
+        step->undo = "not needed: a running server clears the flag with its next heartbeat";
+    }
+}
+
+const struct verb verb_offline = {
+    .traits = VERB_NEEDS_DEATH | VERB_ONLY_FLAGS | VERB_NAMES_FROM,
+    .select = take_servers,
+    .add_steps = add_offline_steps,
+    .help = "flag a dead region's servers offline, so that its stream configs are listed now",
+    .when_done =
+        "a plan that waits for the configs continues; otherwise run `farshore plan failover`",
+    .form_help = "form: flag a dead region's servers offline",
+    .button = "Flag offline",
+    .undo = "not needed: a running server clears the flag itself",
+};

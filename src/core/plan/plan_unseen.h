@@ -7,6 +7,7 @@
 #include "plan_impl.h"
 
 #define PLAN_NEVER_SEEN "config never seen" /* a `lack` text; do not change: it is in JSON output */
+#define PLAN_NO_META_LEADER "the meta group has no known leader, which would list the configs"
 
 /* Set plan->lack if a --stream-config does not match a mirror's origin. Call after choosing the
  * regions. */

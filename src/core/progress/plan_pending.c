@@ -54,8 +54,8 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
         return;
     }
     out->needs_streams = !judge_has_reported(model, model_find_region(model, plan->to));
-    if (plan->lack != NULL || plan_is_past_origins(plan) ||
-        !is_silent(model->regions[region].verdict)) {
+    bool is_refused = plan->lack != NULL && !text_equal(plan->lack, PLAN_NO_META_LEADER);
+    if (is_refused || plan_is_past_origins(plan) || !is_silent(model->regions[region].verdict)) {
         return;
     }
     view_observer(model, &observer);

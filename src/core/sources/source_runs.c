@@ -125,8 +125,10 @@ static void log_run(struct model *model, const struct run_row *row, int64_t age_
     const char *from = or_else(row->from, "");
     const char *to = or_else(row->to, "");
     run_switch_route(row->verb, &from, &to);
-    /* "retire rg2" would name the region that remains. */
-    to = text_equal(row->verb, name_of(&names_plan_verb, VERB_RETIRE)) ? from : to;
+    /* "retire rg2" and "offline rg2" would name the region that remains. */
+    bool names_from = text_equal(row->verb, name_of(&names_plan_verb, VERB_RETIRE)) ||
+                      text_equal(row->verb, name_of(&names_plan_verb, VERB_OFFLINE));
+    to = names_from ? from : to;
     const char *who = or_else(row->operator_name, "?");
     const char *host = or_else(row->host, "?");
     const char *text = or_else(row->text, "");

@@ -19,7 +19,10 @@
 #include "farshore/base/thread.h"
 #include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/plan_pending.h"
+#include "farshore/core/plan_permissions.h"
+#include "report/format/command_out.h"
 #include "session/run_history.h"
+#include "session/session_state.h"
 
 #define FLAGGED_NS (245 * NS_PER_S) /* longest time until a crashed peer is flagged offline */
 #define SETTLE_NS (15 * NS_PER_S)   /* wait for a verdict, or for one poll of stream configs */
@@ -34,7 +37,9 @@ enum reason {
     FOR_CONFIGS = 8,
     FOR_STREAMS = 16,
     FOR_RETURNED = 32,
-    FOR_KUBERNETES = 64
+    FOR_KUBERNETES = 64,
+    FOR_LOCK = 128,
+    FOR_OFFLINE = 256 /* with FOR_CONFIGS: a meta leader is there to flag the servers */
 };
 
 void plan_wait_begin(struct plan_wait *wait, const struct options *options,
@@ -46,6 +51,12 @@ void plan_wait_begin(struct plan_wait *wait, const struct options *options,
                                .request = request,
                                .api = api,
                                .begin_ns = clock_mono_ns()};
+}
+
+static const char *lock_region_of(const struct plan_wait *wait)
+{
+    const struct config_region *region = session_lock_region(wait->config);
+    return region != NULL ? region->name : NULL;
 }
 
 static unsigned reasons_of(const struct plan_wait *wait, const struct plan_pending *pending,
@@ -68,9 +79,10 @@ static unsigned reasons_of(const struct plan_wait *wait, const struct plan_pendi
     reasons |= is_electing && pending->needs_leader ? FOR_LEADER : 0;
     if (pending->unlisted > 0 && wait->api != NULL && (pending->has_quorum || is_electing) &&
         waited_ns < FLAGGED_NS) {
-        reasons |= FOR_CONFIGS;
+        reasons |= FOR_CONFIGS | (pending->has_quorum && wait->has_permissions ? FOR_OFFLINE : 0);
     }
-    return reasons;
+    return reasons == 0 && wait->is_flagging && waited_ns < FLAGGED_NS + SETTLE_NS ? FOR_LOCK
+                                                                                   : reasons;
 }
 
 /* Rounded up: it is an upper bound. */
@@ -79,8 +91,68 @@ static void print_seconds(char out[DURATION_TEXT_BYTES], int64_t ns)
     (void)snprintf(out, DURATION_TEXT_BYTES, "%d s", (int)((ns + NS_PER_S - 1) / NS_PER_S));
 }
 
-static void write_news(struct plan_wait *wait, const struct plan_pending *pending, unsigned reasons,
-                       int64_t waited_ns)
+static void put_denied(void *context, const struct step_need *need)
+{
+    struct strbuf *denied = context;
+    if (need->login->publish != NULL && need->is_required && denied->length == 0) {
+        plan_describe_denied(need, denied);
+    }
+}
+
+static void put_offline_command(const struct options *options, const struct plan *plan,
+                                struct strbuf *out)
+{
+    struct strbuf phrase;
+    strbuf_init(&phrase, alloc_heap());
+    plan_phrase(plan, NULL, 0, &phrase);
+    strbuf_put(out, "farshore run offline --from ");
+    strbuf_put_shell(out, plan->from);
+    strbuf_put(out, " --to ");
+    strbuf_put_shell(out, plan->to);
+    command_put_config(options->config, out);
+    if (options->assert_death != NULL) {
+        strbuf_put(out, " --assert-death ");
+        strbuf_put_shell(out, options->assert_death);
+    }
+    strbuf_put(out, " --reason TEXT --confirm ");
+    strbuf_put_shell(out, phrase.text);
+    strbuf_destroy(&phrase);
+}
+
+/* Append the command that ends the wait for the configs, or why there is none. */
+static void offer_offline(const struct plan_wait *wait, const struct model *model,
+                          struct strbuf *out)
+{
+    const struct plan_request request = {
+        .verb = VERB_OFFLINE, .from = wait->plan->from, .to = wait->plan->to};
+    struct plan *plan = plan_make(model, &(struct plan_facts){0}, &request, alloc_heap());
+    struct strbuf denied;
+    strbuf_init(&denied, alloc_heap());
+    const struct need_search search = {.logins = wait->permissions.rows,
+                                       .login_count = wait->permissions.count,
+                                       .lock_region = lock_region_of(wait),
+                                       .found = put_denied,
+                                       .context = &denied};
+    if (plan != NULL && plan->lack == NULL && !plan->has_failed) {
+        plan_search_needs(&search, plan->steps, plan->step_count);
+        if (denied.length > 0) {
+            strbuf_printf(out, "\n`farshore run offline` cannot shorten this wait: %s",
+                          denied.text);
+        } else {
+            strbuf_printf(
+                out,
+                "\nTo skip the wait for the list, run this now in another terminal. "
+                "It flags the servers of %s offline as soon as the region counts as dead:\n     ",
+                plan->from);
+            put_offline_command(wait->options, plan, out);
+        }
+    }
+    strbuf_destroy(&denied);
+    plan_destroy(plan);
+}
+
+static void write_news(struct plan_wait *wait, const struct model *model,
+                       const struct plan_pending *pending, unsigned reasons, int64_t waited_ns)
 {
     char time[DURATION_TEXT_BYTES];
     struct strbuf text;
@@ -105,6 +177,8 @@ static void write_news(struct plan_wait *wait, const struct plan_pending *pendin
         strbuf_printf(&text, "waiting at most %s for the meta group to elect a leader", time);
     } else if ((reasons & FOR_KUBERNETES) != 0) {
         strbuf_put(&text, "waiting for the Kubernetes API servers to list their objects");
+    } else if ((reasons & FOR_LOCK) != 0) {
+        strbuf_put(&text, "waiting for the run of `offline` to release the lock");
     }
     if ((reasons & FOR_CONFIGS) != 0) {
         bool is_dated = pending->silent_ns > waited_ns && pending->silent_ns < FLAGGED_NS;
@@ -114,6 +188,9 @@ static void write_news(struct plan_wait *wait, const struct plan_pending *pendin
                       pending->unlisted == 1 ? "" : "s",
                       wait->request->verb == VERB_CONSUMERS ? ""
                                                             : " (--stream-config FILE skips that)");
+    }
+    if ((reasons & FOR_OFFLINE) != 0) {
+        offer_offline(wait, model, &text);
     }
     (void)snprintf(wait->news, sizeof(wait->news), "%s", text.text);
     strbuf_destroy(&text);
@@ -140,6 +217,7 @@ void plan_wait_check(struct plan_wait *wait, const struct model *model)
     if (reasons == 0 && kube_plan_is_pending(model, wait->plan, now_ns - wait->begin_ns)) {
         reasons = FOR_KUBERNETES;
     }
+    wait->wants_configs = wait->wants_configs || (reasons & FOR_CONFIGS) != 0;
     /* During an unfinished move the model may know no stream, so fetch the move records first. */
     bool lacks_moves = wait->polls == 0 && wait->api != NULL && wait->plan->lack != NULL &&
                        verb_has(wait->request->verb, VERB_CHANGES_ROLES);
@@ -147,10 +225,18 @@ void plan_wait_check(struct plan_wait *wait, const struct model *model)
     /* Before the first poll it is not known whether the servers list the configs already. */
     if (reasons != 0 && wait->polls > 0 &&
         (reasons != wait->printed || now_ns - wait->printed_ns >= REPEAT_NS)) {
-        write_news(wait, &pending, reasons, now_ns - wait->begin_ns);
+        write_news(wait, model, &pending, reasons, now_ns - wait->begin_ns);
         wait->printed = reasons;
         wait->printed_ns = now_ns;
     }
+}
+
+/* The configs appear while the run that brought them still holds the lock, which would be a STOP. */
+static bool is_flagging(const struct plan_wait *wait)
+{
+    struct lock_view lock;
+    return lock_read(wait->api, lock_region_of(wait), NULL, &lock, NULL) == ST_OK &&
+           lock.state == LOCK_OTHERS && strstr(lock.run, "-offline-") != NULL;
 }
 
 void plan_wait_poll(struct plan_wait *wait)
@@ -167,10 +253,16 @@ void plan_wait_poll(struct plan_wait *wait)
     if ((wait->polls == 1 || (has_unseen && is_stale)) && wait->api != NULL) {
         plan_fetch_unseen(wait->api, wait->plan, &wait->received);
     }
+    if (wait->wants_configs && !wait->has_permissions) {
+        api_permissions(wait->api, wait->plan->to, &wait->permissions);
+        wait->has_permissions = true;
+    }
+    wait->is_flagging = wait->wants_configs && wait->plan->has_offline_peer && is_flagging(wait);
 }
 
 void plan_wait_end(struct plan_wait *wait)
 {
+    api_permissions_end(&wait->permissions);
     plan_destroy(wait->plan);
     wait->plan = NULL;
     plan_live_facts_end(&wait->received);

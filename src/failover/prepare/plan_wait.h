@@ -4,7 +4,8 @@
  * `plan` and `run` wait before they make their plan, unless --for says how long to observe:
  *   - until the servers that answer have reported the streams that the plan needs;
  *   - without an observer, until the old region's verdict is settled and a meta leader is elected;
- *   - until the meta leader lists the origins whose configs farshore never saw;
+ *   - until the meta leader lists the origins whose configs farshore never saw, which a run of
+ *     `offline` in another process brings about at once;
  *   - until the Kubernetes clusters have listed their objects.
  * A region that is alive is not waited for to die, and every wait has a deadline.
  *
@@ -24,7 +25,7 @@ struct ev_loop;
 
 struct plan_wait {
     bool is_over;
-    char news[512]; /* what the last check waits for, as a line to print; "" if none is due */
+    char news[2048]; /* what the last check waits for, as lines to print; "" if none is due */
 
     const struct options *options;
     const struct config *config;
@@ -32,6 +33,10 @@ struct plan_wait {
     struct api *api; /* NULL without a login; configs cannot be fetched then */
     struct plan *plan;
     struct plan_live_facts received;
+    struct api_permissions permissions; /* fetched once configs are waited for */
+    bool wants_configs;                 /* at some time during this wait */
+    bool has_permissions;
+    bool is_flagging;             /* a run of `offline` holds the lock */
     int64_t begin_ns, printed_ns; /* monotonic */
     unsigned polls, printed;      /* printed: the `enum reason` bits of the last line */
 };

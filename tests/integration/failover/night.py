@@ -33,8 +33,8 @@ def check(what, holds, evidence=None):
 
 
 class Night(SuperCluster):
-    def __init__(self):
-        super().__init__()
+    def __init__(self, regions=None):
+        super().__init__(regions)
         self.config = os.path.join(self.dir, "the night.yaml")
         self.env["PATH"] = os.path.dirname(FARSHORE) + os.pathsep + self.env["PATH"]
         self.keepers = []

@@ -32,6 +32,7 @@ static const char *const by_verb[VERBS] = {
                        "40 41 42 43 44 45 46 47 48 53 62 63 65"),
     [VERB_RETIRE] = "1 2 3 6 7 9 10 11 12 13 15 20 21 22 38 50 51 52 65",
     [VERB_REPAIR] = "6 9 10 11 12 15 20 21 22 38 58 59 65",
+    [VERB_OFFLINE] = "1 2 3 6 9 10 11 12 15 20 21 22 38 65",
     [VERB_NUDGE] = "6 9 10 11 12 15 20 21 38 65",
     [VERB_LEADER] = "6 9 10 11 12 15 20 21 38 65",
     [VERB_FLIP] = "6 9 10 11 12 13 15 16 18 20 21 22 29 30 31 32 38 45 65",
@@ -75,6 +76,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_SETUP] = "",
     [DO_DISCARD] = "1 2 3 6 15 21 22",
     [DO_REMOVE_PEER] = "1 2 3 6 15 21 22",
+    [DO_OFFLINE] = "1 2 3 6 15 22",
     [DO_REPAIR] = "6 15 21 22 59",
     [DO_HOLD] = "6 15 21 22",
     [DO_ERASE] = "6 15 21 22 33", /* and 1, 2 and 3 if the region is silent */

@@ -280,6 +280,44 @@ static void a_guard_with_two_findings_is_waived_once(void **state)
     assert_string_equal(waivers[1].id, "G25");
 }
 
+static const struct plan_request offline = {.verb = VERB_OFFLINE};
+
+static void offline_flags_each_server_of_the_dead_region(void **state)
+{
+    const struct plan_facts facts = unlisted(assigned);
+    struct strbuf phrase;
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    make_failover(&facts, NULL, 0);
+    assert_has(finding("G7")->remedy, "farshore plan offline");
+    assert_null(strstr(plan_world_ids(plan), "offline"));
+    make(&facts, &offline);
+    assert_string_equal(plan_world_ids(plan), "setup offline.rg1-n1 offline.rg1-n2 offline.rg1-n3");
+    assert_int_equal(report.worst, GUARD_GO);
+    strbuf_init(&phrase, alloc_heap());
+    plan_phrase(plan, NULL, 0, &phrase);
+    assert_string_equal(phrase.text, "offline rg1 3");
+    strbuf_destroy(&phrase);
+}
+
+static void offline_waits_for_the_hold(void **state)
+{
+    (void)state;
+    unseen_world_begin(6);
+    make(&unseen_world_listed, &offline);
+    assert_string_equal(guard_first_obstacle(&report)->id, "G1");
+    assert_true(pending().needs_verdict);
+}
+
+static void offline_leaves_the_fence_window_open_if_the_configs_are_known(void **state)
+{
+    (void)state;
+    plan_world_begin("2.12.15", 7);
+    plan_world_kill(false);
+    make(&unseen_world_listed, &offline);
+    assert_has(plan->lack, "nothing to do");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -297,6 +335,10 @@ int main(void)
         cmocka_unit_test_teardown(a_file_must_fit_one_mirror, end),
         cmocka_unit_test_teardown(peers_without_names_stop_the_fence_until_a_file_names_them, end),
         cmocka_unit_test_teardown(a_guard_with_two_findings_is_waived_once, end),
+        cmocka_unit_test_teardown(offline_flags_each_server_of_the_dead_region, end),
+        cmocka_unit_test_teardown(offline_waits_for_the_hold, end),
+        cmocka_unit_test_teardown(offline_leaves_the_fence_window_open_if_the_configs_are_known,
+                                  end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
