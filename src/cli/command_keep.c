@@ -4,7 +4,7 @@
  * Why:   the fenced region may return hours later, when no operator is watching.
  * How:   the run's journal has the fences and the lock's epoch; keeper_work() does the rest. The
  *        watchdog's own journal, in the folder `keepers`, records its requests and excludes a
- *        second watchdog. A resumed run may add fences, so its journal is reread when it grows.
+ *        second watchdog. The run may add fences, so its journal is reread when it grows.
  * Rules: a detached watchdog depends on no terminal or parent, and logs to a file beside its
  *        journal. In a lab it exits with the lab.
  * See:   include/farshore/actions/keeper.h; keep.c starts it; docs/OPERATIONS.md "The fence
@@ -44,7 +44,8 @@
 #define EXIT_NONE_RUNNING 1
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3
-#define TRIES 10 /* attempts to publish; leaders are elected while a region returns */
+#define REREAD_FACTOR 10 /* rereading a large journal takes at most a tenth of the time */
+#define TRIES 10         /* attempts to publish; leaders are elected while a region returns */
 
 static volatile sig_atomic_t is_ended;
 
@@ -71,7 +72,8 @@ struct keep {
     struct operator_link *link;
     struct lock *lock;
     bool is_in_lab;
-    int64_t seen_ns; /* time of the last check in is_over() */
+    int64_t seen_ns;   /* time of the last check in is_over() */
+    int64_t reread_ns; /* is_over() leaves the journal alone until then */
 };
 
 static void on_signal(int number)
@@ -147,6 +149,22 @@ static bool is_deleted(const struct journal_state *logged, const struct plan_ste
     return false;
 }
 
+static bool is_origin_fence(const struct journal_step *step, enum step_state least)
+{
+    return step_kind_has(step->plan.kind, STEP_FENCES) && step->state >= least &&
+           plan_step_value(&step->plan, PLAN_INTERIM) == NULL;
+}
+
+/* Counts the fences of deleted origins too, so the number never falls. */
+static size_t count_fences(const struct journal_state *logged, enum step_state least)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < logged->step_count; i++) {
+        count += is_origin_fence(&logged->steps[i], least) ? 1 : 0;
+    }
+    return count;
+}
+
 /* Copy the fences whose steps are in state `least` or later; the meta group does not have the
  * others yet. `out` may be NULL. Returns their number. */
 static size_t copy_fences(const struct journal_state *logged, enum step_state least,
@@ -155,9 +173,7 @@ static size_t copy_fences(const struct journal_state *logged, enum step_state le
     size_t count = 0;
     for (size_t i = 0; i < logged->step_count; i++) {
         const struct journal_step *step = &logged->steps[i];
-        if (step_kind_has(step->plan.kind, STEP_FENCES) && step->state >= least &&
-            plan_step_value(&step->plan, PLAN_INTERIM) == NULL &&
-            !is_deleted(logged, &step->plan, STEP_DONE)) {
+        if (is_origin_fence(step, least) && !is_deleted(logged, &step->plan, STEP_DONE)) {
             if (out != NULL) {
                 out[count] = step->plan;
             }
@@ -249,12 +265,20 @@ static enum fs_status read_run(struct keep *keep, struct err *err)
                          keep->options->operands[0]);
 }
 
-/* Reread the run's journal, in case a resumed run has fenced a stream that was skipped. */
+/* Reread the run's journal while it may gain fences: a run starts its watchdog after the first few. */
 static void check_for_new_fences(struct keep *keep)
 {
+    const struct journal_state *known = keep->later != NULL ? keep->later : keep->logged;
     struct journal_state *logged = NULL;
+    size_t count = count_fences(known, STEP_DONE);
+    int64_t begun_ns = clock_mono_ns();
+    if (count == count_fences(known, STEP_NOT_STARTED)) {
+        return;
+    }
     bool is_read = read_run_journal(keep, &logged, NULL) == ST_OK && logged != NULL;
-    if (is_read && copy_fences(logged, STEP_DONE, NULL) > keep->fence_count) {
+    keep->reread_ns = begun_ns + REREAD_FACTOR * (clock_mono_ns() - begun_ns);
+    if (is_read && count_fences(logged, STEP_DONE) > count &&
+        copy_fences(logged, STEP_DONE, NULL) > 0) {
         keep->next = logged;
     } else {
         journal_state_free(logged);
@@ -284,7 +308,8 @@ static bool is_over(void *context)
     if (is_ended == 0 && keep->next == NULL && clock_mono_ns() - keep->seen_ns > NS_PER_S) {
         is_ended = !keep->is_in_lab || is_lab_there(&keep->config) ? 0 : 1;
         keep->seen_ns = clock_mono_ns();
-        if (!config_has_domains(&keep->config) && !keep->is_for_kubernetes) {
+        if (!config_has_domains(&keep->config) && !keep->is_for_kubernetes &&
+            keep->seen_ns >= keep->reread_ns) {
             check_for_new_fences(keep);
         }
     }
@@ -493,6 +518,9 @@ static int work(struct keep *keep)
             end = keeper_work(&options, text);
             publish_last_sequences(keep);
             options.is_unsure = true;
+            if (keep->next == NULL) {
+                check_for_new_fences(keep);
+            }
         } while (is_ended == 0 && keep->next != NULL && take_new_fences(keep));
     }
     const char *why = status == ST_OK ? text : err.text;

@@ -22,13 +22,14 @@ from pathlib import Path
 import floor
 from floor import Connection, Json, Stream, side_by_side
 from labs import Failure, Lab, Say, nats_servers
-from measuring import allow_all_probes, judge, proc_status
+from measuring import allow_all_probes, cpu_seconds, judge, proc_status
 from servers import die_with_parent
 
 HOLD = "2s"
 MESSAGES = 3  # in each stream before the outage
 FIRST_ACK_S = 0.7
-DEFAULT_ROWS = ["2", "202", "2002", "names-202"]
+LARGE, LARGE_FIRST_ACK_S = 1000, 2
+DEFAULT_ROWS = ["2", "202", "2002", "names-202", "names-2002"]
 
 
 @dataclass(frozen=True)
@@ -48,6 +49,7 @@ class Figures:
     first_step_s: float = 0
     cpu_s: float = 0
     peak_mib: float = 0
+    servers_cpu_s: float = 0
 
 
 class Outage:
@@ -109,6 +111,9 @@ class Outage:
             obstacles = [f"{guard['id']}: {guard['text']}" for guard in self.plan["guards"] if guard["state"] in ("STOP", "WARN")]
             raise ValueError(self.plan["lack"], obstacles[:3])  # Say.wait tries again, and prints the last error
         return True
+
+    def servers_cpu_seconds(self) -> float:
+        return sum(cpu_seconds(node["pid"]) for name, node in self.lab.nodes.items() if not name.startswith("rg1"))
 
     def command(self, extra: list[str]) -> list[str]:
         return [*self.farshore, "run", "failover", *self.options, "--confirm", self.plan["confirm"], "--reason", "benchmark", *extra]
@@ -195,11 +200,12 @@ def time_farshore(outage: Outage, began: float, extra: list[str]) -> Figures:
 async def contend(outage: Outage, contender: str, extra: list[str]) -> Figures:
     ack = asyncio.create_task(first_ack(outage))
     await asyncio.sleep(0.2)
-    began = time.monotonic()
+    servers_cpu_s, began = outage.servers_cpu_seconds(), time.monotonic()
     if contender == "floor":
         figures = await asyncio.to_thread(time_floor, outage, began)
     else:
         figures = await asyncio.to_thread(time_farshore, outage, began, extra)
+    figures.servers_cpu_s = outage.servers_cpu_seconds() - servers_cpu_s
     await outage.verify()
     figures.first_ack_s = await ack - began
     return figures
@@ -224,18 +230,20 @@ def wait_for_operator(row: Row, options: argparse.Namespace) -> None:
 
 
 def report(results: dict[Row, dict[str, Figures]]) -> None:
-    print("\n| failover | by | first step | first ack | done | CPU | peak memory |\n" + "|---" * 7 + "|")
+    print("\n| failover | by | first step | first ack | done | servers' CPU | CPU | peak memory |\n" + "|---" * 8 + "|")
     for row, by in results.items():
         for name, it in by.items():
             step, cost = (f"{it.first_step_s:.2f} s", f"{it.cpu_s:.2f} s | {it.peak_mib:.1f} MiB") if name == "farshore" else ("", "|")
-            print(f"| {row} | {name} | {step} | {it.first_ack_s:.2f} s | {it.done_s:.2f} s | {cost} |")
+            print(f"| {row} | {name} | {step} | {it.first_ack_s:.2f} s | {it.done_s:.2f} s | {it.servers_cpu_s:.1f} s | {cost} |")
     print()
     ours = {row: by["farshore"] for row, by in results.items() if "farshore" in by}
     for row, it in ours.items():
         if row == Row(2, False):
             judge(f"{row}, first ack", it.first_ack_s, FIRST_ACK_S, "s")
         elif base := results[row].get("floor"):
-            limit_s = 2 * base.done_s + (0 if row.keeps_names else 1)
+            if row.streams > LARGE:
+                judge(f"{row}, first ack", it.first_ack_s, LARGE_FIRST_ACK_S, "s")
+            limit_s = 2 * base.done_s if row.streams > LARGE else (1.5 if row.keeps_names else 2) * base.done_s + 1
             judge(f"{row}, done in {it.done_s / base.done_s:.1f} times the floor", it.done_s, limit_s, "s")
     sizes = sorted((row.streams, it.peak_mib) for row, it in ours.items() if not row.keeps_names)
     if len(sizes) > 1:

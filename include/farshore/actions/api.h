@@ -75,6 +75,25 @@ void api_reply_end(struct api_reply *reply);
 enum fs_status api_read(struct api *api, const struct api_request *request, struct api_reply *reply,
                         struct err *err);
 
+/* Who has joined one run of an api_work. */
+struct api_share {
+    size_t callers;
+    int64_t bytes; /* their sum */
+};
+
+struct api_work {
+    const struct api_request *key; /* only compared: equal keys mean the same work */
+    int64_t bytes;
+    enum fs_status (*run)(void *context, struct api_share share, struct api_reply *reply,
+                          struct err *err);
+    void *context;
+};
+
+/* Of the threads that ask for the same work at the same time, one runs it, and all get its status
+ * and reply. That run begins after each of their calls. */
+enum fs_status api_share(struct api *api, const struct api_work *work, struct api_reply *reply,
+                         struct err *err);
+
 /*
  * Append all consumers of a stream, as a JSON array of CONSUMER.LIST entries.
  *

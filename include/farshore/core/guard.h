@@ -114,8 +114,8 @@ void guard_evaluate(const struct model *model, const struct plan_facts *facts,
 void guard_evaluate_death(const struct model *model, const struct plan_facts *facts,
                           const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                           struct guard_report *out);
-/* True if the guards of this kind of step need plan_facts.owners for the step's stream. */
-bool guard_needs_owners(enum plan_kind kind);
+/* True if the guards of this step need plan_facts.owners for the step's stream. */
+bool guard_needs_owners(const struct plan *plan, size_t step);
 
 void guard_report_end(struct guard_report *report);
 

@@ -1,16 +1,17 @@
 /*
- * api_shared.c - merge identical concurrent reads into one request.
+ * api_shared.c - do identical concurrent work once: a read, or a proof.
  *
- * Why:   parallel steps read the lock, the list of streams and each server's JSZ, and those cost
- *        the servers as much for one stream as for all.
- * Rules: without may_have_left, a thread joins only a request that is not sent yet, so the reply is
- *        never older than the call. The next request is sent when the previous one has ended.
+ * Why:   parallel steps read the lock, the list of streams and each server's JSZ, and prove the
+ *        meta quorum. Those cost the servers as much for one stream as for all.
+ * Rules: without may_have_left, a thread joins only work that has not begun, so the reply is never
+ *        older than the call. The next work begins when the previous one has ended.
  * See:   include/farshore/actions/api.h; tests/unit/actions/client/test_api_shared.c
  */
 #include <stdlib.h>
 
 #include "api_impl.h"
 #include "farshore/base/text.h"
+#include "farshore/core/wide.h"
 
 /* Guarded by the pool's mutex. */
 struct api_flight {
@@ -19,9 +20,11 @@ struct api_flight {
     const struct api_request *request; /* the sender's, while it is in the pool's list */
     pthread_cond_t changed;
     size_t users;
+    struct api_share share;
     bool has_left, has_ended;
     enum fs_status status;
     struct api_reply reply;
+    struct err err;
 };
 
 static struct api_flight *find_flight(const struct api *api, const struct api_request *request,
@@ -40,15 +43,16 @@ static struct api_flight *find_flight(const struct api *api, const struct api_re
 }
 
 /* Call it with the mutex held; it is released during the request. */
-static void send_flight(struct api *api, struct api_flight *flight)
+static void send_flight(struct api *api, const struct api_work *work, struct api_flight *flight)
 {
     struct api_pool *pool = api->pool;
     while (find_flight(api, flight->request, true) != NULL) {
         pthread_cond_wait(&flight->changed, &pool->mutex);
     }
     flight->has_left = true;
+    const struct api_share share = flight->share;
     pthread_mutex_unlock(&pool->mutex);
-    enum fs_status status = api_send(api, flight->request, &flight->reply, NULL);
+    enum fs_status status = work->run(work->context, share, &flight->reply, &flight->err);
     pthread_mutex_lock(&pool->mutex);
     flight->status = status;
     flight->has_ended = true;
@@ -64,25 +68,31 @@ static void send_flight(struct api *api, struct api_flight *flight)
     pthread_cond_broadcast(&flight->changed);
 }
 
-static struct api_flight *await_flight(struct api *api, const struct api_request *request)
+static struct api_flight *await_flight(struct api *api, const struct api_work *work)
 {
+    const struct api_request *request = work->key;
     struct api_pool *pool = api->pool;
     pthread_mutex_lock(&pool->mutex);
     struct api_flight *flight = request->may_have_left ? find_flight(api, request, true) : NULL;
     flight = flight != NULL ? flight : find_flight(api, request, false);
     if (flight != NULL) {
         flight->users++;
+        flight->share.callers++;
+        flight->share.bytes = wide_add(flight->share.bytes, work->bytes);
         while (!flight->has_ended) {
             pthread_cond_wait(&flight->changed, &pool->mutex);
         }
     } else {
         flight = malloc(sizeof(*flight));
         if (flight != NULL) {
-            *flight = (struct api_flight){
-                .next = pool->flights, .api = api, .request = request, .users = 1};
+            *flight = (struct api_flight){.next = pool->flights,
+                                          .api = api,
+                                          .request = request,
+                                          .users = 1,
+                                          .share = {1, work->bytes}};
             pthread_cond_init(&flight->changed, NULL);
             pool->flights = flight;
-            send_flight(api, flight);
+            send_flight(api, work, flight);
         }
     }
     pthread_mutex_unlock(&pool->mutex);
@@ -101,19 +111,43 @@ static void leave_flight(struct api_pool *pool, struct api_flight *flight)
     }
 }
 
-enum fs_status api_send_shared(struct api *api, const struct api_request *request,
-                               struct api_reply *reply, struct err *err)
+enum fs_status api_share(struct api *api, const struct api_work *work, struct api_reply *reply,
+                         struct err *err)
 {
-    struct api_flight *flight = await_flight(api, request);
+    struct api_flight *flight = await_flight(api, work);
     if (flight == NULL) {
-        return api_send(api, request, reply, err);
+        return work->run(work->context, (struct api_share){1, work->bytes}, reply, err);
     }
     api_reply_end(reply);
     *reply = flight->reply;
     strbuf_init(&reply->body, alloc_heap());
     strbuf_put_bytes(&reply->body, flight->reply.body.text, flight->reply.body.length);
-    bool has_memory = flight->status == ST_OK && !reply->body.has_failed;
+    enum fs_status status =
+        flight->status != ST_OK  ? err_set(err, flight->status, "%s", flight->err.text)
+        : reply->body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory for a response")
+                                 : ST_OK;
     leave_flight(api->pool, flight);
     api_note_denial(api, reply->is_denied ? reply->text : NULL);
-    return has_memory ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory for a response");
+    return status;
+}
+
+struct shared_read {
+    struct api *api;
+    const struct api_request *request;
+};
+
+static enum fs_status send_read(void *context, struct api_share share, struct api_reply *reply,
+                                struct err *err)
+{
+    const struct shared_read *read = context;
+    (void)share;
+    return api_send(read->api, read->request, reply, err);
+}
+
+enum fs_status api_send_shared(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err)
+{
+    struct shared_read read = {api, request};
+    return api_share(api, &(struct api_work){.key = request, .run = send_read, .context = &read},
+                     reply, err);
 }

@@ -49,7 +49,8 @@ struct executor {
     size_t rescue;        /* the plan's rescue step; RUN_NONE */
     atomic_bool has_sent; /* this run sent a request, possibly before it was resumed */
     atomic_bool
-        rereads_origins; /* resumed run: reread origins' configs, until one does not reply */
+        rereads_origins;       /* resumed run: reread origins' configs, until one does not reply */
+    _Atomic int64_t silent_ns; /* see struct step_ctx */
 
     pthread_mutex_t mutex;
     struct run_postponed postponed;

@@ -227,7 +227,8 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
                              .values = executor_values_of(exec, index),
                              .is_stopping = options->is_stopping,
                              .options = options,
-                             .rereads_origins = &exec->rereads_origins};
+                             .rereads_origins = &exec->rereads_origins,
+                             .silent_ns = &exec->silent_ns};
 }
 
 /* Send one ANNOUNCE or WITHDRAW step. False if it was not sent. */

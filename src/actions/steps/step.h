@@ -37,14 +37,15 @@ struct step_ctx {
     const struct plan_step *step;
     const struct plan_step *proof; /* the lane's last DO_PROVE up to here; NULL if none */
     struct step_value **values;
-    void *state;                    /* private to the step's kind; see step_begin() */
-    const char *body;               /* the rendered request body; "" if none */
-    atomic_bool *rereads_origins;   /* run-wide: fences use their origin's current config */
-    bool was_sent;                  /* a request was sent, possibly before a resume */
-    bool is_retryable;              /* it failed for lack of a response, leader or connection */
-    int64_t query_wait_ns;          /* timeout of step_query(); 0 for the default */
-    uint64_t progress;              /* check() raises it to restart the step's timeout */
-    char text[ERR_TEXT_BYTES];      /* the last observation, for the operator */
+    void *state;                  /* private to the step's kind; see step_begin() */
+    const char *body;             /* the rendered request body; "" if none */
+    atomic_bool *rereads_origins; /* run-wide: fences use their origin's current config */
+    _Atomic int64_t *silent_ns; /* run-wide: when a ping of the old region last ended unanswered */
+    bool was_sent;              /* a request was sent, possibly before a resume */
+    bool is_retryable;          /* it failed for lack of a response, leader or connection */
+    int64_t query_wait_ns;      /* timeout of step_query(); 0 for the default */
+    uint64_t progress;          /* check() raises it to restart the step's timeout */
+    char text[ERR_TEXT_BYTES];  /* the last observation, for the operator */
     const atomic_bool *is_stopping; /* if set, stop at a resumable point; may be NULL */
     void (*on_status)(void *listener, const char *text); /* progress of a long step */
     void *listener;
@@ -218,6 +219,12 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
 
 /* Does the meta group assign the subjects of the step's request to its stream, and not the old ones? */
 enum step_check step_check_assigned(struct step_ctx *ctx);
+/* The same for a step whose new subject matches `parked`. All such steps share one request, whose
+ * list the stream enters when its update commits. *was_absent starts false, and lasts for the step. */
+enum step_check step_check_parked(struct step_ctx *ctx, const char *parked, bool *was_absent);
+/* STREAM.NAMES of the streams that have this subject, a JSON string. */
+enum step_check step_query_owners(struct step_ctx *ctx, struct json_span subject,
+                                  struct api_reply *reply);
 
 /* ---- step_drain.c and step_history.c ---- */
 

@@ -170,7 +170,7 @@ static bool drops_oldest(struct json_span config)
 
 /* Does the clone have all of its origin's messages so far, except those its limits drop? */
 static enum step_check compare(struct step_ctx *ctx, struct json_span config,
-                               const struct stream_state *clone)
+                               const struct stream_state *origin, const struct stream_state *clone)
 {
     const struct plan_step *step = ctx->step;
     struct stream_range range = {.region = step->region,
@@ -178,7 +178,10 @@ static enum step_check compare(struct step_ctx *ctx, struct json_span config,
                                  .first = drops_oldest(config) ? clone->first_seq : 1};
     struct err err = {0};
     uint64_t all = 0, later = 0;
-    if (!drops_any(config) && plan_step_value(step, REHEARSAL_UNCOUNTED) == NULL) {
+    /* Counting creates consumers. Equal states need no count. */
+    bool is_equal = clone->first_seq == origin->first_seq && clone->last_seq == origin->last_seq &&
+                    clone->messages == origin->messages;
+    if (!is_equal && !drops_any(config) && plan_step_value(step, REHEARSAL_UNCOUNTED) == NULL) {
         enum fs_status status = stream_reader_count(ctx->api, &range, &all, &err);
         range.first = clone->last_seq + 1;
         status = status == ST_OK ? stream_reader_count(ctx->api, &range, &later, &err) : status;
@@ -214,7 +217,8 @@ static enum step_check check_catch_up(struct step_ctx *ctx, struct json_span inf
         return STEP_CHECK_NO;
     }
     enum step_check checked = step_has_copied(ctx, ctx->step->expect, clone->last_seq, goal);
-    return checked == STEP_CHECK_YES ? compare(ctx, json_get(info, "config"), clone) : checked;
+    return checked == STEP_CHECK_YES ? compare(ctx, json_get(info, "config"), &origin, clone)
+                                     : checked;
 }
 
 /* True if the clone has all planned replicas, and a majority (with the leader) is current. */

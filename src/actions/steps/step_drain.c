@@ -132,13 +132,8 @@ static size_t read_replicas(struct json_span info, char names[][NAME_BYTES])
 }
 
 /* Without a system account, trust the leader's config once every replica is current. */
-static enum step_check check_leader_fence(struct step_ctx *ctx, struct json_span info)
+static enum step_check check_current(struct step_ctx *ctx, struct json_span info)
 {
-    struct json_span config = json_get(info, "config");
-    if (!config_is_fenced(config.text, config.length)) {
-        text_copy(ctx->text, sizeof(ctx->text), "the stream's leader still has the old subjects");
-        return STEP_CHECK_NO;
-    }
     for (struct json_list peers = json_list(info, "cluster.replicas"); json_list_object(&peers);) {
         if (!json_is_true(peers.item, "current")) {
             text_copy(ctx->text, sizeof(ctx->text), "a replica of the stream is not current");
@@ -157,10 +152,15 @@ enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
                   "the stream has no leader that reports its replicas");
         return STEP_CHECK_NO_RESPONSE;
     }
-    if (ctx->options != NULL && ctx->options->has_no_system_account) {
-        return check_leader_fence(ctx, info);
+    struct json_span config = json_get(info, "config");
+    if (!config_is_fenced(config.text, config.length)) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s still has the old subjects", names[0]);
+        return STEP_CHECK_NO;
     }
-    for (size_t i = 0; i < count; i++) {
+    if (ctx->options != NULL && ctx->options->has_no_system_account) {
+        return check_current(ctx, info);
+    }
+    for (size_t i = 1; i < count; i++) {
         enum step_check checked = check_server(ctx, names[i]);
         if (checked != STEP_CHECK_YES) {
             return checked;
@@ -412,6 +412,10 @@ static enum step_check check_drained(struct step_ctx *ctx)
     struct step_drain *drain = state_of(ctx);
     struct held origin = {0}, mirror = {0};
     struct err err = {0};
+    if (is_early(drain)) {
+        text_copy(ctx->text, sizeof(ctx->text), "both streams are equal; checking again");
+        return STEP_CHECK_NO;
+    }
     enum step_check checked = drain->is_shown ? STEP_CHECK_YES : check_fence(ctx);
     checked = checked == STEP_CHECK_YES ? query_held(ctx, ORIGIN, &origin) : checked;
     checked = checked == STEP_CHECK_YES ? query_held(ctx, MIRROR, &mirror) : checked;
@@ -421,8 +425,7 @@ static enum step_check check_drained(struct step_ctx *ctx)
     drain->goal = drain->goal == 0 ? origin.state.last_seq : drain->goal;
     ctx->progress = mirror.state.last_seq < drain->goal ? mirror.state.last_seq : drain->goal;
     drain->mirror_first = drain->mirror_first == 0 ? mirror.state.first_seq : drain->mirror_first;
-    bool is_read_again = !is_early(drain);
-    if (is_read_again && !is_whole(ctx, &origin, &mirror, &err)) {
+    if (!is_whole(ctx, &origin, &mirror, &err)) {
         if (err.text[0] != '\0') {
             text_copy(ctx->text, sizeof(ctx->text), err.text);
             return STEP_CHECK_NO;
@@ -440,7 +443,7 @@ static enum step_check check_drained(struct step_ctx *ctx)
                        origin.state.messages, origin.state.last_seq);
         return STEP_CHECK_NO;
     }
-    if (!is_read_again || !is_unchanged(ctx, &origin.state)) {
+    if (!is_unchanged(ctx, &origin.state)) {
         text_copy(ctx->text, sizeof(ctx->text), "both streams are equal; checking again");
         return STEP_CHECK_NO;
     }

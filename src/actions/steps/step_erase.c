@@ -4,7 +4,7 @@
  *
  * Facts: a request about a dead stream commits without a response, so the meta leader is queried
  *        for the result. The servers erase the stream's data when they return.
- * Rules: the region can return at any moment, so it is pinged right before each delete. If it
+ * Rules: the region can return at any moment, so it is pinged at most SILENT_NS before each delete. If it
  *        responds, the origin is reconciled first. If not, the guards must confirm that it is dead,
  *        because a partitioned region is silent too. Only a fenced stream is deleted.
  * See:   core/plan_step.h; docs/OPERATIONS.md "Keeping stream names"
@@ -14,18 +14,20 @@
 
 #include "actions/reconcile/copying.h"
 #include "farshore/actions/run.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "step_state.h"
 
 #define PING_NS (250 * NS_PER_MS)
+#define SILENT_NS (500 * NS_PER_MS) /* how long an unanswered ping serves all streams */
 
 /* ---- HOLD ---- */
 
 static enum step_check check_held(struct step_ctx *ctx)
 {
-    enum step_check checked = step_check_assigned(ctx);
+    enum step_check checked = step_check_parked(ctx, "_HELD.>", ctx->state);
     if (checked == STEP_CHECK_YES) {
         text_copy(ctx->text, sizeof(ctx->text),
                   "the tail mirror keeps its messages until they are reconciled");
@@ -33,15 +35,34 @@ static enum step_check check_held(struct step_ctx *ctx)
     return checked;
 }
 
-const struct step_ops step_ops_hold = {
-    .check = check_held, .timeout_ns = 20 * NS_PER_S, .is_one_request = true};
+const struct step_ops step_ops_hold = {.check = check_held,
+                                       .timeout_ns = 20 * NS_PER_S,
+                                       .is_one_request = true,
+                                       .state_bytes = sizeof(bool)};
+
+/* Does the origin exist? The list of all streams has many pages, so it is the last resort. */
+static enum step_check query_origin(struct step_ctx *ctx)
+{
+    struct step_copy *copy = ctx->state;
+    struct api_reply reply = {0};
+    enum step_check checked = step_query_listed(ctx, "_FENCED.>");
+    copy->was_fenced = copy->was_fenced || checked == STEP_CHECK_YES;
+    if (checked != STEP_CHECK_NO) {
+        return checked;
+    }
+    bool is_gone = copy->was_fenced &&
+                   step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_NO &&
+                   reply.code == API_NO_STREAM;
+    api_reply_end(&reply);
+    return is_gone ? STEP_CHECK_NO : step_query_listed(ctx, NULL);
+}
 
 static enum step_check check_erased(struct step_ctx *ctx)
 {
     const struct step_copy *copy = ctx->state;
     struct copying_state state = {0};
     char copied[NUMBER_TEXT_BYTES];
-    enum step_check checked = step_query_listed(ctx, NULL);
+    enum step_check checked = query_origin(ctx);
     if (checked == STEP_CHECK_NO_RESPONSE) {
         return checked;
     }
@@ -89,6 +110,10 @@ static bool is_answering(struct step_ctx *ctx)
         api_reply_end(&reply);
         return is_alive;
     }
+    int64_t silent_ns = ctx->silent_ns != NULL ? *ctx->silent_ns : 0;
+    if (silent_ns != 0 && clock_mono_ns() - silent_ns < SILENT_NS) {
+        return false;
+    }
     strbuf_init(&body, alloc_heap());
     struct json_out out = json_out_object(&body);
     json_text(&out, "cluster", home);
@@ -109,6 +134,9 @@ static bool is_answering(struct step_ctx *ctx)
         size_t length = strcspn(line, "\n");
         is_found = is_found || json_is_text(json_span(line, length), "server.cluster", home);
         line += length + (line[length] == '\n' ? 1 : 0);
+    }
+    if (ctx->silent_ns != NULL && is_read && !reply.is_unsent) {
+        *ctx->silent_ns = is_found ? 0 : clock_mono_ns();
     }
     api_reply_end(&reply);
     strbuf_destroy(&body);

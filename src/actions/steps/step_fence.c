@@ -15,22 +15,30 @@
 
 struct step_fence {
     bool was_checked; /* check_subjects() has run before */
+    bool was_absent;  /* for step_check_parked() */
     bool has_leader;  /* the stream's own leader responded to the last query */
 };
+
+enum step_check step_query_owners(struct step_ctx *ctx, struct json_span subject,
+                                  struct api_reply *reply)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    strbuf_printf(&body, "{\"subject\":%.*s}", (int)subject.length, subject.text);
+    enum step_check checked = body.has_failed
+                                  ? STEP_CHECK_NO_RESPONSE
+                                  : step_query(ctx, "$JS.API.STREAM.NAMES", body.text, reply);
+    strbuf_destroy(&body);
+    return checked;
+}
 
 /* Does the step's stream have this subject? */
 static enum step_check check_subject(struct step_ctx *ctx, struct json_span subject)
 {
     char text[STEP_SUBJECT_BYTES];
     struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    strbuf_printf(&body, "{\"subject\":%.*s}", (int)subject.length, subject.text);
     (void)json_get_text(subject, "", text, sizeof(text));
-    enum step_check checked = body.has_failed
-                                  ? STEP_CHECK_NO_RESPONSE
-                                  : step_query(ctx, "$JS.API.STREAM.NAMES", body.text, &reply);
-    strbuf_destroy(&body);
+    enum step_check checked = step_query_owners(ctx, subject, &reply);
     if (checked == STEP_CHECK_YES) {
         struct json_span names = json_get(json_span_buf(&reply.body), "streams");
         checked = step_lists(names, ctx->step->expect) ? STEP_CHECK_YES : STEP_CHECK_NO;
@@ -76,12 +84,24 @@ enum step_check step_check_assigned(struct step_ctx *ctx)
                                      : checked;
 }
 
-/* As step_check_assigned(), but concurrent fences share one request until they commit. */
+enum step_check step_check_parked(struct step_ctx *ctx, const char *parked, bool *was_absent)
+{
+    enum step_check checked = step_query_listed(ctx, parked);
+    *was_absent = *was_absent || checked == STEP_CHECK_NO;
+    /* A stream that was always listed may have a wildcard, or have been parked by someone else. */
+    return checked == STEP_CHECK_YES && !*was_absent ? step_check_assigned(ctx) : checked;
+}
+
 static enum step_check check_fenced(struct step_ctx *ctx)
 {
-    enum step_check checked = step_query_listed(ctx, "_FENCED.>");
-    checked =
-        checked == STEP_CHECK_YES ? check_all_subjects(ctx, ctx->step->undo_body, false) : checked;
+    struct step_fence *fence = ctx->state;
+    /* A reclaim's interim stream is up, and asking it costs the meta leader no search. */
+    enum step_check checked = plan_step_value(ctx->step, PLAN_INTERIM) != NULL
+                                  ? check_leader(ctx)
+                                  : STEP_CHECK_NO_RESPONSE;
+    if (checked == STEP_CHECK_NO_RESPONSE) {
+        checked = step_check_parked(ctx, "_FENCED.>", &fence->was_absent);
+    }
     if (checked != STEP_CHECK_NO_RESPONSE) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", ctx->step->stream,
                        checked == STEP_CHECK_YES ? "no longer has its subjects"

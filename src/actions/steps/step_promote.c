@@ -19,6 +19,7 @@
 #include "farshore/core/stream_ref.h"
 #include "step.h"
 
+#define SUBJECTS_OVERLAP 10065
 #define RESTORED_NS (20 * NS_PER_S)
 #define RETRY_NS (200 * NS_PER_MS)
 
@@ -260,6 +261,31 @@ static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *rep
                                : step_update(ctx, plan_renew, reply, err);
 }
 
+/* The servers' refusal names neither the other stream nor the subject. */
+static void explain_overlap(struct step_ctx *ctx, struct api_reply *reply)
+{
+    for (struct json_list list = json_list(wanted_subjects(ctx), ""); json_list_string(&list);) {
+        char subject[STEP_SUBJECT_BYTES], owner[STREAM_NAME_BYTES];
+        struct api_reply names = {0};
+        bool is_found = false;
+        (void)step_query_owners(ctx, list.item, &names);
+        struct json_list owners = json_list(json_span_buf(&names.body), "streams");
+        while (!is_found && json_list_string(&owners)) {
+            is_found = json_get_text(owners.item, "", owner, sizeof(owner)) &&
+                       !text_equal(owner, ctx->step->stream);
+        }
+        api_reply_end(&names);
+        if (is_found && json_get_text(list.item, "", subject, sizeof(subject))) {
+            (void)snprintf(reply->text, sizeof(reply->text),
+                           "%.100s captures %.100s, and subjects must not overlap. If that stream "
+                           "is the origin, fence it. "
+                           "Otherwise remove the subject from it (`nats stream edit`)",
+                           owner, subject);
+            return;
+        }
+    }
+}
+
 /* The stream's own leader confirms a restore, so a busy meta leader may still report "no such
  * stream" for a while. Retry then. */
 static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -275,6 +301,9 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
     } while (status == ST_OK && reply->code == API_NO_STREAM && clock_mono_ns() < until_ns &&
              clock_sleep_ns(RETRY_NS));
     free_info(ctx);
+    if (status == ST_OK && reply->code == SUBJECTS_OVERLAP && ctx->step->kind == DO_PROMOTE) {
+        explain_overlap(ctx, reply);
+    }
     /* The stream's leader answers an update with its STREAM.INFO. */
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK &&
                           step_evaluate_info(ctx, json_span_buf(&reply->body)) == STEP_CHECK_YES;

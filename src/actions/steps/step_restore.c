@@ -38,14 +38,14 @@
 
 /* ---- the quorum proof ---- */
 
-static enum fs_status prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status prove(void *context, struct api_share share, struct api_reply *reply,
+                            struct err *err)
 {
+    struct step_ctx *ctx = context;
     const struct plan_step *proof = ctx->proof;
     struct api_right right = ctx->right;
     struct strbuf config, body;
-    if (proof == NULL) {
-        return err_set(err, ST_INVALID, "the plan has no quorum check before %s", ctx->step->id);
-    }
+    (void)share;
     enum step_check checked = step_query_stream(ctx, proof->stream, reply);
     struct json_span found = json_get(json_span_buf(&reply->body), "config");
     if (checked != STEP_CHECK_YES || found.length == 0) {
@@ -76,13 +76,19 @@ static enum fs_status prove(struct step_ctx *ctx, struct api_reply *reply, struc
 }
 
 /* The lock's bucket is in the account of the first login, whichever account the step is in. A
- * rehearsal updates its own stream instead, which needs the subjects that CONFIGURE declares. */
+ * rehearsal updates its own stream instead, which needs the subjects that CONFIGURE declares.
+ * Steps that need the proof at the same time share one. */
 enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
+    const struct plan_step *proof = ctx->proof;
     struct api *own = ctx->api;
-    bool is_rehearsed = ctx->proof != NULL && rehearsal_hides(ctx->proof->stream);
-    ctx->api = is_rehearsed ? api_for_step(own, DO_CONFIGURE) : api_home(own);
-    enum fs_status status = prove(ctx, reply, err);
+    if (proof == NULL) {
+        return err_set(err, ST_INVALID, "the plan has no quorum check before %s", ctx->step->id);
+    }
+    const struct api_request key = {.region = proof->region, .subject = proof->subject};
+    ctx->api = rehearsal_hides(proof->stream) ? api_for_step(own, DO_CONFIGURE) : api_home(own);
+    enum fs_status status = api_share(
+        ctx->api, &(struct api_work){.key = &key, .run = prove, .context = ctx}, reply, err);
     ctx->api = own;
     return status;
 }

@@ -6,12 +6,15 @@
  *        the space. The account's usage, which they only check at each write, is computed.
  *        The dead origin still has its reservation in the account. If the servers refuse for the
  *        account's limits, the trial therefore reserves only what the replacement needs beyond that.
+ *        Streams that differ only in name and subjects, and wait for a trial at the same time, share
+ *        one that has the size of them all. If that fails, each has its own.
  * Rules: if the proof fails, the origin's consumers are created on the promoted mirror, which stays.
  * See:   plan_reclaim.c; docs/OPERATIONS.md "Keeping stream names"; tests/integration/keep_names/takeover.py
  */
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -35,6 +38,8 @@ struct trial {
     int64_t reduced_bytes; /* a smaller max_bytes that was accepted; 0 if none was needed */
     bool frees_stream;     /* the origin counts against the same limits as its replacement */
     bool exists;           /* the servers have confirmed its creation */
+    size_t
+        streams; /* how many share the trial; 0: this stream has its own, which waits out passing refusals */
     bool is_computed; /* refused only because of the origin's own reservation, so it will fit */
     struct api_reply *reply;
     struct err *err;
@@ -129,9 +134,11 @@ static enum fs_status try_config(struct trial *trial, const char *verb, const ch
         }
         /* Before 2.12, a meta leader may reply before it has applied the previous request. */
         bool is_early = reply->code == API_NO_STREAM || reply->code == API_NAME_IN_USE;
-        int64_t wait_ns = reply->code == API_NO_PEERS || is_early ? NO_PEERS_NS
-                          : step_is_over_limit(reply)             ? LIMIT_NS
-                                                                  : 0;
+        int64_t wait_ns = is_early                      ? NO_PEERS_NS
+                          : trial->streams > 0          ? 0
+                          : reply->code == API_NO_PEERS ? NO_PEERS_NS
+                          : step_is_over_limit(reply)   ? LIMIT_NS
+                                                        : 0;
         if (clock_mono_ns() - begun_ns >= wait_ns) {
             return err_set(trial->err, ST_REFUSED, "the servers refuse %s: %.200s", stage,
                            reply->text);
@@ -196,15 +203,72 @@ static enum fs_status prove(struct trial *trial)
 {
     struct err *err = trial->err;
     trial->reduced_bytes = 0;
-    enum fs_status status = step_await_record(trial->ctx, err);
-    status = status == ST_OK ? check_account(trial) : status;
-    status = status == ST_OK ? delete_stream(trial) : status;
+    enum fs_status status = check_account(trial);
     if (status == ST_OK) {
         status = try_stages(trial);
         trial->err = status == ST_OK ? err : NULL;
         enum fs_status deleted = delete_stream(trial);
         status = status == ST_OK ? deleted : status;
         trial->err = err;
+    }
+    return status;
+}
+
+static enum fs_status prove_for_all(void *context, struct api_share share, struct api_reply *reply,
+                                    struct err *err)
+{
+    struct trial trial = *(const struct trial *)context;
+    trial.streams = share.callers;
+    trial.bytes = share.bytes;
+    trial.reply = reply;
+    trial.err = err;
+    enum fs_status status = prove(&trial);
+    /* One trial stream cannot prove that several more streams fit the account's count. */
+    bool is_proof = !trial.is_computed && (trial.frees_stream || trial.streams == 1);
+    return status == ST_OK && !is_proof ? ST_REFUSED : status;
+}
+
+/* Append what the trial sends, less what it replaces. False if the stream has a reservation of its
+ * own, which only its own trial can prove. */
+static bool put_likeness(const struct step_ctx *ctx, struct strbuf *out)
+{
+    static const char *const members[] = {"copying", "open", "final"};
+    static const struct edit replaced[] = {{"name", NULL}, {"subjects", NULL}, {"mirror", NULL}};
+    for (size_t i = 0; i < ARRAY_COUNT(members); i++) {
+        struct json_span config = json_get(json_span_text(ctx->body), members[i]);
+        if (read_number(config, "max_bytes") > 0 ||
+            edit_object(config.text, config.length, replaced, ARRAY_COUNT(replaced), out, NULL) !=
+                ST_OK) {
+            return false;
+        }
+    }
+    strbuf_put_json(out, plan_step_value(ctx->step, "origin_replicas"));
+    strbuf_put_json(out, plan_step_value(ctx->step, "in_place"));
+    return !out->has_failed;
+}
+
+static bool is_proven_with_others(struct trial *trial)
+{
+    struct strbuf likeness;
+    strbuf_init(&likeness, alloc_heap());
+    bool is_alike = put_likeness(trial->ctx, &likeness);
+    const struct api_request key = {
+        .region = trial->ctx->step->region, .subject = MOVE_TRIAL_PREFIX, .body = likeness.text};
+    const struct api_work work = {
+        .key = &key, .bytes = trial->bytes, .run = prove_for_all, .context = trial};
+    bool is_proven = is_alike && api_share(trial->ctx->api, &work, trial->reply, NULL) == ST_OK;
+    strbuf_destroy(&likeness);
+    return is_proven;
+}
+
+static enum fs_status prove_alone(struct trial *trial)
+{
+    enum fs_status status = ST_TIMEOUT;
+    for (int again = 0; status == ST_TIMEOUT && again <= REPEATS; again++) { /* safe to repeat */
+        err_reset(trial->err);
+        status = step_await_record(trial->ctx, trial->err);
+        status = status == ST_OK ? delete_stream(trial) : status;
+        status = status == ST_OK ? prove(trial) : status;
     }
     return status;
 }
@@ -240,11 +304,9 @@ static enum fs_status execute_trial(struct step_ctx *ctx, struct api_reply *repl
                           .reply = reply,
                           .err = &cause};
     move_trial_name(step->stream, trial.name);
-    enum fs_status status = prove(&trial);
-    for (int again = 0; status == ST_TIMEOUT && again < REPEATS; again++) { /* safe to repeat */
-        err_reset(&cause);
-        status = prove(&trial);
-    }
+    bool is_proven = step_await_record(ctx, NULL) == ST_OK && delete_stream(&trial) == ST_OK &&
+                     is_proven_with_others(&trial);
+    enum fs_status status = is_proven ? ST_OK : prove_alone(&trial);
     reply->code = 0;
     if (status != ST_OK) {
         return status == ST_REFUSED ? fall_back(ctx, &cause, err)

@@ -68,7 +68,8 @@ DECLARE(prove, LIST(PROVES(REQUIRED)), .failover = MIRROR, .recipe = RECIPE_REST
         STREAM(SOMETIMES, "INFO.{stream}")
 DECLARE(fence, LIST(SETS_SUBJECTS), .failover = ORIGIN, .reclaim = MIRROR);
 DECLARE(unfence, LIST(SETS_SUBJECTS));
-DECLARE(promote, LIST(UPDATES), .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_IN_PLACE);
+DECLARE(promote, LIST(UPDATES, STREAM(SOMETIMES, "NAMES")), .failover = MIRROR, .reclaim = ORIGIN,
+        .recipe = RECIPE_IN_PLACE);
 DECLARE(snapshot,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "SNAPSHOT.{stream}"),
              APP(REQUIRED, "$JS.SNAPSHOT.ACK.{stream}.>"), FETCHES("{stream}")),

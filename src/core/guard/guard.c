@@ -279,9 +279,11 @@ static bool applies_to_plan(const struct guard *guard, const struct plan *plan)
            (guard->verbs & (VERB_NEEDS_DEATH | VERB_MOVES_WORKLOADS)) != 0 || guard == &guard_loss;
 }
 
-bool guard_needs_owners(enum plan_kind kind)
+bool guard_needs_owners(const struct plan *plan, size_t step)
 {
-    return step_kind_has(kind, guard_writers.before);
+    enum plan_kind kind = plan->steps[step].kind;
+    return step_kind_has(kind, guard_writers.before) &&
+           (kind != DO_PROMOTE || plan->is_across_domains);
 }
 
 static bool is_due(const struct guard_ctx *ctx)

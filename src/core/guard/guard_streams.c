@@ -4,7 +4,8 @@
  * How:   GUARD_ALL checks all of the plan's streams. Before a step, only that step's stream is
  *        checked, against a fresh STREAM.NAMES response.
  * Rules: servers do not check a restored stream's subjects for overlap, so farshore must. Before a
- *        step, an unknown owner of a subject is a STOP.
+ *        step, an unknown owner of a subject is a STOP. They do check an update, in the order of
+ *        the meta log, so a promotion in place needs no query within one JetStream domain.
  * See:   guard_impl.h; tests/unit/core/guard/test_guard.c
  */
 #include <string.h>
@@ -78,6 +79,17 @@ static void find_unneeded(struct guard_ctx *ctx)
 {
     FIND(ctx, GUARD_GO, -1, "no step of this plan needs this check");
     guard_set_check(ctx, GUARD_NOT_APPLICABLE);
+}
+
+/* True, with a finding, if the step's own request is the check of its subjects. */
+static bool is_left_to_servers(struct guard_ctx *ctx)
+{
+    bool is_left = ctx->step != GUARD_ALL && ctx->facts->owner_count == 0 &&
+                   !guard_needs_owners(ctx->plan, ctx->step);
+    if (is_left) {
+        NOT_CHECKED(ctx, "the servers refuse this step if another stream has one of the subjects");
+    }
+    return is_left;
 }
 
 /* ---- the fence ---- */
@@ -186,6 +198,9 @@ static void check_fence(struct guard_ctx *ctx)
         check_fence_window(ctx);
         return;
     }
+    if (is_left_to_servers(ctx)) {
+        return;
+    }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->is_promoted || stream->is_relocated || stream->naming.is_left ||
@@ -283,6 +298,9 @@ static void check_writers(struct guard_ctx *ctx)
     const struct plan *plan = ctx->plan;
     uint32_t unknown = 0;
     uint32_t count = 0;
+    if (is_left_to_servers(ctx)) {
+        return;
+    }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->lack == NULL && !stream->is_relocated && guard_is_about(ctx, stream)) {

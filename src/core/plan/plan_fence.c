@@ -365,45 +365,55 @@ void plan_add_domain_watchdog(struct plan_ctx *ctx)
 }
 
 /* In a `reclaim` or a continued run, a promoted stream's origin is already fenced. */
-static bool needs_fence(const struct plan *plan, const struct plan_stream *stream)
+bool plan_needs_fence(const struct plan *plan, const struct plan_stream *stream)
 {
     return plan_takes_over(stream) &&
            !(stream->is_promoted &&
              (verb_has(plan->verb, VERB_RECLAIMS) || plan_continues(stream)));
 }
 
-void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave)
+static bool may_need_announcements(const struct plan_ctx *ctx)
 {
-    struct plan *plan = ctx->plan;
+    const struct plan *plan = ctx->plan;
     bool is_any = false,
          has_tails = false; /* the HOLD step of a tail mirror may also need an announcement */
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        is_any = is_any || needs_fence(plan, stream);
+        is_any = is_any || plan_needs_fence(plan, stream);
         has_tails = has_tails || (plan_takes_over(stream) && !plan_is_past_origin(stream) &&
                                   stream->naming.has_tail_mirror);
     }
-    /* Announcements and the fence watchdog's per-server checks need the system account. */
-    bool has_system = model_has_system_account(ctx->model);
-    bool is_reopened = has_system && may_reopen && may_be_refused(ctx) &&
-                       (is_any || (has_tails && !plan_from_responds(ctx)));
-    if (is_reopened && wave.first == 0) {
+    return model_has_system_account(ctx->model) && may_be_refused(ctx) &&
+           (is_any || (has_tails && !plan_from_responds(ctx)));
+}
+
+void plan_add_withdrawals(struct plan_ctx *ctx)
+{
+    if (may_need_announcements(ctx)) {
+        add_announcements(ctx, true);
+    }
+}
+
+void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave)
+{
+    struct plan *plan = ctx->plan;
+    if (may_reopen && may_need_announcements(ctx)) {
         add_announcements(ctx, false);
     }
     uint32_t before = plan->step_count;
     for (uint32_t i = wave.first; i < wave.end; i++) {
-        if (needs_fence(plan, &plan->streams[i])) {
+        if (plan_needs_fence(plan, &plan->streams[i])) {
             plan_add_fence(ctx, &plan->streams[i], false);
         }
     }
     bool has_fenced = plan->step_count > before;
-    if (is_reopened && wave.end == plan->stream_count) {
-        add_announcements(ctx, true);
+    if (may_reopen && wave.end == plan->stream_count) {
+        plan_add_withdrawals(ctx);
     }
-    /* One watchdog is enough: it picks up later fences from the journal. */
+    /* The watchdog picks up later fences from the journal. Its checks need the system account. */
     if (has_fenced && plan->is_across_domains) {
         plan_add_domain_watchdog(ctx);
-    } else if (has_fenced && has_system && plan_find_step(plan, "keep") == SIZE_MAX) {
+    } else if (has_fenced && model_has_system_account(ctx->model)) {
         add_watchdog(ctx);
     }
 }

@@ -220,6 +220,9 @@ void plan_add_number(struct plan *plan, struct plan_step *step, const char *name
 /* Groups of steps that several verbs share. Each adds what the plan needs, or nothing. */
 void plan_add_rescue(struct plan_ctx *ctx);
 void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave);
+/* End the announcements of a first wave that was not the last. */
+void plan_add_withdrawals(struct plan_ctx *ctx);
+bool plan_needs_fence(const struct plan *plan, const struct plan_stream *stream);
 void plan_add_checks(struct plan_ctx *ctx);
 void plan_add_follows(struct plan_ctx *ctx); /* move farshore's own streams */
 /* Move traffic: the Kubernetes and custom steps before DNS, the DNS flips, then the unfreezes. */

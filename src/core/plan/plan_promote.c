@@ -20,6 +20,7 @@
 #include "plan_impl.h"
 
 #define WINDOW_NS (120 * NS_PER_S) /* nats-server's default duplicate_window */
+#define FIRST_WAVE_FENCES 32
 #define LOCK_STREAM "KV_FARSHORE_LOCK"
 
 static bool is_promotable(const struct plan_stream *stream)
@@ -406,32 +407,53 @@ const struct verb verb_consumers = {
     .undo = "delete the consumers by hand",
 };
 
-static void add_wave(struct plan_ctx *ctx, struct plan_wave wave)
-{
-    add_snapshots(ctx, wave); /* safe before the fence: a dead origin's mirror does not change */
-    plan_add_fences(ctx, true, wave);
-    add_promotions(ctx, wave);
-    add_consumers(ctx, wave);
-}
-
-/* The streams in failover.priority go first, without waiting for the other streams' fences. */
-void plan_add_failover(struct plan_ctx *ctx)
+/* The streams whose fences precede the start of the fence watchdog, which needs one fence to watch:
+ * those in failover.priority, or else the first few. */
+static uint32_t count_first_wave(const struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    uint32_t listed = 0;
+    uint32_t listed = 0, fenced = 0, end = 0;
     while (listed < plan->stream_count &&
            plan->streams[listed].rank < ctx->request->priority.count) {
         listed++;
     }
+    while (end < plan->stream_count &&
+           (fenced == 0 || (listed > 0 ? end < listed : fenced < FIRST_WAVE_FENCES))) {
+        fenced += plan_needs_fence(plan, &plan->streams[end++]) ? 1 : 0;
+    }
+    return end;
+}
+
+/* After the first wave, each stream is promoted directly after its own fence. Origins never share a
+ * subject, so no other fence matters to it. */
+static void add_takeovers(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    const struct plan_wave first = {0, count_first_wave(ctx)};
+    add_snapshots(ctx, first); /* safe before the fence: a dead origin's mirror does not change */
+    plan_add_fences(ctx, true, first);
+    add_promotions(ctx, first);
+    add_consumers(ctx, first);
+    for (struct plan_wave one = {first.end, first.end + 1}; one.first < plan->stream_count;
+         one.first = one.end++) {
+        add_snapshots(ctx, one);
+        if (plan_needs_fence(plan, &plan->streams[one.first])) {
+            plan_add_fence(ctx, &plan->streams[one.first], false);
+        }
+        add_promotions(ctx, one);
+        add_consumers(ctx, one);
+    }
+    if (first.end < plan->stream_count) {
+        plan_add_withdrawals(ctx);
+    }
+}
+
+void plan_add_failover(struct plan_ctx *ctx)
+{
     plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_rescue(ctx);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
-    if (listed > 0 && listed < plan->stream_count) {
-        add_wave(ctx, (struct plan_wave){0, listed});
-        add_wave(ctx, (struct plan_wave){listed, plan->stream_count});
-    } else {
-        add_wave(ctx, plan_all_streams(plan));
-    }
+    add_takeovers(ctx);
     plan_add_checks(ctx);
     plan_add_unfinished_reclaims(ctx); /* before DNS, which needs writable streams */
     plan_part_empty.add(ctx);

@@ -236,8 +236,11 @@ static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *
 static const char *open_config(struct plan *plan, const struct plan_stream *stream,
                                const char *config)
 {
-    struct edit edits[4] = {{"sealed", NULL}, {"first_seq", NULL}};
-    size_t count = 2;
+    struct edit edits[4] = {{"first_seq", NULL}};
+    size_t count = 1;
+    if (json_is_true(json_span_text(config), "sealed")) {
+        edits[count++] = (struct edit){"sealed", NULL};
+    }
     if (has_retention(stream, "interest")) {
         edits[count++] = (struct edit){"retention", "\"limits\""};
     }

@@ -402,7 +402,8 @@ static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx
     const struct plan_step *step = &live->judged.steps[guard_ctx->step];
     /* A resumed run needs subject owners for any write step, because its first evaluation may waive
      * findings of the whole plan. */
-    bool needs_owners = !step->is_read && (guard_needs_owners(step->kind) || live->logged != NULL);
+    bool needs_owners = !step->is_read && (guard_needs_owners(&live->judged, guard_ctx->step) ||
+                                           live->logged != NULL);
     const struct plan_stream *stream = needs_owners ? stream_of(live->plan, step) : NULL;
     struct plan_live_facts received = {.lock_region = live->lock_region};
     int64_t until_ns = clock_mono_ns() + STALE_READ_NS;
