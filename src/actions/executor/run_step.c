@@ -89,7 +89,7 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
                          bool is_reported)
 {
     int64_t until_ns = clock_mono_ns() + for_ns;
-    int64_t wait_ns = NS_PER_MS;
+    int64_t wait_ns = ops->pause_ns > 0 ? ops->pause_ns : NS_PER_MS;
     int64_t query_wait_ns = QUERY_FIRST_NS;
     for (;;) {
         uint64_t before = ctx->progress;

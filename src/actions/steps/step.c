@@ -50,6 +50,7 @@ void step_end(struct step_ctx *ctx)
     }
     free(ctx->state);
     ctx->state = NULL;
+    api_reply_end(&ctx->info);
 }
 
 static bool is_seen(void *context)
@@ -173,6 +174,23 @@ enum step_check step_query_stream(struct step_ctx *ctx, const char *stream, stru
 {
     return query_info(ctx, ctx->step->region, plan_step_value(ctx->step, PLAN_DOMAIN), stream,
                       reply);
+}
+
+enum step_check step_check_stream(struct step_ctx *ctx)
+{
+    ctx->info_checked = step_query_stream(ctx, ctx->step->stream, &ctx->info);
+    return ctx->info_checked;
+}
+
+enum step_check step_take_stream(struct step_ctx *ctx, struct api_reply *reply)
+{
+    if (ctx->info.body.length == 0 || ctx->info_checked == STEP_CHECK_NO_RESPONSE) {
+        return step_query_stream(ctx, ctx->step->stream, reply);
+    }
+    api_reply_end(reply);
+    *reply = ctx->info;
+    ctx->info = (struct api_reply){0};
+    return ctx->info_checked;
 }
 
 const char *step_expect_region(const struct plan_step *step)

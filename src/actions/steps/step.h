@@ -37,7 +37,9 @@ struct step_ctx {
     const struct plan_step *step;
     const struct plan_step *proof; /* the lane's last DO_PROVE up to here; NULL if none */
     struct step_value **values;
-    void *state;                  /* private to the step's kind; see step_begin() */
+    void *state;           /* private to the step's kind; see step_begin() */
+    struct api_reply info; /* see step_check_stream() */
+    enum step_check info_checked;
     const char *body;             /* the rendered request body; "" if none */
     atomic_bool *rereads_origins; /* run-wide: fences use their origin's current config */
     _Atomic int64_t *silent_ns; /* run-wide: when a ping of the old region last ended unanswered */
@@ -63,10 +65,11 @@ struct step_ops {
     enum fs_status (*render)(struct step_ctx *ctx, struct strbuf *out, struct err *err);
     /* Free what ctx->state points to, but not the state itself. May be NULL. */
     void (*cleanup)(struct step_ctx *ctx);
-    size_t state_bytes;    /* size of ctx->state; 0 if the kind has none */
-    int64_t timeout_ns;    /* how long check() may show no progress; then the outcome is UNKNOWN */
-    bool is_one_request;   /* a reply with is_confirmed needs no further check() */
-    bool is_checked_once;  /* check() does its own waiting, and is not polled */
+    size_t state_bytes;   /* size of ctx->state; 0 if the kind has none */
+    int64_t timeout_ns;   /* how long check() may show no progress; then the outcome is UNKNOWN */
+    int64_t pause_ns;     /* first pause between two checks, if the goal is never reached at once */
+    bool is_one_request;  /* a reply with is_confirmed needs no further check() */
+    bool is_checked_once; /* check() does its own waiting, and is not polled */
     bool is_never_retried; /* not even if it failed for lack of a leader */
     bool is_interruptible; /* may stop while it waits for its goal */
 };
@@ -129,7 +132,13 @@ enum step_check step_query_state(struct step_ctx *ctx, const char *stream,
 enum step_check step_query_stream(struct step_ctx *ctx, const char *stream,
                                   struct api_reply *reply);
 
-/* The same for the stream `expect`, which across domains is in another region and may have the same name. */
+/* For check(): STREAM.INFO of the step's stream, which stays in ctx->info until step_end(). */
+enum step_check step_check_stream(struct step_ctx *ctx);
+/* For execute(): take over that reply, or else query. Each STREAM.INFO makes its server search all
+ * streams of the account, so a step does not repeat one that it has just read. */
+enum step_check step_take_stream(struct step_ctx *ctx, struct api_reply *reply);
+
+/* step_query_stream() for the stream `expect`, which across domains is in another region and may have the same name. */
 enum step_check step_query_expected(struct step_ctx *ctx, struct api_reply *reply);
 enum step_check step_query_expected_state(struct step_ctx *ctx, struct stream_state *out);
 /* That region. */
@@ -195,7 +204,7 @@ enum fs_status step_update(struct step_ctx *ctx,
                            struct api_reply *reply, struct err *err);
 /* Right before a stream is deleted: journal its config as the value STEP_CONFIG. */
 #define STEP_CONFIG "config"
-enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err);
+enum fs_status step_keep_config(struct step_ctx *ctx, struct json_span config, struct err *err);
 /* True if the step's request restores the stream with a subject that no client uses. */
 bool step_is_restored_apart(const struct step_ctx *ctx);
 /* True if this STREAM.INFO shows no mirror, and exactly the subjects of the step's request. */

@@ -234,10 +234,9 @@ static bool is_replicated(const struct step_ctx *ctx, struct json_span info)
 static enum step_check check_cloned(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
-    struct api_reply reply = {0};
     struct stream_state clone = {0};
-    enum step_check checked = step_query_stream(ctx, step->stream, &reply);
-    struct json_span info = json_span_buf(&reply.body);
+    enum step_check checked = step_check_stream(ctx);
+    struct json_span info = json_span_buf(&ctx->info.body);
     if (checked == STEP_CHECK_YES && (!json_is_text(info, "config.mirror.name", step->expect) ||
                                       !stream_state_read(json_get(info, "state"), &clone))) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
@@ -265,7 +264,6 @@ static enum step_check check_cloned(struct step_ctx *ctx)
         text_copy(ctx->text, sizeof(ctx->text), "the mirror's replicas have not caught up yet");
         checked = STEP_CHECK_NO;
     }
-    api_reply_end(&reply);
     return checked;
 }
 
@@ -399,7 +397,7 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
 {
     const struct plan_step *step = ctx->step;
     struct api_reply found = {0};
-    enum step_check checked = step_query_stream(ctx, step->stream, &found);
+    enum step_check checked = step_take_stream(ctx, &found);
     struct json_span config = json_get(json_span_buf(&found.body), "config");
     enum fs_status status = ST_OK;
     if (checked != STEP_CHECK_YES) {
@@ -431,6 +429,7 @@ const struct step_ops step_ops_clone = {
     .execute = execute_clone,
     .render = step_fill_later,
     .timeout_ns = 60 * NS_PER_S,
+    .pause_ns = 50 * NS_PER_MS, /* a new mirror connects after 100 ms or more */
     .is_interruptible = true,
     .state_bytes = sizeof(struct step_clone),
 };

@@ -68,13 +68,9 @@ static enum step_check check_all_subjects(struct step_ctx *ctx, const char *conf
 /* Check the subjects as the stream's own leader reports them. */
 static enum step_check check_leader(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
-    enum step_check checked = STEP_CHECK_NO_RESPONSE;
-    if (step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_YES) {
-        checked = step_evaluate_info(ctx, json_span_buf(&reply.body));
-    }
-    api_reply_end(&reply);
-    return checked;
+    return step_check_stream(ctx) == STEP_CHECK_YES
+               ? step_evaluate_info(ctx, json_span_buf(&ctx->info.body))
+               : STEP_CHECK_NO_RESPONSE;
 }
 
 enum step_check step_check_assigned(struct step_ctx *ctx)
@@ -147,6 +143,13 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
     status = status == ST_OK ? step_send_renewed(ctx, plan_renew_subjects, config, reply, err)
                              : step_send(ctx, reply, err);
     api_reply_end(&info);
+    if (status == ST_OK && reply->outcome == OUTCOME_OK &&
+        plan_step_value(ctx->step, PLAN_INTERIM) != NULL &&
+        step_evaluate_info(ctx, json_span_buf(&reply->body)) == STEP_CHECK_YES) {
+        reply->is_confirmed = true; /* the stream's leader answers an update with its STREAM.INFO */
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s no longer has its subjects",
+                       ctx->step->stream);
+    }
     return status;
 }
 

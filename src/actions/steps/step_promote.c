@@ -23,12 +23,6 @@
 #define RESTORED_NS (20 * NS_PER_S)
 #define RETRY_NS (200 * NS_PER_MS)
 
-/* A promotion's state is the STREAM.INFO of its last check. */
-static struct api_reply *info_of(const struct step_ctx *ctx)
-{
-    return ctx->state;
-}
-
 /* True if `array` contains every subject of `wanted`. Both are JSON arrays. */
 static bool has_all(struct json_span array, struct json_span wanted)
 {
@@ -142,7 +136,7 @@ enum step_check step_check_promoted(struct step_ctx *ctx)
 enum fs_status step_query_config(struct step_ctx *ctx, struct api_reply *reply,
                                  struct json_span *out, struct err *err)
 {
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, reply);
+    enum step_check checked = step_take_stream(ctx, reply);
     if (checked != STEP_CHECK_YES) {
         return err_set(err, checked == STEP_CHECK_NO_RESPONSE ? ST_TIMEOUT : ST_REFUSED,
                        "cannot read the config of %.100s: %.300s", ctx->step->stream, ctx->text);
@@ -184,17 +178,11 @@ enum fs_status step_update(struct step_ctx *ctx,
     return status;
 }
 
-/* Stores the STREAM.INFO, so that the promotion needs no second read of the config. */
 static enum step_check check_promotion(struct step_ctx *ctx)
 {
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, info_of(ctx));
-    return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, json_span_buf(&info_of(ctx)->body))
+    enum step_check checked = step_check_stream(ctx);
+    return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, json_span_buf(&ctx->info.body))
                                      : checked;
-}
-
-static void free_info(struct step_ctx *ctx)
-{
-    api_reply_end(info_of(ctx));
 }
 
 /* Send the promotion with its record (promoted.h). The last sequence is the boundary only while the
@@ -247,16 +235,16 @@ static enum fs_status send_recorded(struct step_ctx *ctx, struct json_span info,
 
 static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct json_span config = json_get(json_span_buf(&info_of(ctx)->body), "config");
+    struct json_span config = json_get(json_span_buf(&ctx->info.body), "config");
     if (plan_step_value(ctx->step, PLAN_PROMOTED_FROM) != NULL) {
         return config.length > 0
-                   ? send_recorded(ctx, json_span_buf(&info_of(ctx)->body), reply, err)
+                   ? send_recorded(ctx, json_span_buf(&ctx->info.body), reply, err)
                    : err_set(err, ST_REFUSED, "cannot read the config of %.100s: %.300s",
                              ctx->step->stream, ctx->text);
     }
     /* A reclaimed stream gets the whole planned config, with what it lacked as a copy. */
     return plan_step_value(ctx->step, PLAN_INTERIM) != NULL
-               ? step_send_fitted(ctx, json_span_buf(&info_of(ctx)->body), reply, err)
+               ? step_send_fitted(ctx, json_span_buf(&ctx->info.body), reply, err)
            : config.length > 0 ? step_send_renewed(ctx, plan_renew, config, reply, err)
                                : step_update(ctx, plan_renew, reply, err);
 }
@@ -293,14 +281,14 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
     int64_t until_ns = clock_mono_ns() + (ctx->step->kind == DO_GIVE ? RESTORED_NS : 0);
     enum fs_status status = ST_OK;
     do {
-        while (info_of(ctx)->code == API_NO_STREAM && clock_mono_ns() < until_ns) {
+        while (ctx->info.code == API_NO_STREAM && clock_mono_ns() < until_ns) {
             clock_sleep_ns(RETRY_NS);
-            (void)step_query_stream(ctx, ctx->step->stream, info_of(ctx));
+            (void)step_check_stream(ctx);
         }
         status = send_promotion(ctx, reply, err);
     } while (status == ST_OK && reply->code == API_NO_STREAM && clock_mono_ns() < until_ns &&
              clock_sleep_ns(RETRY_NS));
-    free_info(ctx);
+    api_reply_end(&ctx->info);
     if (status == ST_OK && reply->code == SUBJECTS_OVERLAP && ctx->step->kind == DO_PROMOTE) {
         explain_overlap(ctx, reply);
     }
@@ -312,9 +300,8 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
 
 #define PROMOTION_OPS                                                                              \
     {                                                                                              \
-        .check = check_promotion, .execute = promote, .cleanup = free_info,                        \
-        .timeout_ns = 20 * NS_PER_S, .is_one_request = true,                                       \
-        .state_bytes = sizeof(struct api_reply)                                                    \
+        .check = check_promotion, .execute = promote, .timeout_ns = 20 * NS_PER_S,                 \
+        .is_one_request = true                                                                     \
     }
 
 const struct step_ops step_ops_promote = PROMOTION_OPS;
@@ -324,8 +311,8 @@ const struct step_ops step_ops_open = PROMOTION_OPS;
 /* Any subjects will do: a stream that has its real ones must not lose them again. */
 static enum step_check check_unmirrored(struct step_ctx *ctx)
 {
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, info_of(ctx));
-    struct json_span info = json_span_buf(&info_of(ctx)->body);
+    enum step_check checked = step_check_stream(ctx);
+    struct json_span info = json_span_buf(&ctx->info.body);
     if (checked != STEP_CHECK_YES || json_has(info, "config.mirror")) {
         return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, info) : checked;
     }
@@ -335,28 +322,19 @@ static enum step_check check_unmirrored(struct step_ctx *ctx)
     return has_leader(info) ? STEP_CHECK_YES : STEP_CHECK_NO_RESPONSE;
 }
 
-const struct step_ops step_ops_unmirror = {.check = check_unmirrored,
-                                           .execute = promote,
-                                           .cleanup = free_info,
-                                           .timeout_ns = 20 * NS_PER_S,
-                                           .state_bytes = sizeof(struct api_reply)};
+const struct step_ops step_ops_unmirror = {
+    .check = check_unmirrored, .execute = promote, .timeout_ns = 20 * NS_PER_S};
 
-enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err)
+enum fs_status step_keep_config(struct step_ctx *ctx, struct json_span config, struct err *err)
 {
     const char *known = step_value(ctx, STEP_CONFIG);
-    struct json_span config = {0};
-    struct api_reply reported = {0};
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
-    enum fs_status status = step_query_config(ctx, &reported, &config, err);
-    if (status == ST_OK) {
-        strbuf_put_bytes(&text, config.text, config.length);
-        status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
-    }
+    strbuf_put_bytes(&text, config.text, config.length);
+    enum fs_status status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     if (status == ST_OK && (known == NULL || strcmp(known, text.text) != 0)) {
         status = step_keep(ctx, STEP_CONFIG, text.text, err);
     }
-    api_reply_end(&reported);
     strbuf_destroy(&text);
     return status;
 }

@@ -29,20 +29,18 @@
 static enum step_check check_removed(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
-    struct api_reply reply = {0};
-    enum step_check checked = step_query_stream(ctx, step->stream, &reply);
+    enum step_check checked = step_check_stream(ctx);
     if (checked == STEP_CHECK_YES) {
-        checked = json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect)
+        checked = json_is_text(json_span_buf(&ctx->info.body), "config.mirror.name", step->expect)
                       ? STEP_CHECK_YES
                       : STEP_CHECK_NO;
         text_copy(ctx->text, sizeof(ctx->text),
                   checked == STEP_CHECK_YES ? "the stream is already a mirror"
                                             : "the stream still exists");
-    } else if (checked == STEP_CHECK_NO && reply.code == API_NO_STREAM) {
+    } else if (checked == STEP_CHECK_NO && ctx->info.code == API_NO_STREAM) {
         checked = STEP_CHECK_YES;
         text_copy(ctx->text, sizeof(ctx->text), "the stream is deleted");
     }
-    api_reply_end(&reply);
     return checked;
 }
 
@@ -335,10 +333,9 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
     struct api_reply info = {0};
     struct stream_state found = {0};
     uint64_t successor_seq = 0;
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &info);
+    enum step_check checked = step_take_stream(ctx, &info);
     checked =
         checked == STEP_CHECK_YES ? step_query_replicas(ctx, json_span_buf(&info.body)) : checked;
-    api_reply_end(&info);
     enum fs_status status = checked == STEP_CHECK_YES
                                 ? ST_OK
                                 : err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT,
@@ -348,13 +345,20 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
     status = status == ST_OK ? step_check_history(ctx, err) : status;
     status = status == ST_OK ? check_consumers(ctx, err) : status;
     status = status == ST_OK ? read_found(ctx, &found, &successor_seq, err) : status;
-    status = status == ST_OK ? check_content(ctx, &found, err) : status;
-    status = status == ST_OK ? step_keep_config(ctx, err) : status;
+    /* Reading what the server has added may take long, so most of that precedes the proof. */
+    if (status == ST_OK &&
+        json_u64(json_span_buf(&info.body), "state.last_seq") != found.last_seq) {
+        status = check_content(ctx, &found, err);
+    }
+    status = status == ST_OK
+                 ? step_keep_config(ctx, json_get(json_span_buf(&info.body), "config"), err)
+                 : status;
+    api_reply_end(&info);
     status = status == ST_OK ? step_prove(ctx, reply, err) : status;
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
         return status;
     }
-    status = check_content(ctx, &found, err); /* again, as close to the delete as possible */
+    status = check_content(ctx, &found, err); /* as close to the delete as possible */
     status = status == ST_OK ? check_end(ctx, successor_seq, err) : status;
     return status == ST_OK ? step_send(ctx, reply, err) : status;
 }

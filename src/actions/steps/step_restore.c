@@ -114,10 +114,14 @@ static enum fs_status execute_delete(struct step_ctx *ctx, struct api_reply *rep
 {
     struct snapshot_note note;
     const char *state = step_value(ctx, "state");
+    struct api_reply info = {0};
+    struct json_span config = {0};
     enum fs_status status = snapshot_find(ctx, &note, err);
     status = status == ST_OK ? snapshot_verify(&note, err) : status;
     status = status == ST_OK ? snapshot_compare(ctx, state != NULL ? state : "", err) : status;
-    status = status == ST_OK ? step_keep_config(ctx, err) : status;
+    status = status == ST_OK ? step_query_config(ctx, &info, &config, err) : status;
+    status = status == ST_OK ? step_keep_config(ctx, config, err) : status;
+    api_reply_end(&info);
     status = status == ST_OK ? step_prove(ctx, reply, err) : status;
     return status == ST_OK && reply->outcome == OUTCOME_OK ? step_send(ctx, reply, err) : status;
 }
