@@ -114,7 +114,7 @@ static void leave_flight(struct api_pool *pool, struct api_flight *flight)
 enum fs_status api_share(struct api *api, const struct api_work *work, struct api_reply *reply,
                          struct err *err)
 {
-    struct api_flight *flight = await_flight(api, work);
+    struct api_flight *flight = api != NULL ? await_flight(api, work) : NULL;
     if (flight == NULL) {
         return work->run(work->context, (struct api_share){1, work->bytes}, reply, err);
     }

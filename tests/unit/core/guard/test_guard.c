@@ -386,10 +386,11 @@ static void before_a_step_the_moment_counts(void **state)
     plan_world_kill(false);
     judge(VERB_FAILOVER, &facts);
     size_t promote = plan_find_step(plan, "promote.AGENTESE");
-    guard_evaluate(world.model, &facts, plan, promote, alloc_heap(), &at);
-    assert_string_equal(guard_first_obstacle(&at)->id, "G5"); /* nobody was asked */
-    guard_report_end(&at);
     facts.lock.state = LOCK_OURS;
+    assert_false(guard_needs_owners(plan, promote));
+    guard_evaluate(world.model, &facts, plan, promote, alloc_heap(), &at);
+    assert_null(guard_first_obstacle(&at)); /* the servers refuse an update that overlaps */
+    guard_report_end(&at);
     facts.owners = owners;
     facts.owner_count = 1;
     guard_evaluate(world.model, &facts, plan, promote, alloc_heap(), &at);
@@ -404,6 +405,23 @@ static void before_a_step_the_moment_counts(void **state)
     guard_evaluate(world.model, &facts, plan, promote, alloc_heap(), &at);
     assert_string_equal(guard_first_obstacle(&at)->text,
                         "COPY captures agentese.>, as does AGENTESE: subjects must not overlap");
+    guard_report_end(&at);
+}
+
+/* Servers do not check a restored stream's subjects. */
+static void before_a_restore_unknown_owners_are_a_stop(void **state)
+{
+    (void)state;
+    struct plan_facts facts = good();
+    struct guard_report at;
+    plan_world_begin("2.10.27", 7);
+    plan_world_kill(false);
+    judge(VERB_FAILOVER, &facts);
+    size_t restore = plan_find_step(plan, "restore.AGENTESE");
+    facts.lock.state = LOCK_OURS;
+    assert_true(guard_needs_owners(plan, restore));
+    guard_evaluate(world.model, &facts, plan, restore, alloc_heap(), &at);
+    assert_string_equal(guard_first_obstacle(&at)->id, "G5");
     guard_report_end(&at);
 }
 
@@ -511,6 +529,7 @@ int main(void)
         cmocka_unit_test_teardown(a_run_whose_streams_are_home_is_over, end),
         cmocka_unit_test_teardown(a_run_whose_old_region_returns_meanwhile_is_not_over, end),
         cmocka_unit_test_teardown(before_a_step_the_moment_counts, end),
+        cmocka_unit_test_teardown(before_a_restore_unknown_owners_are_a_stop, end),
         cmocka_unit_test_teardown(an_old_primary_that_is_back_stops_all_but_its_fence, end),
         cmocka_unit_test_teardown(a_region_that_died_stands_before_what_it_hides, end),
         cmocka_unit_test(the_page_of_guards_is_up_to_date),

@@ -3,6 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "farshore/actions/plan_hash.h"
@@ -54,6 +55,39 @@ static void a_listed_stream_is_fenced_and_promoted_first(void **state)
     assert_null(plan->unmatched);
 }
 
+static void add_pair(unsigned number)
+{
+    char name[16], mirror[32], subject[32], raw[256];
+    (void)snprintf(name, sizeof(name), "X%02u", number);
+    (void)snprintf(mirror, sizeof(mirror), "%s_MIRROR", name);
+    (void)snprintf(subject, sizeof(subject), "x%02u", number);
+    struct event event = world_stream("APP", name, 0, 5);
+    world_post(&world, &event);
+    event = world_stream("APP", mirror, 3, 5);
+    world_post(&world, &event);
+    event = world_mirror("APP", mirror, name, WORLD_MS);
+    world_post(&world, &event);
+    (void)snprintf(raw, sizeof(raw), "{\"name\":\"%s\",\"subjects\":[\"%s\"]}", name, subject);
+    plan_world_config(name, "rg1-n1", NULL, subject, raw);
+    (void)snprintf(raw, sizeof(raw), "{\"name\":\"%s\",\"mirror\":{\"name\":\"%s\"}}", mirror,
+                   name);
+    plan_world_config(mirror, "rg2-n1", name, NULL, raw);
+}
+
+static void the_first_stream_does_not_wait_for_the_last(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 40; i++) {
+        add_pair(i);
+    }
+    plan_world_kill(false);
+    plan = plan_world_make(VERB_FAILOVER, &plan_world_told);
+    assert_true(precedes("fence.AGENTESE", "keep") && precedes("keep", "promote.AGENTESE"));
+    assert_true(precedes("promote.AGENTESE", "fence.X38"));
+    assert_non_null(
+        strstr(plan_world_ids(plan), " fence.X38 promote.X38 fence.X39 promote.X39 withdraw"));
+}
+
 static void other_verbs_follow_the_list_too(void **state)
 {
     (void)state;
@@ -96,6 +130,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_listed_stream_is_fenced_and_promoted_first),
+        TEST(the_first_stream_does_not_wait_for_the_last),
         TEST(other_verbs_follow_the_list_too),
         TEST(the_first_matching_entry_decides),
         TEST(unmatched_entries_are_named_and_leave_the_hash_alone),

@@ -1,0 +1,135 @@
+/*
+ * test_step_erase.c - an origin is deleted only while its region is known to be silent, and counts
+ * as deleted only when it is gone.
+ *
+ * The linker gives us the servers and the clock (CMakeLists.txt).
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "actions/steps/step.h"
+#include "farshore/actions/run.h"
+
+static struct servers {
+    int64_t now_ns;
+    bool is_region_up, exists, is_fenced;
+    unsigned pings, deletes;
+} servers;
+
+static _Atomic int64_t silent_ns;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
+int64_t __wrap_clock_mono_ns(void);
+enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err);
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err);
+
+int64_t __wrap_clock_mono_ns(void)
+{
+    return servers.now_ns;
+}
+
+enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err)
+{
+    (void)api, (void)err;
+    api_reply_end(reply);
+    strbuf_init(&reply->body, alloc_heap());
+    reply->outcome = OUTCOME_OK;
+    if (strstr(request->subject, "JSZ") != NULL) {
+        servers.pings++;
+        strbuf_put(&reply->body,
+                   servers.is_region_up ? "{\"server\":{\"cluster\":\"rg1\"}}\n" : "");
+    } else if (strstr(request->subject, "NAMES") != NULL) {
+        bool is_listed =
+            servers.exists && (servers.is_fenced || strstr(request->body, "subject") == NULL);
+        strbuf_printf(&reply->body, "{\"total\":1,\"limit\":1024,\"streams\":[\"%s\"]}",
+                      is_listed ? "A" : "B");
+    } else { /* a dead stream does not respond */
+        reply->outcome = servers.exists ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
+        reply->code = servers.exists ? 0 : API_NO_STREAM;
+    }
+    return ST_OK;
+}
+
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err)
+{
+    (void)api, (void)right, (void)request, (void)reply, (void)err;
+    servers.deletes++;
+    return ST_OK;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
+
+static const struct plan_step step = {.kind = DO_ERASE,
+                                      .id = "erase.A",
+                                      .account = "APP",
+                                      .stream = "A",
+                                      .subject = "delete",
+                                      .values = {{"home", "\"rg1\""}},
+                                      .value_count = 1};
+static struct step_ctx ctx;
+
+static int begin(void **state)
+{
+    static const struct run_options options = {.steps = &step};
+    (void)state;
+    servers = (struct servers){.now_ns = NS_PER_S, .exists = true, .is_fenced = true};
+    silent_ns = 0;
+    ctx =
+        (struct step_ctx){.step = &step, .options = &options, .silent_ns = &silent_ns, .body = ""};
+    return step_begin(&ctx, NULL) == ST_OK ? 0 : 1;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    step_end(&ctx);
+    return 0;
+}
+
+static enum fs_status erase(void)
+{
+    struct api_reply reply = {0};
+    enum fs_status status = step_ops_erase.execute(&ctx, &reply, NULL);
+    api_reply_end(&reply);
+    return status;
+}
+
+static void one_unanswered_ping_serves_for_half_a_second(void **state)
+{
+    (void)state;
+    assert_int_equal(erase(), ST_OK);
+    servers.now_ns += 400 * NS_PER_MS;
+    assert_int_equal(erase(), ST_OK);
+    assert_int_equal(servers.pings, 1);
+    servers.is_region_up = true;
+    servers.now_ns += 100 * NS_PER_MS;
+    assert_int_equal(erase(), ST_REFUSED);
+    assert_int_equal(erase(), ST_REFUSED);
+    assert_int_equal(servers.deletes, 2);
+}
+
+static void an_unfenced_origin_is_not_a_deleted_one(void **state)
+{
+    (void)state;
+    assert_int_equal(step_ops_erase.check(&ctx), STEP_CHECK_NO);
+    servers.is_fenced = false;
+    assert_int_equal(step_ops_erase.check(&ctx), STEP_CHECK_NO);
+    assert_int_equal(erase(), ST_REFUSED);
+    servers.exists = false;
+    assert_int_equal(step_ops_erase.check(&ctx), STEP_CHECK_YES);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(one_unanswered_ping_serves_for_half_a_second, begin, end),
+        cmocka_unit_test_setup_teardown(an_unfenced_origin_is_not_a_deleted_one, begin, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
