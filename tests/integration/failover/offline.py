@@ -19,6 +19,12 @@ from servers import KILL
 
 
 class Crash(Night):
+    def fill(self):
+        if self.monitor("west-n1", "varz")["version"].startswith("2.9."):
+            print("skipped: names are kept from nats-server 2.10 on")
+            sys.exit(77)
+        super().fill()
+
     def init(self):
         super().init()
         with open(self.config, encoding="utf-8") as file:
