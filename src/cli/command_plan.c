@@ -274,6 +274,7 @@ int command_run_export(const struct options *options)
                         : usage_error("--export is only for `run reconcile`");
 }
 
+static const struct option_range moves_range = {1, PLAN_MOVES_MOST, "a number from 1 to 256"};
 const struct option_range max_erase_range = {0, INT32_MAX, "a number of messages, from 0 on"};
 static const struct option_spec plan_table[] = {
     {"--from", "REGION", "the region to move from (default: the one with the streams)",
@@ -334,6 +335,10 @@ static const struct option_spec plan_table[] = {
     {"--no-keep-names", NULL,
      "override failover.keep_names: mirrors are promoted under their own names",
      SHARED(no_keep_names)},
+    {"--parallel-moves", "N",
+     "switchover, failback, demote: at most N streams move, and are without a second region, at a "
+     "time (default 256)",
+     SHARED(parallel_moves), .range = &moves_range},
     {"--json", NULL, "JSON; docs/FORMATS.md", SHARED(json)},
     {"--for", "TIME",
      "how long to observe first (default: until the observer is confirmed, at most 3s; 11s with "

@@ -105,7 +105,7 @@ struct run_options {
     const struct plan_step *steps;
     size_t step_count;
     size_t parallel; /* streams at a time; up to 1: all steps in their order, on this thread */
-    size_t parallel_moves; /* of those, streams that the servers move at a time; 0 is 1 */
+    size_t parallel_moves; /* streams that the servers move at a time, beside those; 0 is 1 */
     struct run_moves moves;
     const struct journal_state
         *logged;                    /* an interrupted run's, of the same steps; NULL: a new one */

@@ -36,6 +36,7 @@
 #define PLAN_EXPIRES_NS (300 * INT64_C(1000000000)) /* counted from plan_make() */
 
 #define PLAN_CLUSTERS_MOST 16
+#define PLAN_MOVES_MOST 256 /* streams that the servers move at a time; also the default */
 
 /* The entries of kubernetes.steps. */
 enum {
@@ -84,6 +85,7 @@ struct plan_request {
     bool is_without_steps;
     bool assumes_death; /* for `check`: plan as if `from` died now; such a plan is never run */
     struct repair_request repair;
+    uint32_t parallel_moves; /* 0: the default */
 };
 
 /* How far an earlier run moved a stream. All zero if the plan is based on the model alone. */
@@ -158,6 +160,7 @@ struct plan {
     struct plan_retirement retirement;
     struct plan_repair repair;
     struct plan_rates rates;
+    uint32_t parallel_moves; /* at most so many streams move at a time */
     bool is_without_dns, is_without_kubernetes, keeps_names;
     bool assumes_death;     /* as requested */
     bool is_across_domains; /* `from` and `to` are JetStream domains of their own */
@@ -187,6 +190,9 @@ bool plan_continues(const struct plan_stream *stream);
 bool plan_is_past_origin(const struct plan_stream *stream);
 /* True if the plan has streams, and plan_is_past_origin() holds for all of them. */
 bool plan_is_past_origins(const struct plan *plan);
+
+/* The number of streams that the servers move, as an origin, a mirror or both. */
+uint32_t plan_count_relocated(const struct plan *plan);
 
 /* Returns NULL if the plan has no such origin. */
 const struct plan_stream *plan_find_stream(const struct plan *plan, const char *account,

@@ -46,8 +46,9 @@ struct executor {
     struct run_report *report;
     struct run_graph graph;
     struct run_lane *lanes;
-    size_t rescue;        /* the plan's rescue step; RUN_NONE */
-    atomic_bool has_sent; /* this run sent a request, possibly before it was resumed */
+    struct move_space *space; /* during run_stages(); else NULL */
+    size_t rescue;            /* the plan's rescue step; RUN_NONE */
+    atomic_bool has_sent;     /* this run sent a request, possibly before it was resumed */
     atomic_bool
         rereads_origins;       /* resumed run: reread origins' configs, until one does not reply */
     _Atomic int64_t silent_ns; /* see struct step_ctx */

@@ -3,6 +3,8 @@
  *
  * How:   a free worker takes the first batch of the stage whose lane is idle, and whose data fits
  *        alongside the copies in progress. With one worker, that is the plan's own order.
+ *        A batch that moves a stream mostly waits for the servers, so it has a worker of its own and
+ *        counts against parallel_moves instead. It keeps its place there if it stops halfway.
  * Rules: a failing stream stops only its own lane. Any other failure halts the run: batches in
  *        progress continue while their guards hold, and no new one starts. Either way, each lane
  *        that stops between a fence and a promotion is rolled back. DNS also waits for the
@@ -14,15 +16,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/stream/move_space.h"
 #include "executor.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/thread.h"
 
 #define MIB (INT64_C(1) << 20)
 #define IN_FLIGHT_BYTES (256 * MIB)
 /* Caps a stream's weight, so that two large copies still leave space for small ones. */
 #define LARGE_BYTES (96 * MIB)
-/* By default only one stream moves at a time: it loses its quorum if either region fails. */
-#define MOVE_BYTES (IN_FLIGHT_BYTES - LARGE_BYTES)
+#define FOLLOWS_MOST 2   /* of farshore's own streams move together; the lock moves after them */
 #define TIMEOUTS_LEAST 3 /* halt after this many, or one per worker if that is more */
 /* A reclaim of more data would delay DNS for longer than pods take to start, so it waits for the flip. */
 #define QUICK_RECLAIM_BYTES (1024 * MIB)
@@ -30,6 +33,7 @@
 struct batch_state {
     bool is_begun, is_over;
     bool is_deferred; /* a cutover step that runs after all other stages */
+    bool is_move; /* its stream is without a second region from its first change to its last move */
     int64_t bytes;
 };
 
@@ -40,6 +44,8 @@ struct stage {
     struct batch_state *states; /* of all batches of the plan */
     size_t next, end;           /* the first batch that has not begun, and the stage's end */
     int64_t bytes;              /* of the batches in progress */
+    size_t moves, others;       /* batches in progress */
+    size_t stranded;            /* streams that stopped halfway through their moves */
 };
 
 /* ---- one batch ---- */
@@ -138,40 +144,78 @@ static void note_left_out(struct executor *exec, size_t index)
     }
 }
 
-static void run_batch(struct executor *exec, const struct run_batch *batch, bool is_halted)
+/* True if the step is to run now. Otherwise this records why it does not. */
+static bool admit_step(struct executor *exec, size_t index, bool is_halted)
 {
     const struct run_options *options = exec->options;
+    if (run_is_done(options, index)) {
+        return false;
+    }
+    if (run_is_skipped(options, index)) {
+        skip(exec, index);
+        note_left_out(exec, index);
+    } else if (is_passed_over(exec, index) || lane_of(exec, index)->stopped != RUN_NONE) {
+        note_left_out(exec, index);
+    } else if (is_halted || exec->has_left_clients || options->is_aborting ||
+               run_is_stopping(exec)) {
+        leave_unstarted(exec, index);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+static void take_result(struct executor *exec, size_t index, const struct run_step_result *result)
+{
+    struct run_lane *lane = lane_of(exec, index);
+    lane->has_sent = lane->has_sent || result->was_sent;
+    if (lane->stopped != RUN_NONE) { /* at a step that ran beside this one */
+        return;
+    }
+    if (result->end == STEP_END_INTERRUPTED) {
+        leave_lane(exec, index, result->was_sent);
+    } else if (result->end != STEP_END_OK) {
+        fail_lane(exec, index, result);
+    }
+}
+
+/* Returns true if the batch has begun to move its stream, and has stopped before its last move ended. */
+static bool run_batch(struct executor *exec, const struct run_batch *batch, bool is_halted)
+{
+    bool has_begun = false, is_move_left = false;
     for (size_t i = batch->first; i < batch->end; i++) {
-        if (run_is_done(options, i)) {
-            continue;
-        }
-        if (run_is_skipped(options, i)) {
-            skip(exec, i);
-            note_left_out(exec, i);
-        } else if (is_passed_over(exec, i) || lane_of(exec, i)->stopped != RUN_NONE) {
-            note_left_out(exec, i);
-        } else if (is_halted || exec->has_left_clients || options->is_aborting ||
-                   run_is_stopping(exec)) {
-            leave_unstarted(exec, i);
-        } else {
+        enum plan_kind kind = exec->options->steps[i].kind;
+        bool is_move = step_kind_has(kind, STEP_MOVES_STREAM);
+        bool is_done = run_is_done(exec->options, i), was_sent = false;
+        if (admit_step(exec, i, is_halted)) {
             struct run_step_result result;
             run_step(exec, i, &result);
-            lane_of(exec, i)->has_sent = lane_of(exec, i)->has_sent || result.was_sent;
-            if (result.end == STEP_END_INTERRUPTED) {
-                leave_lane(exec, i, result.was_sent);
-            } else if (result.end != STEP_END_OK) {
-                fail_lane(exec, i, &result);
-            }
+            take_result(exec, i, &result);
+            is_done = result.end == STEP_END_OK;
+            was_sent = result.was_sent;
         }
+        has_begun = has_begun || ((is_move || kind == DO_DETACH) && (is_done || was_sent));
+        is_move_left = is_move_left || (is_move && !is_done);
     }
+    return has_begun && is_move_left;
 }
 
 /* ---- one stage ---- */
 
-static int64_t move_bytes(const struct run_options *options)
+static bool is_move(const struct executor *exec, const struct run_batch *batch)
 {
-    return options->parallel_moves > 1 ? IN_FLIGHT_BYTES / (int64_t)options->parallel_moves
-                                       : MOVE_BYTES;
+    for (size_t i = batch->first; i < batch->end; i++) {
+        if (step_kind_has(exec->options->steps[i].kind, STEP_MOVES_STREAM) &&
+            !run_is_done(exec->options, i) && !run_is_skipped(exec->options, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static size_t move_limit(const struct run_options *options)
+{
+    return options->parallel_moves > 1 ? options->parallel_moves : 1;
 }
 
 /* The share of IN_FLIGHT_BYTES that the batch holds from its first step to its last. */
@@ -179,28 +223,36 @@ static int64_t weigh(const struct executor *exec, const struct run_batch *batch)
 {
     const struct run_options *options = exec->options;
     const struct run_hooks *hooks = &options->hooks;
-    int64_t most = 0;
-    bool is_asked = false;
     for (size_t i = batch->first; i < batch->end; i++) {
-        enum plan_kind kind = options->steps[i].kind;
-        if (!step_kind_has(kind, STEP_COPIES_DATA) || run_is_done(options, i)) {
-            continue;
-        }
-        if (!is_asked) {
+        if (step_kind_has(options->steps[i].kind, STEP_COPIES_DATA) && !run_is_done(options, i)) {
             int64_t bytes = hooks->bytes != NULL ? hooks->bytes(hooks->context, i) : -1;
-            most = bytes < 0 || bytes > LARGE_BYTES ? LARGE_BYTES : bytes;
-            is_asked = true;
+            return bytes < 0 || bytes > LARGE_BYTES ? LARGE_BYTES : bytes;
         }
-        most = step_kind_has(kind, STEP_MOVES_STREAM) ? move_bytes(options) : most;
     }
-    return most;
+    return 0;
+}
+
+/* Under the mutex. True if no further stream may move, because too many have stopped halfway. */
+static bool is_blocked(const struct stage *stage, const struct batch_state *state)
+{
+    return state->is_move && stage->stranded >= move_limit(stage->exec->options);
+}
+
+/* Under the mutex. */
+static bool fits(const struct stage *stage, const struct batch_state *state)
+{
+    const struct run_options *options = stage->exec->options;
+    bool has_place = state->is_move ? stage->moves + stage->stranded < move_limit(options)
+                                    : stage->others == 0 || stage->others < options->parallel;
+    return is_blocked(stage, state) ||
+           (has_place && stage->bytes + state->bytes <= IN_FLIGHT_BYTES);
 }
 
 /* Under the mutex. */
 static size_t find_ready(struct stage *stage)
 {
     const struct run_batch *batches = stage->exec->graph.batches;
-    /* An ending run ignores the byte budget, so that rollbacks do not wait for a copy. */
+    /* An ending run ignores the limits, so that rollbacks do not wait for a copy. */
     bool is_ending = stage->exec->halted != RUN_NONE || run_is_stopping(stage->exec);
     while (stage->next < stage->end && stage->states[stage->next].is_begun) {
         stage->next++;
@@ -209,7 +261,7 @@ static size_t find_ready(struct stage *stage)
         size_t previous = batches[i].previous;
         if (!stage->states[i].is_begun &&
             (previous == RUN_NONE || stage->states[previous].is_over) &&
-            (is_ending || stage->bytes + stage->states[i].bytes <= IN_FLIGHT_BYTES)) {
+            (is_ending || fits(stage, &stage->states[i]))) {
             return i;
         }
     }
@@ -227,15 +279,21 @@ static void *work(void *context)
             continue;
         }
         struct batch_state *state = &stage->states[at];
-        bool is_halted = exec->halted != RUN_NONE;
+        size_t *running = state->is_move ? &stage->moves : &stage->others;
+        bool is_halted = exec->halted != RUN_NONE || is_blocked(stage, state);
         state->is_begun = true;
         stage->bytes += state->bytes;
+        (*running)++;
         pthread_cond_signal(&stage->changed); /* another batch may be ready, too */
         pthread_mutex_unlock(&exec->mutex);
-        run_batch(exec, &exec->graph.batches[at], is_halted);
+        move_space_count_stream(exec->space, state->is_move ? 1 : 0);
+        bool is_stranded = run_batch(exec, &exec->graph.batches[at], is_halted);
+        move_space_count_stream(exec->space, state->is_move ? -1 : 0);
         pthread_mutex_lock(&exec->mutex);
         state->is_over = true;
         stage->bytes -= state->bytes;
+        stage->stranded += state->is_move && is_stranded ? 1 : 0; /* not a skipped stream */
+        (*running)--;
     }
     pthread_cond_broadcast(&stage->changed);
     pthread_mutex_unlock(&exec->mutex);
@@ -247,8 +305,13 @@ static void run_stage(struct stage *stage)
 {
     const struct executor *exec = stage->exec;
     pthread_t threads[RUN_PARALLEL_MOST];
-    size_t workers = stage->end - stage->next, started = 0;
-    workers = exec->options->parallel < workers ? exec->options->parallel : workers;
+    size_t workers = stage->end - stage->next, started = 0, moves = 0;
+    for (size_t i = stage->next; i < stage->end; i++) {
+        stage->states[i].is_move = is_move(exec, &exec->graph.batches[i]);
+        moves += stage->states[i].is_move && moves < move_limit(exec->options) ? 1 : 0;
+    }
+    size_t most = exec->options->parallel > moves ? exec->options->parallel : moves;
+    workers = most < workers ? most : workers;
     workers = RUN_PARALLEL_MOST < workers ? RUN_PARALLEL_MOST : workers;
     for (size_t i = stage->next; i < stage->end && workers > 1; i++) {
         stage->states[i].bytes = weigh(exec, &exec->graph.batches[i]);
@@ -301,8 +364,68 @@ static void run_alone(struct executor *exec, size_t batch)
     if (is_cutover(exec, batch)) {
         run_kube_prepare_dns(exec, exec->graph.batches[batch].first);
     }
-    run_batch(exec, &exec->graph.batches[batch], has_halted(exec));
+    (void)run_batch(exec, &exec->graph.batches[batch], has_halted(exec));
 }
+
+/* ---- farshore's own streams ---- */
+
+struct follow {
+    struct executor *exec;
+    size_t index;
+    struct run_step_result result;
+    pthread_t thread;
+    bool is_admitted, has_thread;
+};
+
+/* True if this batch and the next one each move one of farshore's own streams. */
+static bool precedes_follow(const struct executor *exec, size_t batch)
+{
+    const struct run_batch *batches = exec->graph.batches;
+    return batch + 1 < exec->graph.batch_count &&
+           exec->options->steps[batches[batch].first].kind == DO_FOLLOW &&
+           exec->options->steps[batches[batch + 1].first].kind == DO_FOLLOW;
+}
+
+static void *run_follow(void *context)
+{
+    struct follow *follow = context;
+    run_step(follow->exec, follow->index, &follow->result);
+    return NULL;
+}
+
+/* Run the stage's `follow` together with those after it, except for the last one, which moves the lock. */
+static void run_follows(struct stage *stage)
+{
+    struct executor *exec = stage->exec;
+    struct follow follows[FOLLOWS_MOST];
+    size_t count = 0;
+    for (; count < FOLLOWS_MOST && precedes_follow(exec, stage->next + count); count++) {
+        size_t index = exec->graph.batches[stage->next + count].first;
+        follows[count] = (struct follow){
+            .exec = exec, .index = index, .is_admitted = admit_step(exec, index, has_halted(exec))};
+        stage->states[stage->next + count] =
+            (struct batch_state){.is_begun = true, .is_over = true};
+    }
+    stage->end = stage->next + count;
+    for (struct follow *follow = follows; follow < follows + count; follow++) {
+        follow->has_thread =
+            follow->is_admitted && thread_start(&follow->thread, run_follow, follow, NULL) == ST_OK;
+    }
+    for (struct follow *follow = follows; follow < follows + count; follow++) {
+        if (follow->has_thread) {
+            pthread_join(follow->thread, NULL);
+        } else if (follow->is_admitted) {
+            (void)run_follow(follow);
+        }
+    }
+    for (const struct follow *follow = follows; follow < follows + count; follow++) {
+        if (follow->is_admitted) {
+            take_result(exec, follow->index, &follow->result);
+        }
+    }
+}
+
+/* ---- all stages ---- */
 
 static void run_all_stages(struct stage *stage)
 {
@@ -317,6 +440,10 @@ static void run_all_stages(struct stage *stage)
         }
         if (!is_deferring) {
             run_kube_release(exec, first);
+        }
+        if (exec->options->parallel > 1 && precedes_follow(exec, stage->next)) {
+            run_follows(stage);
+            continue;
         }
         if (!is_cutover(exec, stage->next)) {
             run_stage(stage);
@@ -341,6 +468,9 @@ void run_stages(struct executor *exec)
     const struct run_graph *graph = &exec->graph;
     struct stage stage = {.exec = exec,
                           .states = calloc(graph->batch_count + 1, sizeof(*stage.states))};
+    struct move_space space;
+    move_space_init(&space, clock_mono_ns());
+    exec->space = &space;
     if (stage.states == NULL) {
         for (size_t i = 0; i < graph->batch_count; i++) {
             run_kube_release(exec, graph->batches[i].first);
@@ -353,4 +483,6 @@ void run_stages(struct executor *exec)
         free(stage.states);
     }
     run_kube_join(exec);
+    exec->space = NULL;
+    move_space_end(&space);
 }

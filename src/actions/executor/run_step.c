@@ -222,6 +222,7 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
                                        .context = options->hooks.context},
                              .await_record = run_store_moves,
                              .executor = exec,
+                             .space = exec->space,
                              .step = step,
                              .proof = find_proof(exec, index),
                              .values = executor_values_of(exec, index),

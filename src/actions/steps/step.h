@@ -27,6 +27,7 @@ enum step_check {
 /* A list of named JSON values that steps record for the later steps of their stream. */
 struct step_value;
 
+struct move_space;
 struct run_options;
 
 /* One step while it runs. */
@@ -53,6 +54,7 @@ struct step_ctx {
     void *listener;
     enum fs_status (*await_record)(void *executor, struct err *err); /* may be NULL */
     void *executor;
+    struct move_space *space; /* shared by the moves of a run; may be NULL */
 };
 
 struct step_ops {

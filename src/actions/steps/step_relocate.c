@@ -8,13 +8,15 @@
  *        Before 2.15 the old replicas also stay while a consumer is on one of them, and a consumer that is
  *        created during the move gets random servers of both regions, and never moves.
  * Rules: a move is cancelled only while the old replicas are known to have every acknowledged message:
- *        the last leader that this step saw was one of them.
+ *        the last leader that this step saw was one of them. And only if a region is silent: busy servers
+ *        can leave a move without a leader for long, and a cancel resets the consumers that have moved.
  * See:   src/core/plan/plan_relocate.c; docs/OPERATIONS.md "Switchover"
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/stream/move_space.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -22,11 +24,18 @@
 #include "farshore/core/account_tier.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_record.h"
+#include "farshore/core/wide.h"
 #include "step.h"
 
 #define NAME_BYTES 256
 #define POLL_NS (100 * NS_PER_MS)
-#define GATHER_NS NS_PER_S
+#define QUERY_LEAST_NS (500 * NS_PER_MS) /* a query that meets a handover gets no reply */
+#define QUERY_MOST_NS (2 * NS_PER_S)
+#define GATHER_FIRST_NS (100 * NS_PER_MS) /* four times as long while too few servers reply */
+#define GATHER_MOST_NS (1600 * NS_PER_MS)
+#define SERVERS_MOST 256 /* of a region, whose free space is compared */
+#define SPACE_POLL_NS NS_PER_S
+#define FREED_NS (3 * NS_PER_S) /* until the servers report the space that a move has freed */
 #define REPORT_NS (2 * NS_PER_S)
 #define LEADERLESS_NS (20 * NS_PER_S) /* longer than an election */
 #define COMPACTED_NS (185 * NS_PER_S) /* a stream compacts its Raft log at least every 180 s */
@@ -45,7 +54,7 @@ struct position {
     bool has_desired;  /* from 2.15 on, where the servers also move new consumers */
     uint64_t replicas; /* as configured */
     bool keeps_newest; /* only a client can remove its newest message in the next hour */
-    uint64_t last_seq;
+    uint64_t last_seq, max_bytes;
     uint64_t messages, bytes, missing; /* missing: the largest lag of a replica */
 };
 
@@ -75,6 +84,7 @@ static void read_position(const struct step_ctx *ctx, struct json_span info, str
                              .messages = json_u64(info, "state.messages"),
                              .bytes = json_u64(info, "state.bytes")};
     out->last_seq = json_u64(info, "state.last_seq");
+    out->max_bytes = json_u64(info, "config.max_bytes");
     out->keeps_newest = keeps_newest(info);
     read_text(info, "cluster.name", out->region);
     read_text(info, "cluster.leader", out->leader);
@@ -137,47 +147,162 @@ static enum step_check check_moved(struct step_ctx *ctx)
     return has_arrived(ctx, &at) ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
-/* ---- space for the new replicas: servers check only a stream's max_bytes ---- */
-
-static enum fs_status check_server_space(struct step_ctx *ctx, const struct position *at,
-                                         struct err *err)
+static bool is_stopping(const struct step_ctx *ctx)
 {
-    const char *region = ctx->step->expect;
+    return ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
+}
+
+static void report_status(const struct step_ctx *ctx, const char *text)
+{
+    if (ctx->on_status != NULL) {
+        ctx->on_status(ctx->listener, text);
+    }
+}
+
+/* ---- the servers of a region ---- */
+
+struct servers {
+    size_t count;                     /* that responded */
+    int64_t free_bytes[SERVERS_MOST]; /* largest first */
+};
+
+/* As the servers count it: a stream's max_bytes is reserved, however little it stores. */
+static int64_t free_bytes_of(struct json_span jsz, bool is_in_memory)
+{
+    uint64_t used = json_u64(jsz, is_in_memory ? "data.memory" : "data.storage");
+    uint64_t reserved =
+        json_u64(jsz, is_in_memory ? "data.reserved_memory" : "data.reserved_storage");
+    uint64_t limit =
+        json_u64(jsz, is_in_memory ? "data.config.max_memory" : "data.config.max_storage");
+    used = reserved > used ? reserved : used;
+    return limit > used ? wide_signed(limit - used) : 0;
+}
+
+static void add_server(struct servers *servers, int64_t free_bytes)
+{
+    size_t at = servers->count++;
+    for (; at > 0 && servers->free_bytes[at - 1] < free_bytes; at--) {
+        servers->free_bytes[at] = servers->free_bytes[at - 1];
+    }
+    servers->free_bytes[at] = free_bytes;
+}
+
+/* Concurrent moves share the request, which goes through the step's target region. */
+static enum fs_status query_servers(struct step_ctx *ctx, const char *region, bool is_in_memory,
+                                    int64_t wait_ns, struct servers *out, struct err *err)
+{
     struct api_reply reply = {0};
-    const struct api_request request = {.region = region,
+    const struct api_request request = {.region = ctx->step->expect,
                                         .is_system = true,
                                         .is_gathered = true,
+                                        .is_shared = true,
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
-                                        .wait_ns = GATHER_NS};
-    uint64_t servers = 0, fitting = 0;
+                                        .wait_ns = wait_ns};
     enum fs_status status = api_read(ctx->api, &request, &reply, err);
+    out->count = 0;
     for (const char *line = reply.body.text; status == ST_OK && line != NULL && *line != '\0';) {
         struct json_span jsz = json_span(line, strcspn(line, "\n"));
-        uint64_t used = json_u64(jsz, at->is_in_memory ? "data.memory" : "data.storage");
-        uint64_t limit =
-            json_u64(jsz, at->is_in_memory ? "data.config.max_memory" : "data.config.max_storage");
-        if (json_is_text(jsz, "server.cluster", region)) {
-            servers++;
-            fitting += limit > used && limit - used > at->bytes ? 1 : 0;
+        if (json_is_text(jsz, "server.cluster", region) && out->count < SERVERS_MOST) {
+            add_server(out, free_bytes_of(jsz, is_in_memory));
         }
         line += jsz.length + (line[jsz.length] != '\0' ? 1 : 0);
     }
     api_reply_end(&reply);
-    if (status != ST_OK || fitting >= at->replicas) {
-        return status;
+    return status;
+}
+
+/* ---- space for the new replicas: servers check only a stream's max_bytes ---- */
+
+/* *out: the bytes that are free on each of as many servers as the stream has replicas. */
+static enum fs_status check_server_space(struct step_ctx *ctx, const struct position *at,
+                                         int64_t bytes, int64_t *out, struct err *err)
+{
+    const char *region = ctx->step->expect;
+    struct servers servers = {0};
+    size_t fitting = 0;
+    for (int64_t wait_ns = GATHER_FIRST_NS; wait_ns <= GATHER_MOST_NS; wait_ns *= 4) {
+        enum fs_status status =
+            query_servers(ctx, region, at->is_in_memory, wait_ns, &servers, err);
+        if (status != ST_OK) {
+            return status;
+        }
+        for (fitting = 0; fitting < servers.count && servers.free_bytes[fitting] > 0 &&
+                          servers.free_bytes[fitting] >= bytes;) {
+            fitting++;
+        }
+        if (fitting >= at->replicas) {
+            *out = servers.free_bytes[at->replicas - 1];
+            return ST_OK;
+        }
     }
     char size[NUMBER_TEXT_BYTES];
-    number_print_bytes(size, (int64_t)at->bytes);
-    return err_set(err, servers < at->replicas ? ST_TIMEOUT : ST_REFUSED,
-                   "%.100s needs %s on each of %" PRIu64 " servers in %.100s. %" PRIu64
-                   " responded, and %" PRIu64 " have that much JetStream storage free",
-                   ctx->step->stream, size, at->replicas, region, servers, fitting);
+    number_print_bytes(size, bytes);
+    return err_set(err, servers.count < at->replicas ? ST_TIMEOUT : ST_REFUSED,
+                   "%.100s needs %s on each of %" PRIu64 " servers in %.100s. %zu responded, and "
+                   "%zu have that much JetStream storage free and not reserved",
+                   ctx->step->stream, size, at->replicas, region, servers.count, fitting);
+}
+
+/* Old and new replicas both count against the account's limit. Above it, all publishes fail. */
+static enum fs_status claim_space(struct step_ctx *ctx, const struct position *at,
+                                  struct move_claim **out, struct err *err)
+{
+    const struct move_need need = {
+        .region = ctx->step->expect,
+        .account = plan_step_key(ctx->step),
+        .is_in_memory = at->is_in_memory,
+        .server_bytes = wide_signed(at->max_bytes > at->bytes ? at->max_bytes : at->bytes),
+        .account_bytes = wide_scale(wide_signed(at->bytes), wide_signed(at->replicas), 1)};
+    struct account_tier tier;
+    int64_t server_free = -1;
+    uint64_t mark = move_space_mark(ctx->space);
+    enum fs_status status = step_check_account_space(
+        ctx, wide_signed(at->replicas), wide_signed(at->bytes), at->is_in_memory, &tier, err);
+    if (status == ST_OK && !text_equal(at->region, ctx->step->expect) &&
+        (ctx->options == NULL || !ctx->options->has_no_system_account)) {
+        status = check_server_space(ctx, at, need.server_bytes, &server_free, err);
+    }
+    if (status == ST_OK && !move_space_claim(ctx->space, mark, &need, server_free,
+                                             tier.free_bytes[at->is_in_memory ? 1 : 0], out)) {
+        return err_set(err, ST_REFUSED,
+                       "%.100s does not fit into %.100s or into its account's limit beside the "
+                       "streams that are still moving. Resume the run when they have arrived",
+                       ctx->step->stream, ctx->step->expect);
+    }
+    return status;
+}
+
+/* Other streams free space when their mirrors leave the target, so give up only once none of them can. */
+static enum fs_status await_space(struct step_ctx *ctx, const struct position *at,
+                                  struct move_claim **out, struct err *err)
+{
+    enum fs_status status = claim_space(ctx, at, out, err);
+    if (status != ST_REFUSED || ctx->space == NULL) {
+        return status;
+    }
+    report_status(ctx, "not enough free space: waiting for the other moves");
+    move_space_count_waiting(ctx->space, 1);
+    for (int64_t until_ns = clock_mono_ns() + FREED_NS;
+         status == ST_REFUSED && !is_stopping(ctx) && clock_mono_ns() < until_ns;) {
+        if (move_space_may_grow(ctx->space)) {
+            until_ns = INT64_MAX;
+        } else if (until_ns == INT64_MAX) {
+            until_ns = clock_mono_ns() + FREED_NS;
+        }
+        clock_sleep_ns(SPACE_POLL_NS);
+        *err = (struct err){0};
+        status = claim_space(ctx, at, out, err);
+    }
+    move_space_count_waiting(ctx->space, -1);
+    return status;
 }
 
 /* ---- waiting for the servers ---- */
 
 struct watch {
     int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led_ns: a leader's last response */
+    int64_t regions_ns; /* when both regions last responded while the stream had no leader */
+    int64_t query_ns;   /* the timeout of the next query */
     int64_t waiting_ns; /* since when an old replica has led with nothing left to copy */
     int64_t held_ns;    /* since when a new replica has led, and the old ones have stayed */
     uint64_t first_copied, copied; /* messages */
@@ -208,9 +333,7 @@ static void report_progress(struct step_ctx *ctx, const struct watch *watch,
         (void)snprintf(text, sizeof(text), "moving %s, leader %.100s%s%.200s", all, at->leader,
                        at->status[0] != '\0' ? ": " : "", at->status);
     }
-    if (ctx->on_status != NULL) {
-        ctx->on_status(ctx->listener, text);
-    }
+    report_status(ctx, text);
 }
 
 static void note_position(struct step_ctx *ctx, struct watch *watch, const struct position *at)
@@ -241,6 +364,13 @@ static void note_leader(struct watch *watch, bool has_leader)
         watch->progress_ns = watch->waiting_ns = watch->led_ns;
     }
     watch->has_leader = has_leader;
+}
+
+static bool is_region_up(struct step_ctx *ctx, const char *region)
+{
+    struct servers servers;
+    return query_servers(ctx, region, false, GATHER_MOST_NS, &servers, NULL) == ST_OK &&
+           servers.count > 0;
 }
 
 /* After too long without a leader: cancel the move if that is safe. Always returns an error. */
@@ -295,11 +425,6 @@ static void force_handover(struct step_ctx *ctx, struct watch *watch, const stru
     const struct api_request request = {.region = ctx->step->region, .subject = subject};
     (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
     api_reply_end(&reply);
-}
-
-static bool is_stopping(const struct step_ctx *ctx)
-{
-    return ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
 }
 
 /* The config that client libraries give an ordered consumer, which also serves KV watchers and
@@ -384,6 +509,21 @@ static enum fs_status stop_waiting(const struct step_ctx *ctx, const struct watc
                    watch->holder);
 }
 
+/* The timeout follows the servers' response time. */
+static enum step_check poll_position(struct step_ctx *ctx, struct watch *watch,
+                                     const struct plan_step *routed, struct position *out)
+{
+    const struct plan_step *step = ctx->step;
+    int64_t begun_ns = clock_mono_ns();
+    ctx->step = routed;
+    ctx->query_wait_ns = wide_clamp(watch->query_ns, QUERY_LEAST_NS, QUERY_MOST_NS);
+    enum step_check checked = query_position(ctx, out);
+    ctx->query_wait_ns = 0;
+    ctx->step = step;
+    watch->query_ns = 2 * (clock_mono_ns() - begun_ns);
+    return checked;
+}
+
 static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -394,9 +534,7 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
     watch->held_ns = watch->led_ns;
     for (;; clock_sleep_ns(POLL_NS)) {
         struct position at;
-        ctx->step = &routed;
-        enum step_check checked = query_position(ctx, &at);
-        ctx->step = step;
+        enum step_check checked = poll_position(ctx, watch, &routed, &at);
         if (checked == STEP_CHECK_YES && has_arrived(ctx, &at)) {
             return ST_OK;
         }
@@ -409,9 +547,15 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
         }
         note_leader(watch, checked == STEP_CHECK_YES);
         int64_t now_ns = clock_mono_ns();
-        if (now_ns - watch->led_ns >= LEADERLESS_NS) {
-            return checked == STEP_CHECK_NO ? err_set(err, ST_REFUSED, "%s", ctx->text)
-                                            : cancel_move(ctx, watch, source, err);
+        if (now_ns - wide_later(watch->led_ns, watch->regions_ns) >= LEADERLESS_NS) {
+            if (checked == STEP_CHECK_NO) {
+                return err_set(err, ST_REFUSED, "%s", ctx->text);
+            }
+            if (!is_region_up(ctx, source) || !is_region_up(ctx, step->expect)) {
+                return cancel_move(ctx, watch, source, err);
+            }
+            watch->regions_ns = now_ns;
+            report_status(ctx, "the stream has no leader; waiting, because both regions are up");
         }
         if (is_stopping(ctx) || now_ns - watch->progress_ns >= STALLED_NS) {
             return stop_waiting(ctx, watch, source, err);
@@ -423,7 +567,8 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
 
 /* A new replica replays the Raft log under the stream's present config. It would drop or transform
  * messages that were copied under an earlier one (seen on 2.12.15 and 2.15.3), and no request
- * compacts the log. */
+ * compacts the log. The config is older than this run, whatever the servers' clocks say, so all of
+ * the run's waits end within COMPACTED_NS of its start. */
 static enum fs_status await_compaction(struct step_ctx *ctx, const struct position *at,
                                        struct err *err)
 {
@@ -432,13 +577,14 @@ static enum fs_status await_compaction(struct step_ctx *ctx, const struct positi
     (void)json_get_i64(json_span_text(plan_step_value(ctx->step, PLAN_CONFIGURED_NS)), "",
                        &configured_ns);
     int64_t age_ns = configured_ns > 0 ? clock_wall_ns() - configured_ns : COMPACTED_NS;
-    int64_t left_ns = at->replicas > 1 ? COMPACTED_NS - (age_ns > 0 ? age_ns : 0) : 0;
-    if (left_ns > 0 && ctx->on_status != NULL) {
+    age_ns = wide_later(age_ns, ctx->space != NULL ? clock_mono_ns() - ctx->space->begun_ns : 0);
+    int64_t left_ns = at->replicas > 1 ? COMPACTED_NS - age_ns : 0;
+    if (left_ns > 0) {
         (void)snprintf(
             text, sizeof(text),
             "waiting %d s until the servers have compacted the Raft log of the failover's copy",
             (int)(left_ns / NS_PER_S) + 1);
-        ctx->on_status(ctx->listener, text);
+        report_status(ctx, text);
     }
     for (int64_t until_ns = clock_mono_ns() + left_ns; clock_mono_ns() < until_ns;) {
         if (is_stopping(ctx)) {
@@ -452,7 +598,8 @@ static enum fs_status await_compaction(struct step_ctx *ctx, const struct positi
 
 /* Start the move, unless it is already in progress or complete. */
 static enum fs_status start_move(struct step_ctx *ctx, const struct position *at,
-                                 struct api_reply *reply, struct err *err)
+                                 struct move_claim **claim, struct api_reply *reply,
+                                 struct err *err)
 {
     if (at->is_placed && (at->is_moving || text_equal(at->region, ctx->step->expect))) {
         reply->outcome = OUTCOME_OK;
@@ -464,17 +611,8 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
                        "would refuse the excess: raise the limit, then resume the run",
                        ctx->step->stream);
     }
-    /* Old and new replicas both count against the account's limit. Above it, all publishes fail. */
-    struct account_tier tier;
     enum fs_status status = await_compaction(ctx, at, err);
-    status = status == ST_OK
-                 ? step_check_account_space(ctx, (int64_t)at->replicas, (int64_t)at->bytes,
-                                            at->is_in_memory, &tier, err)
-                 : status;
-    if (status == ST_OK && !text_equal(at->region, ctx->step->expect) &&
-        (ctx->options == NULL || !ctx->options->has_no_system_account)) {
-        status = check_server_space(ctx, at, err);
-    }
+    status = status == ST_OK ? await_space(ctx, at, claim, err) : status;
     if (status != ST_OK) {
         return status;
     }
@@ -513,14 +651,20 @@ static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply
     if (checked != STEP_CHECK_YES && !is_cancelled(ctx, &at)) {
         return err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
     }
-    enum fs_status status = start_move(ctx, &at, reply, err);
+    struct move_claim *claim = NULL;
+    enum fs_status status = start_move(ctx, &at, &claim, reply, err);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
+        move_space_release(ctx->space, claim);
         return status;
     }
     struct watch watch = {.is_led_from_source = !text_equal(at.region, ctx->step->expect)};
     ctx->was_sent = true;
     status = await_move(ctx, &watch, err);
-    return status == ST_OK ? check_kept(ctx, &at, err) : status;
+    if (status != ST_OK) {
+        return status; /* the servers may continue the move, so its space stays claimed */
+    }
+    move_space_release(ctx->space, claim);
+    return check_kept(ctx, &at, err);
 }
 
 const struct step_ops step_ops_move = {

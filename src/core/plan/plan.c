@@ -227,6 +227,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->is_across_domains = view_is_across_domains(model);
     plan->recipe = request->recipe;
     plan->floors = request->floors;
+    plan->parallel_moves = request->parallel_moves > 0 ? request->parallel_moves : PLAN_MOVES_MOST;
     plan->accept = request->accept;
     plan->options = request->options != NULL ? plan_keep(plan, request->options) : NULL;
     plan->asked = plan_join_asked(plan, request);

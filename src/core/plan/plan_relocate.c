@@ -6,9 +6,9 @@
  *        (PLAN_HOME), move the origin, move the mirror in the opposite direction, renew the tail
  *        mirror, and remove the metadata. A failover that keeps names leaves the pair as if the
  *        origin had just moved, so a new plan uses that metadata to find and finish both cases.
- * Rules: a moving stream loses its quorum if either region dies. So only one stream moves at a time
- *        (run_schedule.c), and the origin moves first, so that the region being left never has the
- *        only complete copy.
+ * Rules: a moving stream loses its quorum if either region dies. So a run limits how many move at a
+ *        time (run_schedule.c), and the origin moves first, so that the region being left never has
+ *        the only complete copy.
  * See:   step_relocate.c; docs/OPERATIONS.md "Switchover";
  *        tests/unit/core/plan/test_plan_relocate.c
  */
@@ -674,6 +674,15 @@ static void add_relocation(struct plan_ctx *ctx, const struct plan_stream *strea
 static bool is_planned(const struct plan_stream *stream)
 {
     return stream->is_relocated && plan_takes_over(stream);
+}
+
+uint32_t plan_count_relocated(const struct plan *plan)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count && plan->verb != VERB_RECONCILE; i++) {
+        count += is_planned(&plan->streams[i]) ? 1 : 0;
+    }
+    return count;
 }
 
 void plan_add_relocations(struct plan_ctx *ctx)

@@ -112,6 +112,9 @@ static void put_options(const struct options *options, struct strbuf *out)
         put_text(out, "--create-empty", options->empties.rows[i]);
     }
     put_text(out, "--unknown-floors", options->unknown_floors);
+    if (options->parallel_moves.is_given) {
+        strbuf_printf(out, " --parallel-moves %d", options->parallel_moves.value);
+    }
     strbuf_put(out, options->no_keep_names ? " --no-keep-names" : "");
 }
 
@@ -173,6 +176,7 @@ enum fs_status plan_files_read(const struct options *options, struct plan_reques
     put_options(options, &files->options);
     request->imports = files->imports.rows;
     request->import_count = files->imports.count;
+    request->parallel_moves = (uint32_t)options->parallel_moves.value;
     request->floors = (enum plan_floors)floors;
     request->mirrors = options->mirrors.rows;
     request->mirror_count = options->mirrors.count;

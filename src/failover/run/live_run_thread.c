@@ -261,6 +261,14 @@ static size_t choose_parallel(const struct plan *plan)
     return RUN_PARALLEL_DEFAULT;
 }
 
+/* An explicit --parallel limits the moves, too. */
+static size_t choose_parallel_moves(const struct options *options)
+{
+    int moves = options->parallel_moves.is_given ? options->parallel_moves.value : PLAN_MOVES_MOST;
+    bool is_lower = options->parallel.is_given && options->parallel.value < moves;
+    return (size_t)(is_lower ? options->parallel.value : moves);
+}
+
 static void execute(struct live_run *live, const struct permit *permit, struct lock *lock,
                     struct journal *journal)
 {
@@ -276,7 +284,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .step_count = live->judged.step_count,
         .logged = live->logged,
         .parallel = parallel->is_given ? (size_t)parallel->value : choose_parallel(&live->judged),
-        .parallel_moves = (size_t)live->order.options->parallel_moves.value,
+        .parallel_moves = choose_parallel_moves(live->order.options),
         .moves = list_moves(live),
         .skips = live->order.options->skip.rows,
         .skip_count = live->order.options->skip.count,

@@ -4,6 +4,7 @@
  * See: include/farshore/core/plan_naming.h; docs/FORMATS.md "Plan"
  */
 #include "farshore/base/number.h"
+#include "farshore/core/plan_phase.h"
 #include "plan_out.h"
 
 static void put_count(struct strbuf *out, int64_t count)
@@ -75,9 +76,37 @@ const char *plan_naming_advice(const struct plan *plan)
                                              : NULL;
 }
 
+static uint32_t count_at_once(const struct plan *plan)
+{
+    uint32_t count = plan_count_relocated(plan);
+    return count < plan->parallel_moves ? count : plan->parallel_moves;
+}
+
+static void print_moves(const struct plan *plan, struct strbuf *out)
+{
+    if (plan_count_relocated(plan) > 1) {
+        strbuf_put(out, "\nMOVES\n  At most ");
+        phase_put_count(count_at_once(plan), "stream", out);
+        strbuf_put(out, " at a time will be moving, and so without a second region.\n"
+                        "  --parallel-moves N sets this limit.\n");
+    }
+}
+
+void plan_moves_json(const struct plan *plan, struct json_out *out)
+{
+    if (plan_count_relocated(plan) > 0) {
+        json_open(out, "moves", '{');
+        json_int(out, "streams", plan_count_relocated(plan));
+        json_int(out, "limit", plan->parallel_moves);
+        json_int(out, "at_once", count_at_once(plan));
+        json_close(out, '}');
+    }
+}
+
 void plan_naming_text(const struct plan *plan, bool is_verbose, struct strbuf *out)
 {
     uint32_t shown = 0, hidden = 0;
+    print_moves(plan, out);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct strbuf words;
         strbuf_init(&words, out->alloc);

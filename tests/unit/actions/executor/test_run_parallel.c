@@ -22,7 +22,9 @@
 
 static struct world {
     struct plan_step steps[STEPS];
+    struct journal_step known[STEPS];
     char ids[STEPS][16];
+    size_t parallel_moves;
     size_t company;             /* the first steps wait until so many run at once */
     bool refuses[STEPS];        /* its guard does */
     bool is_general;            /* for a reason that is not in one stream */
@@ -126,13 +128,14 @@ static int make_plan(void **state)
 
 static void run(size_t parallel)
 {
-    struct journal_step known[STEPS] = {{.sent = 1}}; /* so that the run has changed something */
-    const struct journal_state story = {.steps = known, .step_count = STEPS};
+    world.known[0].sent = 1; /* so that the run has changed something */
+    const struct journal_state story = {.steps = world.known, .step_count = STEPS};
     const struct run_options options = {
         .steps = world.steps,
         .step_count = STEPS,
         .logged = &story,
         .parallel = parallel,
+        .parallel_moves = world.parallel_moves,
         .is_stopping = &world.is_stopping,
         .hooks = {
             .judge = judge, .on_progress = hear, .bytes = bytes_of, .unfinished = note_unfinished}};
@@ -235,6 +238,40 @@ static void copies_are_bounded_by_their_bytes(void **state)
     }
 }
 
+static void moves_are_bounded_by_their_limit_and_bytes_and_not_by_the_workers(void **state)
+{
+    static const struct {
+        size_t limit;
+        int64_t bytes;
+        size_t at_once;
+    } rows[] = {{256, MIB, STREAMS}, {5, MIB, 5}, {1, MIB, 1}, {256, 60 * MIB, 4}, {256, -1, 2}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        (void)make_plan(state);
+        copy_all(DO_MOVE, rows[i].bytes);
+        world.parallel_moves = rows[i].limit;
+        world.company = rows[i].at_once;
+        run(3);
+        assert_int_equal(world.most, rows[i].at_once);
+        assert_int_equal(world.begun, STREAMS);
+    }
+}
+
+/* Each origin has moved, and its mirror's move is refused. */
+static void a_stream_that_stops_halfway_keeps_its_place_in_the_limit(void **state)
+{
+    (void)state;
+    copy_all(DO_MOVE, MIB);
+    for (size_t i = 0; i < STREAMS; i += 2) {
+        world.steps[i + 1].id = world.ids[KEEP + 1 + i];
+        world.known[i] = (struct journal_step){.plan = world.steps[i], .state = STEP_DONE};
+    }
+    world.parallel_moves = 2;
+    run(RUN_PARALLEL_DEFAULT);
+    for (size_t i = 1; i < STREAMS; i += 2) {
+        assert_int_equal(world.has_ended[i], i <= 3);
+    }
+}
+
 static void small_copies_do_not_wait_for_large_ones(void **state)
 {
     (void)state;
@@ -254,6 +291,8 @@ int main(void)
         cmocka_unit_test_setup(a_guard_about_the_region_stops_all_streams, make_plan),
         cmocka_unit_test_setup(a_failed_comparison_stops_all_streams, make_plan),
         cmocka_unit_test_setup(a_wait_that_is_interrupted_is_no_failure, make_plan),
+        cmocka_unit_test(moves_are_bounded_by_their_limit_and_bytes_and_not_by_the_workers),
+        cmocka_unit_test_setup(a_stream_that_stops_halfway_keeps_its_place_in_the_limit, make_plan),
         cmocka_unit_test(copies_are_bounded_by_their_bytes),
         cmocka_unit_test_setup(small_copies_do_not_wait_for_large_ones, make_plan),
     };

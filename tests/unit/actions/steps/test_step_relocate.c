@@ -10,6 +10,8 @@
 #include <time.h>
 
 #include "actions/steps/step.h"
+#include "actions/stream/move_space.h"
+#include "farshore/base/clock.h"
 
 #define INFO(placed, cluster)                                                                      \
     "{\"config\":{\"num_replicas\":1,\"placement\":{\"cluster\":\"" placed "\"}},"                 \
@@ -27,12 +29,15 @@
 #define CANCEL "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.KEY.A"
 
 static struct world {
-    int64_t now_ns;
+    int64_t now_ns, sent_ns;
     const char *const *infos; /* one for each 2 s; the last one stays */
     const char *account;      /* its JetStream usage */
     const char *consumers;    /* the reply to CONSUMER.LIST */
-    int server_limit;
-    bool is_lock_lost;
+    int server_limit, reserved;
+    struct move_space *space;
+    struct move_claim *other; /* the claim of another move, which ends after a minute */
+    const char *configured;   /* PLAN_CONFIGURED_NS */
+    bool is_lock_lost, is_east_down;
     char sent[1024], progress[1024];
     struct err err;
 } world;
@@ -56,6 +61,11 @@ int __wrap_nanosleep(const struct timespec *time, struct timespec *rest)
     (void)time;
     (void)rest;
     world.now_ns += 2 * NS_PER_S;
+    if (world.other != NULL && world.now_ns >= NS_PER_MINUTE) {
+        move_space_release(world.space, world.other);
+        move_space_count_stream(world.space, -1);
+        world.other = NULL;
+    }
     world.infos += world.infos[1] != NULL ? 1 : 0;
     return 0;
 }
@@ -70,10 +80,10 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     reply->outcome = OUTCOME_OK;
     if (request->is_gathered) {
         strbuf_printf(&reply->body,
-                      "{\"server\":{\"cluster\":\"east\"},\"data\":{\"config\":{\"max_storage\":"
+                      "{\"server\":{\"cluster\":\"%s\"},\"data\":{\"config\":{\"max_storage\":"
                       "9000000}}}\n{\"server\":{\"cluster\":\"west\"},\"data\":{\"storage\":"
-                      "500000,\"config\":{\"max_storage\":%d}}}\n",
-                      world.server_limit);
+                      "500000,\"reserved_storage\":%d,\"config\":{\"max_storage\":%d}}}\n",
+                      world.is_east_down ? "arbiter" : "east", world.reserved, world.server_limit);
     } else if (strcmp(request->subject, "$JS.API.CONSUMER.LIST.A") == 0) {
         strbuf_printf(&reply->body, "{\"consumers\":[%s]}",
                       world.consumers != NULL ? world.consumers : "");
@@ -93,6 +103,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     if (world.is_lock_lost && request->is_system) {
         return err_set(err, ST_TIMEOUT, "the lock does not respond");
     }
+    world.sent_ns = world.now_ns;
     size_t length = strlen(world.sent);
     (void)snprintf(world.sent + length, sizeof(world.sent) - length, "%s %s\n", request->subject,
                    request->body != NULL ? request->body : "");
@@ -109,16 +120,18 @@ static void note_progress(void *listener, const char *text)
 
 static enum fs_status run(const char *const *infos)
 {
-    const struct plan_step step = {.kind = DO_MOVE,
-                                   .account = "APP",
-                                   .account_key = "KEY",
-                                   .stream = "A",
-                                   .subject = "$JS.API.STREAM.UPDATE.A",
-                                   .expect = "west",
-                                   .values = {{PLAN_SOURCE, "\"east\""}},
-                                   .value_count = 1};
+    const struct plan_step step = {
+        .kind = DO_MOVE,
+        .account = "APP",
+        .account_key = "KEY",
+        .stream = "A",
+        .subject = "$JS.API.STREAM.UPDATE.A",
+        .expect = "west",
+        .values = {{PLAN_SOURCE, "\"east\""}, {PLAN_CONFIGURED_NS, world.configured}},
+        .value_count = world.configured != NULL ? 2 : 1};
     struct step_ctx ctx = {.step = &step,
                            .body = "{\"placement\":{\"cluster\":\"west\"}}",
+                           .space = world.space,
                            .on_status = note_progress};
     struct api_reply reply = {0};
     world.infos = infos;
@@ -165,6 +178,7 @@ static void a_cancelled_move_is_started_again(void **state)
 static void a_move_without_a_leader_is_cancelled(void **state)
 {
     (void)state;
+    world.is_east_down = true;
     assert_int_equal(RUN(AT_HOME, LEADERLESS, LEADERLESS, COPYING(5), ARRIVED), ST_OK);
     assert_int_equal(RUN(AT_HOME, COPYING(900), LEADERLESS), ST_REFUSED);
     assert_string_equal(world.sent, MOVE CANCEL " \n");
@@ -194,6 +208,7 @@ static void an_old_leader_that_does_not_hand_over_steps_down(void **state)
 static void it_is_not_cancelled_after_a_new_replica_has_led(void **state)
 {
     (void)state;
+    world.is_east_down = true;
     assert_int_equal(RUN(AT_HOME, HANDED_OVER, LEADERLESS), ST_REFUSED);
     assert_string_equal(world.sent, MOVE);
     assert_non_null(strstr(world.err.text, "at the risk of its newest writes"));
@@ -202,7 +217,7 @@ static void it_is_not_cancelled_after_a_new_replica_has_led(void **state)
 static void without_the_lock_the_operator_gets_the_request(void **state)
 {
     (void)state;
-    world.is_lock_lost = true;
+    world.is_lock_lost = world.is_east_down = true;
     assert_int_equal(RUN(AT_HOME, LEADERLESS), ST_REFUSED);
     assert_non_null(strstr(world.err.text, "nats request '" CANCEL "' ''"));
 }
@@ -257,6 +272,70 @@ static void nothing_is_sent_without_space(void **state)
     assert_int_equal(RUN(AT_HOME), ST_REFUSED);
     assert_non_null(strstr(world.err.text, "raise the limit"));
     assert_string_equal(world.sent, "");
+}
+
+static void a_move_is_not_cancelled_while_both_regions_are_up(void **state)
+{
+    (void)state;
+    assert_int_equal(RUN(AT_HOME, COPYING(900), LEADERLESS), ST_REFUSED);
+    assert_string_equal(world.sent, MOVE);
+    assert_non_null(strstr(world.err.text, "--resume waits for it"));
+}
+
+static void reserved_space_is_not_free(void **state)
+{
+    (void)state;
+    world.reserved = 1000000;
+    assert_int_equal(RUN(AT_HOME), ST_REFUSED);
+    assert_string_equal(world.sent, "");
+}
+
+static void a_move_waits_for_the_space_that_another_one_has_claimed(void **state)
+{
+    static const struct move_need others[] = {{"west", "OTHER", false, 1000000, 0},
+                                              {"east", "KEY", false, 0, 1000000}};
+    for (size_t i = 0; i < 2; i++) {
+        const char *infos[40] = {0};
+        struct move_space space;
+        (void)begin(state);
+        world.account = "{\"limits\":{\"max_storage\":2000000}}";
+        move_space_init(world.space = &space, 0);
+        move_space_count_stream(&space, 2);
+        assert_true(move_space_claim(&space, 0, &others[i], -1, -1, &world.other));
+        for (size_t k = 0; k < 39; k++) {
+            infos[k] = k < 38 ? AT_HOME : ARRIVED;
+        }
+        assert_int_equal(run(infos), ST_OK);
+        assert_string_equal(world.sent, MOVE);
+        assert_true(world.sent_ns >= NS_PER_MINUTE);
+
+        /* A reading from before a release does not have that move's bytes yet. */
+        struct move_claim *claim = NULL;
+        assert_false(move_space_claim(&space, 0, &others[i], 1500000, 1500000, &claim));
+        /* A move that has stalled keeps its claim, and nothing is left to wait for. */
+        assert_true(move_space_claim(&space, move_space_mark(&space), &others[i], 1500000, 1500000,
+                                     &claim));
+        assert_int_equal(RUN(AT_HOME), ST_REFUSED);
+        assert_non_null(strstr(world.err.text, "still moving"));
+        move_space_end(&space);
+    }
+}
+
+static void the_wait_for_compaction_is_served_once_even_if_the_servers_clock_is_ahead(void **state)
+{
+#define R3 "{\"config\":{\"num_replicas\":3},\"cluster\":{" EAST "}}"
+    char configured[32];
+    struct move_space space;
+    (void)state;
+    (void)snprintf(configured, sizeof(configured), "%lld",
+                   (long long)(clock_wall_ns() + 60 * NS_PER_MINUTE));
+    world.configured = configured;
+    move_space_init(world.space = &space, 0);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(RUN(R3), ST_TIMEOUT); /* after the wait: west has one server */
+        assert_in_range(world.now_ns / NS_PER_S, 185, 187);
+    }
+    move_space_end(&space);
 }
 
 #define CONSUMER(name, config, rest) "{\"name\":\"" name "\",\"config\":{" config "}," rest "}"
@@ -318,6 +397,11 @@ int main(void)
         cmocka_unit_test_setup(a_stream_that_arrives_empty_stops_the_run, begin),
         cmocka_unit_test_setup(ordered_consumers_on_old_replicas_are_deleted, begin),
         cmocka_unit_test_setup(other_consumers_are_kept_and_named, begin),
+        cmocka_unit_test_setup(a_move_is_not_cancelled_while_both_regions_are_up, begin),
+        cmocka_unit_test_setup(reserved_space_is_not_free, begin),
+        cmocka_unit_test(a_move_waits_for_the_space_that_another_one_has_claimed),
+        cmocka_unit_test_setup(
+            the_wait_for_compaction_is_served_once_even_if_the_servers_clock_is_ahead, begin),
         cmocka_unit_test_setup(nothing_is_sent_without_space, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,206 @@
+#!/usr/bin/env python3
+"""The time of a switchover that keeps names, there and back, by farshore and by a script that sends its placement updates all at once.
+
+Both work on one lab of small streams with three replicas, each with a mirror and a tail mirror. The script has no guards, lock or
+journal, does not renew the tail mirrors, and moves a mirror together with its origin. A missed target is printed and is no failure.
+The benchmark fails if a stream, a message or a consumer is not in its place afterwards. The server is the last of FARSHORE_NATS_SERVERS.
+"""
+import argparse
+import asyncio
+import collections
+import json
+import os
+import shlex
+import signal
+import statistics
+import subprocess
+import sys
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+from floor import Connection, Json, side_by_side
+from labs import Failure, Lab, Say, nats_servers
+from measuring import allow_all_probes, judge, proc_status
+from servers import die_with_parent
+
+MESSAGES = 3
+PATIENCE_S = 600
+OWN_STREAMS = ("KV_FARSHORE_STATE", "FARSHORE_JOURNAL", "KV_FARSHORE_LOCK")
+OTHER = {"rg1": "rg2", "rg2": "rg1"}
+
+
+@dataclass
+class Figures:
+    """Only farshore has CPU time and memory."""
+    done_s: float
+    cpu_s: float = 0
+    peak_mib: float = 0
+
+
+async def arrival(nats: Connection, name: str, region: str) -> Json:
+    """The stream's info, once it has a leader in the region and no replica elsewhere."""
+    until = time.monotonic() + PATIENCE_S
+    while time.monotonic() < until:
+        info = await nats.request("$JS.API.STREAM.INFO." + name, None, 2)
+        cluster = info.get("cluster", {})
+        if (cluster.get("name") == region and cluster.get("leader") and "desired" not in cluster
+                and len(cluster.get("replicas", ())) + 1 == info["config"]["num_replicas"]):
+            return info
+        await asyncio.sleep(0.25)
+    raise Failure(f"{name} has not arrived in {region}: {info}")
+
+
+class Site:
+    def __init__(self, lab: Lab, count: int) -> None:
+        self.lab, self.port = lab, lab.nodes["rg2-n1"]["wan_client_port"]
+        self.names = ["AGENTESE", "EVENTS", *(f"X{number:04}" for number in range(1, count - 1))]
+        self.env = {**os.environ, "XDG_STATE_HOME": str(Path(lab.dir, "state"))}
+        self.farshore = [lab.farshore, "--config", lab.config]
+        self.before: dict[str, Json] = {}  # each origin's state after the last write
+        self.plan: Json = {}
+
+    def query(self, *words: str) -> Json:
+        done = subprocess.run([*self.farshore, *words, "--json"], env=self.env, capture_output=True, text=True, timeout=300, check=False)
+        return json.loads(done.stdout)
+
+    def goals(self, primary: str) -> dict[str, str]:
+        copies = [*(name + "_MIRROR" for name in self.names), *OWN_STREAMS]
+        return {**dict.fromkeys(self.names, primary), **dict.fromkeys(copies, OTHER[primary])}
+
+    async def create(self) -> None:
+        """The lab's own additional streams would have one replica."""
+        async def create_pair(name: str) -> None:
+            for config in ({"name": name, "subjects": [name.lower() + ".>"], "placement": {"cluster": "rg1"}},
+                           {"name": name + "_MIRROR", "mirror": {"name": name}, "placement": {"cluster": "rg2"}}):
+                await nats.until("$JS.API.STREAM.CREATE." + config["name"], {**config, "num_replicas": 3})
+
+        async with Connection(self.port) as nats:
+            await side_by_side(create_pair, self.names[2:])
+
+    async def verify(self, primary: str) -> None:
+        """Each origin has its messages and consumers, and accepts writes, which reach its mirror."""
+        async def verify_one(name: str) -> None:
+            info = await arrival(nats, name, primary)
+            state, before = info["state"], self.before.get(name, info["state"])
+            if state["messages"] < before["messages"] or state["last_seq"] < before["last_seq"]:
+                raise Failure(f"{name} has lost messages: {before} became {state}")
+            for consumer in before.get("durables", ()):
+                await nats.until(f"$JS.API.CONSUMER.INFO.{name}.{consumer}", None, lambda reply: reply["cluster"]["name"] == primary)
+            for number in range(MESSAGES):
+                ack = await nats.until(info["config"]["subjects"][0].replace(">", "bench"), {"number": number})
+            await arrival(nats, name + "_MIRROR", OTHER[primary])
+            await nats.until(f"$JS.API.STREAM.INFO.{name}_MIRROR", None, lambda reply: reply["state"]["last_seq"] >= ack["seq"])
+            consumers = (await nats.until("$JS.API.CONSUMER.LIST." + name))["consumers"]
+            self.before[name] = {**(await nats.until("$JS.API.STREAM.INFO." + name))["state"],
+                                 "durables": [row["name"] for row in consumers if not row["name"].startswith("JS_")
+                                              and "durable_name" in row["config"]]}
+
+        async with Connection(self.port) as nats:
+            await side_by_side(verify_one, self.names)
+
+    async def time_floor(self, primary: str) -> Figures:
+        async def move(config: Json, region: str) -> None:
+            # The reply is lost if the stream changes its leader first, so the config shows whether the update must be sent again.
+            while config["placement"]["cluster"] != region:
+                await nats.request("$JS.API.STREAM.UPDATE." + config["name"], {**config, "placement": {"cluster": region}}, 2)
+                config = (await nats.until("$JS.API.STREAM.INFO." + config["name"], timeout_s=2))["config"]
+            await arrival(nats, config["name"], region)
+
+        async with Connection(self.port) as nats:
+            goals = self.goals(primary)
+            infos = await asyncio.gather(*(nats.until("$JS.API.STREAM.INFO." + name) for name in goals))
+            began = time.monotonic()
+            await asyncio.gather(*(move(info["config"], goals[info["config"]["name"]]) for info in infos))
+            return Figures(time.monotonic() - began)
+
+    def has_plan(self, words: list[str]) -> bool:
+        self.plan = self.query("plan", *words)
+        obstacles = [f"{guard['id']}: {guard['text']}" for guard in self.plan["guards"]
+                     if guard["state"] in ("STOP", "WARN") and guard["id"] != "G13"]
+        if self.plan["exit_code"] not in (0, 1) or obstacles or len(self.plan["streams"]) != len(self.names):
+            raise ValueError(self.plan["lack"], obstacles[:3])  # Say.wait tries again, and prints the last error
+        return True
+
+    def time_farshore(self, primary: str, extra: list[str]) -> Figures:
+        words = ["switchover", "--keep-names", "--to", primary, *(["--waive", "G13"] if primary == "rg1" else [])]  # it reverses a run
+        self.lab.say.wait(f"the switchover to {primary} has a plan", lambda: self.has_plan(words), 45)
+        command = [*self.farshore, "run", *words, "--confirm", self.plan["confirm"], "--reason", "benchmark", "--json", *extra]
+        lines, peak_kib, began = [], 0, time.monotonic()
+        with subprocess.Popen(command, env=self.env, stdout=subprocess.PIPE) as run:
+            for text in run.stdout:
+                lines.append({"t": time.monotonic() - began, **json.loads(text)})
+                peak_kib = max(peak_kib, proc_status(run.pid).get("VmHWM", 0))
+            usage = os.wait4(run.pid, 0)[2]
+        print_profile(lines)
+        if not lines or lines[-1].get("result") != "DONE":
+            raise Failure(f"the run is not DONE: {lines[-1:]}")
+        return Figures(lines[-1]["t"], usage.ru_utime + usage.ru_stime, peak_kib / 1024)
+
+
+def print_profile(lines: list[Json]) -> None:
+    kinds = collections.defaultdict(list)
+    for line in lines:
+        if "ms" in line and "step" in line:
+            kinds[line["step"].partition(".")[0]].append((line["t"], line["ms"] / 1000))
+    for kind, rows in kinds.items():
+        times = [took for _, took in rows]
+        print(f"    {kind:12} {len(rows):4} steps from {min(end - took for end, took in rows):5.1f} s to {rows[-1][0]:5.1f} s; "
+              f"median {statistics.median(times):.2f} s, longest {max(times):.2f} s", flush=True)
+
+
+def measure(count: int, options: argparse.Namespace, results: dict[tuple[int, str], dict[str, Figures]]) -> None:
+    say = Say(f"{count} streams")
+    with Lab(options.farshore, nats_servers()[-1], say, "--rate", "0") as lab:
+        allow_all_probes(lab.config)
+        site = Site(lab, count)
+        asyncio.run(site.create())
+        subprocess.run([*site.farshore, "setup", "--tail-mirrors", "--yes"], env=site.env, stdout=subprocess.DEVNULL, check=True)
+        asyncio.run(site.verify("rg1"))
+        with subprocess.Popen([*site.farshore, "observe"], env=site.env, stdout=subprocess.DEVNULL, preexec_fn=die_with_parent) as observer:
+            try:
+                for contender in [options.only] if options.only else ["farshore", "floor"]:
+                    for way, primary in (("there", "rg2"), ("back", "rg1")):
+                        figures = (asyncio.run(site.time_floor(primary)) if contender == "floor"
+                                   else site.time_farshore(primary, options.extra))
+                        asyncio.run(site.verify(primary))
+                        say("ok", f"{contender}: every stream is complete in {primary}; the move took {figures.done_s:.1f} s")
+                        results.setdefault((count, way), {})[contender] = figures
+            finally:
+                observer.terminate()
+
+
+def report(results: dict[tuple[int, str], dict[str, Figures]]) -> None:
+    print("\n| switchover | by | done | CPU | peak memory |\n" + "|---" * 5 + "|")
+    for (count, way), by in results.items():
+        for name, it in by.items():
+            cost = f"{it.cpu_s:.2f} s | {it.peak_mib:.1f} MiB" if name == "farshore" else "|"
+            print(f"| {count} streams, {way} | {name} | {it.done_s:.1f} s | {cost} |")
+    print()
+    for (count, way), by in results.items():
+        if len(by) == 2:
+            judge(f"{count} streams, {way}", by["farshore"].done_s, 2 * by["floor"].done_s + 5, "s")
+
+
+def main() -> None:
+    words = argparse.ArgumentParser(description=__doc__)
+    words.add_argument("farshore", type=os.path.abspath)
+    words.add_argument("sizes", nargs="*", type=int, default=[20, 200], metavar="STREAMS", help="at least 2 (default: 20 200)")
+    words.add_argument("--only", choices=("farshore", "floor"), help="skip the other contender")
+    words.add_argument("--extra", type=shlex.split, default=[], help="more arguments for the run, as in --extra='--parallel-moves 8'")
+    options = words.parse_args()
+    if min(options.sizes) < 2:
+        words.error("a lab has at least 2 streams")
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the lab is taken down
+    results: dict[tuple[int, str], dict[str, Figures]] = {}
+    try:
+        for count in options.sizes:
+            measure(count, options, results)
+    except Failure as failure:
+        sys.exit(f"FAIL  {failure}")
+    finally:
+        report(results)
+
+
+if __name__ == "__main__":
+    main()
