@@ -60,7 +60,8 @@ struct session_feed {
     FEED(state) \
     FEED(handover) \
     FEED(successors) \
-    FEED(writes)
+    FEED(writes) \
+    FEED(pulls)
 /* clang-format on */
 
 #define FEED(name) extern const struct session_feed feed_##name;

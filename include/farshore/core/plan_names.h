@@ -104,7 +104,9 @@
     STEP_KIND(DO_PURGE, purge, "PURGE")                                                            \
     STEP_KIND(DO_HANDOVER, handover, "HANDOVER")                                                   \
     STEP_KIND(DO_KICK, kick, "KICK")                                                               \
-    STEP_KIND(DO_OFFLINE, offline, "OFFLINE")
+    STEP_KIND(DO_OFFLINE, offline, "OFFLINE")                                                      \
+    STEP_KIND(DO_LISTEN, listen, "LISTEN")                                                         \
+    STEP_KIND(DO_WAKE_CLIENTS, wake_clients, "WAKE_CLIENTS")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -49,6 +49,8 @@ enum phase {
     PHASE_RETIRE,
     PHASE_REPAIR,
     PHASE_OFFLINE,
+    PHASE_LISTEN,
+    PHASE_WAKE_CLIENTS,
     PHASE_CUSTOM_FIRST, /* commands and HTTP calls, by where they are in the plan */
     PHASE_CUSTOM_SECOND,
     PHASE_CUSTOM_THIRD,

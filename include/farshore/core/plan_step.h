@@ -53,6 +53,8 @@
  *   PURGE      `stream` has no message before the `seq` of `body` that matches its `filter`
  *   HANDOVER   `stream` has the consumers in `body`, each at the floor of the paused one of `expect`
  *   KICK       no client of the accounts in `body` has come back to its domain, or PLAN_WAIT_S is over
+ *   LISTEN     the observer knows the clients of PLAN_PULLED, or waiting is useless. It never fails
+ *   WAKE_CLIENTS  the known clients of `stream` that lost a pull request got a timeout. It never fails
  *   FLIP       the provider `expect` and all its name servers return the records' `after` values
  *
  * Named values: outside JSON strings, {name} in a body is a placeholder for one JSON value, as in
@@ -95,6 +97,7 @@ struct plan_value {
 #define PLAN_NEEDS_ROOM "needs_room" /* the copy may exceed the max_bytes of its origin */
 #define PLAN_ALWAYS "always"         /* WAKE: run even if the mirror appears connected */
 #define PLAN_SOURCE "source"         /* MOVE: the region that the stream leaves */
+#define PLAN_PULLED "pulled"         /* LISTEN: the streams that have pull consumers */
 
 /* Subject prefix of the system request that cancels a move. Append "ACCOUNT_KEY.STREAM". */
 #define PLAN_CANCEL_MOVE "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE."

@@ -41,6 +41,12 @@ enum fs_status nats_login_check_keys(const struct nats_login *login, int64_t now
 /* The same for CA, certificate and key. ST_UNSUPPORTED: the linked nats.c lacks tls_first. */
 enum fs_status nats_login_check_tls(const struct nats_login *login, int64_t now_s, struct err *err);
 
+/* Deep copy. False without memory; `to` must still be cleared. */
+bool nats_login_copy(struct nats_login *to, const struct nats_login *from);
+
+/* Overwrite and free every text. */
+void nats_login_clear(struct nats_login *login);
+
 /* Where a login comes from, so that a changed secret is picked up without a restart. Both callbacks
  * run on the connection's thread, may block, and are never nested. */
 struct nats_login_source {

@@ -239,11 +239,17 @@ enum fs_status bulk_send(struct bulk *bulk, const struct api_right *right, const
 enum fs_status bulk_pull(struct bulk *bulk, const char *stream, const char *consumer,
                          const char *body, struct err *err)
 {
+    return bulk_pull_to(bulk, stream, consumer, bulk->subject, body, err);
+}
+
+enum fs_status bulk_pull_to(struct bulk *bulk, const char *stream, const char *consumer,
+                            const char *inbox, const char *body, struct err *err)
+{
     struct strbuf subject;
     strbuf_init(&subject, alloc_heap());
     strbuf_printf(&subject, "$JS.API.CONSUMER.MSG.NEXT.%s.%s", stream, consumer);
     const struct nats_outgoing message = {.subject = subject.text,
-                                          .reply = bulk->subject,
+                                          .reply = inbox,
                                           .body = body,
                                           .body_bytes = strlen(body),
                                           .packed = ""};

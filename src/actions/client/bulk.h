@@ -69,6 +69,9 @@ enum fs_status bulk_send(struct bulk *bulk, const struct api_right *right, const
 /* Send a pull request to one of farshore's consumers; the messages arrive in this bulk. */
 enum fs_status bulk_pull(struct bulk *bulk, const char *stream, const char *consumer,
                          const char *body, struct err *err);
+/* The same for any consumer, with the response sent to `inbox`. */
+enum fs_status bulk_pull_to(struct bulk *bulk, const char *stream, const char *consumer,
+                            const char *inbox, const char *body, struct err *err);
 
 /*
  * Publish one of many messages that form one change. The caller journals the intent and checks the

@@ -175,6 +175,11 @@ DECLARE(handover,
 DECLARE(kick,
         LIST(SYS(REQUIRED, "$SYS.REQ.SERVER.PING.CONNZ"), SYS(REQUIRED, "$SYS.REQ.SERVER.*.KICK")),
         .is_only_across_domains = true);
+#define READS_PULLS                                                                                \
+    OWN(SOMETIMES, "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.pulls.*")
+DECLARE(listen, LIST(READS_PULLS, LISTS(SOMETIMES, "*")));
+DECLARE(wake_clients, LIST(READS_PULLS, LISTS(SOMETIMES, "{stream}"),
+                           CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.*")));
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
 DECLARE(create, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "CREATE.{stream}")));
 DECLARE(activate, LIST(UPDATES));

@@ -2,7 +2,7 @@
  * plan_consumers.c - steps that recreate consumers on the stream that replaces their origin.
  *
  * consumer_fit() decides which consumers are created, and how their configs change. This file adds
- * their start positions.
+ * their start positions, and the steps that make their clients pull again.
  *
  * See:   core/consumer/consumer_fit.h; tests/unit/core/consumer/test_consumer_set.c
  */
@@ -10,6 +10,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/canary.h"
 #include "farshore/core/stream_limits.h"
 #include "plan_impl.h"
 
@@ -276,4 +277,90 @@ void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
     json_close(out, ']');
     plan->has_failed = plan->has_failed || set.has_failed;
     consumer_set_end(&set);
+}
+
+/* ---- clients whose pull requests are lost (core/pull_log.h) ---- */
+
+/* A pull request that has expired, for each client that has lost its own. */
+DEFINE_STEP_KIND(wake_clients, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
+
+/* Buckets are read by ordered consumers, which their clients create again. */
+static bool may_have_pull_clients(const struct plan_stream *stream)
+{
+    return !stream_is_bucket(stream->origin) && !canary_is_stream(stream->origin);
+}
+
+static bool is_pull_config(struct json_span config)
+{
+    return !json_has(config, "deliver_subject");
+}
+
+void plan_add_client_wake(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    /* A move takes along consumers that the plan does not know. */
+    bool is_needed = stream->is_relocated;
+    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
+         !is_needed && json_list_object(&rows);) {
+        is_needed = is_pull_config(json_get(rows.item, "config"));
+    }
+    if (!is_needed || !may_have_pull_clients(stream)) {
+        return;
+    }
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_WAKE_CLIENTS, "wake-clients",
+        JOIN(ctx->plan, "make the waiting clients of ", stream->origin, " pull again"));
+    step->stream = stream->origin;
+    step->is_read = true;
+    step->undo = "nothing to undo";
+}
+
+/* Wait until the observer knows a client of each consumer that has a waiting request. */
+DEFINE_STEP_KIND(listen, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
+
+static bool has_pull_consumer(const struct model *model, const struct plan_stream *stream)
+{
+    uint32_t origin = plan_origin_row(model, stream);
+    uint32_t at = origin != ROW_NONE ? model->streams[origin].first_consumer : ROW_NONE;
+    while (at != ROW_NONE && !is_pull_config(json_span_text(model->consumers[at].raw))) {
+        at = model->consumers[at].next;
+    }
+    return at != ROW_NONE;
+}
+
+void plan_add_listen(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    const char *account = NULL;
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    struct json_out out = json_out(&text);
+    json_open(&out, NULL, '[');
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (!stream->is_relocated || !plan_takes_over(stream) || !may_have_pull_clients(stream)) {
+            continue;
+        }
+        account = account != NULL ? account : stream->account;
+        if (has_pull_consumer(ctx->model, stream)) {
+            json_open(&out, NULL, '{');
+            json_text(&out, "account",
+                      stream->account_key != NULL ? stream->account_key : stream->account);
+            json_text(&out, "stream", stream->origin);
+            json_close(&out, '}');
+        }
+    }
+    json_close(&out, ']');
+    const char *pulled = plan_keep_end(plan, &text);
+    if (account == NULL) {
+        return;
+    }
+    struct plan_step *step = plan_add_step(
+        ctx, DO_LISTEN, "listen",
+        "if pull requests are waiting, give the observer up to 30 s to see their clients");
+    step->account = account;
+    step->region = ctx->way;
+    step->is_read = true;
+    step->undo = "nothing to undo";
+    /* not in the body, because the plan's hash must not change with samples */
+    step->values[step->value_count++] = (struct plan_value){PLAN_PULLED, pulled};
 }

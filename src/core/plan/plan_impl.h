@@ -203,6 +203,10 @@ void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
 const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream);
 /* Add a step for each of those consumers that is not left out. */
 void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream);
+/* Before a move, wait until the observer knows the clients that pull. Afterwards, and after a
+ * reclaim, make them pull again. */
+void plan_add_listen(struct plan_ctx *ctx);
+void plan_add_client_wake(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Fence a live origin, wait for its mirror to catch up, and promote the mirror. */
 void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Add the steps that delete a replaced origin. `had` is a named value for comparing it with its

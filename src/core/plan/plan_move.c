@@ -570,6 +570,7 @@ static void add_client_move(struct plan_ctx *ctx)
 
 static void add_switchover_steps(struct plan_ctx *ctx)
 {
+    plan_add_listen(ctx);
     plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     if (ctx->plan->is_across_domains) {
@@ -663,6 +664,7 @@ static void add_late_fences(struct plan_ctx *ctx)
 
 static void add_failback_steps(struct plan_ctx *ctx)
 {
+    plan_add_listen(ctx);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     add_late_fences(ctx);
     add_copies(ctx);

@@ -581,6 +581,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     if (stage < MOVE_REMOVED) {
         add_configure(ctx, stream, configs.final);
         plan_part_fan_in.add(ctx, stream, FAN_IN_AFTER_SWAP);
+        plan_add_client_wake(ctx, stream);
     }
     mark_steps(plan, first, stream);
 }

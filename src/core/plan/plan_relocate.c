@@ -505,6 +505,9 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
     }
     step->undo = JOIN(plan, "move the stream back to ", other,
                       "; the run cancels a move that a region's failure leaves without a leader");
+    if (!is_mirror) {
+        plan_add_client_wake(ctx, stream);
+    }
 }
 
 /*

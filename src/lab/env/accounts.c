@@ -9,6 +9,7 @@
 #include "accounts.h"
 
 #include "farshore/base/array.h"
+#include "farshore/core/pull_log.h"
 
 #define FURTHER_ACCOUNT(n)                                                                         \
     {                                                                                              \
@@ -104,7 +105,7 @@ static struct lab_user observe_user(int number)
 {
     const struct lab_account *account = &lab_accounts[number];
     struct lab_user user = {
-        .name = account->observe_user, .account = number, .subscribe = {"_INBOX.>"}};
+        .name = account->observe_user, .account = number, .subscribe = {"_INBOX.>", PULL_SUBJECTS}};
     size_t count = 0;
 
     for (size_t i = 0; i < account->origin_count; i++) {

@@ -12,12 +12,6 @@
 #include "farshore/base/err.h"
 #include "farshore/net/nats_conn.h"
 
-/* Deep copy. False without memory; `to` must still be cleared. */
-bool nats_login_copy(struct nats_login *to, const struct nats_login *from);
-
-/* Overwrite and free every text. */
-void nats_login_clear(struct nats_login *login);
-
 /*
  * nats.c options for a connection that reconnects for ever (timings: nats_options.c). Callbacks are
  * the caller's to set.

@@ -3,8 +3,9 @@
 //
 //	apps -servers URLS -creds FILE -ca FILE -tag TAG [-domain DOMAIN] CLIENT...
 //
-// A CLIENT is publish:SUBJECT, consume:STREAM:DURABLE, push:STREAM:DURABLE, ordered:STREAM, kv:BUCKET, watch:BUCKET or
-// object:BUCKET. "consume-5s" and, in nats.js, "ordered-5s" let their pull requests expire after 5 s. Each result is one
+// A CLIENT is publish:SUBJECT, consume:STREAM:DURABLE, messages:STREAM:DURABLE, push:STREAM:DURABLE, ordered:STREAM,
+// kv:BUCKET, watch:BUCKET or object:BUCKET. "consume-5s" and, in nats.js, "ordered-5s" let their pull requests expire
+// after 5 s, and "consume-bytes" limits them by size. Each result is one
 // line of JSON; the id "ended" says that the library has given up.
 package main
 
@@ -74,6 +75,32 @@ func (c client) consume(ctx context.Context, stream, durable string, options ...
 	onError := jetstream.ConsumeErrHandler(func(_ jetstream.ConsumeContext, err error) { c.report("consume", err) })
 	_, err = consumer.Consume(func(msg jetstream.Msg) { c.report(string(msg.Data()), msg.Ack()) }, append(options, onError)...)
 	return err
+}
+
+// messages reads a durable through an iterator, which reports missed heartbeats and goes on.
+func (c client) messages(ctx context.Context, stream, durable string, options ...jetstream.PullMessagesOpt) error {
+	consumer, err := c.js.CreateOrUpdateConsumer(ctx, stream, jetstream.ConsumerConfig{Durable: durable})
+	if err != nil {
+		return err
+	}
+	iterator, err := consumer.Messages(options...)
+	if err != nil {
+		return err
+	}
+	go func() {
+		for {
+			switch msg, err := iterator.Next(); {
+			case err == nil:
+				c.report(string(msg.Data()), msg.Ack())
+			case errors.Is(err, jetstream.ErrNoHeartbeat):
+				c.report("messages", err)
+			default:
+				c.report("ended", err)
+				return
+			}
+		}
+	}()
+	return nil
 }
 
 func (c client) push(ctx context.Context, stream, durable string) error {
@@ -172,6 +199,10 @@ func (c client) start() error {
 		return c.consume(ctx, words[1], words[2])
 	case len(words) == 3 && words[0] == "consume-5s":
 		return c.consume(ctx, words[1], words[2], jetstream.PullExpiry(5*time.Second))
+	case len(words) == 3 && words[0] == "consume-bytes":
+		return c.consume(ctx, words[1], words[2], jetstream.PullMaxBytes(1<<20))
+	case len(words) == 3 && words[0] == "messages":
+		return c.messages(ctx, words[1], words[2])
 	case len(words) == 3 && words[0] == "push":
 		return c.push(ctx, words[1], words[2])
 	case len(words) == 2 && words[0] == "ordered":

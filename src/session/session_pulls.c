@@ -1,0 +1,459 @@
+/*
+ * session_pulls.c - an observer listens to pull requests during an outage or a move, and stores
+ * their inboxes.
+ *
+ * Why:    a run can make a client pull again only if it knows the client's inbox. A client repeats
+ *         its request every 30 s, so the run itself starts too late to see it.
+ * How:    each `observe` login of one living region gets a connection of its own, for as long as
+ *         it is needed. A shard is written again until the bucket acknowledges it.
+ * Rules:  never listen longer than needed: the subscription gets a copy of every pull request, and
+ *         servers no longer answer "no responders" for a consumer that is missing.
+ * Thread: the loop's, except for the client's hooks.
+ * See:    include/farshore/core/pull_log.h; tests/integration/keep_names/pull_again.py
+ */
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/config.h"
+#include "connect/logins.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/account.h"
+#include "farshore/core/pull_log.h"
+#include "farshore/core/view.h"
+#include "farshore/core/view_moved.h"
+#include "farshore/core/view_run.h"
+#include "farshore/net/nats_client.h"
+#include "feed.h"
+
+#define WRITE_NS (500 * NS_PER_MS)
+#define CLOSE_NS NS_PER_S /* from stopping the connections until they are closed without a wait */
+#define QUEUED_MSGS 16384
+#define QUEUED_BYTES (8 << 20)
+#define HISTORY 1024
+
+/* A fetched login, stored for each time that listening begins. */
+struct stored_login {
+    const struct config_region *region;
+    size_t index; /* among the region's observe logins */
+    char **urls;
+    size_t url_count;
+    char *inbox_prefix;
+    struct nats_login login;
+    struct nats_login_source source;
+};
+
+struct listener_link {
+    struct nats_link nats;
+    char account[ACCOUNT_BYTES]; /* under the mutex; "" unknown */
+    unsigned lookups;
+};
+
+/* One period of listening. */
+struct listener {
+    struct nats_client *client;
+    const struct config_region *region;
+    int64_t since_ms;   /* UTC, when all links were first up; 0 before */
+    int64_t written_ns; /* monotonic */
+    int64_t stopped_ns; /* monotonic; 0 while it listens */
+    size_t next_shard;
+    bool has_noted_denial, has_noted_overflow;
+    pthread_mutex_t mutex; /* guards the rest */
+    bool is_denied, has_overflowed;
+    uint64_t stored[PULL_SHARDS]; /* the version that the bucket has acknowledged */
+    struct pull_shard shards[PULL_SHARDS];
+    struct listener_link links[]; /* one for each observe login of the region */
+};
+
+struct session_pulls {
+    const struct feed_env *env;
+    struct logins *logins; /* NULL until they are first needed */
+    struct listener *listener;
+    bool has_abandoned; /* a connection's thread may still use its login */
+    size_t count;
+    struct stored_login stored[];
+};
+
+/* The tag of a request: a shard's write, or else a link's account lookup. */
+struct request_tag {
+    size_t shard; /* PULL_SHARDS: a lookup, or the status key */
+    uint64_t version;
+};
+
+/* ---- on nats.c's threads ---- */
+
+static void on_message(void *context, struct nats_link *link, size_t subscription,
+                       const struct nats_message *message, struct bridge_writer *writer)
+{
+    struct listener *listener = context;
+    struct pull pull;
+    (void)subscription;
+    (void)writer;
+    if (!pull_parse(message->subject, message->reply, json_span(message->data, message->length),
+                    &pull)) {
+        return;
+    }
+    pull.login = (size_t)((struct listener_link *)link->context - listener->links);
+    pthread_mutex_lock(&listener->mutex);
+    if (!pull_shard_add(&listener->shards[pull_shard_of(pull.stream)], &pull)) {
+        listener->has_overflowed = true;
+    }
+    pthread_mutex_unlock(&listener->mutex);
+}
+
+static void on_reply(void *context, const struct nats_reply *reply)
+{
+    struct listener *listener = context;
+    struct listener_link *link = reply->request->link->context;
+    struct json_span body = json_span(reply->message->data, reply->message->length);
+    struct request_tag tag;
+    struct account_id account;
+    memcpy(&tag, reply->request->tag, sizeof(tag));
+    pthread_mutex_lock(&listener->mutex);
+    if (tag.shard < PULL_SHARDS && json_u64(body, "seq") > 0 && !json_has(body, "error")) {
+        listener->stored[tag.shard] = tag.version;
+    } else if (account_read_user_info(reply->message->data, reply->message->length, &account)) {
+        text_copy(link->account, sizeof(link->account), account.key);
+    }
+    pthread_mutex_unlock(&listener->mutex);
+}
+
+static void on_error(void *context, struct nats_link *link, const struct nats_error *error)
+{
+    struct listener *listener = context;
+    (void)link;
+    pthread_mutex_lock(&listener->mutex);
+    listener->is_denied = listener->is_denied || strstr(error->text, PULL_SUBJECT_PREFIX) != NULL;
+    listener->has_overflowed = listener->has_overflowed || error->kind == NATS_FAULT_SLOW;
+    pthread_mutex_unlock(&listener->mutex);
+}
+
+/* ---- logins ---- */
+
+static void forget_login(struct stored_login *stored)
+{
+    for (size_t i = 0; i < stored->url_count; i++) {
+        explicit_bzero(stored->urls[i], strlen(stored->urls[i]));
+        free(stored->urls[i]);
+    }
+    free((void *)stored->urls);
+    free(stored->inbox_prefix);
+    nats_login_clear(&stored->login);
+    *stored = (struct stored_login){0};
+}
+
+/* The write probes report a login that cannot be fetched. */
+static void login_done(void *context, const struct login *login,
+                       const struct nats_login_source *source)
+{
+    struct session_pulls *pulls = context;
+    struct stored_login *stored = &pulls->stored[pulls->count];
+    if (login->status != ST_OK) {
+        return;
+    }
+    *stored = (struct stored_login){
+        .region = login->region,
+        .index =
+            (size_t)(login->which - (const struct config_login *)login->region->nats.observe.rows),
+        .urls = (char **)calloc(login->url_count + 1, sizeof(char *)),
+        .inbox_prefix = login->inbox_prefix != NULL ? strdup(login->inbox_prefix) : NULL,
+        .source = *source};
+    while (stored->urls != NULL && stored->url_count < login->url_count &&
+           (stored->urls[stored->url_count] = strdup(login->urls[stored->url_count])) != NULL) {
+        stored->url_count++;
+    }
+    if (stored->url_count == login->url_count && nats_login_copy(&stored->login, &login->login)) {
+        pulls->count++;
+    } else {
+        forget_login(stored);
+    }
+}
+
+static void connect_links(struct session_pulls *pulls)
+{
+    struct listener *listener = pulls->listener;
+    for (size_t i = 0; i < pulls->count; i++) {
+        const struct stored_login *stored = &pulls->stored[i];
+        if (stored->region != listener->region ||
+            listener->links[stored->index].nats.context != NULL) {
+            continue;
+        }
+        struct listener_link *link = &listener->links[stored->index];
+        const struct nats_endpoint endpoint = {.name = stored->region->name,
+                                               .urls = (const char *const *)stored->urls,
+                                               .url_count = stored->url_count,
+                                               .login = stored->login,
+                                               .source = stored->source,
+                                               .inbox_prefix = stored->inbox_prefix};
+        struct err err = {0};
+        if (nats_client_connect(listener->client, &link->nats, &endpoint, link, &err) != ST_OK) {
+            session_note(pulls->env->session, SEV_WARN, "pull requests", err.text);
+        }
+        link->nats.context = link;
+    }
+}
+
+/* ---- the bucket ---- */
+
+static bool send_request(struct listener_link *link, const char *subject, const char *body,
+                         struct request_tag tag)
+{
+    const struct nats_outgoing message = {.subject = subject, .body = body};
+    const struct nats_request_options options = {.tag = &tag, .tag_bytes = sizeof(tag)};
+    return atomic_load(&link->nats.is_up) &&
+           nats_request_send(&link->nats, &message, &options, NULL) == ST_OK;
+}
+
+/* Write the shards that have changed, until the connection's send queue is full. */
+static void write_shards(struct listener *listener, const char *const *accounts)
+{
+    char subject[sizeof(PULL_KEY_PREFIX) + 24];
+    struct strbuf value;
+    strbuf_init(&value, alloc_heap());
+    for (size_t i = 0; i < PULL_SHARDS; i++) {
+        struct request_tag tag = {.shard = listener->next_shard};
+        strbuf_reset(&value);
+        pthread_mutex_lock(&listener->mutex);
+        tag.version = listener->shards[tag.shard].version;
+        if (tag.version != listener->stored[tag.shard]) {
+            pull_shard_put(&listener->shards[tag.shard], accounts, listener->since_ms, &value);
+        }
+        pthread_mutex_unlock(&listener->mutex);
+        (void)snprintf(subject, sizeof(subject), PULL_KEY_PREFIX "%zu", tag.shard);
+        if (value.length > 0 && !value.has_failed &&
+            !send_request(&listener->links[0], subject, value.text, tag)) {
+            break;
+        }
+        listener->next_shard = (tag.shard + 1) % PULL_SHARDS;
+    }
+    strbuf_destroy(&value);
+}
+
+/* The status key tells a run that waiting for more inboxes is worthwhile. */
+static void write_values(struct listener *listener, bool is_denied)
+{
+    const struct request_tag other = {.shard = PULL_SHARDS};
+    size_t count = listener->region->nats.observe.count;
+    const char **accounts = (const char **)calloc(count, sizeof(*accounts));
+    char status[96];
+    for (size_t i = 0; accounts != NULL && i < count; i++) {
+        struct listener_link *link = &listener->links[i];
+        accounts[i] = link->account;
+        if (link->lookups == 0 && send_request(link, ACCOUNT_USER_INFO, NULL, other)) {
+            link->lookups++;
+        }
+    }
+    int64_t now_ms = clock_wall_ns() / NS_PER_MS;
+    if (listener->since_ms == 0 && atomic_load(&listener->links[0].nats.is_up)) {
+        listener->since_ms = now_ms; /* a denial arrives before the next write */
+    } else if (listener->since_ms != 0 && accounts != NULL) {
+        (void)snprintf(status, sizeof(status), "{\"since_ms\":%lld,\"at_ms\":%lld%s}",
+                       (long long)listener->since_ms, (long long)now_ms,
+                       is_denied ? ",\"denied\":true" : "");
+        (void)send_request(&listener->links[0], PULL_KEY_PREFIX PULL_STATUS_KEY, status, other);
+        write_shards(listener, accounts);
+    }
+    free((void *)accounts);
+}
+
+static void serve(struct session_pulls *pulls)
+{
+    struct listener *listener = pulls->listener;
+    connect_links(pulls);
+    if (clock_mono_ns() - listener->written_ns < WRITE_NS) {
+        return;
+    }
+    listener->written_ns = clock_mono_ns();
+    pthread_mutex_lock(&listener->mutex);
+    bool is_denied = listener->is_denied, has_overflowed = listener->has_overflowed;
+    pthread_mutex_unlock(&listener->mutex);
+    write_values(listener, is_denied);
+    if (is_denied && !listener->has_noted_denial) {
+        session_note(pulls->env->session, SEV_WARN, "pull requests",
+                     "an observe login may not subscribe to " PULL_SUBJECTS ", so pull consumers "
+                     "may pause for 30 s after a run; see `farshore setup users`");
+    }
+    if (has_overflowed && !listener->has_noted_overflow) {
+        session_note(pulls->env->session, SEV_WARN, "pull requests",
+                     "too many to store: some pull consumers may pause for 30 s after a run");
+    }
+    listener->has_noted_denial = is_denied;
+    listener->has_noted_overflow = has_overflowed;
+}
+
+/* ---- when to listen ---- */
+
+static bool is_alive(enum verdict verdict)
+{
+    return verdict == VERDICT_OK || verdict == VERDICT_DEGRADED;
+}
+
+/* True during a run that moves consumers, and while a primary that was not failed over is in doubt. */
+static bool is_needed(const struct model *model)
+{
+    struct run_view run;
+    if (view_run(model, RUN_ELSEWHERE, &run) && run.state == ACT_RUNNING && !run.is_lost &&
+        (run.traits & (RUN_RELOCATES_STREAMS | RUN_RECLAIMS_NAMES)) != 0) {
+        return true;
+    }
+    for (size_t i = 0; i < view_regions(model); i++) {
+        struct region_view region;
+        struct moved_view moved;
+        view_region(model, i, &region);
+        if (region.role == ROLE_PRIMARY && region.verdict >= VERDICT_SUSPECT &&
+            region.verdict <= VERDICT_DOWN) {
+            view_moved(model, i, &moved);
+            return moved.displaced == 0;
+        }
+    }
+    return false;
+}
+
+/* A living region with observe logins: `current` if possible, else the standby. NULL if none. */
+static const struct config_region *choose_region(const struct feed_env *env,
+                                                 const struct config_region *current)
+{
+    const struct config_region *regions = env->config->regions.rows, *chosen = NULL;
+    /* The model's first regions are the configured ones, in their order. */
+    for (size_t i = 0; i < env->config->regions.count; i++) {
+        struct region_view region;
+        view_region(env->model, i, &region);
+        if (!is_alive(region.verdict) || logins_count(&regions[i], LOGINS_EVERY_OBSERVE) == 0) {
+            continue;
+        }
+        if (&regions[i] == current) {
+            return current;
+        }
+        chosen = chosen == NULL || region.role == ROLE_STANDBY ? &regions[i] : chosen;
+    }
+    return chosen != NULL ? chosen : current;
+}
+
+static enum fs_status begin_listening(struct session_pulls *pulls,
+                                      const struct config_region *region, struct err *err)
+{
+    static const struct nats_subscription subscription = {PULL_SUBJECTS, QUEUED_MSGS, QUEUED_BYTES};
+    const struct feed_env *env = pulls->env;
+    const struct logins_options logins = {.loop = env->loop,
+                                          .bridge = env->bridge,
+                                          .config = env->config,
+                                          .which = LOGINS_EVERY_OBSERVE,
+                                          .done = login_done,
+                                          .context = pulls};
+    enum fs_status status =
+        pulls->logins == NULL ? logins_start(&pulls->logins, &logins, err) : ST_OK;
+    if (status != ST_OK) {
+        return status;
+    }
+    struct listener *listener =
+        calloc(1, sizeof(*listener) + region->nats.observe.count * sizeof(listener->links[0]));
+    if (listener == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    const struct nats_client_options client = {
+        .name = "farshore pull requests",
+        .max_msgs = QUEUED_MSGS,
+        .max_bytes = QUEUED_BYTES,
+        .subscriptions = &subscription,
+        .subscription_count = 1,
+        .handler = {.on_message = on_message, .on_reply = on_reply, .on_error = on_error},
+        .context = listener,
+        .history = HISTORY};
+    status = nats_client_open(&listener->client, &client, err);
+    if (status != ST_OK) {
+        free(listener);
+        return status;
+    }
+    pthread_mutex_init(&listener->mutex, NULL);
+    listener->region = region;
+    pulls->listener = listener;
+    return ST_OK;
+}
+
+static enum fs_status disconnect_pulls(void *context, int wait_ms)
+{
+    struct session_pulls *pulls = context;
+    if (pulls->listener != NULL) {
+        if (nats_client_close(pulls->listener->client, wait_ms) != ST_OK) {
+            pulls->has_abandoned = true;
+        }
+        pthread_mutex_destroy(&pulls->listener->mutex);
+        free(pulls->listener);
+        pulls->listener = NULL;
+    }
+    return pulls->has_abandoned ? ST_TIMEOUT : ST_OK;
+}
+
+static void tick_pulls(void *context, const struct feed_env *env)
+{
+    struct session_pulls *pulls = context;
+    struct listener *listener = pulls->listener;
+    struct err err = {0};
+    const struct config_region *region =
+        is_needed(env->model) ? choose_region(env, listener != NULL ? listener->region : NULL)
+                              : NULL;
+    if (listener == NULL) {
+        if (region != NULL && begin_listening(pulls, region, &err) != ST_OK) {
+            session_note(env->session, SEV_WARN, "pull requests", err.text);
+        }
+    } else if (listener->stopped_ns != 0) {
+        if (clock_mono_ns() - listener->stopped_ns >= CLOSE_NS) {
+            (void)disconnect_pulls(pulls, 0);
+        }
+    } else if (region != listener->region) {
+        nats_client_stop(listener->client);
+        listener->stopped_ns = clock_mono_ns();
+    } else {
+        serve(pulls);
+    }
+}
+
+/* ---- begin and end ---- */
+
+static enum fs_status open_pulls(const struct feed_env *env, void **out, struct err *err)
+{
+    const struct config_region *regions = env->config->regions.rows;
+    size_t count = 0;
+    for (size_t i = 0; i < env->config->regions.count; i++) {
+        count += logins_count(&regions[i], LOGINS_EVERY_OBSERVE);
+    }
+    if (count == 0 || !env->options->is_observer || !env->config->failover.keeps_names ||
+        config_has_domains(env->config)) {
+        return ST_OK;
+    }
+    struct session_pulls *pulls = calloc(1, sizeof(*pulls) + count * sizeof(pulls->stored[0]));
+    if (pulls == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    pulls->env = env;
+    *out = pulls;
+    return ST_OK;
+}
+
+static void stop_pulls(void *context)
+{
+    struct session_pulls *pulls = context;
+    logins_stop(pulls->logins);
+    nats_client_stop(pulls->listener != NULL ? pulls->listener->client : NULL);
+}
+
+static void close_pulls(void *context)
+{
+    struct session_pulls *pulls = context;
+    for (size_t i = 0; i < pulls->count; i++) {
+        forget_login(&pulls->stored[i]);
+    }
+    logins_close(pulls->logins);
+    free(pulls);
+}
+
+const struct session_feed feed_pulls = {
+    .open = open_pulls,
+    .tick = tick_pulls,
+    .stop = stop_pulls,
+    .disconnect = disconnect_pulls,
+    .close = close_pulls,
+};
