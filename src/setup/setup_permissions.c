@@ -12,6 +12,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/leaf_link.h"
+#include "farshore/core/pull_log.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/step_subjects.h"
 #include "farshore/core/view_coverage.h"
@@ -130,6 +131,9 @@ void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)
         strbuf_put(out, "$SYS.SERVER.*.STATSZ\n$SYS.SERVER.*.SHUTDOWN\n$SYS.SERVER.*.LAMEDUCK\n"
                         "$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED.>\n"
                         "$JS.EVENT.ADVISORY.STREAM.QUORUM_LOST.>\n");
+    }
+    if (role == SETUP_OBSERVE || role == SETUP_ACCOUNT_OBSERVE) {
+        strbuf_put(out, PULL_SUBJECTS "\n");
     }
 }
 

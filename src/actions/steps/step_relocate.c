@@ -38,7 +38,6 @@
 #define FREED_NS (3 * NS_PER_S) /* until the servers report the space that a move has freed */
 #define REPORT_NS (2 * NS_PER_S)
 #define LEADERLESS_NS (20 * NS_PER_S) /* longer than an election */
-#define COMPACTED_NS (185 * NS_PER_S) /* a stream compacts its Raft log at least every 180 s */
 #define STALLED_NS (180 * NS_PER_S)
 #define LOSSES_MOST 120             /* leader losses, which take about 5 s each */
 #define HANDOVER_NS (30 * NS_PER_S) /* for an old replica to hand over after the copy */
@@ -568,7 +567,7 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
 /* A new replica replays the Raft log under the stream's present config. It would drop or transform
  * messages that were copied under an earlier one (seen on 2.12.15 and 2.15.3), and no request
  * compacts the log. The config is older than this run, whatever the servers' clocks say, so all of
- * the run's waits end within COMPACTED_NS of its start. */
+ * the run's waits end within PLAN_COMPACTED_NS of its start. */
 static enum fs_status await_compaction(struct step_ctx *ctx, const struct position *at,
                                        struct err *err)
 {
@@ -576,9 +575,9 @@ static enum fs_status await_compaction(struct step_ctx *ctx, const struct positi
     int64_t configured_ns = 0;
     (void)json_get_i64(json_span_text(plan_step_value(ctx->step, PLAN_CONFIGURED_NS)), "",
                        &configured_ns);
-    int64_t age_ns = configured_ns > 0 ? clock_wall_ns() - configured_ns : COMPACTED_NS;
+    int64_t age_ns = configured_ns > 0 ? clock_wall_ns() - configured_ns : PLAN_COMPACTED_NS;
     age_ns = wide_later(age_ns, ctx->space != NULL ? clock_mono_ns() - ctx->space->begun_ns : 0);
-    int64_t left_ns = at->replicas > 1 ? COMPACTED_NS - age_ns : 0;
+    int64_t left_ns = at->replicas > 1 ? PLAN_COMPACTED_NS - age_ns : 0;
     if (left_ns > 0) {
         (void)snprintf(
             text, sizeof(text),

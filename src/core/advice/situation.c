@@ -607,7 +607,9 @@ static void read_runs(const struct model *model, struct situation *out)
         bool is_live_move = (newest->traits & RUN_MOVES_LIVE) != 0;
         const struct step_region *from = find_region(out, newest->from);
         bool is_moot = is_up(from) && from->successor == NULL; /* it is back, and has its streams */
-        out->open_run = is_live_move ? newest->run : NULL;
+        /* A move needs both regions. Once the one that it leaves is dead, a failover replaces it. */
+        bool is_dead = from != NULL && from->verdict == VERDICT_DOWN;
+        out->open_run = is_live_move && !is_dead ? newest->run : NULL;
         out->open_failover = is_live_move || is_moot ? NULL : newest->run;
     }
 }

@@ -18,7 +18,7 @@
 #include "plan_sizes.h"
 
 const struct estimate_limits estimate_default_limits = {
-    .streams = ESTIMATE_STREAMS, .moves = 1, .large_copies = 2};
+    .streams = ESTIMATE_STREAMS, .moves = PLAN_MOVES_MOST, .large_copies = 2};
 
 /* The sums over the steps of one phase. */
 struct load {
@@ -121,8 +121,7 @@ static void add_step(struct estimate_ctx *ctx, const struct plan_step *step, enu
     }
     load->longest_ns = wide_later(load->longest_ns, lane_ns);
     load->wait_ns = wide_later(load->wait_ns, compaction_wait_ns(plan, step));
-    add(&load->streams_ns, ns);
-    add(&load->moves_ns, step_kind_has(step->kind, STEP_MOVES_STREAM) ? ns : 0);
+    add(step_kind_has(step->kind, STEP_MOVES_STREAM) ? &load->moves_ns : &load->streams_ns, ns);
     add(&load->large_ns, rates_is_large(&step->copy) ? cost.own_ns : 0);
     add(&load->copies_ns, cost.copy_ns);
     add(&load->servers_ns, cost.servers_ns);
@@ -181,12 +180,16 @@ void estimate_plan(const struct plan *plan, const struct estimate_limits *limits
     size_t lanes = (size_t)PHASES * plan->stream_count;
     struct estimate_ctx ctx = {
         .plan = plan, .out = out, .lanes_ns = alloc_zeroed(alloc, lanes, sizeof(int64_t))};
+    struct estimate_limits lower = *limits;
+    if (plan->parallel_moves > 0 && plan->parallel_moves < lower.moves) {
+        lower.moves = plan->parallel_moves;
+    }
     *out = (struct estimate){0};
     add_steps(&ctx);
     alloc_release(alloc, ctx.lanes_ns, lanes * sizeof(int64_t));
     for (uint32_t i = 0; i < out->phases.count; i++) {
         enum phase phase = out->phases.order[i];
-        out->times[phase].ns = time_of(&ctx.loads[phase], limits);
+        out->times[phase].ns = time_of(&ctx.loads[phase], &lower);
         out->timeouts_ns[phase] = ctx.loads[phase].lacks_timeout ? 0 : out->timeouts_ns[phase];
         add(&out->total.ns, out->times[phase].ns);
         out->total.is_partial = out->total.is_partial || out->times[phase].is_partial;

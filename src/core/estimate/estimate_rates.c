@@ -8,6 +8,7 @@
 #include "estimate_rates.h"
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/core/wide.h"
 
 #define MB INT64_C(1000000)
@@ -19,15 +20,23 @@ static const struct kind_rate {
     int64_t round_trips; /* one after another */
     int64_t changes;     /* the servers' work, counted in stream updates */
 } kind_rates[PLAN_KINDS] = {
-    [DO_RESCUE] = {5000, 6, 1},      [DO_TRIAL] = {130, 12, 6},
-    [DO_ERASE] = {270, 6, 1},        [DO_CLONE] = {160, 6, 3},
-    [DO_DRAIN] = {550, 4, 0},        [DO_REMOVE] = {300, 6, 1},
-    [DO_MIRROR] = {600, 6, 3},       [DO_RESTORE] = {300, 6, 3},
-    [DO_SOURCE] = {500, 6, 3},       [DO_MOVE] = {2500, 20, 80},
-    [DO_FOLLOW] = {1500, 20, 1},     [DO_RENEW_TAIL] = {100, 8, 4},
-    [DO_LEAD] = {2000, 6, 0},        [DO_REMOVE_PEER] = {1000, 6, 1},
+    [DO_RESCUE] = {5000, 6, 1},
+    [DO_TRIAL] = {130, 12, 6},
+    [DO_ERASE] = {270, 6, 1},
+    [DO_CLONE] = {160, 6, 3},
+    [DO_DRAIN] = {550, 4, 0},
+    [DO_REMOVE] = {300, 6, 1},
+    [DO_MIRROR] = {600, 6, 3},
+    [DO_RESTORE] = {300, 6, 3},
+    [DO_SOURCE] = {500, 6, 3},
+    [DO_MOVE] = {2500, 20, 80},
+    [DO_FOLLOW] = {1500, 20, 1},
+    [DO_RENEW_TAIL] = {100, 8, 4},
+    [DO_LEAD] = {2000, 6, 0},
+    [DO_REMOVE_PEER] = {1000, 6, 1},
     [DO_FLIP] = {3000, 0, 0}, /* until all authoritative servers have the change */
     [DO_KUBE_VERIFY] = {2000, 2, 0},
+    [DO_LISTEN] = {15000, 2, 0}, /* half the time in which an idle client repeats its request */
 };
 
 /* Any other kind, by its traits. */
@@ -114,6 +123,9 @@ struct step_cost rates_price(const struct plan *plan, const struct plan_step *st
     const struct plan_rates *rates = &plan->rates;
     if (is_unpredictable(step->kind)) {
         return (struct step_cost){.is_unknown = true};
+    }
+    if (step->kind == DO_LISTEN && text_equal(plan_step_value(step, PLAN_PULLED), "[]")) {
+        return (struct step_cost){0};
     }
     bool copies_nothing = step_kind_has(step->kind, STEP_COPIES_DATA) && step->copy.replicas == 0;
     const struct kind_rate *rate = copies_nothing ? &changing_rate : rate_of(step->kind);

@@ -461,8 +461,10 @@ void live_run_work(struct live_run *live)
     enum fs_status status = connect_operator(live, &err);
     status = status == ST_OK ? find_cluster(live, &err) : status;
     status = status == ST_OK ? live_run_plan(live, &err) : status;
-    if (status == ST_OK && live->here.cluster[0] == '\0' && live->received.lock.state == LOCK_FREE) {
-        status = find_cluster(live, &err); /* another run created the bucket while this one waited */
+    if (status == ST_OK && live->here.cluster[0] == '\0' &&
+        live->received.lock.state == LOCK_FREE) {
+        status =
+            find_cluster(live, &err); /* another run created the bucket while this one waited */
     }
     status = status == ST_OK ? take_steps(live, &steps, &err) : status;
     status = status == ST_OK ? make_permit(live, &permit, &sentence, &err) : status;

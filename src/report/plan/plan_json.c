@@ -234,6 +234,7 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
     plan_estimate_json(plan, &out);
     put_guards(&out, report);
     put_steps(&out, plan);
+    plan_moves_json(plan, &out);
     plan_tails_json(plan, &out);
     json_close(&out, '}');
     buf->has_failed = buf->has_failed || confirm.has_failed;

@@ -12,7 +12,6 @@
 
 void plan_tails_json(const struct plan *plan, struct json_out *out)
 {
-    plan_moves_json(plan, out);
     json_text_if_any(out, "import_notes", plan->import_notes);
     if (plan->tail_count == 0) {
         return;

@@ -235,7 +235,7 @@ def play_mid_move(farshore, stop_at, seed):
 def main():
     farshore, stop_at, *seeds = sys.argv[1:]
     jobs = [("seed", int(seed)) for seed in seeds] or [("quick",), *(("seed", seed) for seed in range(1, 21)),
-                                                       *(("mid_move", seed) for seed in (2, 4, 6))]
+                                                       *(("mid_move", seed) for seed in range(1, 7))]
     for kind, *seed in parts.select(jobs):
         skip_old_servers()
         if kind == "mid_move":

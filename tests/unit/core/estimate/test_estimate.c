@@ -88,8 +88,11 @@ static void streams_overlap_up_to_the_limits(void **state)
     (void)add(DO_HOME, "mark", STREAMS, 1);
     (void)add(DO_MOVE, "move", STREAMS, 4);
     assert_int_equal(total_s(wide), 5);
-    assert_int_equal(total_s((struct estimate_limits){2, 64, 64}), 25);
+    assert_int_equal(total_s((struct estimate_limits){1, 64, 64}), 10); /* moves need no worker */
     assert_int_equal(total_s((struct estimate_limits){64, 1, 64}), 40);
+    made.plan.parallel_moves = 2;
+    assert_int_equal(total_s(wide), 20);
+    made.plan.parallel_moves = 0;
     (void)add(DO_FOLLOW, "follow", 3, 2); /* these run one after another */
     assert_int_equal(total_s(wide), 11);
 }

@@ -247,6 +247,19 @@ static void an_unfinished_move_is_an_alarm_while_no_run_is_at_work(void **state)
     assert_int_equal(alarms().all, 0);
 }
 
+static void a_stopped_switchover_is_not_resumed_once_its_source_is_dead(void **state)
+{
+    (void)state;
+    char command[ADVICE_BYTES];
+    post_move("switchover", "ORDERS");
+    post_run("switchover", ACT_STOPPED, moves_orders);
+    kill_rg1();
+    const struct step_view next = step();
+    step_command(&next, command);
+    assert_null(next.run);
+    assert_string_equal(command, "plan failover");
+}
+
 static void an_unfinished_failover_is_finished_by_what_works_now(void **state)
 {
     (void)state;
@@ -280,6 +293,8 @@ int main(void)
             a_move_to_the_dead_region_is_an_alarm_while_it_costs_the_leader, names_begin,
             names_end),
         cmocka_unit_test_setup_teardown(an_unfinished_move_is_an_alarm_while_no_run_is_at_work,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(a_stopped_switchover_is_not_resumed_once_its_source_is_dead,
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(an_unfinished_failover_is_finished_by_what_works_now,
                                         names_begin, names_end),
