@@ -368,7 +368,7 @@ static void the_marker_takes_the_stream_home_and_is_deleted(void **state)
     request = (struct plan_request){.verb = VERB_FAILBACK, .keeps_names = true};
     make();
     assert_null(plan->lack);
-    expect_in(plan_world_ids(plan), "retain.X move.X release.X unmark.X verify.X");
+    expect_in(plan_world_ids(plan), "retain.X move.X wake-clients.X release.X unmark.X verify.X");
     expect_in(plan_world_step(plan, "move.X")->body, "{\"cluster\":\"rg1\",\"tags\":[\"a\"]}");
     assert_string_equal(plan_world_step(plan, "unmark.X")->stream, HOME_MARKER_PREFIX "X");
     assert_null(finding("G37:X"));

@@ -170,7 +170,7 @@ static void publishers_come_first_and_the_origin_gets_its_own_config(void **stat
     assert_string_equal(
         plan_world_ids(plan), FENCE_X
         " keep promote.X verify.X hold.X trial.X erase.X mirror.X fence.X_M drain.X_M promote.X_M "
-        "consumer.X.w consumers.X verify.X_M prove.X_M remove.X_M mirror.X_M");
+        "consumer.X.w consumers.X verify.X_M wake-clients.X prove.X_M remove.X_M mirror.X_M");
     struct json_span config = body_of("promote.X_M");
     assert_true(json_u64(config, "max_age") == 9007199254740993 &&
                 json_u64(config, "num_replicas") == 3);
@@ -606,7 +606,8 @@ static void a_surviving_sourcing_stream_is_paused_while_its_source_is_copied(voi
     put_fan_in(3);
     expect("G35", GUARD_GO, "");
     assert_non_null(strstr(plan_world_ids(plan), " trial.X pause-source.X.F erase.X mirror.X "));
-    assert_non_null(strstr(plan_world_ids(plan), " verify.X_M resume-source.X.F prove.X_M "));
+    assert_non_null(
+        strstr(plan_world_ids(plan), " verify.X_M resume-source.X.F wake-clients.X prove.X_M "));
 }
 
 static void sequences_are_reserved_for_a_copy_in_the_dead_region(void **state)
@@ -731,7 +732,8 @@ static void a_tail_mirror_does_not_cover_an_origin_that_restarted_its_sequences(
 #define AS_MIRROR(origin) "{\"mirror\":{\"name\":\"" origin "\"}}"
 #define WRITABLE "{\"subjects\":[\"s.X\"]}"
 #define PARKED "{\"subjects\":[\"_FENCED.X_M.>\"]}"
-#define AFTER_SWAP "consumer.X.w consumers.X verify.X_M prove.X_M remove.X_M mirror.X_M"
+#define AFTER_SWAP                                                                                 \
+    "consumer.X.w consumers.X verify.X_M wake-clients.X prove.X_M remove.X_M mirror.X_M"
 #define AFTER_ERASE "mirror.X fence.X_M drain.X_M promote.X_M " AFTER_SWAP
 
 /* The record of X's failover; then the model is that of a machine that never saw X. */

@@ -79,8 +79,9 @@ static void a_switchover_swaps_the_placements_origin_first(void **state)
     put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
     put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, FOLLOWING);
     make(VERB_SWITCHOVER, true, NULL);
-    assert_string_equal(plan_world_ids(plan), "mark.JOBS move.JOBS move-mirror.JOBS "
-                                              "renew-tail.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
+    assert_string_equal(plan_world_ids(plan),
+                        "listen mark.JOBS move.JOBS wake-clients.JOBS move-mirror.JOBS "
+                        "renew-tail.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
     assert_string_equal(body_of("mark.JOBS"), "{" HOME_RG1 "}");
     assert_string_equal(body_of("move.JOBS"), "{" IN_RG2 "}");
     assert_string_equal(body_of("move-mirror.JOBS"), "{" IN_RG1 "}");
@@ -98,8 +99,9 @@ static void an_interest_stream_moves_under_the_retention_limits(void **state)
     (void)state;
     put_pair(RG1, JOBS("\"retention\":\"interest\"," IN_RG1), RG2, COPY(IN_RG2));
     make(VERB_SWITCHOVER, true, NULL);
-    assert_non_null(strstr(plan_world_ids(plan),
-                           "delete-mirror.JOBS retain.JOBS move.JOBS release.JOBS mirror.JOBS"));
+    assert_non_null(strstr(
+        plan_world_ids(plan),
+        "delete-mirror.JOBS retain.JOBS move.JOBS wake-clients.JOBS release.JOBS mirror.JOBS"));
     assert_string_equal(body_of("retain.JOBS"), "{\"retention\":\"limits\"}");
 }
 
@@ -108,7 +110,8 @@ static void a_replicated_mirror_is_reconnected_after_its_origin_has_moved(void *
     (void)state;
     put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 ",\"num_replicas\":3," HOME_RG1));
     make(VERB_FAILBACK, false, NULL);
-    assert_non_null(strstr(plan_world_ids(plan), "move.JOBS nudge.JOBS move-mirror.JOBS"));
+    assert_non_null(
+        strstr(plan_world_ids(plan), "move.JOBS wake-clients.JOBS nudge.JOBS move-mirror.JOBS"));
     assert_string_equal(plan_world_step(plan, "nudge.JOBS")->subject,
                         "$JS.API.STREAM.LEADER.STEPDOWN.COPY");
     make(VERB_DEMOTE, false, NULL);
@@ -121,8 +124,9 @@ static void a_held_tail_mirror_is_reconciled_first_and_renewed_last(void **state
     put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
     put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, HELD);
     make(VERB_DEMOTE, false, NULL);
-    assert_string_equal(plan_world_ids(plan), "copy.JOBS move.JOBS move-mirror.JOBS "
-                                              "renew-tail.JOBS unmark.JOBS " FOLLOWS);
+    assert_string_equal(plan_world_ids(plan),
+                        "copy.JOBS move.JOBS wake-clients.JOBS move-mirror.JOBS "
+                        "renew-tail.JOBS unmark.JOBS " FOLLOWS);
     assert_string_equal(plan->steps[0].stream, plan_world_step(plan, "renew-tail.JOBS")->stream);
     assert_non_null(strstr(body_of("renew-tail.JOBS"), IN_RG2));
     make(VERB_RECONCILE, false, NULL);
@@ -165,10 +169,10 @@ static void a_work_queue_moves_without_its_mirrors(void **state)
     put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
     put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, FOLLOWING);
     make(VERB_SWITCHOVER, true, NULL);
-    assert_string_equal(
-        plan_world_ids(plan),
-        "delete-tail.JOBS delete-mirror.JOBS move.JOBS mirror.JOBS move-mirror.JOBS "
-        "renew-tail.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
+    assert_string_equal(plan_world_ids(plan),
+                        "listen delete-tail.JOBS delete-mirror.JOBS move.JOBS wake-clients.JOBS "
+                        "mirror.JOBS move-mirror.JOBS "
+                        "renew-tail.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
     assert_string_equal(body_of("mirror.JOBS"), COPY(IN_RG1));
     const struct plan_facts facts = {.waivers = &(struct plan_waiver){"G37:JOBS"},
                                      .waiver_count = 1};
@@ -208,8 +212,9 @@ static void a_new_plan_finishes_a_half_moved_pair(void **state)
     put_pair(RG1, JOBS(IN_RG1), RG1, COPY(IN_RG1 "," HOME_RG2));
     make(VERB_SWITCHOVER, true, NULL);
     assert_string_equal(plan->to, "rg1");
-    assert_string_equal(plan_world_ids(plan),
-                        "move.JOBS move-mirror.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
+    assert_string_equal(
+        plan_world_ids(plan),
+        "listen move.JOBS wake-clients.JOBS move-mirror.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
     assert_string_equal(body_of("move-mirror.JOBS"), "{\"placement\":{\"cluster\":\"rg2\"}}");
     make(VERB_SWITCHOVER, true, "rg2"); /* or takes it back */
     assert_string_equal(body_of("move.JOBS"), "{\"placement\":{\"cluster\":\"rg2\"}}");
@@ -250,8 +255,9 @@ static void failback_moves_the_origin_home_and_demote_the_mirror(void **state)
     (void)state;
     put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
     make(VERB_FAILBACK, false, NULL);
-    assert_string_equal(plan_world_ids(plan),
-                        "move.JOBS move-mirror.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
+    assert_string_equal(
+        plan_world_ids(plan),
+        "listen move.JOBS wake-clients.JOBS move-mirror.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
     assert_string_equal(body_of("move.JOBS"), "{" IN_RG1 "}");
     assert_string_equal(body_of("move-mirror.JOBS"), "{" IN_RG2 "}");
     make(VERB_DEMOTE, false, NULL);
