@@ -94,6 +94,8 @@ struct plan_value {
 #define PLAN_CONFIGURED_NS "configured_ns"
 /* A move waits until that change is this old: a stream compacts its Raft log at least every 180 s. */
 #define PLAN_COMPACTED_NS (185 * INT64_C(1000000000))
+/* DETACH waits this long after deleting a mirror, whose consumer the origin keeps for 10 s. */
+#define PLAN_LINGER_S 12
 #define PLAN_NEEDS_ROOM "needs_room" /* the copy may exceed the max_bytes of its origin */
 #define PLAN_ALWAYS "always"         /* WAKE: run even if the mirror appears connected */
 #define PLAN_SOURCE "source"         /* MOVE: the region that the stream leaves */

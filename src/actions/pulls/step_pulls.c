@@ -153,7 +153,7 @@ static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply
         (void)snprintf(reply->text, sizeof(reply->text),
                        "WARN: " MAY_PAUSE ": cannot read the clients' inboxes: %.300s", shard.text);
     } else if (!pull_next(&rows, plan_step_key(ctx->step), ctx->step->stream, &pull)) {
-        (void)snprintf(reply->text, sizeof(reply->text), "no observer has seen a pull request");
+        (void)snprintf(reply->text, sizeof(reply->text), "no pull client of this stream is known");
     } else if (wake_clients(&wake) != ST_OK) {
         (void)snprintf(reply->text, sizeof(reply->text), "WARN: " MAY_PAUSE ": %.300s",
                        wake.err.text);
@@ -252,7 +252,9 @@ static bool await_stream(struct listen_ctx *listen, struct json_span row)
          is_first = false) {
         if (is_first && ctx->on_status != NULL) {
             (void)snprintf(ctx->text, sizeof(ctx->text),
-                           "waiting for the next pull request for %.200s, at most 30 s", stream);
+                           "waiting up to 30 s for the next pull request for %.200s; applications "
+                           "keep working",
+                           stream);
             ctx->on_status(ctx->listener, ctx->text);
         }
         clock_sleep_ns(POLL_NS);

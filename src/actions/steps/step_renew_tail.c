@@ -17,8 +17,6 @@
 #include "farshore/core/view_coverage.h"
 #include "step.h"
 
-#define LINGER_S 12 /* an origin keeps a deleted mirror's consumer for 10 s */
-
 static bool is_renewed(const struct step_ctx *ctx, struct json_span info)
 {
     char region[STREAM_NAME_BYTES];
@@ -135,7 +133,13 @@ static enum fs_status execute_detach(struct step_ctx *ctx, struct api_reply *rep
     enum fs_status status = delete_old(ctx, reply, err);
     if (status == ST_OK && reply->outcome != OUTCOME_REFUSED &&
         !coverage_is_own(ctx->step->stream) && !api_has_domains(ctx->api)) {
-        struct timespec left = {LINGER_S, 0};
+        if (ctx->on_status != NULL) {
+            (void)snprintf(ctx->text, sizeof(ctx->text),
+                           "waiting %d s for %.100s to drop the deleted mirror's consumer",
+                           PLAN_LINGER_S, ctx->step->expect);
+            ctx->on_status(ctx->listener, ctx->text);
+        }
+        struct timespec left = {PLAN_LINGER_S, 0};
         while (nanosleep(&left, &left) != 0) {
         }
     }

@@ -9,6 +9,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_coverage.h"
 #include "farshore/core/wide.h"
 
 #define MB INT64_C(1000000)
@@ -144,6 +145,10 @@ struct step_cost rates_price(const struct plan *plan, const struct plan_step *st
                 : rate->changes * (CHANGE_NS + CHANGE_PER_STREAM_NS * (int64_t)plan->stream_count),
         .uses_measured = measured_ns > 0,
         .uses_built_in = measured_ns == 0 && !copies_nothing};
+    if (step->kind == DO_DETACH && measured_ns == 0 && !plan->is_across_domains &&
+        step->stream != NULL && !coverage_is_own(step->stream)) {
+        cost.own_ns += PLAN_LINGER_S * NS_PER_S;
+    }
     if (step->copy.replicas > 0) {
         price_copy(rates, step, &cost);
     }

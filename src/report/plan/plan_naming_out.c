@@ -88,7 +88,7 @@ static void print_moves(const struct plan *plan, struct strbuf *out)
         strbuf_put(out, "\nMOVES\n  At most ");
         phase_put_count(count_at_once(plan), "stream", out);
         strbuf_put(out, " at a time will be moving, and so without a second region.\n"
-                        "  --parallel-moves N sets this limit.\n");
+                        "  For fewer, add --parallel-moves N.\n");
     }
 }
 

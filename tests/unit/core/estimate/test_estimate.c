@@ -152,6 +152,16 @@ static void moves_after_a_failover_wait_once_for_the_compaction(void **state)
     assert_int_equal(total_s(wide), 4);
 }
 
+static void deleting_a_mirror_includes_the_wait_for_its_consumer(void **state)
+{
+    (void)state;
+    (void)begin(VERB_SWITCHOVER);
+    add(DO_DETACH, "delete-mirror", 1, 0)->stream = "A_DR";
+    assert_true(total_s(wide) >= PLAN_LINGER_S);
+    made.plan.is_across_domains = true;
+    assert_true(total_s(wide) < PLAN_LINGER_S);
+}
+
 static void a_failover_says_when_writes_resume(void **state)
 {
     struct plan_lead leads[] = {{.before = "[]", .ttl_s = 90}, {.ttl_s = 999, .is_there = true}};
@@ -288,6 +298,7 @@ int main(void)
         cmocka_unit_test(copies_share_the_bandwidth),
         cmocka_unit_test(built_in_rates_follow_the_round_trip_times),
         cmocka_unit_test(moves_after_a_failover_wait_once_for_the_compaction),
+        cmocka_unit_test(deleting_a_mirror_includes_the_wait_for_its_consumer),
         cmocka_unit_test(a_failover_says_when_writes_resume),
         cmocka_unit_test(what_cannot_be_predicted_is_unknown),
         cmocka_unit_test(a_reconcile_needs_the_count_of_its_messages),
