@@ -19,7 +19,7 @@
 #include "farshore/core/forecast.h"
 #include "farshore/net/nats_lib.h"
 #include "live_session.h"
-#include "report/status/check.h"
+#include "report/check/check.h"
 #include "report/status/status.h"
 
 struct check_ctx {

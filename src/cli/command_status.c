@@ -20,7 +20,7 @@
 #define FIRST_NS NS_PER_S /* --watch: longest wait for initial data before printing */
 
 struct status_args {
-    bool watch;
+    bool watch, verbose;
 };
 
 #define OWN(member) OPTION_IN(struct status_args, member)
@@ -28,6 +28,8 @@ struct status_args {
 static const struct option_spec own_table[] = {
     {"--watch", NULL, "print the status at each interval, and at once when a state changes",
      OWN(watch)},
+    {"--verbose", NULL, "also print what is healthy: every signal, server, link and stream",
+     OWN(verbose)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -71,10 +73,9 @@ static void put_watchdogs_text(struct strbuf *out)
     struct watchdogs found;
     struct err err = {0};
     if (watchdogs_find(NULL, &found, &err) != ST_OK) {
-        strbuf_printf(out, "\nfence watchdogs on this machine: unknown: %s\n", err.text);
+        strbuf_printf(out, "\nwatchdogs on this machine: unknown: %s\n", err.text);
     } else if (found.count > 0) {
-        strbuf_put(out,
-                   "\nfence watchdogs on this machine (`farshore keep --stop RUN` ends one):\n");
+        strbuf_put(out, "\nwatchdogs on this machine (`farshore keep --stop RUN` ends one):\n");
         for (size_t i = 0; i < found.count; i++) {
             strbuf_printf(out, "  run %s: process %d\n", found.rows[i].run, (int)found.rows[i].pid);
         }
@@ -97,7 +98,9 @@ static void print_now(struct status_ctx *status_ctx)
         status_prometheus(model, status_ctx->lag_warn_ns, &out);
     } else {
         strbuf_put(&out, status_ctx->has_printed ? "\n" : "");
-        status_text(model, status_ctx->lag_warn_ns, status_ctx->options->config, &out);
+        const struct status_args *args = status_ctx->options->own;
+        status_text(model, status_ctx->lag_warn_ns, status_ctx->options->config, args->verbose,
+                    &out);
         put_watchdogs_text(&out);
     }
     bool is_written = !out.has_failed && fwrite(out.text, 1, out.length, stdout) == out.length &&
@@ -215,7 +218,7 @@ const struct command cmd_status = {
     .details =
         "Observes the deployment for 3 s, or until its replies confirm a running observer, and "
         "prints\n"
-        "its state, and the fence watchdogs that run on this machine. Exit codes:\n"
+        "what is wrong, the next step, and the watchdogs that run on this machine. Exit codes:\n"
         "  0  everything is healthy\n"
         "  1  warning: a region is DEGRADED or SUSPECT, a control fails, a mirror lags or is "
         "incomplete,\n"

@@ -68,5 +68,10 @@ void table_end(struct table *table, struct strbuf *out)
         strbuf_put(out, is_last ? "\n" : "  ");
     }
     out->has_failed = out->has_failed || table->cells.has_failed;
+    table_discard(table);
+}
+
+void table_discard(struct table *table)
+{
     strbuf_destroy(&table->cells);
 }

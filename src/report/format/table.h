@@ -28,4 +28,7 @@ void table_cell(struct table *table, const char *text);
 /* Print the table and free it. */
 void table_end(struct table *table, struct strbuf *out);
 
+/* Free the table without printing it. */
+void table_discard(struct table *table);
+
 #endif

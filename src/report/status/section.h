@@ -6,7 +6,7 @@
  *
  * JSON     times are integers of milliseconds, counts are exact, unknown is null and never 0.
  * Text     a value whose trust is not OK says so: `~` stale or last known, `-` unknown. A table
- *          has a blank line before it.
+ *          has a blank line before it. Without --verbose, only what is wrong has rows.
  * Metrics  are in seconds and bytes; what is unknown has no sample.
  * See      docs/FORMATS.md "Status"; tests/golden/status
  */
@@ -39,6 +39,7 @@ struct status_input {
     const struct model *model;
     const struct judgement *result; /* of all judge hooks */
     const char *config_path;        /* as --config gave it; NULL none */
+    struct strbuf *healthy; /* counts of the rows that the text leaves out; NULL with --verbose */
 };
 
 /* A hook is NULL where the section has nothing for that output. */
@@ -113,6 +114,24 @@ struct metric_row {
 void status_metrics(const struct model *model, const struct metric *metrics, size_t rows,
                     struct metric_row (*read)(const struct model *model, size_t row),
                     struct strbuf *out);
+
+/* ---- tables that list only what is wrong, unless --verbose is given ---- */
+
+struct status_rows {
+    const struct status_input *in;
+    struct table table;
+    size_t shown, healthy, cut;
+};
+
+bool status_is_verbose(const struct status_input *in);
+
+void rows_begin(struct status_rows *rows, const struct status_input *in, const char *const *heads);
+
+/* Count a row. True if the caller is to add its cells. */
+bool rows_take(struct status_rows *rows, bool is_healthy);
+
+/* Print the table if it has rows. The healthy ones are reported as `noun`, unless that is NULL. */
+void rows_end(struct status_rows *rows, const char *noun, struct strbuf *out);
 
 /* ---- cells of tables ---- */
 

@@ -133,18 +133,48 @@ void status_json(const struct model *model, int64_t lag_warn_ns, const char *con
     json_time(out, "time", model_at_ns(model));
     json_text(out, "config", session.context);
     for (unsigned at = 0; (section = next_section(OUTPUT_JSON, &at)) != NULL;) {
-        section->json(&(struct status_input){model, &result, config_path}, out);
+        section->json(&(struct status_input){model, &result, config_path, NULL}, out);
+    }
+}
+
+/* The worst problem, then the worst of each other section. */
+static void put_problems(const struct model *model, const struct judgement *result,
+                         struct strbuf *out)
+{
+    static const char *const codes[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
+    const struct status_section *section = NULL;
+    strbuf_printf(out, "%s: %s\n", codes[result->code], result->why);
+    for (unsigned at = 0;
+         !result->is_blind && (section = next_section(OUTPUT_JUDGE, &at)) != NULL;) {
+        struct judgement own = {.lag_warn_ns = result->lag_warn_ns};
+        section->judge(model, &own);
+        if (own.rank > RANK_OK && !text_equal(own.why, result->why)) {
+            strbuf_printf(out, "also: %s\n", own.why);
+        }
     }
 }
 
 void status_text(const struct model *model, int64_t lag_warn_ns, const char *config_path,
-                 struct strbuf *out)
+                 bool is_verbose, struct strbuf *out)
 {
     const struct judgement result = evaluate_sections(model, lag_warn_ns);
     const struct status_section *section = NULL;
+    struct strbuf healthy;
+    const struct status_input in = {model, &result, config_path, is_verbose ? NULL : &healthy};
+    strbuf_init(&healthy, alloc_heap());
+    put_problems(model, &result, out);
     for (unsigned at = 0; (section = next_section(OUTPUT_TEXT, &at)) != NULL;) {
-        section->text(&(struct status_input){model, &result, config_path}, out);
+        section->text(&in, out);
     }
+    if (!is_verbose) {
+        strbuf_put(out, "\n");
+        if (healthy.length > 0) {
+            strbuf_printf(out, "healthy: %s\n", healthy.text);
+        }
+        strbuf_put(out, "Add --verbose for every signal, server, link and stream.\n");
+    }
+    out->has_failed = out->has_failed || healthy.has_failed;
+    strbuf_destroy(&healthy);
 }
 
 void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct strbuf *out)
@@ -152,7 +182,7 @@ void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct st
     const struct judgement result = evaluate_sections(model, lag_warn_ns);
     const struct status_section *section = NULL;
     for (unsigned at = 0; (section = next_section(OUTPUT_METRICS, &at)) != NULL;) {
-        section->metrics(&(struct status_input){model, &result, NULL}, out);
+        section->metrics(&(struct status_input){model, &result, NULL, NULL}, out);
     }
 }
 

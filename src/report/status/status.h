@@ -26,9 +26,9 @@ enum status_exit {
 void status_json(const struct model *model, int64_t lag_warn_ns, const char *config_path,
                  struct json_out *out);
 
-/* Tables for people; ends with a line feed. */
+/* For people: what is wrong, or with is_verbose everything. Ends with a line feed. */
 void status_text(const struct model *model, int64_t lag_warn_ns, const char *config_path,
-                 struct strbuf *out);
+                 bool is_verbose, struct strbuf *out);
 
 /* The text exposition format; ends with a line feed. */
 void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct strbuf *out);

@@ -121,7 +121,7 @@ static void text_alarms(const struct status_input *in, struct strbuf *out)
 {
     static const char *const heads[] = {"ALARM", "STREAM", "REGION", "DETAIL", NULL};
     struct alarm_view alarm;
-    struct table table;
+    struct status_rows rows;
     char name[VIEW_QUALIFIED_BYTES];
     char text[ALARM_TEXT_BYTES];
     const char *remedies[ALARM_KINDS] = {0};
@@ -131,17 +131,20 @@ static void text_alarms(const struct status_input *in, struct strbuf *out)
     if (!view_alarm(in->model, &at, &alarm)) {
         return;
     }
-    strbuf_put(out, "\n");
-    table_begin(&table, heads);
+    rows_begin(&rows, in, heads);
     do {
-        alarm_print(text, &alarm, 0);
-        table_cell(&table, name_of(&names_alarm_kind, alarm.kind));
-        table_cell(&table, view_qualified(has_accounts ? alarm.account : NULL, alarm.stream, name));
-        table_cell(&table, alarm.region);
-        table_cell(&table, text);
         remedies[alarm.kind] = alarm_remedy(&alarm);
+        if (!rows_take(&rows, false)) {
+            continue;
+        }
+        alarm_print(text, &alarm, 0);
+        table_cell(&rows.table, name_of(&names_alarm_kind, alarm.kind));
+        table_cell(&rows.table,
+                   view_qualified(has_accounts ? alarm.account : NULL, alarm.stream, name));
+        table_cell(&rows.table, alarm.region);
+        table_cell(&rows.table, text);
     } while (view_alarm(in->model, &at, &alarm));
-    table_end(&table, out);
+    rows_end(&rows, NULL, out);
     for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
         if (remedies[kind] != NULL && alarm_is_of_return(kind)) {
             strbuf_printf(out, "%s: %s.\n", name_of(&names_alarm_kind, kind), remedies[kind]);

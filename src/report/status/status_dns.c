@@ -73,42 +73,50 @@ static void cell_ttl(struct table *table, const struct dns_record_view *row)
     table_cell(table, text);
 }
 
+static const enum status_exit exit_codes[] = {
+    [SEV_OK] = STATUS_OK,        [SEV_INFO] = STATUS_OK,       [SEV_UNKNOWN] = STATUS_UNKNOWN,
+    [SEV_WARN] = STATUS_WARNING, [SEV_CRIT] = STATUS_CRITICAL,
+};
+
 static void text_dns(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
     static const char *const heads[] = {"DNS RECORD", "TYPE",   "POINTS TO", "VERDICT",
                                         ">TTL",       "AUTH",   "RESOLVERS", ">OLD CACHED FOR",
                                         ">AGE",       "VALUES", "NOTE",      NULL};
-    struct table table;
+    struct status_rows rows;
     if (view_dns_count(model) == 0) {
         return;
     }
-    table_begin(&table, heads);
+    rows_begin(&rows, in, heads);
     for (uint32_t i = 0; i < view_dns_count(model); i++) {
         struct dns_record_view row;
         view_dns_record(model, i, &row);
-        table_cell(&table, row.name);
-        table_cell(&table, row.type);
-        table_cell(&table, row.region);
-        table_cell(&table, name_of(&names_dns_verdict, row.verdict));
-        cell_ttl(&table, &row);
-        cell_ratio(&table, row.auth_agree, row.auth_of);
-        cell_ratio(&table, row.cache_agree, row.cache_of);
-        if (row.old_gone_ns > 0) {
-            cell_age(&table, row.old_gone_ns);
-        } else {
-            table_cell(&table, row.old_gone_ns == 0 ? "none" : "-");
+        if (!rows_take(&rows, exit_codes[row.severity] == STATUS_OK)) {
+            continue;
         }
-        cell_age(&table, row.age_ns);
-        table_cell(&table, row.values[0] != '\0' ? row.values : "-");
-        table_cell(&table, row.note[0] == '\0' && row.remark != NULL ? row.remark : row.note);
+        table_cell(&rows.table, row.name);
+        table_cell(&rows.table, row.type);
+        table_cell(&rows.table, row.region);
+        table_cell(&rows.table, name_of(&names_dns_verdict, row.verdict));
+        cell_ttl(&rows.table, &row);
+        cell_ratio(&rows.table, row.auth_agree, row.auth_of);
+        cell_ratio(&rows.table, row.cache_agree, row.cache_of);
+        if (row.old_gone_ns > 0) {
+            cell_age(&rows.table, row.old_gone_ns);
+        } else {
+            table_cell(&rows.table, row.old_gone_ns == 0 ? "none" : "-");
+        }
+        cell_age(&rows.table, row.age_ns);
+        table_cell(&rows.table, row.values[0] != '\0' ? row.values : "-");
+        table_cell(&rows.table, row.note[0] == '\0' && row.remark != NULL ? row.remark : row.note);
     }
-    strbuf_put(out, "\n");
-    table_end(&table, out);
+    rows_end(&rows, "DNS record", out);
     for (uint32_t i = 0; i < view_dns_count(model); i++) {
         struct dns_record_view row;
         view_dns_record(model, i, &row);
-        if (row.answering != DNS_PAIR_NONE) {
+        if (row.answering != DNS_PAIR_NONE &&
+            (status_is_verbose(in) || exit_codes[row.severity] != STATUS_OK)) {
             strbuf_printf(out, "%s %s: %s\n", row.name, row.type, row.failover);
         }
     }
@@ -144,11 +152,6 @@ static struct metric_row read_dns(const struct model *model, size_t i)
                     prom_age(row.age_ns)},
     };
 }
-
-static const enum status_exit exit_codes[] = {
-    [SEV_OK] = STATUS_OK,        [SEV_INFO] = STATUS_OK,       [SEV_UNKNOWN] = STATUS_UNKNOWN,
-    [SEV_WARN] = STATUS_WARNING, [SEV_CRIT] = STATUS_CRITICAL,
-};
 
 static const struct metric status_metrics_dns[] = {
     {"farshore_dns_status",

@@ -55,30 +55,25 @@ static void text_inventory(const struct status_input *in, struct strbuf *out)
 {
     static const char *const heads[] = {"STREAM", "IN A FAILOVER", "WHY", NULL};
     const struct fate_options options = fate_as_configured(in->model);
-    bool has_accounts = view_has_several_accounts(in->model), has_rows = false;
+    bool has_accounts = view_has_several_accounts(in->model);
     struct stream_fate fate;
-    struct table table;
+    struct status_rows rows;
+    rows_begin(&rows, in, heads);
     for (size_t at = 0; fate_next(in->model, &options, &at, &fate);) {
         for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
             char name[VIEW_QUALIFIED_BYTES], text[FATE_TEXT_BYTES];
-            if (!fate_has(&fate, reason)) {
+            if (!fate_has(&fate, reason) ||
+                !rows_take(&rows, fate_level_of(&fate, reason) < FATE_LOSS)) {
                 continue;
             }
-            if (!has_rows) {
-                table_begin(&table, heads);
-                has_rows = true;
-            }
             fate_explain(&fate, reason, text);
-            table_cell(&table,
+            table_cell(&rows.table,
                        view_qualified(has_accounts ? fate.account : NULL, fate.stream, name));
-            table_cell(&table, fate_action_text(fate.action));
-            table_cell(&table, text);
+            table_cell(&rows.table, fate_action_text(fate.action));
+            table_cell(&rows.table, text);
         }
     }
-    if (has_rows) {
-        strbuf_put(out, "\n");
-        table_end(&table, out);
-    }
+    rows_end(&rows, NULL, out);
 }
 
 static void metrics_inventory(const struct status_input *in, struct strbuf *out)

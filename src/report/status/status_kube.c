@@ -154,18 +154,21 @@ static void text_kube(const struct status_input *in, struct strbuf *out)
                                         "WORKLOADS",  "PODS", "LAST BACKUP", "APPS SYNCED",
                                         "SECRETS",    ">AGE", NULL};
     struct kube_view view;
-    struct table table;
+    struct status_rows rows;
     if (view_kube_config(in->model) == NULL) {
         return;
     }
-    table_begin(&table, heads);
+    rows_begin(&rows, in, heads);
     for (size_t at = 0; next_cluster(in->model, &at, &view);) {
-        put_row(&table, &view);
+        if (rows_take(&rows, exit_codes[view.severity] == STATUS_OK)) {
+            put_row(&rows.table, &view);
+        }
     }
-    strbuf_put(out, "\n");
-    table_end(&table, out);
+    rows_end(&rows, "Kubernetes cluster", out);
     for (size_t at = 0; next_cluster(in->model, &at, &view);) {
-        put_findings(out, &view);
+        if (status_is_verbose(in) || exit_codes[view.severity] != STATUS_OK) {
+            put_findings(out, &view);
+        }
     }
 }
 

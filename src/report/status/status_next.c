@@ -112,7 +112,7 @@ static void text_next(const struct status_input *in, struct strbuf *out)
     print_loss(model, out);
     view_quorum_advice(model, &advice);
     if (advice.text[0] != '\0') {
-        strbuf_printf(out, "quorum: %s\n", advice.text);
+        strbuf_printf(out, "meta group: %s\n", advice.text);
     }
 }
 

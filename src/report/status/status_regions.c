@@ -127,18 +127,22 @@ static void print_witnesses(const struct model *model, struct strbuf *out)
     table_end(&table, out);
 }
 
-static void print_verdicts(const struct model *model, struct strbuf *out)
+static void print_verdicts(const struct status_input *in, struct strbuf *out)
 {
+    const struct model *model = in->model;
+    const char *before = "\n";
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
         struct verdict_view row;
         view_region(model, i, &region);
         view_verdict(model, i, &row);
-        if (row.of == 0 && row.change[0] == '\0') {
+        if ((row.of == 0 && row.change[0] == '\0') ||
+            (!status_is_verbose(in) && region.verdict == VERDICT_OK)) {
             continue;
         }
-        strbuf_printf(out, "%s: confidence %s", region.name,
+        strbuf_printf(out, "%s%s: confidence %s", before, region.name,
                       name_of(&names_confidence, row.confidence));
+        before = "";
         if (row.of > 0) {
             strbuf_printf(out, ", %u of %u signals agree%s%s", row.agree, row.of,
                           row.dissent[0] != '\0' ? ", disagreeing: " : "", row.dissent);
@@ -165,10 +169,11 @@ static void text_verdicts(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
     if (has_evidence(model)) {
-        strbuf_put(out, "\n");
-        print_verdicts(model, out);
-        strbuf_put(out, "\n");
-        print_witnesses(model, out);
+        print_verdicts(in, out);
+        if (status_is_verbose(in)) {
+            strbuf_put(out, "\n");
+            print_witnesses(model, out);
+        }
     }
 }
 

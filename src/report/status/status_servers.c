@@ -41,29 +41,28 @@ static void text_servers(const struct status_input *in, struct strbuf *out)
     const struct model *model = in->model;
     static const char *const heads[] = {"SERVER", "REGION", "STATE", "VERSION", ">RTT",
                                         ">CONNS", ">SLOW",  ">AGE",  "NOTE",    NULL};
-    struct table table;
-    if (view_servers(model) == 0) {
-        return;
-    }
-    strbuf_put(out, "\n");
-    table_begin(&table, heads);
+    struct status_rows rows;
+    rows_begin(&rows, in, heads);
     for (size_t i = 0; i < view_servers(model); i++) {
         struct server_view row;
         view_server(model, i, &row);
-        table_cell(&table, row.name);
-        table_cell(&table, row.region);
-        table_cell(&table, name_of(&names_server_state, row.state));
-        table_cell(&table, row.version);
-        cell_value(&table, row.rtt_ns, duration_print_rtt);
-        cell_value(&table, row.connections, number_print_grouped);
-        cell_value(&table, row.slow_consumers, number_print_grouped);
-        cell_age(&table, row.age_ns);
-        table_cell(&table, row.is_meta_leader ? "meta leader"
-                           : row.is_lameduck  ? "lame duck"
-                           : row.is_via_other ? "via another region"
-                                              : "");
+        if (!rows_take(&rows, row.state == SERVER_UP && !row.is_lameduck && !row.is_via_other)) {
+            continue;
+        }
+        table_cell(&rows.table, row.name);
+        table_cell(&rows.table, row.region);
+        table_cell(&rows.table, name_of(&names_server_state, row.state));
+        table_cell(&rows.table, row.version);
+        cell_value(&rows.table, row.rtt_ns, duration_print_rtt);
+        cell_value(&rows.table, row.connections, number_print_grouped);
+        cell_value(&rows.table, row.slow_consumers, number_print_grouped);
+        cell_age(&rows.table, row.age_ns);
+        table_cell(&rows.table, row.is_meta_leader ? "meta leader"
+                                : row.is_lameduck  ? "lame duck"
+                                : row.is_via_other ? "via another region"
+                                                   : "");
     }
-    table_end(&table, out);
+    rows_end(&rows, "server", out);
 }
 
 static const struct metric server_metrics[] = {
@@ -147,27 +146,27 @@ static void text_links(const struct status_input *in, struct strbuf *out)
     const struct model *model = in->model;
     static const char *const heads[] = {"LINK", "STATE",   ">FOR",     ">OUTBOUNDS",
                                         ">RTT", ">MSGS/S", ">PENDING", NULL};
-    struct table table;
+    struct status_rows rows;
     char text[160];
-    if (view_links(model) == 0) {
-        return;
-    }
-    strbuf_put(out, "\n");
-    table_begin(&table, heads);
+    rows_begin(&rows, in, heads);
     for (size_t i = 0; i < view_links(model); i++) {
         struct link_view row;
         view_link(model, i, &row);
+        if (!rows_take(&rows, row.state == LINK_UP || view_link_is_indirect(model, i))) {
+            continue;
+        }
         snprintf(text, sizeof(text), "%s->%s", row.from, row.to);
-        table_cell(&table, text);
-        table_cell(&table, view_link_is_indirect(model, i) ? "not direct"
-                                                           : name_of(&names_link_state, row.state));
-        cell_clock(&table, row.for_ns);
-        cell_ratio(&table, row.servers_up, row.servers);
-        cell_value(&table, row.rtt_ns, duration_print_rtt);
-        cell_value(&table, row.msgs_per_s, number_print_grouped);
-        cell_value(&table, row.pending_bytes, number_print_grouped);
+        table_cell(&rows.table, text);
+        table_cell(&rows.table, view_link_is_indirect(model, i)
+                                    ? "not direct"
+                                    : name_of(&names_link_state, row.state));
+        cell_clock(&rows.table, row.for_ns);
+        cell_ratio(&rows.table, row.servers_up, row.servers);
+        cell_value(&rows.table, row.rtt_ns, duration_print_rtt);
+        cell_value(&rows.table, row.msgs_per_s, number_print_grouped);
+        cell_value(&rows.table, row.pending_bytes, number_print_grouped);
     }
-    table_end(&table, out);
+    rows_end(&rows, "link", out);
 }
 
 static const struct metric link_metrics[] = {
@@ -273,6 +272,9 @@ static void text_meta(const struct status_input *in, struct strbuf *out)
     view_meta(model, &meta);
     if (!view_has_system_account(model) || view_domains(model) > 0 || meta.is_absent) {
         return; /* status_topology.c lists the domains */
+    }
+    if (!status_is_verbose(in) && meta.has_quorum == TRI_YES) {
+        return; /* the line "meta group:" says what matters */
     }
     strbuf_put(out, "\n");
     strbuf_printf(out, "JetStream meta: leader %s", meta.leader != NULL ? meta.leader : "unknown");

@@ -80,32 +80,43 @@ static bool has_several_accounts(const struct model *model)
     return !text_equal(first.account, last.account);
 }
 
+static bool is_healthy(const struct source_view *source, int64_t lag_warn_ns)
+{
+    return !source->is_origin_replaced &&
+           (source->state == MIRROR_CAUGHT_UP ||
+            (source->state == MIRROR_BEHIND && source->behind_ns.number <= lag_warn_ns));
+}
+
 static void text_sources(const struct status_input *in, struct strbuf *out)
 {
     static const char *const heads[] = {"STREAM",    "SOURCE",   "FILTER",       "STATE",
                                         ">LAG MSGS", ">CONTACT", "UNREPLICATED", NULL};
     const struct model *model = in->model;
-    struct table table;
+    struct status_rows rows;
     char name[VIEW_QUALIFIED_BYTES];
     if (view_sources(model) == 0) {
         return;
     }
     bool has_accounts = has_several_accounts(model);
-    strbuf_put(out, "\n");
-    table_begin(&table, heads);
+    rows_begin(&rows, in, heads);
     for (size_t i = 0; i < view_sources(model); i++) {
         struct source_view row;
         view_source(model, i, &row);
-        cell_stream(&table, view_qualified(has_accounts ? row.account : NULL, row.stream, name),
+        if (!rows_take(&rows, is_healthy(&row, in->result->lag_warn_ns))) {
+            continue;
+        }
+        cell_stream(&rows.table,
+                    view_qualified(has_accounts ? row.account : NULL, row.stream, name),
                     row.region);
-        cell_stream(&table, row.origin, row.external != NULL ? row.external : row.origin_region);
-        table_cell(&table, row.filter);
-        table_cell(&table, name_of(&names_mirror_state, row.state));
-        cell_value(&table, row.lag_msgs, number_print_grouped);
-        cell_value(&table, row.contact_ns, duration_print_age);
-        cell_backlog(&table, &row);
+        cell_stream(&rows.table, row.origin,
+                    row.external != NULL ? row.external : row.origin_region);
+        table_cell(&rows.table, row.filter);
+        table_cell(&rows.table, name_of(&names_mirror_state, row.state));
+        cell_value(&rows.table, row.lag_msgs, number_print_grouped);
+        cell_value(&rows.table, row.contact_ns, duration_print_age);
+        cell_backlog(&rows.table, &row);
     }
-    table_end(&table, out);
+    rows_end(&rows, "source", out);
 }
 
 static const struct metric source_metrics[] = {

@@ -114,37 +114,43 @@ static void cell_loss(struct table *table, const struct mirror_view *mirror)
     table_cell(table, text);
 }
 
+static bool is_healthy(const struct mirror_view *mirror, int64_t lag_warn_ns)
+{
+    return (mirror->state == MIRROR_CAUGHT_UP || mirror->state == MIRROR_BEHIND) &&
+           view_mirror_limit(mirror, lag_warn_ns) == LIMIT_KEPT;
+}
+
 static void text_mirrors(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
     static const char *const heads[] = {"MIRROR",           "REGION",    "ORIGIN",   "STATE",
                                         ">LAG MSGS",        ">LAG TIME", ">CONTACT", ">RATE/S",
                                         "LOSS IF PROMOTED", NULL};
-    struct table table;
+    struct status_rows rows;
     char origin[256];
     char name[VIEW_QUALIFIED_BYTES];
     bool has_accounts = view_has_several_accounts(model);
-    if (view_mirrors(model) == 0) {
-        return;
-    }
-    strbuf_put(out, "\n");
-    table_begin(&table, heads);
+    rows_begin(&rows, in, heads);
     for (size_t i = 0; i < view_mirrors(model); i++) {
         struct mirror_view row;
         view_mirror(model, i, &row);
+        if (!rows_take(&rows, is_healthy(&row, in->result->lag_warn_ns))) {
+            continue;
+        }
         snprintf(origin, sizeof(origin), "%s (%s)", row.origin,
                  row.origin_region != NULL ? row.origin_region : "?");
-        table_cell(&table, view_qualified(has_accounts ? row.account : NULL, row.stream, name));
-        table_cell(&table, row.region);
-        table_cell(&table, origin);
-        table_cell(&table, name_of(&names_mirror_state, row.state));
-        cell_value(&table, row.lag_msgs, number_print_grouped);
-        cell_lag(&table, &row);
-        cell_value(&table, row.contact_ns, duration_print_age);
-        cell_value(&table, row.rate_per_s, number_print_grouped);
-        cell_loss(&table, &row);
+        table_cell(&rows.table,
+                   view_qualified(has_accounts ? row.account : NULL, row.stream, name));
+        table_cell(&rows.table, row.region);
+        table_cell(&rows.table, origin);
+        table_cell(&rows.table, name_of(&names_mirror_state, row.state));
+        cell_value(&rows.table, row.lag_msgs, number_print_grouped);
+        cell_lag(&rows.table, &row);
+        cell_value(&rows.table, row.contact_ns, duration_print_age);
+        cell_value(&rows.table, row.rate_per_s, number_print_grouped);
+        cell_loss(&rows.table, &row);
     }
-    table_end(&table, out);
+    rows_end(&rows, "mirror", out);
 }
 
 static const struct metric mirror_metrics[] = {

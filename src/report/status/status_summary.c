@@ -20,7 +20,6 @@ static void json_summary(const struct status_input *in, struct json_out *out)
 static void text_summary(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
-    static const char *const codes[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
     struct session_view session;
     char when[DURATION_TEXT_BYTES] = "-";
     char age[DURATION_TEXT_BYTES] = "never";
@@ -34,10 +33,11 @@ static void text_summary(const struct status_input *in, struct strbuf *out)
     }
     strbuf_printf(out, "%s  %s  data %s\n", when, session.context != NULL ? session.context : "-",
                   age);
-    strbuf_printf(out, "%s: %s\n", codes[in->result->code], in->result->why);
-    strbuf_printf(out, "my connection: %s (%u of %u connections up)\n",
-                  name_of(&names_verdict, session.own_link), session.connections_up,
-                  session.connections_all);
+    if (status_is_verbose(in) || session.own_link != VERDICT_OK) {
+        strbuf_printf(out, "my connection: %s (%u of %u connections up)\n",
+                      name_of(&names_verdict, session.own_link), session.connections_up,
+                      session.connections_all);
+    }
 }
 
 static void metrics_summary(const struct status_input *in, struct strbuf *out)

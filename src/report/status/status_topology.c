@@ -83,8 +83,10 @@ static void json_topology(const struct status_input *in, struct json_out *out)
 static void text_topology(const struct status_input *in, struct strbuf *out)
 {
     enum topology topology = view_topology(in->model);
-    strbuf_printf(out, "topology: %s\nif a region is lost: %s\n", topology_name(topology),
-                  view_region_loss(in->model));
+    if (status_is_verbose(in) || topology != TOPOLOGY_SUPER_CLUSTER) {
+        strbuf_printf(out, "topology: %s\nif a region is lost: %s\n", topology_name(topology),
+                      view_region_loss(in->model));
+    }
 }
 
 static const char *quorum_word(enum tri has_quorum)
@@ -92,28 +94,32 @@ static const char *quorum_word(enum tri has_quorum)
     return has_quorum == TRI_YES ? "held" : has_quorum == TRI_NO ? "LOST" : "unknown";
 }
 
-static void text_domains(const struct model *model, struct strbuf *out)
+static void text_domains(const struct status_input *in, struct strbuf *out)
 {
+    const struct model *model = in->model;
     static const char *const heads[] = {"DOMAIN", "REGION", "META LEADER",
                                         ">ALIVE", "QUORUM", NULL};
-    struct table table;
-    table_begin(&table, heads);
+    struct status_rows rows;
+    rows_begin(&rows, in, heads);
     for (size_t i = 0; i < view_domains(model); i++) {
         struct domain_view domain;
         view_domain(model, i, &domain);
-        table_cell(&table, domain.name);
-        table_cell(&table, domain.region);
-        table_cell(&table, domain.leader);
-        if (domain.size > 0) {
-            cell_ratio(&table, (uint32_t)domain.alive, (uint32_t)domain.size);
-        } else {
-            table_cell(&table, NULL);
+        if (!rows_take(&rows, domain.is_standalone ||
+                                  (domain.has_quorum == TRI_YES && domain.alive == domain.size))) {
+            continue;
         }
-        table_cell(&table, domain.is_standalone ? "not needed: a single server"
-                                                : quorum_word(domain.has_quorum));
+        table_cell(&rows.table, domain.name);
+        table_cell(&rows.table, domain.region);
+        table_cell(&rows.table, domain.leader);
+        if (domain.size > 0) {
+            cell_ratio(&rows.table, (uint32_t)domain.alive, (uint32_t)domain.size);
+        } else {
+            table_cell(&rows.table, NULL);
+        }
+        table_cell(&rows.table, domain.is_standalone ? "not needed: a single server"
+                                                     : quorum_word(domain.has_quorum));
     }
-    strbuf_put(out, "\n");
-    table_end(&table, out);
+    rows_end(&rows, "JetStream domain", out);
 }
 
 /* "east, west (accepted)": the regions that the stream's quorum depends on. */
@@ -132,26 +138,29 @@ static void put_dependencies(const struct model *model, const struct stream_quor
                                                    : "");
 }
 
-static void text_stream_quorums(const struct model *model, struct strbuf *out)
+static void text_stream_quorums(const struct status_input *in, struct strbuf *out)
 {
+    const struct model *model = in->model;
     static const char *const heads[] = {"STREAM", "ACCOUNT",       ">ALIVE",
                                         "QUORUM", "STOPS WITHOUT", NULL};
     struct stream_quorum_view stream;
-    struct table table;
+    struct status_rows rows;
     struct strbuf cell;
     strbuf_init(&cell, alloc_heap());
-    table_begin(&table, heads);
+    rows_begin(&rows, in, heads);
     for (uint32_t cursor = 0; view_stream_quorum(model, &cursor, &stream);) {
-        table_cell(&table, stream.stream);
-        table_cell(&table, stream.account);
-        cell_ratio(&table, stream.alive, stream.replicas);
-        table_cell(&table, quorum_word(stream.has_quorum));
+        if (!rows_take(&rows, stream.has_quorum == TRI_YES && stream.alive == stream.replicas)) {
+            continue;
+        }
+        table_cell(&rows.table, stream.stream);
+        table_cell(&rows.table, stream.account);
+        cell_ratio(&rows.table, stream.alive, stream.replicas);
+        table_cell(&rows.table, quorum_word(stream.has_quorum));
         strbuf_reset(&cell);
         put_dependencies(model, &stream, &cell);
-        table_cell(&table, cell.text);
+        table_cell(&rows.table, cell.text);
     }
-    strbuf_put(out, "\n");
-    table_end(&table, out);
+    rows_end(&rows, "stream", out);
     out->has_failed = out->has_failed || cell.has_failed;
     strbuf_destroy(&cell);
 }
@@ -160,9 +169,9 @@ static void text_quorums(const struct status_input *in, struct strbuf *out)
 {
     struct stream_quorum_view stream;
     if (view_domains(in->model) > 0) {
-        text_domains(in->model, out);
+        text_domains(in, out);
     } else if (view_stream_quorum(in->model, &(uint32_t){0}, &stream)) {
-        text_stream_quorums(in->model, out);
+        text_stream_quorums(in, out);
     }
 }
 

@@ -76,7 +76,7 @@ static void text_transfer(const struct status_input *in, struct strbuf *out)
     struct transfer_view view;
     char notes[TRANSFER_NOTES][TRANSFER_NOTE_BYTES];
     char name[2 * CELL_BYTES + 8];
-    if (view_transfers(in->model) == 0) {
+    if (!status_is_verbose(in) || view_transfers(in->model) == 0) {
         return;
     }
     strbuf_put(out, "\n");

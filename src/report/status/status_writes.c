@@ -38,33 +38,32 @@ static void text_writes(const struct status_input *in, struct strbuf *out)
     const struct model *model = in->model;
     static const char *const heads[] = {"WRITES TO", "THROUGH", "RESULT", "BY",
                                         ">RTT",      ">AGE",    "DETAIL", NULL};
-    struct table table;
+    struct status_rows rows;
     char rtt[DURATION_TEXT_BYTES];
     char name[VIEW_QUALIFIED_BYTES];
     bool has_accounts = view_has_several_accounts(model);
-    if (view_writes(model) == 0) {
-        return;
-    }
-    strbuf_put(out, "\n");
-    table_begin(&table, heads);
+    rows_begin(&rows, in, heads);
     for (size_t i = 0; i < view_writes(model); i++) {
         struct write_view row;
         view_write(model, i, &row);
+        if (!rows_take(&rows, row.trust == TRUST_OK && row.result == WRITE_TAKEN)) {
+            continue;
+        }
         (void)snprintf(rtt, sizeof(rtt), "-");
         if (row.rtt_ns >= 0) {
             duration_print_rtt(rtt, row.rtt_ns);
         }
-        table_cell(&table, view_qualified(has_accounts || row.is_repeated ? row.account : NULL,
-                                          row.subject, name));
-        table_cell(&table, row.via);
-        table_cell(&table,
+        table_cell(&rows.table, view_qualified(has_accounts || row.is_repeated ? row.account : NULL,
+                                               row.subject, name));
+        table_cell(&rows.table, row.via);
+        table_cell(&rows.table,
                    row.trust == TRUST_UNKNOWN ? "-" : name_of(&names_write_result, row.result));
-        table_cell(&table, row.stream != NULL ? row.stream : "-");
-        table_cell(&table, rtt);
-        cell_age(&table, row.age_ns);
-        table_cell(&table, row.detail != NULL ? row.detail : "");
+        table_cell(&rows.table, row.stream != NULL ? row.stream : "-");
+        table_cell(&rows.table, rtt);
+        cell_age(&rows.table, row.age_ns);
+        table_cell(&rows.table, row.detail != NULL ? row.detail : "");
     }
-    table_end(&table, out);
+    rows_end(&rows, "write probe", out);
 }
 
 static const struct metric write_metrics[] = {

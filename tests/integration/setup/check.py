@@ -312,11 +312,11 @@ def outside(checker, say):
     done = subprocess.run([FARSHORE, "--config", config, "status", "--for", "4s"], text=True,
                           capture_output=True, timeout=60 * SLOWER, check=False)
     lines = done.stdout.splitlines()
-    say.check(done.returncode == 3 and "nats.view of rg1: no server responds" in lines[1],
-              "status says the cause first: " + lines[1])
+    say.check(done.returncode == 3 and "nats.view of rg1: no server responds" in lines[0],
+              "status says the cause first: " + lines[0])
     advice = next((line for line in lines if line.startswith("next: ")), "no advice")
-    say.check("my connection: OK" in lines[2] and "next: fix nats.view of rg1" in advice,
-              "and not our own link: %s; %s" % (lines[2], advice))
+    say.check("my connection" not in done.stdout and "next: fix nats.view of rg1" in advice,
+              "and not our own link: " + done.stdout)
 
 
 def half_outside(checker, say):

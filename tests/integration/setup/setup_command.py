@@ -363,7 +363,7 @@ def users(keeps_names=False):
             wall = start(nats, "wall", "--plain", stdout=log, stderr=log)
             try:
                 retry("the observer's state", lambda: is_saved(nats, "streams", 2) and is_saved(nats, "consumers", 1))
-                code, out = farshore(nats, "status")
+                code, out = farshore(nats, "status", "--verbose")
                 check("status works", code <= 1 and "IDEAS_MIRROR" in out, code, out)
                 checks = {one["id"]: one for one in json.loads(farshore(nats, "check", "--json")[1])["checks"]}
                 check("check accepts the logins", checks["logins"]["result"] == "GO", checks["logins"])

@@ -13,7 +13,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/forecast.h"
-#include "report/status/check.h"
+#include "report/check/check.h"
 #include "support/report/world.h"
 
 static struct strbuf out;

@@ -70,8 +70,12 @@ static void check_all(const struct world *world, const char *name, enum status_e
     snprintf(file, sizeof(file), "%s.json", name);
     compare(file);
     strbuf_reset(&out);
-    status_text(world->model, LAG_WARN_NS, NULL, &out);
+    status_text(world->model, LAG_WARN_NS, NULL, true, &out);
     snprintf(file, sizeof(file), "%s.txt", name);
+    compare(file);
+    strbuf_reset(&out);
+    status_text(world->model, LAG_WARN_NS, NULL, false, &out);
+    snprintf(file, sizeof(file), "%s-brief.txt", name);
     compare(file);
     strbuf_reset(&out);
     status_prometheus(world->model, LAG_WARN_NS, &out);
@@ -215,7 +219,7 @@ static void a_login_that_no_server_answers_is_the_cause_that_is_said(void **stat
     assert_string_equal(
         why, "nats.view of rg1: no server answers its login: it is not of the system account");
     strbuf_init(&text, alloc_heap());
-    status_text(world.model, LAG_WARN_NS, NULL, &text);
+    status_text(world.model, LAG_WARN_NS, NULL, false, &text);
     assert_non_null(strstr(text.text, "next: fix nats.view of rg1"));
     assert_non_null(strstr(text.text, "  rg2 up: no server answers its login"));
     assert_null(strstr(text.text, "no problems found"));
@@ -239,8 +243,33 @@ static void what_was_lost_is_a_warning_and_said(void **state)
     assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
     assert_non_null(strstr(why, "overflow"));
     strbuf_init(&out, alloc_heap());
-    status_text(world.model, LAG_WARN_NS, NULL, &out);
+    status_text(world.model, LAG_WARN_NS, NULL, false, &out);
     assert_non_null(strstr(out.text, "3 events dropped"));
+    strbuf_destroy(&out);
+    world_end(&world);
+}
+
+static void only_what_is_wrong_has_rows_and_the_rest_is_counted(void **state)
+{
+    (void)state;
+    struct world world;
+    char subject[16];
+    world_begin(&world);
+    world_run(&world, 10);
+    for (int i = 0; i < 40; i++) {
+        (void)snprintf(subject, sizeof(subject), "%s.%d", i < 30 ? "good" : "bad", i);
+        world_put(&world,
+                  (struct event){.type = EVT_WRITE,
+                                 .u.write = {.via = "rg1",
+                                             .subject = subject,
+                                             .result = i < 30 ? WRITE_TAKEN : WRITE_TIMEOUT}});
+    }
+    strbuf_init(&out, alloc_heap());
+    status_text(world.model, LAG_WARN_NS, NULL, false, &out);
+    assert_null(strstr(out.text, "good."));
+    assert_non_null(strstr(out.text, "bad.37"));
+    assert_non_null(strstr(out.text, "\nand 2 more like these\n"));
+    assert_non_null(strstr(out.text, "30 write probes"));
     strbuf_destroy(&out);
     world_end(&world);
 }
@@ -282,7 +311,7 @@ static void the_same_subject_in_two_accounts_is_two_rows_and_two_series(void **s
                                                      .account_key = i == 0 ? "ONE" : "TWO"}});
     }
     strbuf_init(&out, alloc_heap());
-    status_text(world.model, LAG_WARN_NS, NULL, &out);
+    status_text(world.model, LAG_WARN_NS, NULL, true, &out);
     status_prometheus(world.model, LAG_WARN_NS, &out);
     assert_non_null(strstr(out.text, "ONE/twice.x"));
     assert_non_null(strstr(out.text, "TWO/twice.x"));
@@ -418,6 +447,7 @@ int main(void)
         cmocka_unit_test(names_that_lead_users_astray_are_told),
         cmocka_unit_test(a_login_that_no_server_answers_is_the_cause_that_is_said),
         cmocka_unit_test(what_was_lost_is_a_warning_and_said),
+        cmocka_unit_test(only_what_is_wrong_has_rows_and_the_rest_is_counted),
         cmocka_unit_test(a_label_is_escaped_in_prometheus),
         cmocka_unit_test(the_same_subject_in_two_accounts_is_two_rows_and_two_series),
         cmocka_unit_test(every_documented_member_is_there),

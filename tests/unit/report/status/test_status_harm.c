@@ -17,7 +17,7 @@ static void expect(const char *const *texts)
     struct json_out json = json_out_object(&out);
     status_json(world.model, LAG_WARN_NS, NULL, &json);
     json_close(&json, '}');
-    status_text(world.model, LAG_WARN_NS, NULL, &out);
+    status_text(world.model, LAG_WARN_NS, NULL, false, &out);
     status_prometheus(world.model, LAG_WARN_NS, &out);
     for (; *texts != NULL; texts++) {
         if (strstr(out.text, *texts) == NULL) {
