@@ -22,6 +22,7 @@
 #include "farshore/net/nats_lib.h"
 #include "report/format/command_out.h"
 #include "report/format/plain_out.h"
+#include "report/plan/guard_words.h"
 #include "session/session_first_look.h"
 
 #define EXIT_STOPPED 2
@@ -163,10 +164,12 @@ static void put_end_json(const struct live_run_end *end, const struct gap_view *
 static void put_end_text(const struct live_run_end *end, const struct gap_view *gap,
                          const struct verb *verb, struct strbuf *line)
 {
-    strbuf_printf(line, "%s  %s%s", names_run_result.words[end->result], end->text,
-                  live_run_end_suffix(end));
+    strbuf_printf(line, "%s  ", names_run_result.words[end->result]);
+    guard_put_number_last(end->text, line);
+    strbuf_put(line, live_run_end_suffix(end));
     for (size_t i = 0; end->unfinished_count > 1 && i < end->unfinished_count; i++) {
-        strbuf_printf(line, "\n  %s", end->unfinished[i].text);
+        strbuf_put(line, "\n  ");
+        guard_put_number_last(end->unfinished[i].text, line);
     }
     if (gap != NULL) {
         char text[GAP_TEXT_BYTES];

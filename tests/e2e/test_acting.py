@@ -234,13 +234,13 @@ class Acting(unittest.TestCase):
         terminal = self.open(config)
         self.type(terminal, "X")
         self.arm(terminal, "INC-6")
-        self.wait(terminal, rb"WRITE.*Blocked:.{0,20}G1 ", 30)
+        self.wait(terminal, rb"WRITE.*Blocked:.{0,20}Region verdict", 30)
         self.leave(terminal)
 
     def check_pages(self, terminal):
         """The summary comes first; ^G and ^R show the rest, and ^N changes the plan."""
         self.wait(terminal, rb"This will +promote \d mirrors", 10)
-        for key, pattern in (("\x07", rb"PASSED +G1 "), ("\x12", rb"Step 1 "), ("\x12", rb"PASSED +\d+ checks"),
+        for key, pattern in (("\x07", rb"PASSED +Region verdict"), ("\x12", rb"Step 1 "), ("\x12", rb"PASSED +\d+ checks"),
                              ("\x0e", rb"\[x\] keep names"), ("\x0e", rb"\[ \] keep names")):
             self.type(terminal, key)
             self.wait(terminal, pattern, 10)
@@ -253,7 +253,7 @@ class Acting(unittest.TestCase):
         lock = self.info("KV_FARSHORE_LOCK")["state"]["last_seq"]
         self.type(terminal, "X")
         self.arm(terminal, "INC-6 the lab burns")
-        self.wait(terminal, rb"Blocked:.{0,20}G1 ", 30)
+        self.wait(terminal, rb"Blocked:.{0,20}Region verdict", 30)
         self.lab.fault("kill", "rg1")
         self.wait(terminal, READY, 60)
         self.say("refused while the region lives, offered once it is dead")

@@ -79,10 +79,11 @@ struct guard_finding {
     enum guard_retry retry;
     struct guard_day day;
     bool is_root_cause;
-    bool is_waivable; /* not GO, and the operator may waive it */
-    bool is_waived;   /* the operator waived it (plan_facts.waivers) */
-    bool is_new;      /* the guard was waived, but for another reason (guard_accepted.h) */
-    bool has_risk;    /* failover.accept can accept it, as `risk` */
+    bool is_uncheckable; /* NOT_CHECKED, and no plan could: only --verbose and JSON list it */
+    bool is_waivable;    /* not GO, and the operator may waive it */
+    bool is_waived;      /* the operator waived it (plan_facts.waivers) */
+    bool is_new;         /* the guard was waived, but for another reason (guard_accepted.h) */
+    bool has_risk;       /* failover.accept can accept it, as `risk` */
     enum accept_risk risk;
     int64_t amount;                      /* of a counted risk, in messages; -1 if unknown */
     const struct accept_entry *accepted; /* the entry that has made it a GO, or NULL */
@@ -122,6 +123,9 @@ void guard_report_end(struct guard_report *report);
 /* The result as people read it: "GO", "WARN", "STOP", "ACCEPTED" or "NOT CHECKED".
  * NULL: the guard does not apply. */
 const char *guard_result_name(const struct guard_finding *finding);
+
+/* What waiving the guard with a number such as "G23" accepts; NULL if it cannot be waived. */
+const char *guard_waiver_accepts(const char *number, size_t length);
 
 /* The worst finding that is neither GO nor waived, or NULL. Among equals, root causes come first,
  * then the table's order. */

@@ -30,11 +30,12 @@ struct ui;
 struct ui_form_line {
     enum severity severity;
     char mark[16];  /* first column: "STOP", "You lose"; "" continues the one above */
-    char name[40];  /* second column: "G4"; "" none, and the text begins there */
+    char name[40];  /* second column: a step's number; "" none, and the text begins there */
     char title[40]; /* of a guard or phase; a column if there is space */
     char text[256];
-    int64_t age_ns;       /* of the data; -1 none */
+    int64_t age_ns;       /* of the data, shown as "4s old"; -1 none */
     bool is_minor;        /* cut to one row (if blank, dropped) when space is short */
+    bool is_optional;     /* dropped when space is short, before any line is cut */
     uint64_t done, total; /* a progress bar before the text; total 0 none */
 };
 
@@ -49,12 +50,13 @@ struct ui_form {
     struct ui_form_line lines[FORM_LINES]; /* the most important ones first */
     size_t line_count;
     size_t pinned;                /* number of leading lines that do not scroll */
+    size_t footer;                /* number of last lines that stay beside the phrase */
     size_t follow;                /* line kept in view until the user scrolls; 0 none */
     char label[24];               /* of the text field; "" for no field */
     char wanted[FORM_TEXT_BYTES]; /* phrase to type exactly; "" accepts any text, even pasted */
     char cancel[24];              /* label of the default button: "Cancel", "Hide" */
     char act[24];                 /* label of the other button; "" for none */
-    char locked[160];             /* why that button is disabled; "" if enabled */
+    char locked[192];             /* why that button is disabled; "" if enabled */
     char keys[96];                /* control keys for the key bar, separated by two spaces */
     struct ui_form_choice choices[FORM_CHOICES];
     size_t choice_count;

@@ -127,10 +127,10 @@ static void fill_run_form(struct forms *forms)
         bool is_asked = current->live == NULL && run.state == ACT_STOPPED;
         current->choice = is_asked ? current->choice : RUN_KEY_NONE;
         if (current->choice != RUN_KEY_NONE) {
-            run_form_confirm(&run, current->choice, stream, &forms->shown);
             if (current->choice == RUN_KEY_SKIP) {
                 run_skips_show(&current->skips, run.run, stream, &forms->shown);
             }
+            run_form_confirm(&run, current->choice, stream, &forms->shown);
             forms->shown.left_ns = confirmation_left_ns(forms);
         } else {
             run_form_choices(&run, stream, current->live != NULL, current->is_stopping,

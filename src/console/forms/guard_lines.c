@@ -12,6 +12,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "report/plan/guard_groups.h"
+#include "report/plan/guard_words.h"
 
 #define LINES_FOR_REST 50 /* form lines that long lists of streams must leave free */
 
@@ -46,13 +47,18 @@ static void put_for_console(const struct plan *plan, const char *text, struct st
     }
 }
 
-/* The ":STREAM" suffix is cut from the id, because the finding's text already names the stream. */
+/* Append the finding's text and " (G23", without the id's ":STREAM", which the text names. */
+static void put_finding(const struct plan *plan, const struct guard_finding *finding,
+                        struct strbuf *out)
+{
+    put_for_console(plan, finding->text, out);
+    strbuf_printf(out, " (%.*s", (int)strcspn(finding->id, ":"), finding->id);
+}
+
 static struct ui_form_line head_of(const struct guard_finding *finding, const char *label)
 {
     struct ui_form_line head = {.severity = plan_finding_severity(finding), .age_ns = -1};
     text_copy(head.mark, sizeof(head.mark), label);
-    text_copy(head.name, sizeof(head.name), finding->id);
-    head.name[strcspn(head.name, ":")] = '\0';
     text_copy(head.title, sizeof(head.title), finding->title);
     return head;
 }
@@ -75,10 +81,11 @@ void guard_lines_row(const struct plan *plan, const struct summary_row *row, str
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
     head.is_minor = row->severity == SEV_UNKNOWN;
-    put_for_console(plan, row->text, &text);
+    put_finding(plan, row->finding, &text);
     if (row->more > 0) {
-        strbuf_printf(&text, " (and %u more like it: ^G lists them)", row->more);
+        strbuf_printf(&text, ", and %u more like it: ^G lists them", row->more);
     }
+    strbuf_put(&text, ")");
     ui_form_add_text(out, &head, text.text);
     strbuf_destroy(&text);
     if (row->severity == SEV_CRIT) {
@@ -117,7 +124,8 @@ static void add_group(const struct plan *plan, const struct guard_report *report
             head_of(finding, has_passed ? "PASSED" : guard_result_name(finding));
         head.age_ns = finding->age_ns;
         strbuf_reset(&text);
-        put_for_console(plan, finding->text, &text);
+        put_finding(plan, finding, &text);
+        strbuf_put(&text, ")");
         if (size > shown) {
             strbuf_printf(&text, "; likewise for all of these %u:", size);
             put_subjects(report, first, &text);
@@ -125,8 +133,8 @@ static void add_group(const struct plan *plan, const struct guard_report *report
         size_t lines = text.length / (sizeof(head.text) / 2);
         if (size > shown && out->line_count + lines > FORM_LINES - LINES_FOR_REST) {
             strbuf_reset(&text);
-            put_for_console(plan, finding->text, &text);
-            strbuf_printf(&text, " (and %u more like it: `farshore plan --verbose` lists them)",
+            put_finding(plan, finding, &text);
+            strbuf_printf(&text, ", and %u more like it: `farshore plan --verbose` lists them)",
                           size - shown);
         }
         ui_form_add_text(out, &head, text.text);
@@ -148,4 +156,20 @@ void guard_lines_all(const struct plan *plan, const struct guard_report *report,
             }
         }
     }
+}
+
+static void add_accepted(void *context, const char *text)
+{
+    struct ui_form *form = context;
+    size_t before = form->line_count;
+    if (form->footer == 0) {
+        ui_form_add(form, SEV_INFO, "", "", -1, "");
+    }
+    ui_form_add(form, SEV_WARN, form->footer == 0 ? ACCEPT_LABEL : "", "", -1, text);
+    form->footer += form->line_count - before;
+}
+
+void guard_lines_accepted(const char *phrase, struct ui_form *out)
+{
+    phrase_explain(phrase, add_accepted, out);
 }

@@ -15,4 +15,7 @@ void guard_lines_row(const struct plan *plan, const struct summary_row *row, str
 void guard_lines_all(const struct plan *plan, const struct guard_report *report,
                      struct ui_form *out);
 
+/* End the form with what each token of its confirmation phrase accepts. */
+void guard_lines_accepted(const char *phrase, struct ui_form *out);
+
 #endif

@@ -255,7 +255,7 @@ static void add_summary_row(void *context, const struct summary_row *row)
     struct strbuf text;
 
     /* 80x24 has no row to spare, but with gates the recovery of messages depends on this one. */
-    if (row->kind == SUMMARY_AFTERWARDS && !plan->has_gates) {
+    if ((row->kind == SUMMARY_AFTERWARDS && !plan->has_gates) || row->kind == SUMMARY_IN_PHRASE) {
         return;
     }
     if (is_check && !summary->has_checks && plan_is_only_dns(plan)) {
@@ -280,8 +280,10 @@ static void add_summary_row(void *context, const struct summary_row *row)
                   row->kind == SUMMARY_PASSED  ? " (^G lists all checks)"
                   : row->kind == SUMMARY_STEPS ? " (^R lists all)"
                                                : "");
-    struct ui_form_line head = {
-        .severity = row->severity, .age_ns = -1, .is_minor = row->kind >= SUMMARY_ESTIMATE};
+    struct ui_form_line head = {.severity = row->severity,
+                                .age_ns = -1,
+                                .is_minor = row->kind >= SUMMARY_ESTIMATE,
+                                .is_optional = row->kind == SUMMARY_PASSED};
     text_copy(head.mark, sizeof(head.mark), row->label);
     ui_form_add_text(summary->form, &head, text.text);
     strbuf_destroy(&text);
@@ -377,13 +379,12 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
         }
     }
     if (!obstacle->is_waivable || obstacle->state != GUARD_STOP || ids.length > 80) {
-        (void)snprintf(out->locked, sizeof(out->locked), "%.40s (%.40s) says %s", obstacle->id,
-                       obstacle->title, guard_result_name(obstacle));
+        (void)snprintf(out->locked, sizeof(out->locked), "%.40s says %s (%.40s)", obstacle->title,
+                       guard_result_name(obstacle), obstacle->id);
     } else {
         (void)snprintf(out->locked, sizeof(out->locked),
-                       "%.*s says STOP; to accept that, press ESC and type :%.12s waive %.80s",
-                       (int)strcspn(obstacle->id, ":"), obstacle->id,
-                       name_of(&names_plan_verb, plan->verb), ids.text);
+                       "%.30s says STOP; to accept that, press ESC and type :%.12s waive %.80s",
+                       obstacle->title, name_of(&names_plan_verb, plan->verb), ids.text);
     }
     strbuf_destroy(&ids);
 }
@@ -413,4 +414,8 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
         set_locked(plan, report, obstacle, out);
     }
     add_page(plan, report, page, out);
+    guard_lines_accepted(phrase, out);
+    if (obstacle != NULL) { /* a blocked form needs its rows for the reasons */
+        out->footer = 0;
+    }
 }

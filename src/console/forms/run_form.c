@@ -18,6 +18,8 @@
 #include "farshore/core/plan_phase.h"
 #include "farshore/core/verb.h"
 #include "farshore/core/view_gap.h"
+#include "guard_lines.h"
+#include "report/plan/guard_words.h"
 
 #define BEFORE_SHOWN 60    /* steps listed before the current one */
 #define OPEN_STEPS_SHOWN 4 /* under one phase */
@@ -39,7 +41,7 @@ static enum severity severity_of(enum act_step_state state)
     return SEV_INFO;
 }
 
-/* "TITLE (152ms): 2.1s without writes; RESULT" */
+/* "TITLE (took 152ms): 2.1s without writes; RESULT" */
 static void put_step(const struct model *model, enum run_place place, uint32_t index,
                      const struct run_step_view *step, struct strbuf *out)
 {
@@ -51,7 +53,8 @@ static void put_step(const struct model *model, enum run_place place, uint32_t i
     strbuf_put(out, step->title);
     if (step->took_ns > 0 && step->state != ACT_STEP_NOT_STARTED) {
         (void)duration_print_rtt(time, step->took_ns);
-        strbuf_printf(out, " (%s)", time);
+        strbuf_printf(out, " (%s %s)", step->state == ACT_STEP_RUNNING ? "running for" : "took",
+                      time);
     }
     if (gap_ns >= 0) {
         (void)duration_print_rtt(time, gap_ns);
@@ -60,7 +63,8 @@ static void put_step(const struct model *model, enum run_place place, uint32_t i
     /* The text of a waiting approval is pinned at the top. */
     bool is_pinned = view_approval(model, &approval) && approval.step.id == step->id;
     if (step->text != NULL && step->text[0] != '\0' && !is_pinned) {
-        strbuf_printf(out, "%s%s", gap_ns >= 0 ? "; " : ": ", step->text);
+        strbuf_put(out, gap_ns >= 0 ? "; " : ": ");
+        guard_put_number_last(step->text, out);
     }
 }
 
@@ -81,8 +85,7 @@ static void add_step(const struct model *model, enum run_place place, uint32_t i
     put_step(model, place, index, &step, &text);
     (void)snprintf(number, sizeof(number), is_in_phase ? "  step %u" : "%u", index + 1);
     ui_form_add(out, severity_of(step.state), is_in_phase ? number : state,
-                is_in_phase ? "" : number,
-                is_in_phase || step.state == ACT_STEP_NOT_STARTED ? -1 : step.for_ns, text.text);
+                is_in_phase ? "" : number, -1, text.text);
     strbuf_destroy(&text);
 }
 
@@ -234,6 +237,26 @@ static const char *final_remark(const char *text)
     return text != NULL ? text : "";
 }
 
+/* The start is known to the second, from the run's id, so a resumed run's time includes its pauses. */
+static void put_run_time(const struct run_view *run, struct strbuf *out)
+{
+    char time[DURATION_TEXT_BYTES];
+    int64_t whole_ns = run->state == ACT_RUNNING ? run->begun_ns : run->begun_ns - run->for_ns;
+    bool has_whole = run->begun_ns >= 0 && run->for_ns >= 0 && whole_ns >= 0;
+
+    if (has_whole && (run->state == ACT_RUNNING || run->state == ACT_DONE)) {
+        if (whole_ns < 100 * NS_PER_S) {
+            (void)snprintf(time, sizeof(time), "%ds", (int)(whole_ns / NS_PER_S));
+        } else {
+            (void)duration_print_lag(time, whole_ns);
+        }
+        strbuf_printf(out, run->state == ACT_DONE ? "; took %s" : "; started %s ago", time);
+    } else if (run->state != ACT_RUNNING && run->for_ns >= 0) {
+        (void)duration_print_age(time, run->for_ns);
+        strbuf_printf(out, run->state == ACT_STOPPED ? "; stopped %s ago" : "; ended %s ago", time);
+    }
+}
+
 static void add_state(const struct run_view *run, struct ui_form *out)
 {
     static const enum severity severities[] = {[ACT_RUNNING] = SEV_INFO,
@@ -244,10 +267,8 @@ static void add_state(const struct run_view *run, struct ui_form *out)
     const char *rest = run->state == ACT_DONE ? final_remark(run->text)
                        : run->text != NULL    ? run->text
                                               : "";
-    struct ui_form_line head = {.severity = severities[run->state],
-                                .age_ns = run->for_ns,
-                                .done = run->done,
-                                .total = run->steps};
+    struct ui_form_line head = {
+        .severity = severities[run->state], .age_ns = -1, .done = run->done, .total = run->steps};
     struct strbuf text;
 
     head.severity = run->state == ACT_DONE && rest[0] != '\0' ? SEV_WARN : head.severity;
@@ -263,11 +284,14 @@ static void add_state(const struct run_view *run, struct ui_form *out)
     if (run->refused > 0) {
         strbuf_printf(&text, ", %u refused", run->refused);
     }
+    put_run_time(run, &text);
     ui_form_add_text(out, &head, text.text);
-    strbuf_destroy(&text);
     if (rest[0] != '\0') {
-        ui_form_add(out, head.severity, "", "", -1, rest);
+        strbuf_reset(&text);
+        guard_put_number_last(rest, &text);
+        ui_form_add(out, head.severity, "", "", -1, text.text);
     }
+    strbuf_destroy(&text);
 }
 
 static void add_gap(const struct model *model, enum run_place place, struct ui_form *out)
@@ -540,6 +564,9 @@ void run_form_confirm(const struct run_view *run, enum run_key choice, const cha
     } else {
         text_copy(out->wanted, sizeof(out->wanted), confirmed);
         text_copy(out->act, sizeof(out->act), "Continue");
+    }
+    if (choice != RUN_KEY_GIVE_UP) {
+        guard_lines_accepted(confirmed, out);
     }
     if (choice != RUN_KEY_GIVE_UP &&
         (confirmed[0] == '\0' || (choice == RUN_KEY_SKIP && stream[0] == '\0'))) {

@@ -9,10 +9,14 @@
 #include "kube_clause.h"
 
 static const char *const topic_words[KUBE_TOPICS] = {
-    [KUBE_TOPIC_API] = "API server",          [KUBE_TOPIC_NODES] = "Nodes",
-    [KUBE_TOPIC_WORKLOADS] = "Workloads",     [KUBE_TOPIC_VELERO] = "Velero",
-    [KUBE_TOPIC_ARGOCD] = "Argo CD",          [KUBE_TOPIC_SECRETS] = "External Secrets",
-    [KUBE_TOPIC_GATEWAYS] = "Istio gateways", [KUBE_TOPIC_CONTROLLERS] = "May undo a step",
+    [KUBE_TOPIC_API] = "API server",
+    [KUBE_TOPIC_NODES] = "Nodes",
+    [KUBE_TOPIC_WORKLOADS] = "Workloads",
+    [KUBE_TOPIC_VELERO] = "Velero",
+    [KUBE_TOPIC_ARGOCD] = "Argo CD",
+    [KUBE_TOPIC_SECRETS] = "External Secrets",
+    [KUBE_TOPIC_GATEWAYS] = "Ingress gateways",
+    [KUBE_TOPIC_CONTROLLERS] = "May undo a step",
 };
 const struct name_table names_kube_topic = {topic_words, KUBE_TOPICS};
 

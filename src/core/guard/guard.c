@@ -181,6 +181,16 @@ void guard_set_check(struct guard_ctx *ctx, enum guard_check check)
     }
 }
 
+void guard_set_uncheckable(struct guard_ctx *ctx)
+{
+    struct guard_report *report = ctx->report;
+    guard_set_check(ctx, GUARD_NOT_CHECKED);
+    if (!report->has_failed) {
+        struct guard_finding *last = &report->rows[report->count - 1];
+        last->is_uncheckable = last->check == GUARD_NOT_CHECKED;
+    }
+}
+
 void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind,
                               const struct plan_stream *stream, enum guard_state state,
                               const char *const *parts)
@@ -356,6 +366,23 @@ void guard_report_end(struct guard_report *report)
 }
 
 /* ---- reading a report ---- */
+
+const struct guard *guard_find(const char *number, size_t length)
+{
+    for (size_t i = 0; i < guard_count; i++) {
+        const char *id = guard_table[i]->id;
+        if (strlen(id) == length && memcmp(id, number, length) == 0) {
+            return guard_table[i];
+        }
+    }
+    return NULL;
+}
+
+const char *guard_waiver_accepts(const char *number, size_t length)
+{
+    const struct guard *guard = guard_find(number, length);
+    return guard != NULL ? guard->accepts : NULL;
+}
 
 const char *guard_result_name(const struct guard_finding *finding)
 {

@@ -59,6 +59,7 @@ const struct guard guard_both_locks = {
     .judge = check_domains,
     .day = {.outlook = OUTLOOK_MOMENTARY},
     .waiver = WAIVE_WARN,
+    .accepts = "that two runs may have acted at the same time",
     .remedy = "Ask both operators what their runs changed, and look for streams with two writers "
               "in `farshore status`. A run with this waiver acknowledges the two runs.",
     .go = "Across JetStream domains: each region's lock responds, or the run changes no region "

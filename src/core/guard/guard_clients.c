@@ -46,7 +46,7 @@ static void check_clients(struct guard_ctx *ctx)
         FIND(ctx, GUARD_GO, 0, "DNS points to ", target, " before the clients of ", old,
              " are disconnected");
     } else if (has_custom_cutover(plan)) {
-        NOT_CHECKED(ctx, "no DNS record changes: a custom step must point the clients to ", target);
+        UNCHECKABLE(ctx, "no DNS record changes: a custom step must point the clients to ", target);
     } else {
         FIND_REASON(ctx, "no-address", NULL, NULL, GUARD_WARN, 0,
                     "no DNS record changes, so the clients of ", old,
@@ -63,6 +63,7 @@ const struct guard guard_clients = {
     .judge = check_clients,
     .verbs = VERB_MOVES_LIVE,
     .waiver = WAIVE_WARN,
+    .accepts = "that clients may stay in the old region",
     .remedy = "Configure `dns.records`, or a custom step before DNS that changes the clients' "
               "address. Or accept it with --waive G63, and move the clients yourself.",
     .go = "Across JetStream domains: DNS is changed, and the old side's clients are then "

@@ -180,6 +180,7 @@ const struct guard guard_consumers = {
             .remedy = "change these consumers so that they fit the promoted stream"},
     .verbs = VERB_RECREATES_CONSUMERS,
     .waiver = WAIVE_WARN,
+    .accepts = "that consumers may be missing, skip or repeat messages",
     .remedy = "Accept it with --waive G25, and check these consumers after the run. `farshore "
               "check` names the cause beforehand.",
     .go = "Each consumer's leader reported its config and ack floor, and it fits its new stream. "

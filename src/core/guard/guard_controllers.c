@@ -119,6 +119,7 @@ const struct guard guard_controllers = {
                 "then accept the rest; for external-dns, take the record out of the DNSEndpoint"},
     .verbs = VERB_PROMOTES | VERB_DEMOTES | VERB_ONLY_FENCES | VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
+    .accepts = "that NACK or external-dns may undo the change",
     .remedy = "Set kubernetes.nack, so that a move stops NACK, or change the DNSEndpoint. For a "
               "dead region use --waive G45. Unless its objects have preventUpdate, keep NACK from "
               "starting there until the watchdog has scaled it to 0.",

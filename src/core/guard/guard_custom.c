@@ -34,6 +34,7 @@ const struct guard guard_custom_programs = {
             .remedy = "install the program, provide the file or set the variable on this machine"},
     .verbs = VERB_MOVES_WORKLOADS,
     .waiver = WAIVE_STOP,
+    .accepts = "that a custom step cannot start",
     .has_plain_findings = true,
     .remedy = "Install the program, provide the file or set the variable on this machine. "
               "--without-steps leaves all custom steps out; "
@@ -75,6 +76,7 @@ const struct guard guard_custom_repeats = {
     .day = {.remedy = "finish the earlier run, which has started the custom steps"},
     .verbs = VERB_MOVES_WORKLOADS,
     .waiver = WAIVE_WARN,
+    .accepts = "that custom steps may run a second time",
     .remedy = "Resume the earlier run, or leave the steps out with --without-steps. With --waive "
               "G47 each step runs, unless its verify command reports that it is done.",
     .go = "No earlier run is known to have run the commands and HTTP calls of the verb's `steps`.",

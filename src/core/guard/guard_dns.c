@@ -167,6 +167,7 @@ const struct guard guard_steering = {
                       "external-dns"},
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
+    .accepts = "that the DNS change may be reverted",
     .remedy =
         "Repair the target's endpoint, or detach the health check from the target's record. Do not "
         "disable a check: Route 53 then counts it as healthy. Or accept the risk with --waive G18.",
@@ -335,6 +336,7 @@ const struct guard guard_records = {
                       "the provider's credentials"},
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
+    .accepts = "that some DNS records stay unchanged",
     .remedy =
         "If the provider failed or did not respond, try again. Otherwise correct the record's "
         "targets or the provider's credentials (`farshore check`). A "
@@ -393,7 +395,7 @@ static void check_ttl(struct guard_ctx *ctx)
         if (will_change(lead) && lead->is_alias) {
             FIND(ctx, GUARD_GO, lead->age_ns, lead->name,
                  " is an alias: its TTL is that of its target, which was not read");
-            guard_set_check(ctx, GUARD_NOT_CHECKED);
+            guard_set_uncheckable(ctx);
         } else if (will_change(lead) && ttl_of(ctx, lead) < 0) {
             NOT_CHECKED(ctx, lead->name, ": neither ", lead->provider,
                         " nor an authoritative server has reported the TTL");
@@ -411,6 +413,7 @@ const struct guard guard_ttl = {
     .day = {.check = "dns", .remedy = "lower the TTL to 60 s or less"},
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
+    .accepts = "that clients follow DNS only after a long TTL",
     .remedy = "Accept the delay with --waive G31. Lower the TTL before the next move.",
     .go = "No TTL exceeds 60 s.",
     .not_checked = "The record is an alias, which has no TTL of its own, or its TTL is unknown.",
@@ -495,6 +498,7 @@ const struct guard guard_reached = {
     .verbs = VERB_CHANGES_DNS,
     .before = STEP_CHANGES_DNS,
     .waiver = WAIVE_WARN,
+    .accepts = "that a public name fails in the target",
     .retry = GUARD_RETRY_ALWAYS,
     .remedy = "Repair the region's endpoint, or accept it with --waive G32.",
     .go = "Each probe of a public name at a pinned address of the region succeeds.",

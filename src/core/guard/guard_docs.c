@@ -18,7 +18,9 @@ static const char intro[] =
     "or DNS record that the reason concerns.\n\n"
     "A guard that could not check says NOT CHECKED, and why. That stops no run, needs no waiver "
     "and\n"
-    "changes no exit code. Only the JSON lists guards that do not apply to a plan.\n\n"
+    "changes no exit code. What no plan can check is listed only by `plan --verbose` and in the "
+    "JSON.\n"
+    "Only the JSON lists guards that do not apply to a plan.\n\n"
     "A run is refused while any STOP or WARN is not waived.\n"
     "Waive a WARN by its id, as in `--waive G4`. The id becomes part of the confirmation phrase.\n"
     "No option waives all guards at once. A guard that is evaluated for each stream is waived for\n"
@@ -87,6 +89,9 @@ static void put_results(struct strbuf *out, const struct guard *guard)
         if (texts[i] != NULL) {
             STRBUF_PUT(out, "- ", names[i], ": ", texts[i], "\n");
         }
+    }
+    if (guard->accepts != NULL) {
+        STRBUF_PUT(out, "- A waiver accepts ", guard->accepts, ".\n");
     }
 }
 

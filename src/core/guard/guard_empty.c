@@ -57,6 +57,7 @@ const struct guard guard_emptied = {
             .remedy = "let its consumers catch up, or raise the limit in failover.accept"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_STOP,
+    .accepts = "that a stream starts EMPTY, without its messages",
     .remedy = "Accept the loss for each stream with --waive G54:STREAM, or raise its limit in "
               "failover.accept. To keep the stream for its region's return, name only the other "
               "streams with --streams.",
@@ -93,6 +94,7 @@ const struct guard guard_mqtt = {
     .day = {.remedy = "set failover.keep_names, so that MQTT's streams keep their names"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
+    .accepts = "that MQTT clients will be refused",
     .remedy = "Fail over with --keep-names, or accept it with --waive G55.",
     .go = "Every `$MQTT_` stream keeps its name, or is created empty. Nothing is printed.",
     .warn = "One does not, so the servers refuse every MQTT client of its account.",

@@ -216,6 +216,7 @@ const struct guard guard_features = {
     .day = {.check = "versions", .remedy = "upgrade the servers of the standby and the arbiter"},
     .verbs = VERB_RECREATES_CONSUMERS,
     .waiver = WAIVE_WARN,
+    .accepts = "that a server lacks a feature in use",
     .remedy = "Upgrade the servers of the standby and the arbiter, or accept it with --waive G57: "
               "they drop or refuse a setting that they do not know.",
     .go = "Every surviving server's version has the features that the streams and their consumers "

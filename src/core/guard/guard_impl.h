@@ -38,6 +38,7 @@ struct guard {
     unsigned except;      /* does not apply to verbs with any of these traits */
     unsigned before;      /* evaluated again before each step with any of these traits */
     enum guard_waiver waiver;
+    const char *accepts;     /* completes "You accept ..." beside a phrase that waives the guard */
     bool has_plain_findings; /* with WAIVE_STOP: some are waived without a stream name */
     enum guard_retry retry;
     bool is_about_origins; /* skipped once the origin is deleted (steps with PLAN_INTERIM) */
@@ -120,6 +121,9 @@ GUARD_LIST
 extern const struct guard *const guard_table[];
 extern const size_t guard_count;
 
+/* The guard with a number such as "G23"; NULL if there is none. */
+const struct guard *guard_find(const char *number, size_t length);
+
 bool guard_applies_to(const struct guard *guard, enum plan_verb verb);
 
 struct guard_ctx {
@@ -162,6 +166,9 @@ void guard_set_check(struct guard_ctx *ctx, enum guard_check check);
 /* The guard could not check, or does not apply to this plan. The text says why. Neither stops a run. */
 #define NOT_CHECKED(ctx, ...)                                                                      \
     (FIND((ctx), GUARD_GO, -1, __VA_ARGS__), guard_set_check((ctx), GUARD_NOT_CHECKED))
+/* Not checked, and nothing that the operator could change would let a plan check it. */
+void guard_set_uncheckable(struct guard_ctx *ctx);
+#define UNCHECKABLE(ctx, ...) (FIND((ctx), GUARD_GO, -1, __VA_ARGS__), guard_set_uncheckable(ctx))
 #define NOT_APPLICABLE(ctx, ...)                                                                   \
     (FIND((ctx), GUARD_GO, 0, __VA_ARGS__), guard_set_check((ctx), GUARD_NOT_APPLICABLE))
 

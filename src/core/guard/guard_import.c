@@ -25,6 +25,7 @@ const struct guard guard_imported = {
     .judge = check_imported,
     .verbs = VERB_DEMOTES,
     .waiver = WAIVE_WARN,
+    .accepts = "the LOSS of messages that were not imported",
     .remedy = "Run `farshore gate export` on each returned server, and give all files with "
               "--import. If the folders are gone, accept the loss with --waive G48.",
     .go = "No folder is left to import. Nothing is printed.",

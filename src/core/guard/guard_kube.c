@@ -255,6 +255,7 @@ const struct guard guard_kube_cluster = {
              "repair the standby's cluster or the connection to it, and set its operate_context"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
+    .accepts = "that Kubernetes may be left out or not ready",
     .remedy = "Repair the cluster or the connection to it, and set its operate_context. To move "
               "the streams and DNS without it, use --waive G39; to move only the streams, add "
               "--without-dns.",
@@ -322,6 +323,9 @@ static void check_probes(struct guard_ctx *ctx, bool is_review)
                     tally.unknown != NULL      ? tally.unknown
                     : ctx->facts->kube != NULL ? "only a sample is"
                                                : "the API server was not asked");
+        if (tally.unknown == NULL && ctx->facts->kube != NULL && tally.passed > 0) {
+            guard_set_uncheckable(ctx); /* the whole sample passed */
+        }
     }
 }
 
@@ -338,6 +342,7 @@ const struct guard guard_kube_access = {
             .remedy = "give operate_context the roles that `farshore config rbac` prints"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
+    .accepts = "that Kubernetes steps may be denied",
     .remedy = "Give operate_context the roles that `farshore config rbac` prints. In a move, "
               "--without-kubernetes leaves these steps out; with --waive G40 the streams move, and "
               "DNS waits for the failed step.",
@@ -364,6 +369,7 @@ const struct guard guard_kube_dry_run = {
             .remedy = "correct what the API server or its admission webhook objects to"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
+    .accepts = "that Kubernetes steps may be rejected",
     .remedy = "Correct what the API server or its admission webhook objects to. In a move, "
               "--without-kubernetes leaves these steps out; with --waive G41 the streams move, and "
               "DNS waits for the failed step.",
@@ -422,6 +428,7 @@ const struct guard guard_kube_workloads = {
                       "those without known replicas in kubernetes.replicas"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
+    .accepts = "that standby workloads differ or may not start",
     .remedy =
         "Deploy them first, with `farshore run sync` or `farshore run restore`, or accept the "
         "difference with --waive G42.",
@@ -459,6 +466,7 @@ const struct guard guard_kube_backup = {
     .day = {.check = "velero", .remedy = "repair the Velero schedule or its storage location"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
+    .accepts = "an old, partial or missing backup",
     .remedy = "Choose another backup with --backup NAME, or accept it with --waive G43.",
     .go = "The backup is Completed, covers `kubernetes.namespaces`, is younger than "
           "`kubernetes.velero.objective`, and its "
@@ -525,6 +533,7 @@ const struct guard guard_kube_argocd = {
                       "Argo CD that dies with the primary cannot be paused before it returns"},
     .verbs = KUBE_VERBS,
     .waiver = WAIVE_WARN,
+    .accepts = "that a controller may undo a Kubernetes step",
     .remedy =
         "Freeze the owner too, or add it to kubernetes.argocd.applications. If it leaves the sync "
         "policy alone, accept it with --waive G44.",

@@ -80,6 +80,7 @@ const struct guard guard_closed_link = {
              "run `farshore check` on a schedule, so that a failover knows the state of the link"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
+    .accepts = "that the link between the regions may be open",
     .remedy = "Before the old region returns, limit the leaf node's user to replication (`farshore "
               "setup link`), or keep the link down. Accept the risk with --waive G60.",
     .go = "Across JetStream domains: `farshore check` found the link closed within 30 days, for "

@@ -132,6 +132,7 @@ const struct guard guard_loss = {
     .verbs = VERB_LOSES_MESSAGES,
     .before = STEP_COMMITS_PROMOTION,
     .waiver = WAIVE_WARN,
+    .accepts = "a loss that is unknown or beyond the objective",
     .is_about_origins = true,
     .remedy = "Accept it with --waive G4. If the stream has another mirror, --mirror NAME promotes "
               "that one instead.",

@@ -133,6 +133,7 @@ const struct guard guard_tails = {
     .verbs = VERB_LOSES_MESSAGES,
     .before = STEP_DELETES_ORIGIN,
     .waiver = WAIVE_STOP,
+    .accepts = "the PERMANENT loss of unreplicated messages",
     .has_plain_findings = true,
     .remedy = "Accept the loss for each stream with --waive G33:STREAM. Or fail over with "
               "--no-keep-names, and run `reclaim` once the region is back: that loses nothing, but "
@@ -350,6 +351,7 @@ const struct guard guard_second_copy = {
                       "lower the origins' max_bytes"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
+    .accepts = "that space for the second copy may run out",
     .remedy = "Fail over with --no-keep-names now. Then raise the limit or free space, and run "
               "`reclaim`, for single streams with --streams.",
     .go = "The standby's servers and each account's limits have space for a second copy of every "
@@ -383,6 +385,7 @@ const struct guard guard_ahead = {
     .day = {.remedy = "let the other copy read from the standby's mirror, or delete that copy"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_STOP,
+    .accepts = "that another copy may miss messages",
     .remedy = "Accept it for each stream with --waive G35:STREAM, and create that copy again "
               "afterwards. Or fail over with --no-keep-names. A sourcing stream that has a mirror "
               "in the standby is failed over too, and needs no waiver.",
@@ -451,6 +454,7 @@ const struct guard guard_names = {
                       "look it up by subject"},
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
+    .accepts = "that some streams cannot keep their names",
     .remedy = "Accept it with --waive G36. Such a stream is promoted under its mirror's name, and "
               "the plan lists the clients that stay down.",
     .go = "With `keep_names`: every stream can get its name back.",
@@ -500,6 +504,7 @@ const struct guard guard_detached = {
     .judge = check_detached,
     .verbs = VERB_MOVES_LIVE,
     .waiver = WAIVE_STOP,
+    .accepts = "that a stream is at risk while it moves",
     .remedy = "Accept it for each stream with --waive G37:STREAM. "
               "With `nats stream backup`, first save a stream with one replica, and a mirror whose "
               "consumed messages you need.",

@@ -175,12 +175,7 @@ static const struct guard *find_guard(const char *id)
     while (id[length] != '\0' && id[length] != ':') {
         length++;
     }
-    for (size_t i = 0; i < guard_count; i++) {
-        if (strlen(guard_table[i]->id) == length && memcmp(guard_table[i]->id, id, length) == 0) {
-            return guard_table[i];
-        }
-    }
-    return NULL;
+    return guard_find(id, length);
 }
 
 /* Report a waiver whose stream name exists in several accounts. Returns true if so. */
@@ -360,6 +355,7 @@ const struct guard guard_cooldown = {
     .except =
         VERB_ONLY_ELECTS | VERB_ONLY_FENCES | VERB_ONLY_KUBERNETES | VERB_REPAIRS | VERB_ONLY_FLAGS,
     .waiver = WAIVE_WARN,
+    .accepts = "a new run despite an unfinished or recent one",
     .remedy = "Finish the earlier run with `farshore run --resume RUN`, or accept a new run with "
               "--waive G13.",
     .go = "No run is unfinished, and no run of the last hour went in the opposite "
@@ -371,7 +367,7 @@ static void check_readiness(struct guard_ctx *ctx)
 {
     const struct ready_report *report = ctx->facts->readiness;
     if (report == NULL) {
-        NOT_CHECKED(ctx, "a plan does not run the readiness checks: run `farshore check`");
+        UNCHECKABLE(ctx, "a plan does not run the readiness checks: run `farshore check`");
         return;
     }
     for (size_t i = 0; i < report->count; i++) {
@@ -394,6 +390,7 @@ const struct guard guard_readiness = {
     .day = {.outlook = OUTLOOK_MOMENTARY},
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .waiver = WAIVE_WARN,
+    .accepts = "that a readiness check failed",
     .remedy = "Correct what `farshore check` reports, or accept it with --waive G14.",
     .go = "The checks of `farshore check` for clocks, limits, credentials, placement and versions "
           "passed.",
@@ -454,6 +451,7 @@ const struct guard guard_journal = {
              "free disk space in the state directory, or point XDG_STATE_HOME at a writable one"},
     .before = STEP_SENDS,
     .waiver = WAIVE_WARN,
+    .accepts = "an incomplete record of this run",
     .remedy = "Free disk space in the state directory, or point XDG_STATE_HOME at a writable one. "
               "If only the recording is missing, accept that with --waive G15.",
     .go = "The journal is writable, and the session is recorded.",

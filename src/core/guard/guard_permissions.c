@@ -101,6 +101,7 @@ const struct guard guard_permissions = {
             .remedy = "allow the user to publish to that subject; `farshore setup users` prints "
                       "all that are needed"},
     .waiver = WAIVE_WARN,
+    .accepts = "that a step may lack a permission",
     .remedy = "Allow the user to publish to that subject; `farshore setup users` prints all that "
               "are needed. If a step only may need it, --waive G38 accepts the risk.",
     .go = "The operator's users may publish to every subject that the plan's steps use.",

@@ -601,6 +601,7 @@ const struct guard guard_standby = {
     .except = VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES,
     .before = STEP_SENDS,
     .waiver = WAIVE_WARN,
+    .accepts = "that the standby is not fully healthy",
     .retry = GUARD_RETRY_ALWAYS,
     .remedy = "Start the region's servers, or repair your connection to them (`farshore status`). "
               "While most of them respond, you can accept it with --waive G22.",
@@ -651,6 +652,7 @@ const struct guard guard_both = {
     .verbs = VERB_MOVES_LIVE | VERB_AFTER_FAILOVER,
     .before = STEP_FENCES | STEP_NEEDS_OLD_REGION,
     .waiver = WAIVE_WARN,
+    .accepts = "that a region is not fully healthy",
     .is_root_cause = true, /* explains unknown configs, consumers and mirrors */
     .remedy =
         "Wait until `farshore status` shows the region as OK. If the region is dead, use `farshore "

@@ -26,6 +26,7 @@ const struct guard guard_repairable = {
     .judge = check_repairable,
     .verbs = VERB_REPAIRS,
     .waiver = WAIVE_WARN,
+    .accepts = "that some copies are not repaired",
     .remedy = "Remove the cause, or repair only the other mirrors with --waive G58. The waiver "
               "erases nothing from this mirror.",
     .go = "Every mirror was compared with its origin, and can be repaired.",

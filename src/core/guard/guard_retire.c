@@ -118,6 +118,7 @@ const struct guard guard_dead_peers = {
     .judge = check_dead_peers,
     .verbs = VERB_RETIRES,
     .waiver = WAIVE_WARN,
+    .accepts = "the removal of a peer whose region is unknown",
     .remedy = "Start the servers of the other regions first.",
     .go = "Only servers of the region are silent, and the others are a quorum.",
     .warn = "farshore never saw the region of a silent peer. The plan removes that peer too.",
@@ -154,6 +155,7 @@ const struct guard guard_final_loss = {
     .judge = check_final_loss,
     .verbs = VERB_RETIRES,
     .waiver = WAIVE_WARN,
+    .accepts = "the LOSS of streams that were not failed over",
     .remedy =
         "If the region's disks can be read, recover its streams first. Otherwise accept their "
         "loss with --waive G52.",
@@ -205,6 +207,7 @@ const struct guard guard_joined = {
     .judge = check_joined,
     .verbs = VERB_DEMOTES,
     .waiver = WAIVE_WARN,
+    .accepts = "that a new server has not joined yet",
     .remedy = "The servers ignore a removed name for 5 minutes (2.10: for good). Wait, or restart "
               "the arbiter and make it the meta leader: `farshore plan leader --to REGION`.",
     .go = "Every running JetStream server of the region is a peer of the meta group.",

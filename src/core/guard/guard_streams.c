@@ -87,7 +87,7 @@ static bool is_left_to_servers(struct guard_ctx *ctx)
     bool is_left = ctx->step != GUARD_ALL && ctx->facts->owner_count == 0 &&
                    !guard_needs_owners(ctx->plan, ctx->step);
     if (is_left) {
-        NOT_CHECKED(ctx, "the servers refuse this step if another stream has one of the subjects");
+        UNCHECKABLE(ctx, "the servers refuse this step if another stream has one of the subjects");
     }
     return is_left;
 }
@@ -234,6 +234,7 @@ const struct guard guard_fence = {
     .verbs = VERB_ONLY_FENCES | VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .before = STEP_FENCES | STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR,
     .waiver = WAIVE_WARN,
+    .accepts = "that the servers may refuse the fence",
     .retry = GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN,
     .is_about_origins = true,
     .remedy = "Fence the origin first: `farshore plan failover` and `farshore plan reopen` do so, "
@@ -314,7 +315,7 @@ static void check_writers(struct guard_ctx *ctx)
     if (count == 0) {
         find_unneeded(ctx);
     } else if (unknown > 0) {
-        NOT_CHECKED(ctx,
+        UNCHECKABLE(ctx,
                     "no overlapping stream is known; a run queries the subjects before each step");
     } else {
         FIND(ctx, GUARD_GO, 0, "no other stream has overlapping subjects");
@@ -470,6 +471,7 @@ const struct guard guard_retention = {
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .before = STEP_COMMITS_PROMOTION,
     .waiver = WAIVE_STOP,
+    .accepts = "that acknowledged messages are delivered again",
     .is_about_origins = true,
     .remedy = "Accept the redelivery for each stream with --waive G23:STREAM, or name only the "
               "other streams with --streams. Such a stream cannot be failed back.",
@@ -537,6 +539,7 @@ const struct guard guard_room = {
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE | VERB_DEMOTES,
     .before = STEP_USES_DISK,
     .waiver = WAIVE_WARN,
+    .accepts = "that disk space for snapshots may run out",
     .remedy = "Free disk space in the state directory, point XDG_STATE_HOME at a larger disk, or "
               "name fewer streams with --streams.",
     .go = "This disk has free space for twice the size of the snapshots, or none is needed.",
@@ -589,6 +592,7 @@ const struct guard guard_verify = {
     .day = {.remedy = "put a subject first in the stream's list that a write probe can be sent to"},
     .verbs = VERB_LOSES_MESSAGES | VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
+    .accepts = "that writes to some streams are not verified",
     .remedy = "Accept it with --waive G16, and publish a test message after the run.",
     .go = "Each promoted stream gets a write probe, which stores nothing. Of a stream with "
           "`no_ack`, the config and leader are read instead.",
@@ -677,6 +681,7 @@ const struct guard guard_readers = {
     .verbs = VERB_MOVES_LIVE,
     .except = VERB_AFTER_FAILOVER,
     .waiver = WAIVE_WARN,
+    .accepts = "that a switchover back also moves the mirrors' consumers",
     .remedy = "Accept it with --waive G28, and check those consumers after you switch back.",
     .go = "No mirror has consumers of its own, or stream metadata can record them.",
     .warn = "Servers older than 2.10 have no stream metadata: a switchover back would move these "

@@ -101,6 +101,7 @@ const struct guard guard_other_side = {
     .verbs = VERB_ONLY_FENCES | VERB_ONLY_UNFENCES,
     .before = STEP_FENCES | STEP_UNFENCES,
     .waiver = WAIVE_WARN,
+    .accepts = "that a stream may have two writers, or none",
     .is_root_cause = true,
     .remedy = "Name only the streams that both regions accept writes for, with --streams. To move "
               "a live stream, use `farshore plan switchover`.",
@@ -189,6 +190,7 @@ const struct guard guard_in_place = {
     .day = {.remedy = "upgrade the region's servers to nats-server 2.12 or later"},
     .verbs = VERB_PROMOTES | VERB_RETURNS_HOME,
     .waiver = WAIVE_WARN,
+    .accepts = "that a stream loses sources, counters or retention",
     .remedy = "Upgrade the region's servers to nats-server 2.12 or later.",
     .go = "Across JetStream domains: the region whose mirrors are promoted runs nats-server 2.12 "
           "or later.",

@@ -48,7 +48,7 @@ static void notify(const struct live_run *live, const char *prefix, const struct
     const struct live_run_hooks *hooks = &live->order.hooks;
     struct strbuf line;
     strbuf_init(&line, alloc_heap());
-    strbuf_printf(&line, "%s %s: %s", prefix, row->id, row->text);
+    strbuf_printf(&line, "%s: %s (%s)", prefix, row->text, row->id);
     if (hooks->waiting != NULL) {
         hooks->waiting(hooks->context, line.text);
     }

@@ -11,6 +11,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/json_out.h"
+#include "report/plan/guard_words.h"
 #include "review_impl.h"
 #include "review_times.h"
 
@@ -237,25 +238,12 @@ static void put_action(struct json_out *out, const struct review_action *action)
     json_close(out, '}');
 }
 
-/* A comma ends the id only before the next guard: a stream's name may contain commas. */
-static size_t id_length(const char *ids)
-{
-    const char *at = strchr(ids, ',');
-    for (; at != NULL; at = strchr(at + 1, ',')) {
-        size_t digits = at[1] == 'G' ? strspn(at + 2, "0123456789") : 0;
-        if (digits > 0 && strchr(":,", at[2 + digits]) != NULL) {
-            break;
-        }
-    }
-    return at != NULL ? (size_t)(at - ids) : strlen(ids);
-}
-
 static void put_waivers(struct json_out *out, const struct review_action *action)
 {
     const char *ids = review_waived(action);
     while (ids != NULL && *ids != '\0') {
         char id[GUARD_ID_BYTES];
-        size_t length = id_length(ids);
+        size_t length = phrase_waiver_bytes(ids);
         text_copy(id, length < sizeof(id) ? length + 1 : sizeof(id), ids);
         json_open(out, NULL, '{');
         json_text(out, "run", action->run);

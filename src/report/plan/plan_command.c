@@ -30,6 +30,14 @@ static void put_records(const struct plan *plan, struct strbuf *out)
     }
 }
 
+void plan_command_phrase(const struct plan *plan, const struct guard_report *report,
+                         struct strbuf *out)
+{
+    struct plan_waiver waivers[OPTIONS_LIST];
+    size_t count = guard_waivable_up_to(report, GUARD_STOP, waivers, OPTIONS_LIST);
+    plan_phrase(plan, waivers, count < OPTIONS_LIST ? count : OPTIONS_LIST, out);
+}
+
 void plan_put_command(const struct plan *plan, const struct guard_report *report,
                       struct strbuf *out)
 {
@@ -63,7 +71,7 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
     }
     struct strbuf phrase;
     strbuf_init(&phrase, out->alloc);
-    plan_phrase(plan, waivers, count, &phrase);
+    plan_command_phrase(plan, report, &phrase);
     put_option("--reason", "TEXT", out);
     put_option("--confirm", phrase.text, out);
     out->has_failed = out->has_failed || phrase.has_failed;

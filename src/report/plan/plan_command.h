@@ -10,4 +10,8 @@
 void plan_put_command(const struct plan *plan, const struct guard_report *report,
                       struct strbuf *out);
 
+/* Append the confirmation phrase of that command. */
+void plan_command_phrase(const struct plan *plan, const struct guard_report *report,
+                         struct strbuf *out);
+
 #endif

@@ -382,11 +382,12 @@ static void add_names(struct summary *summary)
     } else {
         strbuf_put(out, "applications work unchanged");
     }
-    if (count_reclaimed(plan) > 0) {
-        strbuf_printf(out, "; the origins in %s are DELETED", plan->from);
-    }
     bool is_ok = down == 0 && (!plan->keeps_names || renamed == 0);
     end_row(summary, SUMMARY_NAMES, is_ok ? SEV_INFO : SEV_WARN, "Names");
+    if (count_reclaimed(plan) > 0) {
+        strbuf_printf(out, "the origins in %s are DELETED", plan->from);
+        end_row(summary, SUMMARY_IN_PHRASE, SEV_INFO, "");
+    }
     if (first_down != NULL) {
         strbuf_printf(out, "those that name %s", first_down);
         if (down > 1) {
@@ -469,7 +470,8 @@ static void add_custom(struct summary *summary)
 
 bool plan_lists_finding(const struct guard_finding *finding)
 {
-    return finding->check != GUARD_NOT_APPLICABLE && strcmp(finding->id, "G11") != 0;
+    return finding->check != GUARD_NOT_APPLICABLE && !finding->is_uncheckable &&
+           strcmp(finding->id, "G11") != 0;
 }
 
 enum severity plan_finding_severity(const struct guard_finding *finding)
@@ -511,7 +513,7 @@ static uint32_t count_passed(const struct guard_report *report)
         for (; at < report->count && strcspn(report->rows[at].id, ":") == length &&
                strncmp(report->rows[at].id, id, length) == 0;
              at++) {
-            if (plan_lists_finding(&report->rows[at])) {
+            if (plan_lists_finding(&report->rows[at]) || report->rows[at].is_uncheckable) {
                 bool is_go = plan_finding_severity(&report->rows[at]) == SEV_OK;
                 has_passed = has_passed || is_go;
                 needs_attention = needs_attention || !is_go;

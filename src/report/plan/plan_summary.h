@@ -13,6 +13,7 @@
 enum summary_kind {
     SUMMARY_FACT,       /* "This will", "You lose", "Undo" */
     SUMMARY_NAMES,      /* the fact that depends on keep_names */
+    SUMMARY_IN_PHRASE,  /* a fact that a form says beside its confirmation phrase instead */
     SUMMARY_AFTERWARDS, /* what to do after the run, which NEXT repeats then */
     SUMMARY_FINDING,
     SUMMARY_PASSED,
@@ -40,7 +41,7 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
 /* True if the operator can choose keep_names for this verb. */
 bool plan_offers_names(enum plan_verb verb);
 
-/* True if the finding gets a row. The confirmation phrase is shown separately. */
+/* True if the finding gets a row: not the confirmation phrase, nor what no plan can check. */
 bool plan_lists_finding(const struct guard_finding *finding);
 
 enum severity plan_finding_severity(const struct guard_finding *finding);

@@ -9,6 +9,7 @@
 #include "config/options.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "guard_words.h"
 #include "plan_command.h"
 #include "plan_estimate.h"
 #include "plan_out.h"
@@ -107,7 +108,7 @@ static void print_summary_row(void *context, const struct summary_row *row)
         strbuf_put(out, summary->plan->keeps_names ? "kept (--no-keep-names turns this off): "
                                                    : "not kept (--keep-names keeps them): ");
     } else if (row->kind == SUMMARY_FINDING) {
-        strbuf_printf(out, "%-4s (%s) ", row->finding->id, row->finding->title);
+        strbuf_printf(out, "%s: ", row->finding->title);
     }
     if (row->kind == SUMMARY_STEPS && row->estimate->phases.count > 0) {
         plan_estimate_put_phases(row->estimate, out);
@@ -115,8 +116,10 @@ static void print_summary_row(void *context, const struct summary_row *row)
         strbuf_put(out, row->text);
     }
     if (row->more > 0) {
-        strbuf_printf(out, " (and %u more like it%s)", row->more,
+        strbuf_printf(out, " (%s, and %u more like it%s)", row->finding->id, row->more,
                       summary->is_verbose ? "" : "; --verbose lists them");
+    } else if (row->kind == SUMMARY_FINDING) {
+        strbuf_printf(out, " (%s)", row->finding->id);
     } else if (row->kind == SUMMARY_PASSED && !summary->is_verbose) {
         strbuf_put(out, " (--verbose lists them, and every request)");
     } else if (row->kind == SUMMARY_ESTIMATE) {
@@ -235,7 +238,7 @@ static void print_mirrors(const struct plan *plan, bool is_verbose, struct strbu
 
 static void print_guards(const struct guard_report *report, struct strbuf *out)
 {
-    static const char *const heads[] = {"RESULT", "GUARD", "NAME", ">AGE", "FINDING", NULL};
+    static const char *const heads[] = {"RESULT", "CHECK", "GUARD", ">DATA AGE", "FINDING", NULL};
     struct table table;
     table_begin(&table, heads);
     for (uint32_t i = 0; i < report->count; i++) {
@@ -248,8 +251,8 @@ static void print_guards(const struct guard_report *report, struct strbuf *out)
             duration_print_age(age, row->age_ns);
         }
         table_cell(&table, row->is_waived ? "WAIVED" : guard_result_name(row));
-        table_cell(&table, row->id);
         table_cell(&table, row->title);
+        table_cell(&table, row->id);
         table_cell(&table, age);
         table_cell(&table, row->text);
     }
@@ -272,8 +275,8 @@ static void print_remedy(void *context, const struct summary_row *row)
     }
     if (last == NULL || strcmp(last->id, row->finding->id) != 0 ||
         strcmp(last->remedy, row->finding->remedy) != 0) {
-        strbuf_printf(remedies->out, "%s%s %s: %s\n", last == NULL ? "\nWHAT TO DO\n" : "",
-                      row->label, row->finding->id, row->finding->remedy);
+        strbuf_printf(remedies->out, "%s%-4s  %s: %s (%s)\n", last == NULL ? "\nWHAT TO DO\n" : "",
+                      row->label, row->finding->title, row->finding->remedy, row->finding->id);
     }
     remedies->last = row->finding;
 }
@@ -377,16 +380,29 @@ static bool can_run(const struct guard_report *report)
     return !report->has_failed && report->count > 0;
 }
 
+static void print_accepted(void *context, const char *text)
+{
+    strbuf_printf(context, ACCEPT_LABEL " %s.\n", text);
+}
+
 static void print_run_command(const struct plan *plan, const struct guard_report *report,
                               struct strbuf *out)
 {
     char until[DURATION_TEXT_BYTES];
+    struct strbuf phrase, accepted;
     if (guard_waivable_up_to(report, GUARD_STOP, NULL, 0) > OPTIONS_LIST) {
         strbuf_printf(out, "\nA run takes at most %d waivers: split the plan with --streams.\n",
                       OPTIONS_LIST);
         return;
     }
     time_print_iso(until, plan->made_ns + PLAN_EXPIRES_NS);
+    strbuf_init(&phrase, alloc_heap());
+    plan_command_phrase(plan, report, &phrase);
+    strbuf_init(&accepted, alloc_heap());
+    phrase_explain(phrase.text, print_accepted, &accepted);
+    strbuf_printf(out, "%s%s", accepted.length > 0 ? "\n" : "", accepted.text);
+    strbuf_destroy(&accepted);
+    strbuf_destroy(&phrase);
     strbuf_printf(out, "\nTO RUN IT%s, until %s\n     ",
                   report->worst == GUARD_STOP ? " ANYWAY, accepting each STOP above" : "", until);
     plan_put_command(plan, report, out);

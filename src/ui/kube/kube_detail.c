@@ -31,14 +31,6 @@ static void put_text(struct detail *detail, const char *label, const char *text)
     }
 }
 
-static void put_age(struct detail *detail, const char *label, int64_t age_ns)
-{
-    struct line line = detail_next(detail, label);
-
-    line_age(&line, ROLE_TEXT, 0, age_ns);
-    line_put(&line, ROLE_TEXT, age_ns >= 0 ? " ago" : "");
-}
-
 static void put_workload(struct detail *detail, const struct evt_kube_workload *workload)
 {
     struct line line = detail_next(detail, "pods ready");
@@ -73,7 +65,7 @@ static void put_secret(struct detail *detail, const struct kube_secret_side *sid
 {
     detail_text(detail, "ready", side->secret->is_ready ? "yes" : "no");
     put_text(detail, "reason", side->secret->reason);
-    put_age(detail, "refreshed", side->refresh_age_ns);
+    detail_ago(detail, "refreshed", side->refresh_age_ns);
     detail_age(detail, "refresh interval",
                side->secret->refresh_interval_ns > 0 ? side->secret->refresh_interval_ns : -1);
     put_text(detail, "store", side->secret->store);
@@ -222,7 +214,7 @@ static void put_api(struct detail *detail, const struct kube_view *cluster)
     put_text(detail, "reason", api->detail);
     put_text(detail, "context", cluster->context);
     detail_text(detail, "version", api->version);
-    put_age(detail, "last response", api->response_age_ns);
+    detail_ago(detail, "last response", api->response_age_ns);
 }
 
 /* "us-west-2   standby, read 3s ago" */

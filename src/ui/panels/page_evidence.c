@@ -129,7 +129,7 @@ static int draw_loss(const struct evidence *evidence, const struct area *area, i
     used = strlen(text);
     if (loss->sample_age_ns >= 0) {
         (void)duration_print_age(age, loss->sample_age_ns);
-        (void)snprintf(text + used, sizeof(text) - used, "; oldest sample %s", age);
+        (void)snprintf(text + used, sizeof(text) - used, "; sampled up to %s ago", age);
         used = strlen(text);
     }
     if (loss->rpo_ns >= 0) {

@@ -17,7 +17,7 @@
 #include "ui/widgets/detail.h"
 #include "ui/widgets/screen.h"
 
-#define STATE_COLS 18 /* DEGRADED 1:02:33 */
+#define STATE_COLS 22 /* DEGRADED for 1:02:33 */
 #define SERVERS_COLS 9
 #define VALUE_COLS 9
 
@@ -101,7 +101,7 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
     }
     line_state(&line, severity_of_link(view.state), link_word(view.state));
     if (view.state != LINK_UP) {
-        line.at++;
+        line_put(&line, ROLE_TEXT, " for ");
         line_clock(&line, ROLE_TEXT, view.for_ns);
     }
     line_to(&line, 3 + at->name_cols + STATE_COLS);

@@ -127,7 +127,7 @@ static void put_region(const struct screen *screen, struct line *line, size_t ro
     line->at += 2;
     line_state(line, severity, verdict_word(view->verdict));
     if (severity != SEV_OK) {
-        line->at++;
+        line_put(line, ROLE_TEXT, " for ");
         line_clock(line, ROLE_TEXT, view->for_ns);
     }
 }

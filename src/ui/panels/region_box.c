@@ -284,7 +284,7 @@ static int draw_box(const struct screen *screen, const struct area *box, size_t 
     return 2 + y + (servers > 0 ? 1 + servers : 0);
 }
 
-/* "OK 84ms", "DOWN": one direction of the link. */
+/* "OK rtt 84ms", "DOWN": one direction of the link. */
 static enum theme_role link_text(const struct model *model, const char *from, const char *to,
                                  bool has_rtt, char *out, size_t out_bytes)
 {
@@ -303,7 +303,7 @@ static enum theme_role link_text(const struct model *model, const char *from, co
         if (has_rtt && link.state == LINK_UP && link.rtt_ns.trust != TRUST_UNKNOWN) {
             (void)value_text(rtt, FORM_RTT, &link.rtt_ns);
         }
-        (void)snprintf(out, out_bytes, "%s%s%s", link_word(link.state), rtt[0] != '\0' ? " " : "",
+        (void)snprintf(out, out_bytes, "%s%s%s", link_word(link.state), rtt[0] != '\0' ? " rtt " : "",
                        rtt);
         return role_of_severity(severity_of_link(link.state));
     }

@@ -207,7 +207,7 @@ static void server_detail(const struct screen *screen, const struct ui_identity 
     }
     detail_state(detail, severity_of_server(view.state), server_word(view.state), view.for_ns,
                  view.since_at_ns);
-    detail_age(detail, "last response", view.age_ns);
+    detail_ago(detail, "last response", view.age_ns);
     detail_text(detail, "region", view.region);
     detail_text(detail, "version", view.version);
     detail_text(detail, "host", view.host);

@@ -54,7 +54,7 @@ static enum theme_role data_text(const struct screen *screen, char *out, size_t 
         return ROLE_WARN;
     }
     (void)duration_print_lag(age, age_ns);
-    (void)snprintf(out, out_bytes, is_short ? "data %s" : "data %s old", age);
+    (void)snprintf(out, out_bytes, "data %s old", age);
     return age_ns > 3 * NS_PER_S ? ROLE_WARN : ROLE_TOP;
 }
 

@@ -59,7 +59,7 @@ static void quiet_segment(const struct ui_replay *replay, struct segment *out)
     (void)snprintf(text, sizeof(text), "no new events for %s%s", age,
                    replay->is_abandoned ? "; the recorder has exited" : "");
     segment_set(out, ROLE_CRIT, 2, text);
-    (void)snprintf(text, sizeof(text), "STALE %s", age);
+    (void)snprintf(text, sizeof(text), "STALE for %s", age);
     segment_set_brief(out, 0, text);
 }
 
@@ -89,7 +89,7 @@ static void clock_segment(const struct screen *screen, bool is_replay, struct se
     }
 }
 
-static void position_segment(const struct ui_replay *replay, bool is_short, struct segment *out)
+static void position_segment(const struct ui_replay *replay, struct segment *out)
 {
     char position[DURATION_TEXT_BYTES];
     char length[DURATION_TEXT_BYTES];
@@ -97,9 +97,10 @@ static void position_segment(const struct ui_replay *replay, bool is_short, stru
 
     print_length(position, replay->position_ns);
     print_length(length, replay->length_ns);
-    (void)snprintf(text, sizeof(text), is_short ? "%s of %s" : "at %s of %s", position, length);
+    (void)snprintf(text, sizeof(text), "at %s of %s", position, length);
     segment_set(out, ROLE_MODE, 4, text);
-    segment_set_brief(out, 7, position);
+    (void)snprintf(text, sizeof(text), "%s in", position);
+    segment_set_brief(out, 7, text);
 }
 
 static void replay_segments(const struct screen *screen, bool is_short, struct segment *parts)
@@ -121,7 +122,7 @@ static void replay_segments(const struct screen *screen, bool is_short, struct s
                           : replay->health_severity == SEV_INFO ? "other build"
                                                                 : "");
     }
-    position_segment(replay, is_short, &parts[PART_POSITION]);
+    position_segment(replay, &parts[PART_POSITION]);
 }
 
 static void look_back_segments(const struct screen *screen, bool is_short, struct segment *parts)

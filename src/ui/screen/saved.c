@@ -106,6 +106,9 @@ static void put_form(struct json_out *out, const struct ui_form *form, const str
         json_uint(out, "pinned", form->pinned);
         json_uint(out, "follow", view->has_scrolled ? 0 : form->follow);
     }
+    if (form->footer > 0) {
+        json_uint(out, "footer", form->footer);
+    }
     json_text_if_any(out, "typed", view->typed);
     json_text_if_any(out, "title", form->title);
     json_text_if_any(out, "label", form->label);
@@ -131,6 +134,7 @@ static void put_form(struct json_out *out, const struct ui_form *form, const str
         json_text_if_any(out, "h", line->title);
         json_text_if_any(out, "t", line->text);
         put_flag(out, "b", line->is_minor);
+        put_flag(out, "p", line->is_optional);
         if (line->total > 0) {
             json_uint(out, "d", line->done);
             json_uint(out, "o", line->total);
@@ -204,11 +208,17 @@ static void read_line(struct json_reader *in, void *target)
         int64_t severity;
     } row = {.line.age_ns = -1, .severity = SEV_INFO};
     static const struct json_field line_fields[] = {
-        {"s", JSON_AS_I64(struct row, severity)},       {"a", JSON_AS_I64(struct row, line.age_ns)},
-        {"m", JSON_AS_TEXT(struct row, line.mark)},     {"n", JSON_AS_TEXT(struct row, line.name)},
-        {"t", JSON_AS_TEXT(struct row, line.text)},     {"h", JSON_AS_TEXT(struct row, line.title)},
-        {"b", JSON_AS_BOOL(struct row, line.is_minor)}, {"d", JSON_AS_U64(struct row, line.done)},
-        {"o", JSON_AS_U64(struct row, line.total)},     {0},
+        {"s", JSON_AS_I64(struct row, severity)},
+        {"a", JSON_AS_I64(struct row, line.age_ns)},
+        {"m", JSON_AS_TEXT(struct row, line.mark)},
+        {"n", JSON_AS_TEXT(struct row, line.name)},
+        {"t", JSON_AS_TEXT(struct row, line.text)},
+        {"h", JSON_AS_TEXT(struct row, line.title)},
+        {"b", JSON_AS_BOOL(struct row, line.is_minor)},
+        {"d", JSON_AS_U64(struct row, line.done)},
+        {"o", JSON_AS_U64(struct row, line.total)},
+        {"p", JSON_AS_BOOL(struct row, line.is_optional)},
+        {0},
     };
     struct ui_form *form = target;
 
@@ -253,6 +263,7 @@ static void read_form(struct json_reader *in, void *target)
     ui->form.follow = number_below(form, "follow", FORM_LINES + 1);
     ui->form_view = (struct form_view){.scroll = (int)number_below(form, "scroll", 100000)};
     ui->has_form = json_decode(form, form_fields, ui);
+    ui->form.footer = number_below(form, "footer", ui->form.line_count + 1);
     in->has_failed = in->has_failed || !ui->has_form;
 }
 

@@ -99,7 +99,7 @@ static void mirror_numbers(struct detail *detail, const struct mirror_view *view
     detail_value(detail, "lag (messages)", FORM_COUNT, &view->lag_msgs);
     detail_value(detail, view->is_lag_at_least ? "lag time (min.)" : "lag time", FORM_LAG,
                  &view->lag_ns);
-    detail_value(detail, "last contact", FORM_AGE, &view->contact_ns);
+    detail_value(detail, "no contact for", FORM_AGE, &view->contact_ns);
     detail_value(detail, "write rate", FORM_RATE, &view->rate_per_s);
     detail_value(detail, "missing messages", FORM_COUNT, &view->holes);
     detail_value(detail, "mirror messages", FORM_COUNT, &view->msgs);
@@ -152,7 +152,7 @@ static void source_facts(struct detail *detail, const struct source_view *view)
                    view->transforms != NULL ? view->transforms : "");
     detail_value(detail, "lag (messages)", FORM_COUNT, &view->lag_msgs);
     detail_value(detail, "behind for", FORM_LAG, &view->behind_ns);
-    detail_value(detail, "last contact", FORM_AGE, &view->contact_ns);
+    detail_value(detail, "no contact for", FORM_AGE, &view->contact_ns);
     put_server_lag(detail, &view->server_lag);
     detail_wrapped(detail, "server error", ROLE_WARN, view->error != NULL ? view->error : "");
 }

@@ -256,7 +256,7 @@ static void draw_head(const struct wall *wall, const struct area *area, const st
                     at->name > 1 ? " (last known, contact lost %s ago)" : " (%s ago)", age);
     }
     put_ending(area, at->lag_end, at->name > 1 ? "LAG msgs" : "LAG");
-    put_ending(area, at->time_end, "TIME");
+    put_ending(area, at->time_end, at->name > 1 ? "LAG time" : "BEHIND");
     if (at->loss > 0) {
         line = line_begin(area, 0);
         line_to(&line, at->loss);

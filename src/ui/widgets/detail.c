@@ -48,6 +48,14 @@ void detail_age(struct detail *detail, const char *label, int64_t age_ns)
     line_age(&line, ROLE_TEXT, 0, age_ns);
 }
 
+void detail_ago(struct detail *detail, const char *label, int64_t age_ns)
+{
+    struct line line = detail_next(detail, label);
+
+    line_age(&line, ROLE_TEXT, 0, age_ns);
+    line_put(&line, ROLE_TEXT, age_ns >= 0 ? " ago" : "");
+}
+
 void detail_state(struct detail *detail, enum severity severity, const char *word, int64_t for_ns,
                   int64_t since_at_ns)
 {

@@ -20,6 +20,8 @@ void detail_text(struct detail *detail, const char *label, const char *text); /*
 void detail_value(struct detail *detail, const char *label, enum value_form form,
                   const struct value *value);
 void detail_age(struct detail *detail, const char *label, int64_t age_ns);
+/* "12s ago", or "never" for a negative age. */
+void detail_ago(struct detail *detail, const char *label, int64_t age_ns);
 void detail_state(struct detail *detail, enum severity severity, const char *word, int64_t for_ns,
                   int64_t since_at_ns);
 

@@ -18,10 +18,13 @@
 #include "form_view.h"
 #include "screen.h"
 
-#define AGE_COLS 6
+#define AGE_COLS 9 /* " 59s old " */
 #define WIDE_COLS 60
-#define TEXT_COLS_LEAST 36 /* beside a column of titles */
+#define TEXT_COLS_LEAST 36   /* beside a column of titles */
+#define TITLES_KEPT_COLS 100 /* from this width on, that column stays even if rows are short */
 #define BAR_COLS_MOST 60
+#define BAR_TEXT_COLS 62 /* what a bar leaves for the mark and the text, if it can */
+#define BAR_COLS_LEAST 10
 #define HINT_BESIDE_COLS 76 /* from this width on, the hint shares the row of the buttons */
 
 /* The bytes of a text that go into one row. A word that is longer than the row is broken. */
@@ -75,7 +78,8 @@ static int put_wrapped(const struct area *area, int row, int x, int cols, enum t
 struct columns {
     int name, title, text, age; /* where each begins; title == text: titles have no column */
     bool is_tight;              /* blank lines take no row */
-    size_t cut_end;             /* minor lines before this one take one row */
+    bool drops_optional;
+    size_t cut_end; /* minor lines before this one take one row */
 };
 
 static int wider(int cols, const char *text, const struct area *area)
@@ -131,8 +135,10 @@ static int text_column(const struct ui_form *form, size_t index, const struct co
 static int put_bar(const struct ui_form_line *line, struct line *out, int x)
 {
     int cols = out->area.cols / 3 < BAR_COLS_MOST ? out->area.cols / 3 : BAR_COLS_MOST;
+    int spare = out->area.cols - BAR_TEXT_COLS;
     double part = line->done < line->total ? (double)line->done / (double)line->total : 1.;
 
+    cols = spare >= cols ? cols : spare > BAR_COLS_LEAST ? spare : BAR_COLS_LEAST;
     out->at = x;
     for (int i = 0; i < cols; i++) {
         bool is_done = i < (int)(part * cols);
@@ -157,7 +163,8 @@ static void put_fields(const struct ui_form_line *line, const struct columns *co
     }
     if (line->age_ns >= 0 && columns->age < out->area.cols) {
         out->at = columns->age;
-        line_age(out, ROLE_DIM, AGE_COLS - 1, line->age_ns);
+        line_age(out, ROLE_DIM, AGE_COLS - 5, line->age_ns);
+        line_put(out, ROLE_DIM, " old");
     }
 }
 
@@ -176,7 +183,7 @@ static int put_line(const struct ui_form *form, size_t index, const struct colum
     int x = text_column(form, index, columns);
     int rows = 1;
 
-    if (columns->is_tight && is_blank(line)) {
+    if ((columns->is_tight && is_blank(line)) || (columns->drops_optional && line->is_optional)) {
         return 0;
     }
     (void)snprintf(text, sizeof(text), "%s%s%s", is_inline ? line->title : "",
@@ -237,20 +244,39 @@ static int rows_to_follow(const struct ui_form *form, const struct columns *colu
     return put_lines(form, columns, first, begin, area, 0);
 }
 
-/* Draw the lines above the lower part. The pinned ones stay, and the others scroll. */
-static struct form_scroll put_upper(const struct ui_form *form, const struct form_view *view,
-                                    const struct area *area)
+/* Save rows until the lines fit: drop blank lines, then the column of titles, then optional lines,
+ * then cut minor ones. */
+static struct columns fit_columns(const struct ui_form *form, const struct area *area)
 {
     struct area none = area_part(area, 0, 0, area->cols, 0);
     struct columns columns = columns_of(form, area);
 
     columns.is_tight = put_lines(form, &columns, 0, FORM_LINES, &none, 0) > area->rows;
+    struct columns packed = columns;
+    int rows = put_lines(form, &columns, 0, FORM_LINES, &none, 0);
+    packed.text = packed.title;
+    if (rows > area->rows && area->cols < TITLES_KEPT_COLS &&
+        put_lines(form, &packed, 0, FORM_LINES, &none, 0) < rows) {
+        columns = packed;
+    }
+    columns.drops_optional = put_lines(form, &columns, 0, FORM_LINES, &none, 0) > area->rows;
     for (size_t i = 0; columns.is_tight && i < form->line_count; i++) {
         if (form->lines[i].is_minor &&
             put_lines(form, &columns, 0, FORM_LINES, &none, 0) > area->rows) {
             columns.cut_end = i + 1;
         }
     }
+    return columns;
+}
+
+/* Draw the lines above the lower part. Pinned lines and the footer stay, if they leave enough rows
+ * for the others to scroll. */
+static struct form_scroll put_upper(const struct ui_form *form, const struct form_view *view,
+                                    const struct area *area)
+{
+    struct area none = area_part(area, 0, 0, area->cols, 0);
+    struct columns columns = fit_columns(form, area);
+
     if (put_lines(form, &columns, 0, FORM_LINES, &none, 0) <= area->rows) {
         (void)put_lines(form, &columns, 0, FORM_LINES, area, 0);
         return (struct form_scroll){0};
@@ -258,19 +284,25 @@ static struct form_scroll put_upper(const struct ui_form *form, const struct for
     int pinned = put_lines(form, &columns, 0, form->pinned, &none, 0);
     size_t first = pinned <= area->rows / 2 ? form->pinned : 0;
     int top = put_lines(form, &columns, 0, first, area, 0);
-    int rows = area->rows - top - (area->rows > 1 ? 1 : 0);
+    size_t end = form->line_count - form->footer;
+    int bottom = put_lines(form, &columns, end, FORM_LINES, &none, 0);
+    if (top + bottom > area->rows / 2) {
+        end = form->line_count;
+        bottom = 0;
+    }
+    (void)put_lines(form, &columns, end, FORM_LINES, area, area->rows - bottom);
+    int rows = area->rows - top - bottom - (area->rows > 1 ? 1 : 0);
     struct area lines = area_part(area, 0, top, area->cols, rows);
-    struct form_scroll out = {.most =
-                                  put_lines(form, &columns, first, FORM_LINES, &none, 0) - rows};
+    struct form_scroll out = {.most = put_lines(form, &columns, first, end, &none, 0) - rows};
 
     out.at = view->scroll;
     if (!view->has_scrolled && form->follow > first) {
         out.at = rows_to_follow(form, &columns, first, &none, rows);
     }
     out.at = out.at < 0 ? 0 : out.at > out.most ? out.most : out.at;
-    (void)put_lines(form, &columns, first, FORM_LINES, &lines, -out.at);
+    (void)put_lines(form, &columns, first, end, &lines, -out.at);
     if (area->rows > 1) {
-        put_more(area, area->rows - 1, &out);
+        put_more(area, top + rows, &out);
     }
     return out;
 }

@@ -59,7 +59,7 @@ def shown_reason_stays_waived(site):
     site.plan_once_dead()
     lose_a_standby_server(site)
     process, head = interrupt(site, site.plan_once_dead())
-    check("the run prints the reason that it accepts", "waived G22: 2 of 3 servers of west" in process.stdout, process.stdout)
+    check("the run prints the reason that it accepts", "waived: 2 of 3 servers of west" in process.stdout, process.stdout)
     check("the journal has that reason", "G22 " in head["accepted"], head["accepted"])
     process = resume(site, head["run"])
     check("the resumed run needs no new waiver", process.returncode == 0, process.stdout)
@@ -75,7 +75,7 @@ def new_reason_stops_the_run(site):
           process.stdout)
     check("the mirror was not promoted", "mirror" in site.client("west").info("ORDERS_MIRROR")["config"])
     process = resume(site, head["run"], "--waive", "G22")
-    check("--waive on the resume accepts it", process.returncode == 0 and "waived G22" in process.stdout, process.stdout)
+    check("--waive on the resume accepts it", process.returncode == 0 and "waived: 2 of 3 servers of west" in process.stdout, process.stdout)
 
 
 scenario.run(shown_reason_stays_waived, new_reason_stops_the_run)

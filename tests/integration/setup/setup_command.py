@@ -282,7 +282,7 @@ def run(nats, verb):
         waivers = [word for guard in confirm.partition(" waive ")[2].replace(",", " ").split() for word in ("--waive", guard)]
         code, out = farshore(nats, "run", verb, *waivers, "--confirm", confirm, "--reason", "a test")
         # On a busy machine the run's own verdict may not be DOWN yet, or its loss no longer unknown; it has then sent nothing.
-        return None if code == 3 and ("REFUSED  G1 " in out or "REFUSED  G11 " in out) else (code, out)
+        return None if code == 3 and ("REFUSED  Region verdict" in out or "REFUSED  Confirmation phrase" in out) else (code, out)
     code, out = retry(f"a run of {verb}", attempt, 240)
     check(f"{verb} ends DONE", code == 0, code, out)
     if code != 0:

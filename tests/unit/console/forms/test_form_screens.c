@@ -126,10 +126,10 @@ static void a_failover_fits_at_every_size(void **state)
     make_plan(true, false);
     fill_plan_form(PLAN_PAGE_SUMMARY);
     shoot_sizes("failover", IN_VIEW("This will", "20-58 messages", "[ ] keep names (^N", "Undo",
-                                    "NOT CHECKED", "PASSED", "point 2 DNS", "done in about",
-                                    "Steps", "^N keep names", "^G", "^R"));
+                                    "NOT CHECKED", "(G38)", "point 2 DNS", "done in about", "Steps",
+                                    " all)", "^N keep names", "^G", "^R"));
     fill_plan_form(PLAN_PAGE_CHECKS);
-    shoot("failover-checks", 120, 36, IN_VIEW("PASSED       G1 ", "^G summary"));
+    shoot("failover-checks", 120, 36, IN_VIEW("signals agree (G1)", "^G summary"));
     fill_plan_form(PLAN_PAGE_STEPS);
     shoot("failover-steps", 120, 36,
           IN_VIEW("192.0.2.10 -> 198.51.100.10", "$JS.API.STREAM.UPDATE.AGENTESE",
@@ -141,7 +141,8 @@ static void a_failover_that_keeps_names_says_what_is_deleted(void **state)
     (void)state;
     make_plan(true, true);
     fill_plan_form(PLAN_PAGE_SUMMARY);
-    shoot_sizes("failover-names", IN_VIEW("[x] keep names", "DELETED", "PERMANENTLY", "G33"));
+    shoot_sizes("failover-names", IN_VIEW("[x] keep names", "DELETED (delete-origins)",
+                                          "PERMANENTLY", "(G33, 2 waivers)", "run out (G34)"));
 }
 
 static void a_refused_failover_says_what_to_do(void **state)
@@ -149,7 +150,7 @@ static void a_refused_failover_says_what_to_do(void **state)
     (void)state;
     make_plan(false, false);
     fill_plan_form(PLAN_PAGE_SUMMARY);
-    shoot("failover-blocked", 80, 24, IN_VIEW("STOP", "What to do", "Blocked: G1"));
+    shoot("failover-blocked", 80, 24, IN_VIEW("STOP", "What to do", "Blocked: Region verdict"));
 }
 
 static void post_run(enum act_state state, const char *text)

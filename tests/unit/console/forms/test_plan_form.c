@@ -48,8 +48,8 @@ static void a_stop_that_is_accepted_by_stream_says_how(void **state)
     (void)state;
     assert_string_equal(
         form_of(rows, 2)->locked,
-        "G23 says STOP; to accept that, press ESC and type :failover waive G23:JOBS,G23:MAILS");
-    assert_string_equal(form_of(rows + 2, 1)->locked, "G1 (a guard) says STOP");
+        "a guard says STOP; to accept that, press ESC and type :failover waive G23:JOBS,G23:MAILS");
+    assert_string_equal(form_of(rows + 2, 1)->locked, "a guard says STOP (G1)");
     rows[0].is_waived = true;
     assert_string_equal(form_of(rows, 1)->locked, "");
 }
@@ -82,16 +82,16 @@ static void every_kind_of_reason_comes_before_hundreds_of_names(void **state)
     rows[601].check = GUARD_NOT_CHECKED;
     const struct ui_form_line *lines = findings_of(rows, 602);
     assert_string_equal(lines[0].title, "a guard");
-    assert_string_equal(lines[0].text, "why it refuses (and 299 more like it: ^G lists them)");
+    assert_string_equal(lines[0].text, "why it refuses (G4, and 299 more like it: ^G lists them)");
     assert_string_equal(lines[1].text, lines[0].text);
-    assert_string_equal(lines[2].text, "the last reason");
+    assert_string_equal(lines[2].text, "the last reason (G4)");
     assert_string_equal(lines[3].mark, "NOT CHECKED");
     strbuf_init(&text, alloc_heap());
     ui_form_report(page_of(rows, 602, PLAN_PAGE_CHECKS), &text);
     for (unsigned i = 0; i < 600; i++) {
         assert_non_null(strstr(text.text, names[i]));
     }
-    assert_non_null(strstr(text.text, "NOT CHECKED  G14 a guard: why it refuses"));
+    assert_non_null(strstr(text.text, "NOT CHECKED  a guard: why it refuses (G14)"));
     strbuf_destroy(&text);
 }
 
@@ -122,11 +122,20 @@ static void a_guard_that_does_not_apply_is_not_listed(void **state)
     rows[1].check = GUARD_NOT_CHECKED;
     assert_string_equal(findings_of(rows, 2)[1].text, "0 checks (^G lists all checks)");
     const struct ui_form *form = page_of(rows, 2, PLAN_PAGE_CHECKS);
-    assert_string_equal(form->lines[0].name, "G14");
+    assert_string_equal(form->lines[0].text, "why it refuses (G14)");
     assert_string_equal(form->locked, "");
-    for (size_t i = 0; i < form->line_count; i++) {
-        assert_string_not_equal(form->lines[i].name, "G12");
-    }
+    assert_int_equal(form->line_count, 1);
+}
+
+static void what_no_plan_can_check_is_not_listed_and_has_not_passed(void **state)
+{
+    struct guard_finding rows[] = {finding("G14", GUARD_GO, false), finding("G31", GUARD_GO, false),
+                                   finding("G31", GUARD_GO, false)};
+    (void)state;
+    rows[0].check = rows[2].check = GUARD_NOT_CHECKED;
+    rows[0].is_uncheckable = rows[2].is_uncheckable = true;
+    assert_string_equal(findings_of(rows, 3)[0].text, "0 checks (^G lists all checks)");
+    assert_int_equal(page_of(rows, 3, PLAN_PAGE_CHECKS)->line_count, 1);
 }
 
 static void what_comes_home_is_not_done_already(void **state)
@@ -222,6 +231,7 @@ int main(void)
         cmocka_unit_test(every_kind_of_reason_comes_before_hundreds_of_names),
         cmocka_unit_test(long_evidence_keeps_its_end),
         cmocka_unit_test(a_guard_that_does_not_apply_is_not_listed),
+        cmocka_unit_test(what_no_plan_can_check_is_not_listed_and_has_not_passed),
         cmocka_unit_test(what_comes_home_is_not_done_already),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,7 +15,7 @@
 #include "support/ui/world.h"
 #include "ui/screen/ui_impl.h"
 
-#define RUN "20260921T030110Z-failover-9f3a"
+#define RUN "20261124T030031Z-failover-9f3a"
 #define STEPS 11
 
 static struct world world;
@@ -272,6 +272,29 @@ static void a_failover_that_is_done_says_what_is_left_to_do(void **state)
     shoot_all("done", false);
 }
 
+static void expect_progress(const char *text)
+{
+    static struct ui_form form;
+    assert_true(run_form(world.model, RUN_HERE, false, &form));
+    assert_string_equal(strchr(form.lines[0].text, ';'), text);
+    assert_int_equal(form.lines[0].age_ns, -1);
+}
+
+/* The time since the end once stood there without a word, and read as the run's length. */
+static void the_time_beside_the_bar_says_what_it_measures(void **state)
+{
+    (void)state;
+    run_until(STEPS, ACT_STEP_DONE, NULL);
+    expect_progress("; started 11s ago");
+    world_run(&world, 12);
+    tell_run(ACT_STOPPED, "by the operator");
+    world_run(&world, 4);
+    expect_progress("; stopped 4s ago");
+    tell_run(ACT_DONE, "every step is done");
+    world_run(&world, 4);
+    expect_progress("; took 27s");
+}
+
 static bool has_dns_line(void)
 {
     static struct ui_form form;
@@ -353,7 +376,8 @@ static void a_failed_step_is_not_hidden_by_those_that_run(void **state)
     }
     assert_true(run_form(world.model, RUN_HERE, false, &form));
     assert_string_equal(form.title, "FAILOVER rg1 -> rg2  RUNNING, 1 of 11 done");
-    assert_string_equal(form.lines[0].text, "1 of 11 steps done, 5 running, 1 refused");
+    assert_string_equal(form.lines[0].text,
+                        "1 of 11 steps done, 5 running, 1 refused; started 0s ago");
     assert_string_equal(form.lines[form.follow].text,
                         "1 of 7 steps; 5 running; 1 failed or unsure, ^R lists all");
     assert_string_equal(form.lines[form.follow + 1].text, "REFUSED: fence.S6");
@@ -373,6 +397,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(between_two_steps_the_next_one_is_in_view, begin, end),
         cmocka_unit_test_setup_teardown(a_failover_that_is_done_says_what_is_left_to_do, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(the_time_beside_the_bar_says_what_it_measures, begin, end),
         cmocka_unit_test_setup_teardown(who_led_the_clients_over_is_not_told_to_do_it, begin, end),
         cmocka_unit_test_setup_teardown(a_switchover_says_how_long_nobody_takes_writes, begin, end),
         cmocka_unit_test_setup_teardown(a_run_without_its_keeper_is_done_with_a_warning, begin,

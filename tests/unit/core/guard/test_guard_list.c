@@ -41,6 +41,16 @@ static void no_remedy_suggests_a_waiver_that_is_refused(void **state)
     }
 }
 
+static void every_waiver_says_what_it_accepts(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < guard_count; i++) {
+        const char *accepts = guard_waiver_accepts(guard_table[i]->id, strlen(guard_table[i]->id));
+        assert_int_equal(accepts != NULL, guard_table[i]->waiver != WAIVE_NEVER);
+        assert_true(accepts == NULL || strlen(accepts) <= 56); /* one row at 80 columns */
+    }
+}
+
 static void ids_ascend_and_every_guard_is_documented(void **state)
 {
     (void)state;
@@ -83,6 +93,7 @@ static void a_run_waits_only_for_these_guards(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_waiver_says_what_it_accepts),
         cmocka_unit_test(ids_ascend_and_every_guard_is_documented),
         cmocka_unit_test(a_run_waits_only_for_these_guards),
         cmocka_unit_test(every_guard_has_a_remedy_that_is_printed_whole),

@@ -212,9 +212,9 @@ static void each_stream_is_listed_and_a_shared_remedy_is_printed_once(void **sta
     strbuf_reset(&out);
     plan_text(&plan, &report, false, &out);
     assert_int_equal(count_of(out.text, "no mirror"), 1);
-    assert_non_null(strstr(out.text, "(Data loss) no mirror (and 299 more like it; --verbose"));
-    assert_non_null(strstr(out.text, "(Data loss) a partial mirror"));
-    assert_non_null(strstr(out.text, "\nWHAT TO DO\nWARN G4: Accept the loss.\n"));
+    assert_non_null(strstr(out.text, "Data loss: no mirror (G4, and 299 more like it; --verbose"));
+    assert_non_null(strstr(out.text, "Data loss: a partial mirror (G4)\n"));
+    assert_non_null(strstr(out.text, "\nWHAT TO DO\nWARN  Data loss: Accept the loss. (G4)\n"));
     assert_int_equal(count_of(out.text, "Accept the loss."), 1);
     assert_int_equal(count_of(out.text, "--waive G4"), 1);
     strbuf_destroy(&out);

@@ -133,8 +133,8 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
     (void)state;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
                         "3-312 messages, up to 312 of them PERMANENTLY");
-    assert_string_equal(row_of(&plan, NULL, "Names"),
-                        "applications work unchanged; the origins in rg1 are DELETED");
+    assert_string_equal(row_of(&plan, NULL, "Names"), "applications work unchanged");
+    assert_string_equal(row_of(&plan, NULL, ""), "the origins in rg1 are DELETED");
     stream.naming.unrecoverable = -1;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
                         "3-312 messages, possibly all of them PERMANENTLY");

@@ -1,0 +1,110 @@
+/*
+ * guard_words.c - guard numbers and the tokens of a confirmation phrase, in words for people.
+ *
+ * How:   a phrase is explained from its text alone, because a resumed run has no plan or findings.
+ * See:   plan_phrase() in core/plan/plan_text.c; tests/unit/report/plan/test_guard_words.c
+ */
+#include "guard_words.h"
+
+#include <string.h>
+
+#include "farshore/base/array.h"
+#include "farshore/core/guard.h"
+
+#define WAIVE " waive "
+#define ERASE " erase-up-to "
+
+/* The length of "G23" at the start of the text if one of `ends` or the text's end follows; else 0. */
+static size_t number_bytes(const char *text, const char *ends)
+{
+    size_t digits = text[0] == 'G' ? strspn(text + 1, "0123456789") : 0;
+    return digits > 0 && strchr(ends, text[1 + digits]) != NULL ? 1 + digits : 0;
+}
+
+/* The length of the id if the text begins like "G23:JOBS Redelivery: "; else 0. A stream may be named
+ * G23 too, but no capital follows its name: a guard's title has one. */
+static size_t leading_id_bytes(const char *text)
+{
+    size_t id = strcspn(text, " ");
+    return number_bytes(text, " :") > 0 && text[id] == ' ' && text[id - 1] != ':' && text[id + 1] >= 'A' && text[id + 1] <= 'Z' ? id : 0;
+}
+
+void guard_put_number_last(const char *text, struct strbuf *out)
+{
+    size_t word = strcspn(text, " ");
+    size_t step = word > 0 && text[word - 1] == ':' && text[word] == ' ' ? word + 1 : 0;
+    size_t id = leading_id_bytes(text + step);
+    if (id == 0) {
+        strbuf_put(out, text);
+        return;
+    }
+    strbuf_printf(out, "%.*s%s (%.*s)", (int)step, text, text + step + id + 1, (int)id, text + step);
+}
+
+size_t phrase_waiver_bytes(const char *list)
+{
+    size_t length = strcspn(list, ",");
+    while (list[length] == ',' && number_bytes(list + length + 1, ",:") == 0) {
+        length += 1 + strcspn(list + length + 1, ",");
+    }
+    return length;
+}
+
+/* Explain the first guard of a sorted list of waivers, and return the rest of the list. */
+static const char *put_waivers(const char *list, struct strbuf *out)
+{
+    size_t number = number_bytes(list, ",:");
+    const char *accepts = guard_waiver_accepts(list, number);
+    const char *rest = list;
+    unsigned count = 0;
+    do {
+        rest += phrase_waiver_bytes(rest);
+        rest += rest[0] == ',' ? 1 : 0;
+        count++;
+    } while (number > 0 && number_bytes(rest, ",:") == number && memcmp(rest, list, number) == 0);
+    strbuf_put(out, accepts != NULL ? accepts : "the finding of a guard");
+    if (count == 1) {
+        strbuf_printf(out, " (%.*s)", (int)phrase_waiver_bytes(list), list);
+    } else {
+        strbuf_printf(out, " (%.*s, %u waivers)", (int)number, list, count);
+    }
+    return rest;
+}
+
+void phrase_explain(const char *phrase, phrase_token_fn *add, void *context)
+{
+    static const struct {
+        const char *token, *text;
+    } tokens[] = {
+        {" accept-unknown", "the loss of an UNKNOWN number of messages"},
+        {" delete-origins", "that the old origin streams are DELETED"},
+        {" accept-data-loss", "that all data left in the region is LOST"},
+    };
+    const char *waive = strstr(phrase, WAIVE);
+    const char *end = waive != NULL ? waive : phrase + strlen(phrase);
+    const char *erase = strstr(phrase, ERASE);
+    struct strbuf text;
+
+    strbuf_init(&text, alloc_heap());
+    for (size_t i = 0; i < ARRAY_COUNT(tokens); i++) {
+        const char *found = strstr(phrase, tokens[i].token);
+        if (found != NULL && found < end) {
+            strbuf_reset(&text);
+            strbuf_printf(&text, "%s (%s)", tokens[i].text, tokens[i].token + 1);
+            add(context, text.text);
+        }
+    }
+    if (erase != NULL && erase < end) {
+        erase += strlen(ERASE);
+        strbuf_reset(&text);
+        strbuf_printf(&text, "that up to %.*s messages are ERASED from copies (erase-up-to)",
+                      (int)strcspn(erase, " "), erase);
+        add(context, text.text);
+    }
+    for (const char *list = waive != NULL ? waive + strlen(WAIVE) : ""; list[0] != '\0';) {
+        strbuf_reset(&text);
+        list = put_waivers(list, &text);
+        add(context, text.text);
+    }
+    strbuf_destroy(&text);
+}
