@@ -204,6 +204,7 @@ static void put_first_events(struct session *session)
     bus_put(&session->bus, &(struct event){.type = EVT_COST,
                                            .u.cost = {config_price_micros(config->cost.per_gb),
                                                       config->cost.currency}});
+    bus_put(&session->bus, &(struct event){.type = EVT_APPLICATIONS});
     const struct config_region *regions = config->regions.rows;
     for (size_t i = 0; i < config->regions.count; i++) {
         struct event region = {.type = EVT_REGION,

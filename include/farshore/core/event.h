@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 #include "farshore/core/events_account_api.h"
+#include "farshore/core/events_applications.h"
 #include "farshore/core/events_dns.h"
 #include "farshore/core/events_handover.h"
 #include "farshore/core/events_kube.h"
@@ -107,6 +108,10 @@
     EVENT(EVT_MOVE, move, runs)                        /* a move that is unfinished */          \
     EVENT(EVT_STREAM_END, stream_end, moved)           /* where a fenced stream ended */        \
     EVENT(EVT_PAST_RETURN, past_return, moved)         /* a return, from another process */     \
+    EVENT(EVT_APPLICATIONS, applications, applications) /* the move that they are compared across */ \
+    EVENT(EVT_CLIENT, client, applications)            /* a region's connections of one name */ \
+    EVENT(EVT_APPLICATION_LIST, application_list, applications) /* all of them were listed */   \
+    EVENT(EVT_PAST_APPLICATION, past_application, applications) /* one, from another process */ \
     EVENT(EVT_OBSERVER, observer, observer)            /* the observer's heartbeat */           \
     EVENT(EVT_RECORDER, recorder, recorder)            /* the health of this recording */       \
     EVENT(EVT_MARK, mark, recorder)                    /* a moment that the operator marked */  \

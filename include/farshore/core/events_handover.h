@@ -98,6 +98,7 @@ struct evt_consumer {
     /* In a handover, of a failed-over stream: when it was last pulled (UTC), and its usual pause. */
     int64_t pulled_at_ns, pull_pause_ns;
     int64_t deliveries; /* while ack_seq is 0, to find where it started; otherwise 0 */
+    bool is_push_bound; /* a subscriber receives from it */
 };
 
 /* The heartbeat of the observer, which stores its state in the standby. */

@@ -21,11 +21,12 @@
 #define HAND_OVER_SAMPLES 32 /* of an origin, at most */
 
 enum hand_over_part {
-    HAND_OVER_REGIONS,   /* EVT_PAST of each region that has a verdict */
-    HAND_OVER_STREAMS,   /* EVT_PAST_STREAM of each stream except mirrors; EVT_PAST_RETURN */
-    HAND_OVER_CONSUMERS, /* EVT_CONSUMER of each durable consumer that is known */
-    HAND_OVER_SERVERS,   /* EVT_PAST_SERVER of each server that answered once */
-    HAND_OVER_WORKLOADS, /* EVT_KUBE_LIST and EVT_KUBE_WORKLOAD of each Kubernetes cluster */
+    HAND_OVER_REGIONS,      /* EVT_PAST of each region that has a verdict */
+    HAND_OVER_STREAMS,      /* EVT_PAST_STREAM of each stream except mirrors; EVT_PAST_RETURN */
+    HAND_OVER_CONSUMERS,    /* EVT_CONSUMER of each durable consumer that is known */
+    HAND_OVER_SERVERS,      /* EVT_PAST_SERVER of each server that answered once */
+    HAND_OVER_WORKLOADS,    /* EVT_KUBE_LIST and EVT_KUBE_WORKLOAD of each Kubernetes cluster */
+    HAND_OVER_APPLICATIONS, /* the events of events_applications.h, except EVT_CLIENT */
     HAND_OVER_PARTS,
 };
 

@@ -10,8 +10,8 @@
  */
 #include "shortfall.h"
 
-#include "core/model/holes.h"
 #include "core/model/model_impl.h"
+#include "core/util/holes.h"
 #include "farshore/core/wide.h"
 
 #define CLOCKS_APART_NS (2 * NS_PER_S)

@@ -26,7 +26,7 @@ static uint64_t hash_of(uint32_t stream, const char *name)
     return hash_finish(hash_text(hash_u64(HASH_SEED, stream), name));
 }
 
-static uint32_t find_consumer(const struct model *model, uint32_t stream, const char *name)
+uint32_t consumer_find(const struct model *model, uint32_t stream, const char *name)
 {
     struct consumer_key key = {.model = model, .name = name, .stream = stream};
     return index_find(&model->consumer_index, hash_of(stream, name), match_consumer, &key);
@@ -64,13 +64,13 @@ bool consumer_adopt(struct model *model, uint32_t consumer)
     const struct consumer_row *row = &model->consumers[consumer];
     return model_is_name(row->name) && row->stream < model->stream_count &&
            model->streams[row->stream].account != NULL &&
-           find_consumer(model, row->stream, row->name) == ROW_NONE &&
+           consumer_find(model, row->stream, row->name) == ROW_NONE &&
            link_consumer(model, consumer);
 }
 
 uint32_t consumer_take(struct model *model, uint32_t stream, const char *name)
 {
-    uint32_t found = find_consumer(model, stream, name);
+    uint32_t found = consumer_find(model, stream, name);
     if (found != ROW_NONE) {
         return found;
     }

@@ -8,6 +8,7 @@
 #define FARSHORE_CORE_MODEL_IMPL_H
 
 #include "rows_account_api.h"
+#include "rows_applications.h"
 #include "rows_dns.h"
 #include "rows_kube.h"
 #include "rows_probe.h"
@@ -38,6 +39,7 @@
     SOURCE(dns) \
     SOURCE(moved) \
     SOURCE(runs) \
+    SOURCE(applications) \
     SOURCE(observer) \
     SOURCE(recorder) \
     SOURCE(handover)
@@ -106,6 +108,7 @@ struct model {
     uint32_t consumer_count, consumer_capacity;
     struct index consumer_index; /* by stream and name */
     struct sourcing_table sourcing;
+    struct application_tables applications;
     struct run_row *runs;       /* one for each enum run_place */
     struct holder_row *holders; /* of the lock: one row, once its state is known */
     struct move_row *moves;     /* that runs have stored and not finished */

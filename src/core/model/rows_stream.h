@@ -285,6 +285,8 @@ uint32_t stream_take_in(struct model *model, uint32_t domain, const char *accoun
 /* The row of a name, added when new; ROW_NONE when there is no room. */
 uint32_t stream_take(struct model *model, const char *account, const char *stream);
 uint32_t consumer_take(struct model *model, uint32_t stream, const char *name);
+/* ROW_NONE if the stream has no such consumer. */
+uint32_t consumer_find(const struct model *model, uint32_t stream, const char *name);
 
 /* Remove a consumer; the last row takes its number. */
 void consumer_forget(struct model *model, uint32_t consumer);

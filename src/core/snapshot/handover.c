@@ -20,6 +20,7 @@
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/wide.h"
 #include "farshore/core/witness.h"
+#include "handover_applications.h"
 #include "handover_kube.h"
 #include "handover_sourcing.h"
 
@@ -253,6 +254,9 @@ void hand_over_emit(const struct model *model, enum hand_over_part part,
     case HAND_OVER_WORKLOADS:
         hand_over_workloads(model, out);
         return;
+    case HAND_OVER_APPLICATIONS:
+        hand_over_applications(model, out);
+        return;
     case HAND_OVER_PARTS:
         return;
     }
@@ -276,6 +280,9 @@ static const struct {
     {EVT_PAST_RETURN, {0}},
     {EVT_KUBE_LIST, {AGE(kube_list, age_ns)}},
     {EVT_KUBE_WORKLOAD, {0}},
+    {EVT_APPLICATIONS, {0}},
+    {EVT_APPLICATION_LIST, {0}},
+    {EVT_PAST_APPLICATION, {0}},
 };
 
 static void add_age(struct event *event, size_t offset, int64_t passed_ns)
@@ -297,7 +304,8 @@ bool hand_over_age(struct event *event, int64_t passed_ns)
         return false;
     }
     if ((event->type == EVT_KUBE_LIST && !event->u.kube_list.is_inherited) ||
-        (event->type == EVT_KUBE_WORKLOAD && !event->u.kube_workload.is_inherited)) {
+        (event->type == EVT_KUBE_WORKLOAD && !event->u.kube_workload.is_inherited) ||
+        (event->type == EVT_APPLICATION_LIST && event->u.application_list.listed_at_ns <= 0)) {
         return false; /* it would pass for this process's own observation */
     }
     for (size_t i = 0; i < ARRAY_COUNT(handed_on); i++) {

@@ -9,6 +9,7 @@
  * See:   include/farshore/core/view_kept.h; tests/unit/core/snapshot/test_handover.c
  */
 
+#include "core/harm/applications.h"
 #include "core/harm/harm.h"
 #include "core/health/judge.h"
 #include "farshore/base/text.h"
@@ -62,6 +63,7 @@ static void apply_consumer(struct model *model, const struct event *any)
     int64_t at_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
     row->lists = 0;
     harm_note_consumer(model, row, event);
+    applications_note_consumer(model, row, event);
     if (!is_accepted(model, row, event, at_ns)) {
         return;
     }
@@ -114,6 +116,7 @@ void consumers_note_list(struct model *model, uint32_t server, const struct evt_
     lister->max_batch = wide_signed(json_u64(limits, "max_request_batch"));
     lister->max_consumers = wide_signed(json_u64(limits, "default_max_consumers"));
     lister->consumers_mono_ns = model->mono_ns;
+    applications_note_list(model, lister->region, true, false);
     int64_t all_listed_ns = oldest_list_ns(model, lister->region);
     for (uint32_t i = model->consumer_count; i-- > 0;) {
         struct consumer_row *row = &model->consumers[i];
@@ -155,6 +158,7 @@ static const struct event_field consumer_fields[] = {
     I64("pulled_at_ns", consumer.pulled_at_ns, UNIT_UTC_NS),
     I64("pull_pause_ns", consumer.pull_pause_ns, UNIT_NS),
     I64("deliveries", consumer.deliveries, UNIT_MSGS),
+    BOOL("is_push_bound", consumer.is_push_bound),
 };
 
 static const struct event_info events[] = {

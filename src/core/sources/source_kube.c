@@ -9,9 +9,9 @@
  */
 #include <string.h>
 
+#include "core/health/kube_log.h"
 #include "farshore/base/text.h"
 #include "farshore/core/wide.h"
-#include "kube_log.h"
 #include "kube_tables.h"
 
 #define AGE_STEP_NS (100 * NS_PER_MS)

@@ -291,6 +291,7 @@ static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
                        .redelivered = consumer->redelivered,
                        .has_redelivered = true,
                        .has_pull_request = consumer->waiting > 0,
+                       .is_push_bound = consumer->is_push_bound,
                        .deliveries = consumer->ack_seq == 0 && consumer->deliveries <= INT64_MAX
                                          ? (int64_t)consumer->deliveries
                                          : 0,

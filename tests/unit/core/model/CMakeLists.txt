@@ -1,5 +1,4 @@
 fs_test(change SUPPORT core/world)
 fs_test(config_kept SUPPORT core/mirror_world core/world)
-fs_test(holes)
 fs_test(roles SUPPORT core/world)
 fs_test(stream_rows SUPPORT core/world)

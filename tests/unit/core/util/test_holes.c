@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "core/model/holes.h"
+#include "core/util/holes.h"
 #include "support/random.h"
 
 #define SEQS 24

@@ -8,7 +8,7 @@
  *        messages). The two samples need not be simultaneous.
  * Rules: messages before the mirror's first are never certainly lost: its own limits may have
  *        removed them, and so may the origin's since it was sampled.
- * See:   tests/unit/core/model/test_holes.c
+ * See:   tests/unit/core/util/test_holes.c
  */
 #include "holes.h"
 

@@ -1,0 +1,53 @@
+/*
+ * events_applications.h - bodies of events about the clients and consumers that applications use.
+ *
+ * Times are UTC. Rules and lifetimes: event.h.
+ */
+#ifndef FARSHORE_CORE_EVENTS_APPLICATIONS_H
+#define FARSHORE_CORE_EVENTS_APPLICATIONS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The move that is compared, from another process. Without `run` it only starts the tracking: recordings
+ * of earlier releases lack it, so their state stays as it was. */
+struct evt_applications {
+    const char *run, *from, *to;
+    int64_t begun_at_ns, ended_at_ns; /* ended: 0 while it runs */
+    bool is_done;
+    int64_t consumers_at_ns, clients_at_ns; /* when their baseline was sampled; 0: there is none */
+    bool is_partial;                        /* the clients' baseline lacks some */
+};
+
+/* A region's connections of one account and name. */
+struct evt_client {
+    const char *cluster;
+    const char *account_key;
+    const char *name;
+    int64_t count;
+    int64_t settled; /* of them, those that are not short-lived */
+};
+
+/* Every EVT_CLIENT of one round was sent. In a handover, also when consumers were listed. */
+struct evt_application_list {
+    const char *cluster;
+    bool is_consumers;
+    bool is_partial; /* there were too many, or a server did not send all pages */
+    /* In a handover: the last list, and the first of the healthy region. Otherwise 0. */
+    int64_t listed_at_ns, first_at_ns;
+};
+
+/* A consumer or client in one region, from another process. The members are those of its row. */
+struct evt_past_application {
+    const char *cluster;
+    const char *account_key;
+    const char *stream; /* NULL: a client */
+    const char *name;
+    int64_t count, seen_at_ns;
+    int64_t usual, usual_at_ns;
+    bool has_waited;
+    const char *run; /* of the move that the next two belong to; NULL none */
+    int64_t before, back_at_ns;
+};
+
+#endif

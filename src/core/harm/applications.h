@@ -1,0 +1,34 @@
+/*
+ * applications.h - follow which consumers and clients are in use, and compare them across a move.
+ *
+ * Until an EVT_APPLICATIONS has started the tracking, these functions do nothing.
+ */
+#ifndef FARSHORE_CORE_APPLICATIONS_H
+#define FARSHORE_CORE_APPLICATIONS_H
+
+#include "core/model/model_impl.h"
+
+/* Call before the consumer's row takes the report. */
+void applications_note_consumer(struct model *model, const struct consumer_row *consumer,
+                                const struct evt_consumer *event);
+void applications_note_client(struct model *model, const struct evt_client *event);
+
+/* A server has listed its consumers, or all servers their clients. */
+void applications_note_list(struct model *model, uint32_t region, bool is_consumers,
+                            bool is_partial);
+
+/* The id of a run's move; never 0. */
+uint64_t applications_move_id(const char *run);
+
+/* Start to compare across this run, if it is later than the present one. True if it is now the present one. */
+bool applications_begin_move(struct model *model, const char *run, const char *from, const char *to,
+                             int64_t begun_at_ns);
+
+/* Follow the runs, and count the applications that are back. */
+void applications_evaluate(struct model *model);
+
+/* Fill in the state, reason, now and pending of one row. */
+void applications_judge(const struct model *model, const struct application_row *row,
+                        struct application_view *out);
+
+#endif

@@ -1,0 +1,286 @@
+/*
+ * test_applications.c - which consumers and clients count as back, missing or unknown after a move.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/core/handover.h"
+#include "support/core/applications_world.h"
+
+#define API 0
+#define BILLING 1
+
+static void assert_text(enum severity severity, const char *expected)
+{
+    char text[APPLICATIONS_TEXT_BYTES];
+    enum severity found = view_applications_text(world.model, text);
+    assert_string_equal(text, expected);
+    assert_int_equal(found, severity);
+}
+
+static struct application_view first(enum application_state state)
+{
+    struct application_view view;
+    size_t at = 0;
+    assert_true(view_application(world.model, state, &at, &view));
+    return view;
+}
+
+static void bring_all_back(void)
+{
+    clients[API].counts[1] = 3;
+    clients[BILLING].counts[1] = 1;
+    streams[RECLAIMED].has_pull_request = true;
+    pass_with_clients(2);
+}
+
+static void copy_event(void *context, const struct event *event)
+{
+    struct event copy = *event;
+    assert_true(hand_over_age(&copy, 0));
+    world_post(context, &copy);
+}
+
+static void restart_with_handover(void)
+{
+    struct world observer = world;
+    world_begin(&world, 7);
+    world.leader = observer.leader;
+    world.at_ns = observer.at_ns;
+    memcpy(world.is_alive, observer.is_alive, sizeof(world.is_alive));
+    start_tracking();
+    for (unsigned part = 0; part < HAND_OVER_PARTS; part++) {
+        hand_over_emit(observer.model, (enum hand_over_part)part,
+                       &(struct event_sink){&world, copy_event});
+    }
+    world_end(&observer);
+}
+
+/* The servers move ORDERS to the other region, with its consumer and without a client. */
+static void move_live(const char *verb, unsigned minute, unsigned servers, int leader)
+{
+    post_move(verb, minute, "rg1", "rg2", ACT_RUNNING);
+    pass_with_clients(2);
+    streams[ORIGIN].servers = servers;
+    streams[ORIGIN].leader = leader;
+    streams[ORIGIN].has_pull_request = false;
+    pass_with_clients(2);
+    post_move(verb, minute, "rg1", "rg2", ACT_DONE);
+    pass_with_clients(2);
+}
+
+static void those_that_have_not_returned_are_named(void **state)
+{
+    (void)state;
+    kill_rg1();
+    assert_false(applications().has_move);
+    fail_over_to_rg2();
+    clients[API].counts[1] = 2;
+    pass_with_clients(4);
+    assert_text(SEV_WARN, "0 of 1 consumer and 1 of 2 clients back in rg2; missing: "
+                          "ORDERS/billing, billing; 1 with fewer connections");
+    assert_int_equal(first(APPLICATION_MISSING).pending, 42);
+    assert_int_equal(first(APPLICATION_FEWER).before, 3);
+    assert_int_equal(first(APPLICATION_FEWER).now, 2);
+    assert_false(applications().is_working);
+    bring_all_back();
+    int64_t back_at_ns = world.at_ns;
+    pass_with_clients(10);
+    assert_text(SEV_OK, "1 of 1 consumer and 2 of 2 clients back in rg2");
+    assert_int_equal(applications().working_at_ns, back_at_ns);
+    assert_true(applications().is_recent);
+    world_pass(&world, 61 * NS_PER_MINUTE);
+    world_tick(&world);
+    assert_true(applications().is_working);
+    assert_false(applications().is_recent);
+}
+
+static void without_a_baseline_it_is_unknown(void **state)
+{
+    (void)state;
+    kill_rg1();
+    start_later();
+    start_tracking();
+    pass_with_clients(20);
+    fail_over_to_rg2();
+    bring_all_back();
+    start_rg1();
+    pass_with_clients(40);
+    assert_text(SEV_UNKNOWN, "unknown: there is no sample of rg1 from before the move");
+    assert_false(applications().is_working);
+}
+
+static void the_baseline_reaches_a_process_that_starts_in_the_outage(void **state)
+{
+    (void)state;
+    kill_rg1();
+    restart_with_handover();
+    fail_over_to_rg2();
+    pass_with_clients(2);
+    assert_int_equal(applications().consumers.missing, 1);
+    assert_int_equal(applications().clients.missing, 2);
+}
+
+static void a_process_that_starts_after_the_move_has_the_same_times(void **state)
+{
+    (void)state;
+    kill_rg1();
+    fail_over_to_rg2();
+    bring_all_back();
+    pass_with_clients(30);
+    const struct applications_view before = applications();
+    restart_with_handover();
+    assert_true(applications().is_working);
+    pass_with_clients(4);
+    assert_int_equal(applications().working_at_ns, before.working_at_ns);
+    assert_int_equal(applications().clients.back, 2);
+}
+
+static void idle_stopped_and_short_lived_ones_are_not_missing(void **state)
+{
+    (void)state;
+    streams[ORIGIN].has_pull_request = false;
+    clients[BILLING].counts[0] = 0;
+    clients[API].counts[0] = 2;
+    clients[2] = (struct named_clients){"cron", {1, 0}, true};
+    pass_with_clients(330);
+    kill_rg1();
+    fail_over_to_rg2();
+    clients[API].counts[1] = 2;
+    pass_with_clients(2);
+    assert_text(SEV_OK, "0 of 0 consumers and 1 of 1 client back in rg2");
+}
+
+static void clients_that_leave_just_before_the_outage_still_count(void **state)
+{
+    (void)state;
+    pass_with_clients(120);
+    clients[API].counts[0] = clients[BILLING].counts[0] = 0;
+    pass_with_clients(30);
+    kill_rg1();
+    pass_with_clients(600);
+    fail_over_to_rg2();
+    pass_with_clients(2);
+    assert_int_equal(applications().clients.missing, 2);
+    assert_int_equal(applications().consumers.missing, 1);
+}
+
+static void pulls_during_the_run_do_not_count(void **state)
+{
+    (void)state;
+    kill_rg1();
+    post_move("failover", 10, "rg1", "rg2", ACT_RUNNING);
+    promote_mirror(2);
+    reclaim_name(2);
+    streams[RECLAIMED].consumer = "billing";
+    streams[RECLAIMED].has_pull_request = true;
+    pass(2);
+    assert_false(applications().has_move);
+    streams[RECLAIMED].has_pull_request = false;
+    streams[RECLAIMED].seq += 5; /* the run has acknowledged old messages */
+    world_pass(&world, NS_PER_MS);
+    post_move("failover", 10, "rg1", "rg2", ACT_DONE);
+    pass(4);
+    assert_int_equal(applications().consumers.missing, 1);
+    streams[RECLAIMED].seq += 5;
+    pass(2);
+    assert_int_equal(applications().consumers.back, 1);
+}
+
+static void a_consumer_that_never_waits_is_missing_only_with_messages(void **state)
+{
+    (void)state;
+    streams[ORIGIN].has_pull_request = false;
+    pass(330);
+    streams[ORIGIN].seq++;
+    pass(2);
+    kill_rg1();
+    fail_over_to_rg2();
+    streams[RECLAIMED].pending = 0;
+    pass(2);
+    assert_string_equal(first(APPLICATION_NO_WORK).name, "billing");
+    streams[RECLAIMED].pending = 1;
+    pass(2);
+    assert_int_equal(applications().consumers.missing, 1);
+}
+
+static void a_consumer_is_followed_to_a_stream_of_another_name(void **state)
+{
+    (void)state;
+    kill_rg1();
+    post_move("failover", 10, "rg1", "rg2", ACT_RUNNING);
+    promote_mirror(2);
+    post_move("failover", 10, "rg1", "rg2", ACT_DONE);
+    pass(2);
+    assert_string_equal(first(APPLICATION_MISSING).reason, "the consumer does not exist");
+    streams[MIRROR].consumer = "billing";
+    streams[MIRROR].has_pull_request = true;
+    pass(2);
+    assert_int_equal(applications().consumers.back, 1);
+}
+
+static void a_switchover_and_a_failback_each_have_their_own_baseline(void **state)
+{
+    (void)state;
+    move_live("switchover", 10, RG2, 3);
+    assert_text(SEV_WARN, "0 of 1 consumer and 0 of 2 clients back in rg2; missing: "
+                          "ORDERS/billing; 2 still connected to rg1");
+    streams[ORIGIN].has_pull_request = true;
+    clients[API] = (struct named_clients){.name = "orders-api", .counts = {0, 3}};
+    pass_with_clients(4);
+    assert_true(applications().is_working);
+    move_live("failback", 20, RG1, 0);
+    clients[API].counts[1] = 0;
+    pass_with_clients(2);
+    assert_text(
+        SEV_WARN,
+        "0 of 1 consumer and 0 of 1 client back in rg1; missing: ORDERS/billing, orders-api");
+}
+
+static void a_stream_that_stayed_is_not_compared(void **state)
+{
+    (void)state;
+    post_move("switchover", 10, "rg1", "rg2", ACT_RUNNING);
+    pass_with_clients(2);
+    post_move("switchover", 10, "rg1", "rg2", ACT_STOPPED);
+    pass_with_clients(2);
+    assert_false(applications().has_move);
+    post_move("switchover", 10, "rg1", "rg2", ACT_DONE);
+    pass_with_clients(2);
+    assert_true(applications().has_move);
+    assert_int_equal(applications().consumers.before, 0);
+}
+
+static void a_partial_list_proves_no_absence(void **state)
+{
+    (void)state;
+    kill_rg1();
+    fail_over_to_rg2();
+    is_list_partial = true;
+    streams[RECLAIMED].has_pull_request = true;
+    clients[API].counts[1] = 3;
+    pass_with_clients(2);
+    assert_text(SEV_UNKNOWN, "1 of 1 consumer and 1 of 2 clients back in rg2; 1 unknown");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, applications_begin, names_end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(those_that_have_not_returned_are_named),
+        TEST(without_a_baseline_it_is_unknown),
+        TEST(the_baseline_reaches_a_process_that_starts_in_the_outage),
+        TEST(a_process_that_starts_after_the_move_has_the_same_times),
+        TEST(idle_stopped_and_short_lived_ones_are_not_missing),
+        TEST(clients_that_leave_just_before_the_outage_still_count),
+        TEST(pulls_during_the_run_do_not_count),
+        TEST(a_consumer_that_never_waits_is_missing_only_with_messages),
+        TEST(a_consumer_is_followed_to_a_stream_of_another_name),
+        TEST(a_switchover_and_a_failback_each_have_their_own_baseline),
+        TEST(a_stream_that_stayed_is_not_compared),
+        TEST(a_partial_list_proves_no_absence),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
