@@ -9,7 +9,7 @@
  */
 #include <string.h>
 
-#include "core/health/kube_log.h"
+#include "core/harm/kube_log.h"
 #include "farshore/base/text.h"
 #include "farshore/core/wide.h"
 #include "kube_tables.h"
