@@ -75,6 +75,18 @@ static bool is_after_failover(const struct event *event)
     return raw != NULL && strstr(raw, "\"farshore.home\"") != NULL;
 }
 
+/* One-shot commands and the wallboard get the clients from the observer. */
+static bool lists_clients(const struct feed_env *env)
+{
+    const char *mode = env->options->mode;
+    return env->options->is_observer || strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0;
+}
+
+static bool is_fresh_move(const struct evt_run *run)
+{
+    return (run_traits_of(run->verb) & RUN_CHANGES_WRITER) != 0 && run->age_ns < RUN_LOST_NS;
+}
+
 /* A run changes configs. Consumers of a fenced or failed-over stream raise alarms in every mode. */
 static void on_event(void *context, const struct event *event)
 {
@@ -86,6 +98,9 @@ static void on_event(void *context, const struct event *event)
     }
     if (event->type == EVT_RUN && event->u.run.state != ACT_RUNNING) {
         nats_feed_poll_again(nats->feed);
+        if (is_fresh_move(&event->u.run)) {
+            nats_feed_hurry_applications(nats->feed);
+        }
     } else if (event->type == EVT_STEP && event->u.step.age_ns >= 0 &&
                event->u.step.age_ns < RUN_LOST_NS) {
         nats_feed_follow_run(nats->feed);
@@ -123,6 +138,7 @@ static enum fs_status open_nats(const struct feed_env *env, void **out, struct e
                                         .regions = regions,
                                         .tags = tags,
                                         .has_domains = config_has_domains(config),
+                                        .lists_clients = lists_clients(env),
                                         .region_count = config->regions.count};
     struct logins_options logins = {.loop = env->loop,
                                     .bridge = env->bridge,

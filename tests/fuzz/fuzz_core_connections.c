@@ -1,5 +1,5 @@
 /*
- * fuzz_core_connections.c - CONNZ replies, one on each line, merged into one table.
+ * fuzz_core_connections.c - CONNZ replies, one on each line, merged into one table and one census.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -8,6 +8,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
+#include "farshore/core/client_census.h"
 #include "farshore/core/connections.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -30,13 +31,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct connections *table = calloc(1, sizeof(*table));
     const char *text = (const char *)data;
     int64_t mono_ns = 0;
-    FS_ASSERT(table != NULL);
+    struct client_census *census = calloc(1, sizeof(*census));
+    FS_ASSERT(table != NULL && census != NULL);
     for (size_t at = 0; at < size; mono_ns += CONNECTIONS_POLL_NS) {
         const char *end = memchr(text + at, '\n', size - at);
         size_t length = end != NULL ? (size_t)(end - text) - at : size - at;
         struct jsz_reply reply;
         (void)jsz_decode_reply(json_span(text + at, length), &reply);
         (void)connections_merge(table, &reply.server, reply.data, text[at] == ' ', mono_ns);
+        FS_ASSERT(census_add_page(census, reply.data, "$SYS") >= -1);
         connections_expire(table, mono_ns);
         at += length + 1;
     }
@@ -46,6 +49,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_row(&table->rows[i]);
         FS_ASSERT(i == 0 || connection_compare(&table->rows[i], &table->rows[i - 1]) >= 0);
     }
+    for (size_t i = 0; i < census->count; i++) {
+        const struct census_client *client = &census->clients[i];
+        FS_ASSERT(client->name[0] != '\0' && text_is_clean(client->name, strlen(client->name)));
+        FS_ASSERT(text_is_clean(client->account, strlen(client->account)));
+        FS_ASSERT(client->count > 0 && client->settled <= client->count);
+    }
+    free(census);
     free(table);
     return 0;
 }

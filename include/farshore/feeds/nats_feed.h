@@ -48,6 +48,7 @@ struct nats_feed_options {
     const char *const
         *tags;        /* in a stretch cluster: the server tag of each region; else NULL or NULLs */
     bool has_domains; /* the configuration names the regions' JetStream domains */
+    bool lists_clients; /* count the configured regions' clients, as EVT_CLIENT */
     size_t region_count;
 };
 
@@ -77,6 +78,9 @@ void nats_feed_poll_again(struct nats_feed *feed);
 
 /* A run is changing streams: for some seconds, poll the configs of small regions at every interval. */
 void nats_feed_follow_run(struct nats_feed *feed);
+
+/* A run has ended: with lists_clients, sample clients and consumers more often for two minutes. */
+void nats_feed_hurry_applications(struct nats_feed *feed);
 
 /* A stream is fenced: poll the consumers of small regions from the next tick on, if none were polled. */
 void nats_feed_want_consumers(struct nats_feed *feed);

@@ -102,7 +102,9 @@ void applications_note_list(struct model *model, uint32_t region, bool is_consum
     }
     const struct region_row *home = &model->regions[region];
     struct application_list_row *list = application_list_take(model, home->name, is_consumers);
-    if (list == NULL) {
+    /* A server that fails in the middle of a round must not spoil the baseline. */
+    if (list == NULL || (is_partial && !list->is_partial && list->at_ns > 0 &&
+                         time_between(list->at_ns, model->at_ns) < CLIENT_IDLE_NS)) {
         return;
     }
     bool is_healthy = home->verdict <= VERDICT_DEGRADED;

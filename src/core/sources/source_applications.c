@@ -89,7 +89,7 @@ static void apply_past(struct model *model, const struct event *any)
     if (row == NULL || move == NULL) {
         return;
     }
-    if (event->seen_at_ns > row->seen_at_ns) {
+    if (event->seen_at_ns >= row->seen_at_ns) {
         row->seen_at_ns = event->seen_at_ns;
         row->count = bounded(event->count);
     }

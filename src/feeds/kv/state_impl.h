@@ -32,6 +32,7 @@ enum state_key {
     STATE_OBSERVER, /* heartbeat and verdicts; only its writer may write the rest */
     STATE_STREAMS,
     STATE_CONSUMERS,
+    STATE_APPLICATIONS,
     STATE_SERVERS,
     STATE_KUBERNETES, /* the workloads; only where Kubernetes is configured */
     STATE_VERDICTS,   /* the history */
@@ -110,6 +111,8 @@ struct state_store {
     bool is_reading, is_known; /* the whole bucket was read */
     bool has_history;          /* the verdict history is read once, and then extended */
     bool has_read_again;       /* the streams were reread after the first seconds */
+    int64_t run_ns,
+        applications_ns; /* when a run was last seen to end; when to reread them; 0 never */
     struct state_want wants[STATE_KEYS];
     int64_t read_ns; /* earliest next read, or the last poll of the heartbeat */
 

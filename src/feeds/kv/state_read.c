@@ -16,6 +16,7 @@
 #define OPEN_MOST 2 /* values of 256 KiB, each within 3 s: 1.4 Mbit/s are enough */
 #define TRIES 3
 #define EARLY_NS (6 * NS_PER_S) /* poll fast at first, in case of clock skew */
+#define AFTER_RUN_NS (86400 * NS_PER_S)
 #define DENIED "the observe login may not read bucket FARSHORE_STATE"
 #define NO_BUCKET "bucket FARSHORE_STATE has no responders; `farshore setup` creates it"
 #define NO_OBSERVER "no observer has written to bucket FARSHORE_STATE yet"
@@ -108,6 +109,19 @@ static void read_streams_again(struct state_store *store, bool is_early)
     (void)request_missing(store);
 }
 
+/* The wallboard learns only from the observer which applications are back. One value in 10 s is read. */
+static void read_applications_again(struct state_store *store, int64_t now_ns)
+{
+    if (store->is_reading || store->run_ns == 0 || now_ns - store->run_ns > AFTER_RUN_NS ||
+        now_ns < store->applications_ns) {
+        return;
+    }
+    store->applications_ns = now_ns + (store->wants[STATE_APPLICATIONS].parts - 1) * STATE_EVERY_NS;
+    store->wants[STATE_APPLICATIONS] = (struct state_want){.parts = 1};
+    store->is_reading = true;
+    (void)request_missing(store);
+}
+
 void state_read_tick(struct state_store *store, int64_t now_ns)
 {
     if (!store->is_up) {
@@ -128,6 +142,7 @@ void state_read_tick(struct state_store *store, int64_t now_ns)
         store->read_ns = now_ns;
         (void)state_get(store, STATE_OBSERVER, 1);
         read_streams_again(store, is_early);
+        read_applications_again(store, now_ns);
     }
 }
 

@@ -40,7 +40,7 @@ static const char *state_key_name(enum state_key key)
         [STATE_OBSERVER] = "observer",     [STATE_STREAMS] = "streams",
         [STATE_CONSUMERS] = "consumers",   [STATE_SERVERS] = "servers",
         [STATE_VERDICTS] = "verdicts",     [STATE_STANDBY] = "standby",
-        [STATE_KUBERNETES] = "kubernetes",
+        [STATE_KUBERNETES] = "kubernetes", [STATE_APPLICATIONS] = "applications",
     };
     return names[key];
 }
@@ -154,11 +154,18 @@ static bool belongs_to(enum state_key key, enum event_type type)
         enum state_key key;
         enum event_type type;
     } pairs[] = {
-        {STATE_OBSERVER, EVT_OBSERVER},        {STATE_OBSERVER, EVT_PAST},
-        {STATE_STREAMS, EVT_PAST_STREAM},      {STATE_STREAMS, EVT_PAST_SOURCE},
-        {STATE_STREAMS, EVT_PAST_RETURN},      {STATE_CONSUMERS, EVT_CONSUMER},
-        {STATE_SERVERS, EVT_PAST_SERVER},      {STATE_KUBERNETES, EVT_KUBE_LIST},
+        {STATE_OBSERVER, EVT_OBSERVER},
+        {STATE_OBSERVER, EVT_PAST},
+        {STATE_STREAMS, EVT_PAST_STREAM},
+        {STATE_STREAMS, EVT_PAST_SOURCE},
+        {STATE_STREAMS, EVT_PAST_RETURN},
+        {STATE_CONSUMERS, EVT_CONSUMER},
+        {STATE_SERVERS, EVT_PAST_SERVER},
+        {STATE_KUBERNETES, EVT_KUBE_LIST},
         {STATE_KUBERNETES, EVT_KUBE_WORKLOAD},
+        {STATE_APPLICATIONS, EVT_APPLICATIONS},
+        {STATE_APPLICATIONS, EVT_APPLICATION_LIST},
+        {STATE_APPLICATIONS, EVT_PAST_APPLICATION},
     };
     for (size_t i = 0; i < ARRAY_COUNT(pairs); i++) {
         if (pairs[i].key == key && pairs[i].type == type) {

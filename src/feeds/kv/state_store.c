@@ -140,6 +140,7 @@ static void note_event(struct state_store *store, const struct event *event)
     struct strbuf *history = &store->history;
     if (event->type == EVT_RUN && event->u.run.state != ACT_RUNNING) {
         store->made_ns = clock_mono_ns() + STATE_RUN_SETTLE_NS;
+        store->run_ns = clock_mono_ns();
     }
     if (store->model == NULL || event->type != EVT_VERDICT) {
         return;

@@ -106,6 +106,9 @@ static void encode_key(struct state_store *store, enum state_key key)
     case STATE_CONSUMERS:
         hand_over_emit(store->model, HAND_OVER_CONSUMERS, &sink);
         break;
+    case STATE_APPLICATIONS:
+        hand_over_emit(store->model, HAND_OVER_APPLICATIONS, &sink);
+        break;
     case STATE_SERVERS:
         hand_over_emit(store->model, HAND_OVER_SERVERS, &sink);
         break;

@@ -18,7 +18,6 @@
 #include "farshore/core/json_out.h"
 #include "feed_impl.h"
 
-#define CONNZ_SUBJECT "$SYS.REQ.SERVER.PING.CONNZ"
 #define CONNZ_LIMIT 10                   /* connections of one server, in each order */
 #define SECOND_POLL_NS (900 * NS_PER_MS) /* rates need two samples */
 #define FIRST_REPLY_NS (2500 * NS_PER_MS)
@@ -68,7 +67,7 @@ static void send_request(struct feed_region *region, int via, const char *sort)
     json_bool(&out, "auth", true); /* without it, the reply names no account */
     json_close(&out, '}');
     if (!body.has_failed) {
-        const struct nats_outgoing message = {.subject = CONNZ_SUBJECT, .body = body.text};
+        const struct nats_outgoing message = {.subject = FEED_CONNZ_SUBJECT, .body = body.text};
         (void)nats_request_send(&region->feed->regions[via].link, &message, &options, NULL);
     }
     strbuf_destroy(&body);
@@ -151,7 +150,7 @@ const struct connections *nats_feed_poll_connections(struct nats_feed *feed, int
 
 bool feed_connections_note_denial(struct feed_region *connection, const char *subject)
 {
-    if (connection->feed->connections == NULL || strcmp(subject, CONNZ_SUBJECT) != 0) {
+    if (connection->feed->connections == NULL || strcmp(subject, FEED_CONNZ_SUBJECT) != 0) {
         return false;
     }
     connection->feed->connections->is_denied[connection->index] = true;
@@ -168,6 +167,10 @@ void feed_connections_take_reply(struct feed_region *connection, const struct fe
     if (reply.server.name[0] == '\0' ||
         !feed_place_server(connection, &reply.server, json_get(text, "server.tags")) ||
         strcmp(reply.server.cluster, feed->regions[request->region].name) != 0) {
+        return;
+    }
+    if (request->clients_page != 0) {
+        feed_clients_take_page(&feed->regions[request->region], request->clients_page, reply.data);
         return;
     }
     pthread_mutex_lock(&feed->mutex);

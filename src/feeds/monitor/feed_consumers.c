@@ -20,6 +20,8 @@
 
 #define MEASURED_ITEMS 100 /* in a smaller reply, the envelope distorts the average */
 #define REPLY_WAIT_NS (3 * NS_PER_S)
+#define HURRIED_NS (3 * NS_PER_S / 2)
+#define HURRIED_ITEMS 1000 /* streams and consumers on all servers of a region */
 #define SILENT_NS (5 * NS_PER_S)
 
 /* ---- sizes ---- */
@@ -87,6 +89,28 @@ void feed_consumers_note_reply(struct feed_region *region, const struct feed_req
 static bool is_answering(const struct feed_region *region, const struct feed_lister *server)
 {
     return region->contact_ns - server->reply_ns < SILENT_NS + region->feed->interval_ns;
+}
+
+int feed_consumers_servers(const struct feed_region *region)
+{
+    int count = 0;
+    for (int i = 0; i < region->listing.server_count; i++) {
+        count += is_answering(region, &region->listing.servers[i]) ? 1 : 0;
+    }
+    return count;
+}
+
+void feed_consumers_hurry(struct feed_region *region, int64_t now_ns)
+{
+    struct feed_listing *listing = &region->listing;
+    int64_t items = 0;
+    for (int i = 0; i < listing->server_count; i++) {
+        items += count_items(&listing->servers[i]);
+    }
+    if (items <= HURRIED_ITEMS && now_ns - listing->hurried_ns >= HURRIED_NS) {
+        listing->hurried_ns = now_ns;
+        region->pace[ASK_CONFIGS].next_ns = now_ns;
+    }
 }
 
 void feed_consumers_plan(struct feed_region *region, struct feed_request *request, bool is_due)

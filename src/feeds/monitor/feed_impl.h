@@ -27,6 +27,8 @@
 #define FEED_ACCOUNTS 20000 /* JSZ pages over accounts, 1024 by default */
 #define FEED_LISTERS 32     /* servers of one region whose consumers can be requested in turn */
 
+#define FEED_CONNZ_SUBJECT "$SYS.REQ.SERVER.PING.CONNZ"
+
 #define FEED_NO_REGION (-1)
 
 /* The tag of a request. */
@@ -37,6 +39,7 @@ struct feed_request {
     bool needs_followers; /* is_leaders_only is left to the decoder, which keeps their consumers */
     bool is_to_all;       /* to every cluster; it has no window */
     bool is_connz, only_pending; /* of feed_connections.c; `kind` then means nothing */
+    uint64_t clients_page;       /* of a CONNZ request of feed_clients.c: its page_id; else 0 */
     int64_t busy_ns;             /* the link's busy_ns when it was sent */
 };
 
@@ -74,6 +77,22 @@ struct feed_listing {
     int64_t max_pending_bytes; /* the lowest of its servers; 0 unknown */
     int left;                  /* servers that the present round has not asked yet */
     int64_t asked_ns;          /* when servers[left] was asked; 0: no reply is awaited */
+    int64_t hurried_ns;        /* when feed_consumers_hurry() last made a request due */
+};
+
+/* A region's round of counting clients: feed_clients.c. */
+struct feed_clients {
+    /* loop */
+    int64_t servers; /* that should reply */
+    int64_t limit;   /* connections in a page */
+    int64_t pages;   /* requested in the present or last round */
+    int64_t sent_ns, ended_ns;
+
+    /* guarded by clients_mutex */
+    struct client_census *census; /* NULL between rounds; only the loop sets it */
+    uint64_t page_id;             /* of the request whose replies count */
+    int64_t replies;              /* to that request */
+    int64_t total;                /* the most connections on one server; -1 no reply */
 };
 
 /* What identifies a region that is one server without a cluster. "" is not known. */
@@ -107,6 +126,7 @@ struct feed_region {
     unsigned rtt_count;
     struct feed_pace pace[ASK_KINDS];
     struct feed_listing listing;
+    struct feed_clients clients;
     int64_t configs_ns;                         /* of the last request for configs */
     int64_t contact_ns, back_ns;                /* last reply; end of the last silence; 0 never */
     int64_t streams, streams_next;              /* most on one server, -1 unknown; being counted */
@@ -136,6 +156,12 @@ struct nats_feed {
     uint64_t notes[FEED_NOTES];
     unsigned note_count;
     struct feed_connections *connections; /* NULL before their first poll; partly shared */
+
+    bool lists_clients;
+    int64_t hurry_until_ns, clients_denied_until_ns; /* 0 never */
+
+    pthread_mutex_t clients_mutex;        /* its own, because counting a page takes milliseconds */
+    char system_account[FEED_NAME_BYTES]; /* guarded by it; "" unknown */
 
     pthread_mutex_t mutex; /* shared, from here on */
     struct pusher pushers[FEED_PUSHERS];
@@ -221,6 +247,21 @@ void feed_consumers_plan(struct feed_region *region, struct feed_request *reques
 void feed_consumers_continue(struct feed_region *region);
 void feed_consumers_note_reply(struct feed_region *region, const struct feed_request *request,
                                const struct feed_sizes *sizes);
+
+/* How many of the region's servers have listed their streams lately. */
+int feed_consumers_servers(const struct feed_region *region);
+/* Sample the consumers every other second, if their list is small. */
+void feed_consumers_hurry(struct feed_region *region, int64_t now_ns);
+
+/* feed_clients.c */
+
+/* On each tick: begin, continue or end the region's round. Thread: the loop's. */
+void feed_clients_poll(struct feed_region *region, int64_t now_ns);
+/* A publish was denied. True when it may have been a round's request. Thread: the loop's. */
+bool feed_clients_note_denial(struct feed_region *connection, const char *subject);
+/* A VARZ reply, which names the system account; and one server's page. Thread: nats.c's. */
+void feed_clients_take_vars(struct nats_feed *feed, const struct nats_message *message);
+void feed_clients_take_page(struct feed_region *region, uint64_t page_id, struct json_span data);
 
 /* feed_connections.c */
 

@@ -55,6 +55,9 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
         feed_connections_take_reply(connection, &request, message);
         return;
     }
+    if (request.kind == ASK_VARS && feed->lists_clients) {
+        feed_clients_take_vars(feed, message);
+    }
     int64_t rtt_ns = message->mono_ns - reply->request->sent_ns;
     int64_t own_ns = atomic_load(&connection->busy_ns) - request.busy_ns;
     struct decode_result result = {0};

@@ -346,6 +346,7 @@ void feed_send_due(struct nats_feed *feed)
 {
     int64_t now_ns = clock_mono_ns();
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
+        feed_clients_poll(&feed->regions[i], now_ns);
         poll_region(&feed->regions[i], now_ns);
         identify_server(&feed->regions[i], now_ns);
         feed_consumers_continue(&feed->regions[i]);

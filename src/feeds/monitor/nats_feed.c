@@ -229,7 +229,8 @@ static void on_error(void *context, struct nats_link *link, const struct nats_er
                                       .u.drop = {.where = where, .count = error->dropped}});
         return;
     }
-    if (feed_connections_note_denial(region, error->denied_subject)) {
+    bool is_of_clients = feed_clients_note_denial(region, error->denied_subject);
+    if (feed_connections_note_denial(region, error->denied_subject) || is_of_clients) {
         return;
     }
     if (strstr(error->denied_subject, "$SYS.REQ.SERVER.PING") != NULL) {
@@ -315,7 +316,8 @@ enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_opt
                               struct err *err)
 {
     struct nats_feed *feed = calloc(1, sizeof(*feed));
-    if (feed == NULL || pthread_mutex_init(&feed->mutex, NULL) != 0) {
+    if (feed == NULL || pthread_mutex_init(&feed->mutex, NULL) != 0 ||
+        pthread_mutex_init(&feed->clients_mutex, NULL) != 0) {
         free(feed);
         return err_set(err, ST_NO_MEMORY, "NATS feed: no memory");
     }
@@ -323,6 +325,7 @@ enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_opt
     feed->sink = options->sink;
     feed->interval_ns = options->interval_ns == 0 ? NS_PER_S : options->interval_ns;
     feed->consumers = options->consumers;
+    feed->lists_clients = options->lists_clients;
     if (feed->interval_ns < LEAST_INTERVAL_NS) {
         feed->interval_ns = LEAST_INTERVAL_NS;
     }
@@ -350,6 +353,10 @@ enum fs_status nats_feed_close(struct nats_feed *feed, int wait_ms)
     ev_timer_stop(feed->loop, &feed->ticker);
     enum fs_status status = nats_client_close(feed->client, wait_ms);
     pthread_mutex_destroy(&feed->mutex);
+    pthread_mutex_destroy(&feed->clients_mutex);
+    for (int i = 0; i < atomic_load(&feed->region_count); i++) {
+        free(feed->regions[i].clients.census);
+    }
     free(feed->origins);
     free(feed->connections);
     free(feed);

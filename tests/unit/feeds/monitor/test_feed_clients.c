@@ -1,0 +1,199 @@
+/*
+ * test_feed_clients.c - rounds of CONNZ: their pages, their pace, and the clients that they report.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/client_census.h"
+#include "feeds/monitor/feed_impl.h"
+#include "support/net/fake_conn.h"
+
+#define OLD "\"start\":\"2026-01-01T00:00:00Z\""
+#define YOUNG "\"start\":\"2026-01-01T00:00:50Z\""
+
+static struct nats_feed *feed;
+static struct strbuf reported;
+static int64_t now_ns;
+
+static void note_event(void *context, const struct event *event)
+{
+    const struct evt_client *client = &event->u.client;
+    (void)context;
+    if (event->type == EVT_CLIENT) {
+        strbuf_printf(&reported, "%s/%s %d %d; ", client->account_key, client->name,
+                      (int)client->count, (int)client->settled);
+    } else if (event->type == EVT_APPLICATION_LIST) {
+        strbuf_put(&reported, event->u.application_list.is_partial ? "partial" : "complete");
+    }
+}
+
+/* rg1 is known to have two servers. */
+static int begin(void **state)
+{
+    const char *url = "nats://unused";
+    const struct nats_endpoint endpoint = {.name = "rg1", .urls = &url, .url_count = 1};
+    const struct nats_feed_options options = {.loop = ev_loop_new(EVFLAG_AUTO),
+                                              .sink = {.put = note_event},
+                                              .interval_ns = 3600 * NS_PER_S,
+                                              .regions = &endpoint,
+                                              .lists_clients = true,
+                                              .region_count = 1};
+    (void)state;
+    strbuf_init(&reported, alloc_heap());
+    fake_nats_reset();
+    assert_int_equal(nats_feed_open(&feed, &options, NULL), ST_OK);
+    fake_set_state(0, CONN_UP);
+    (void)ev_run(feed->loop, EVRUN_NOWAIT);
+    struct feed_region *region = &feed->regions[0];
+    region->is_wiring_known = true;
+    region->streams = 0;
+    feed_consumers_note_reply(region, &(struct feed_request){0},
+                              &(struct feed_sizes){.server = "n1"});
+    feed_consumers_note_reply(region, &(struct feed_request){0},
+                              &(struct feed_sizes){.server = "n2"});
+    now_ns = clock_mono_ns();
+    return 0;
+}
+
+static int end(void **state)
+{
+    struct ev_loop *loop = feed->loop;
+    (void)state;
+    (void)nats_feed_close(feed, 0);
+    ev_loop_destroy(loop);
+    strbuf_destroy(&reported);
+    return 0;
+}
+
+/* Returns whether a request was sent in that second. */
+static bool tick(void)
+{
+    size_t before = fake_nats.message_count;
+    now_ns += NS_PER_S;
+    feed_clients_poll(&feed->regions[0], now_ns);
+    return fake_nats.message_count > before;
+}
+
+static int seconds_to_request(void)
+{
+    int seconds = 1;
+    while (!tick() && seconds < 1000) {
+        seconds++;
+    }
+    return seconds;
+}
+
+static void reply_to(size_t request, int total, const char *connections)
+{
+    char body[1024];
+    (void)snprintf(body, sizeof(body),
+                   "{\"server\":{\"name\":\"n1\",\"id\":\"N1\",\"cluster\":\"rg1\"},\"data\":{"
+                   "\"now\":\"2026-01-01T00:01:00Z\",\"total\":%d,\"connections\":[%s]}}",
+                   total, connections);
+    fake_reply(request, body);
+}
+
+static void reply(int total, const char *connections)
+{
+    reply_to(fake_nats.message_count - 1, total, connections);
+}
+
+static void connections_are_counted_by_account_and_name(void **state)
+{
+    static const char vars[] = "{\"data\":{\"system_account\":\"SYS\"}}";
+    (void)state;
+    feed_clients_take_vars(feed, &(struct nats_message){.data = vars, .length = strlen(vars)});
+    assert_true(tick());
+    reply(5,
+          "{\"account\":\"A\",\"name\":\"api\"," OLD "},{\"account\":\"B\",\"name\":\"api\"," OLD
+          "},{\"name\":\"farshore view\"},{\"name\":\"farshore/ana/run\"},"
+          "{\"account\":\"SYS\",\"name\":\"surveyor\"},{\"kind\":\"Leafnode\",\"name\":\"edge\"}");
+    reply(3, "{\"account\":\"A\",\"name\":\"api\"," YOUNG "},{\"name\":\"a\\u001b[2J\"," OLD "},"
+             "{\"lang\":\"go\",\"authorized_user\":\"SECRET\"," OLD "}");
+    assert_false(tick());
+    assert_string_equal(reported.text,
+                        "A/api 2 1; B/api 1 1; $G/a\\x1b[2J 1 1; $G/(unnamed go) 1 1; complete");
+    assert_int_equal(seconds_to_request(), 9);
+}
+
+static void many_connections_cost_one_request_in_ten_seconds(void **state)
+{
+    int pages = 0;
+    (void)state;
+    for (; tick(); pages++) {
+        char offset[32];
+        (void)snprintf(offset, sizeof(offset), "\"offset\":%d,", pages * 1024);
+        assert_non_null(strstr(fake_nats.messages[fake_nats.message_count - 1].body, offset));
+        reply(5000, "{\"name\":\"device\"," OLD "}");
+        reply(1, "");
+    }
+    assert_int_equal(pages, 5);
+    assert_string_equal(reported.text, "$G/device 5 5; complete");
+    assert_int_equal(pages + seconds_to_request(), 10 * pages);
+}
+
+static void a_run_shortens_the_pause(void **state)
+{
+    (void)state;
+    assert_true(tick());
+    reply(0, "");
+    reply(0, "");
+    nats_feed_hurry_applications(feed);
+    assert_int_equal(seconds_to_request(), 2);
+}
+
+static void a_missing_reply_makes_the_list_partial_and_silence_makes_none(void **state)
+{
+    (void)state;
+    assert_true(tick());
+    size_t first = fake_nats.message_count - 1;
+    assert_int_equal(seconds_to_request(), 12);
+    assert_string_equal(reported.text, "");
+    reply_to(first, 1, "{\"name\":\"late\"}");
+    reply(1, "{\"name\":\"api\"," OLD "}");
+    (void)seconds_to_request();
+    assert_string_equal(reported.text, "$G/api 1 1; partial");
+}
+
+static void too_many_names_make_the_list_partial(void **state)
+{
+    (void)state;
+    assert_true(tick());
+    for (int i = 0; i <= CENSUS_CLIENTS_MOST; i++) {
+        char data[96];
+        (void)snprintf(data, sizeof(data),
+                       "{\"now\":\"2026-01-01T00:01:00Z\",\"connections\":[{\"name\":\"d%d\"}]}",
+                       i);
+        feed_clients_take_page(&feed->regions[0], feed->regions[0].clients.page_id,
+                               json_span_text(data));
+    }
+    assert_false(tick());
+    assert_non_null(strstr(reported.text, "$G/d1023 1 1; partial"));
+}
+
+static void a_denial_pauses_the_requests(void **state)
+{
+    (void)state;
+    assert_true(tick());
+    assert_true(feed_clients_note_denial(&feed->regions[0], FEED_CONNZ_SUBJECT));
+    assert_in_range(seconds_to_request(), 590, 700);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(connections_are_counted_by_account_and_name),
+        TEST(many_connections_cost_one_request_in_ten_seconds),
+        TEST(a_run_shortens_the_pause),
+        TEST(a_missing_reply_makes_the_list_partial_and_silence_makes_none),
+        TEST(too_many_names_make_the_list_partial),
+        TEST(a_denial_pauses_the_requests),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
