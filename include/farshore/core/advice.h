@@ -43,9 +43,9 @@ struct step_view {
     enum step_kind kind;
     enum severity severity;
     const char *region;           /* NULL if the step is not about one region */
-    const char *verb;             /* the verb whose console form runs it, or NULL */
+    const char *verb;             /* the verb that does it, or NULL */
     const char *run;              /* the run to resume, or NULL */
-    const char *plan;             /* the verb to plan if there is no form, or NULL */
+    const char *plan;             /* else the verb that its text names, or NULL */
     bool has_from;                /* its command needs --from with the region */
     const char *account, *stream; /* its command is only for this stream; each may be NULL */
     char text[ADVICE_BYTES];      /* what to do */

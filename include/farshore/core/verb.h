@@ -91,7 +91,7 @@ bool verb_has(enum plan_verb verb, unsigned traits);
 bool verb_name_has(const char *name, unsigned traits);
 
 /* The verbs that have a form, in the list's order; index is below VERBS_WITH_FORM. */
-#define VERBS_WITH_FORM (VERBS - 4) /* all but reopen, rescue, consumers and repair */
+#define VERBS_WITH_FORM (VERBS - 3) /* all but reopen, consumers and repair */
 enum plan_verb verb_with_form(size_t index);
 
 /* Append one line of help for each verb. */

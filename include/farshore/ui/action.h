@@ -61,6 +61,7 @@ enum action {
     ACTION_OPERATOR_VIEW,
     ACTION_TIMELINE_ZOOM,
     ACTION_ARM,
+    ACTION_NEXT,
     ACTION_DISARM,
     ACTION_RUN,
     ACTION_FIRST_VERB, /* one for each verb_with_form() */

@@ -33,6 +33,7 @@
     X(STREAMS, page_streams)                                                                       \
     X(CONSUMERS, page_consumers)                                                                   \
     X(RAFT, page_raft)                                                                             \
-    X(CONNECTIONS, page_connections)
+    X(CONNECTIONS, page_connections)                                                               \
+    X(RETURN, page_return)
 
 #endif

@@ -145,7 +145,7 @@ static void remember_reasons(struct forms *forms, const struct guard_report *rep
 
 /* Evaluate the guards twice. The first pass finds the waivable findings, which go into the
  * confirmation phrase. The second applies those waivers, to find what still blocks the plan. */
-static void make_form(struct forms *forms, const struct plan *plan, struct plan_facts *facts)
+static void make_form(struct forms *forms, struct plan *plan, struct plan_facts *facts)
 {
     struct plan_waiver *waivers = forms->ask.asked.waivers;
     const struct model *model = session_model(forms->host.session);
@@ -169,7 +169,9 @@ static void make_form(struct forms *forms, const struct plan *plan, struct plan_
     }
     guard_evaluate(model, facts, plan, GUARD_ALL, alloc_heap(), &report);
     remember_reasons(forms, &report);
+    tail_query_attach(forms, plan);
     plan_form(plan, &report, sentence.has_failed ? "" : sentence.text, forms->page, &forms->shown);
+    tail_lines_add(plan, forms->page, &forms->shown);
     guard_report_end(&report);
     guard_report_end(&first);
     strbuf_destroy(&sentence);
@@ -189,8 +191,11 @@ static void refresh_plan(struct forms *forms)
     }
     plan_hash(plan, forms->hash);
     make_form(forms, plan, &facts);
+    tail_query_start(forms, plan);
     plan_destroy(plan);
-    if (!forms->query.has_responded) {
+    if (tail_query_awaits_files(forms)) {
+        text_copy(forms->shown.locked, sizeof(forms->shown.locked), "reading the imported files");
+    } else if (!forms->query.has_responded) {
         text_copy(forms->shown.locked, sizeof(forms->shown.locked),
                   "waiting for the servers to respond");
     } else if (clock_mono_ns() - forms->query.received_mono_ns > FORMS_OLD_NS) {
@@ -351,6 +356,7 @@ void forms_close(struct forms *forms)
         ev_timer_stop(forms->host.loop, &forms->second);
         run_finish(forms);
         fact_query_finish(forms);
+        tail_query_finish(forms);
         approval_form_finish(forms);
         arm_finish(forms);
         strbuf_destroy(&forms->reasons);

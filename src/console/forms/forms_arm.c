@@ -340,7 +340,8 @@ void arm_close(struct forms *forms)
     struct worker_job job = {close_logins, logins_closed, forms};
 
     if (arming->state != ARM_CLOSING || arming->worker != NULL || forms->query.worker != NULL ||
-        forms->journal_job.permit != NULL || forms->approval.worker != NULL) {
+        forms->journal_job.permit != NULL || forms->approval.worker != NULL ||
+        forms->tails.worker != NULL) {
         return; /* each worker that uses the link calls this again when it is done */
     }
     arming->handed = arming->link;

@@ -18,6 +18,7 @@
 #include "failover/run/live_run.h"
 #include "farshore/actions/approval.h"
 #include "farshore/actions/plan_hash.h"
+#include "farshore/actions/tail_import.h"
 #include "farshore/core/account.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/plan.h"
@@ -47,6 +48,8 @@ struct ask {
     const char *waived[OPTIONS_LIST]; /* guard ids after "waive", accepted even on STOP */
     size_t waived_count;
     const char *empties[OPTIONS_LIST]; /* the streams after "create-empty" */
+    const char *imports[OPTIONS_LIST]; /* the files after "import" */
+    size_t import_count;
 };
 
 /* The run that this console executes. It holds the run's parameters until the run ends. */
@@ -155,6 +158,20 @@ struct fact_query {
     bool has_responded;       /* a fetch has completed for the open form */
 };
 
+/* The imported files and the message counts for the open plan form. A running worker owns all but itself. */
+struct tail_query {
+    struct worker *worker;       /* NULL if idle */
+    int64_t made_mono_ns;        /* identifies the form that they are for */
+    struct ask ask;              /* has the files' names */
+    struct tail_imports imports; /* a confirmed run borrows them */
+    bool has_files;
+    enum fs_status status;
+    struct err err;
+    struct plan *plan; /* that was counted; NULL none */
+    struct plan_tail *tails;
+    char hash[PLAN_HASH_BYTES];
+};
+
 struct forms {
     struct forms_host host;
     struct arming arming;
@@ -174,6 +191,7 @@ struct forms {
     struct journal_job journal_job;
     struct unfinished unfinished;
     struct fact_query query;
+    struct tail_query tails;
     struct approval_form approval;
     struct ui_form shown;
 };
@@ -225,6 +243,13 @@ void run_choose(struct forms *forms, char key);
 void run_answer(struct forms *forms, const char *sentence); /* confirms the pending choice */
 void run_stopped_finish(struct forms *forms);               /* waits for the journal workers */
 void run_find_unfinished(struct forms *forms);              /* call each second */
+
+/* forms_tails.c */
+void tail_query_start(struct forms *forms, const struct plan *shown); /* call on each refresh */
+bool tail_query_awaits_files(const struct forms *forms);
+void tail_query_attach(const struct forms *forms, struct plan *plan); /* lends it the counts */
+void tail_query_finish(struct forms *forms);                          /* waits for the worker */
+void tail_lines_add(const struct plan *plan, enum plan_page page, struct ui_form *form);
 
 /* forms_query.c: fetches facts while a plan's form is open. */
 void fact_query_start(struct forms *forms);

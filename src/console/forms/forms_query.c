@@ -119,7 +119,7 @@ void fact_query_start(struct forms *forms)
     struct fact_query *query = &forms->query;
     struct worker_job job = {fetch_facts, on_facts_fetched, forms};
 
-    if (query->worker != NULL || forms->arming.state != ARM_ON) {
+    if (query->worker != NULL || forms->arming.state != ARM_ON || tail_query_awaits_files(forms)) {
         return;
     }
     if (query->made_mono_ns != forms->made_mono_ns) { /* a new form: fetch everything again */

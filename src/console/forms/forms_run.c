@@ -278,6 +278,8 @@ void run_confirmed(struct forms *forms, const char *sentence)
     current->ask.asked.request.accept = forms->ask.asked.request.accept;
     current->ask.asked.request.kube = forms->ask.asked.request.kube;
     current->ask.asked.request.custom = forms->ask.asked.request.custom;
+    current->ask.asked.request.imports = forms->ask.asked.request.imports;
+    current->ask.asked.request.import_count = forms->ask.asked.request.import_count;
     for (size_t i = 0; i < forms->waiver_count; i++) {
         text_copy(current->waived[i], sizeof(current->waived[i]), forms->waived[i]);
         current->ask.asked.waivers[i].id = current->waived[i];

@@ -1,9 +1,9 @@
 /*
  * forms_words.c - parse the arguments of a console command such as `:failover`.
  *
- * How:   [waive IDS] [create-empty STREAMS] [REGION] [without-kubernetes] [without-steps]
- *        [dead REASON | STREAMS | OBJECTS | BACKUP].
- *        REGION is the one that the confirmation phrase names.
+ * How:   [waive IDS] [create-empty STREAMS] [import FILES] [[from] REGION] [without-kubernetes]
+ *        [without-steps] [dead REASON | STREAMS | OBJECTS | BACKUP].
+ *        Without "from", REGION is the one that the confirmation phrase names.
  * See:   docs/OPERATIONS.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
  */
 #include <string.h>
@@ -36,12 +36,14 @@ static char *take_list(const char *word, const char **rows, size_t *count, char 
 /* Two passes, so that the lists may come in either order. */
 static char *take_lists(struct ask *out, enum plan_verb verb, char *words)
 {
-    out->waived_count = 0;
+    out->waived_count = out->import_count = 0;
     out->asked.request.empties = out->empties;
     for (int i = 0; i < 2; i++) {
         words = take_list("waive", out->waived, &out->waived_count, words);
         if (verb == VERB_FAILOVER) {
             words = take_list("create-empty", out->empties, &out->asked.request.empty_count, words);
+        } else if (verb_has(verb, VERB_AFTER_FAILOVER)) {
+            words = take_list("import", out->imports, &out->import_count, words);
         }
     }
     return words;
@@ -50,16 +52,19 @@ static char *take_lists(struct ask *out, enum plan_verb verb, char *words)
 /* Parse a leading region name, if there is one. Returns the remaining text. */
 static char *take_region(struct plan_request *request, const struct model *model, char *words)
 {
-    size_t length = strcspn(words, " ");
+    bool is_from = strncmp(words, "from ", strlen("from ")) == 0;
+    char *name = words + (is_from ? strlen("from ") : 0);
+    size_t length = strcspn(name, " ");
     for (size_t i = 0; model != NULL && i < view_regions(model); i++) {
         struct region_view region;
         view_region(model, i, &region);
-        if (strlen(region.name) != length || strncmp(region.name, words, length) != 0) {
+        if (strlen(region.name) != length || strncmp(region.name, name, length) != 0) {
             continue;
         }
-        char *rest = words + length + strspn(words + length, " ");
-        words[length] = '\0';
-        *(verb_has(request->verb, VERB_NAMES_FROM) ? &request->from : &request->to) = words;
+        char *rest = name + length + strspn(name + length, " ");
+        name[length] = '\0';
+        *(is_from || verb_has(request->verb, VERB_NAMES_FROM) ? &request->from : &request->to) =
+            name;
         return rest;
     }
     return words;

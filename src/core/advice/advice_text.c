@@ -318,7 +318,7 @@ void step_text_unconfigured(const struct situation *now, const struct step_regio
     text(out, region->is_domain ? ": a failover needs its subjects" : ": a fence needs it");
     text(out, ", and this process never saw it");
     cost(out, now->is_account_only || region->is_domain
-                  ? "pass a saved config to `farshore plan failover` with --stream-config"
+                  ? "pass a saved config with `farshore plan failover --stream-config FILE`"
                   : "`farshore plan failover` gets the config from the meta leader");
 }
 
@@ -467,8 +467,8 @@ void step_text_no_lock(const struct situation *now, const struct step_region *re
                        struct step_view *out)
 {
     if (now->lock_home == NULL || region->is_domain) { /* each domain has a bucket of its own */
-        text(out, region->verdict == VERDICT_DOWN ? "run `farshore plan failover`"
-                                                  : "run `farshore plan unfence`");
+        out->plan = region->verdict == VERDICT_DOWN ? "failover" : "unfence";
+        LINE_ADD(out->text, ADVICE_BYTES, "run `farshore plan ", out->plan, "`");
         text(out, ": the run creates the missing bucket FARSHORE_LOCK");
         return;
     }

@@ -2,7 +2,7 @@
  * advice_text_domains.c - advice that exists only across JetStream domains.
  *
  * Rules: as in advice_text.c. A console form starts from the region that has the origins and takes all
- *        streams, so a step about anything else names its command instead.
+ *        streams, so a step about anything else names its arguments.
  * See:   docs/DOMAINS.md "Two writers"
  */
 #include "advice_text.h"

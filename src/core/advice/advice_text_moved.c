@@ -44,6 +44,7 @@ void step_text_split(const struct situation *now, const struct step_region *regi
 void step_text_back(const struct situation *now, const struct step_region *region,
                     struct step_view *out)
 {
+    out->plan = "return";
     TEXT(out, "keep clients away from ");
     TEXT(out, region->name);
     if (region->moved.streams == 0 && region->moved.displaced > 0) {
@@ -96,7 +97,7 @@ void step_text_away(const struct situation *now, const struct step_region *regio
     if (now->are_users_home && now->dns_home == region->successor) {
         TEXT(out, "repair ");
         TEXT(out, region->name);
-        TEXT(out, ", and follow `farshore plan return` to start its servers");
+        TEXT(out, "; `farshore plan return` shows how to start its servers");
         COST(out, region->successor->name);
         COST(out, " serves the streams");
         COST(out, since);
@@ -109,7 +110,7 @@ void step_text_away(const struct situation *now, const struct step_region *regio
         TEXT(out, since);
         COST(out, "then repair ");
         COST(out, region->name);
-        COST(out, ", and follow `farshore plan return` to start its servers");
+        COST(out, "; `farshore plan return` shows how to start its servers");
     }
     COST(out, region->successor->serves > 0 ? "; until then there is no standby" : "");
     COST(out, ADVICE_STOP_FROZEN);

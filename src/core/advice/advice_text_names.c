@@ -42,7 +42,7 @@ void step_text_reclaim(const struct situation *now, const struct step_region *re
         add_streams(out->cost, region->buckets);
         LINE_ADD(out->cost, ADVICE_BYTES, "; ");
     }
-    LINE_ADD(out->cost, ADVICE_BYTES, "follow `farshore plan return` to start ", region->name,
+    LINE_ADD(out->cost, ADVICE_BYTES, "`farshore plan return` shows how to start ", region->name,
              ADVICE_STOP_FROZEN);
 }
 
@@ -75,6 +75,7 @@ void step_text_stale(const struct situation *now, const struct step_region *regi
 {
     (void)now;
     const char *server = region->moved.stale_server != NULL ? region->moved.stale_server : "?";
+    out->plan = "return";
     LINE_ADD(out->text, ADVICE_BYTES, "keep clients away from ", region->name, ": ", server,
              " still serves the deleted stream ",
              region->moved.stale_stream != NULL ? region->moved.stale_stream : "?");
@@ -86,9 +87,9 @@ void step_text_held(const struct situation *now, const struct step_region *regio
                     struct step_view *out)
 {
     (void)now;
-    if (region->set_aside.count > 0) { /* the console cannot import, and may cut the line */
-        LINE_ADD(out->text, ADVICE_BYTES,
-                 "first, in a shell, `gate export` and `reconcile --import`: ");
+    if (region->set_aside.count > 0) { /* the console may cut the line */
+        LINE_ADD(out->text, ADVICE_BYTES, "reconcile ", region->name,
+                 " with its servers' `gate export` files: ");
     } else {
         LINE_ADD(out->text, ADVICE_BYTES, "reconcile ", region->name,
                  ", then fail back or demote it: ");

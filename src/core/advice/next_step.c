@@ -26,8 +26,7 @@ struct rule {
                      struct step_view *out);
 };
 
-/* True if the region would be the source or the target of a failover. */
-static bool is_concerned(const struct step_region *region)
+bool step_region_is_concerned(const struct step_region *region)
 {
     return region->has_origins || region->is_target || region->role == ROLE_PRIMARY ||
            region->serves > 0;
@@ -151,7 +150,7 @@ static bool is_healthy(const struct step_region *region)
     return region != NULL && (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
 }
 
-/* Held tail mirrors and set-aside folders outlast a reconcile, so only the last run shows one. */
+/* Held tail mirrors and set-aside folders outlast a reconcile, so only its run shows one. */
 static bool fits_held(const struct situation *now, const struct step_region *region)
 {
     return region->held.count + region->set_aside.count > 0 && is_healthy(region) &&
@@ -170,19 +169,19 @@ static bool fits_failback(const struct situation *now, const struct step_region 
 static bool fits_partition(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    return region->verdict == VERDICT_PARTITION && is_concerned(region);
+    return region->verdict == VERDICT_PARTITION && step_region_is_concerned(region);
 }
 
 static bool fits_unreachable(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    return region->verdict == VERDICT_UNREACHABLE && is_concerned(region);
+    return region->verdict == VERDICT_UNREACHABLE && step_region_is_concerned(region);
 }
 
 static bool fits_flapping(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    return region->verdict == VERDICT_FLAPPING && is_concerned(region);
+    return region->verdict == VERDICT_FLAPPING && step_region_is_concerned(region);
 }
 
 /* True if all its mirrored streams were failed over, so its hold-down timer is irrelevant. */
@@ -194,7 +193,8 @@ static bool is_failed_over(const struct step_region *region)
 static bool fits_suspect(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    return region->verdict == VERDICT_SUSPECT && is_concerned(region) && !is_failed_over(region);
+    return region->verdict == VERDICT_SUSPECT && step_region_is_concerned(region) &&
+           !is_failed_over(region);
 }
 
 /* ---- a region that is down ---- */

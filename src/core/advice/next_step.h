@@ -116,7 +116,7 @@ struct situation {
         const char *run;                  /* to resume; NULL: `verb` plans the rest */
         const char *verb;
     } unfinished;             /* the move of the first ALARM_UNFINISHED */
-    bool is_reconciled;       /* the last run that ended was a reconcile, and is DONE */
+    bool is_reconciled;       /* a reconcile is DONE: the last run, or one in this incident */
     char acting[64];          /* the active run: "ana: failback 18/31"; "" none */
     const char *overdue_verb; /* of that run, if it has stopped reporting; else NULL */
     int64_t overdue_left_ns;  /* until it counts as lost */
@@ -125,6 +125,9 @@ struct situation {
     uint32_t region_count;
     struct step_region regions[SITUATION_REGIONS];
 };
+
+/* True if the region would be the source or the target of a failover. */
+bool step_region_is_concerned(const struct step_region *region);
 
 void situation_read(const struct model *model, struct situation *out);
 void next_step(const struct situation *now, struct step_view *out);

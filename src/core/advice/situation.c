@@ -580,8 +580,11 @@ static void read_runs(const struct model *model, struct situation *out)
     struct run_view runs[RUN_PLACES];
     const struct run_view *newest = NULL;
     struct run_view last;
-    out->is_reconciled = view_last_run(model, &last) && last.state == ACT_DONE &&
-                         (last.traits & RUN_RECONCILES) != 0;
+    struct incident_view incident;
+    out->is_reconciled =
+        (view_last_run(model, &last) && last.state == ACT_DONE &&
+         (last.traits & RUN_RECONCILES) != 0) ||
+        (view_incident(model, &incident) && incident.stages[STAGE_RECONCILED].state == STAGE_DONE);
     view_runs(model, runs);
     for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
         const struct run_view *run = &runs[place];

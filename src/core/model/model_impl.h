@@ -40,6 +40,7 @@
     SOURCE(moved) \
     SOURCE(runs) \
     SOURCE(applications) \
+    SOURCE(incident) \
     SOURCE(observer) \
     SOURCE(recorder) \
     SOURCE(handover)
@@ -113,6 +114,8 @@ struct model {
     struct holder_row *holders; /* of the lock: one row, once its state is known */
     struct move_row *moves;     /* that runs have stored and not finished */
     uint32_t run_count, run_capacity, holder_count, holder_capacity, move_count, move_capacity;
+    struct incident_row *incidents; /* one row, once there has been an outage */
+    uint32_t incident_count, incident_capacity;
     struct dns_row *dns; /* records, in the order of the configuration */
     uint32_t dns_count, dns_capacity;
     struct kube_tables kube;

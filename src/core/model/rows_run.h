@@ -1,5 +1,5 @@
 /*
- * rows_run.h - the rows of runs, their steps and the lock's holder.
+ * rows_run.h - the rows of runs, their steps, the lock's holder and the incident.
  *
  * These tables are empty after a snapshot from a version without runs.
  */
@@ -7,6 +7,7 @@
 #define FARSHORE_CORE_ROWS_RUN_H
 
 #include "farshore/core/plan_phase.h"
+#include "farshore/core/view_incident.h"
 #include "farshore/core/view_run.h"
 #include "rows.h"
 
@@ -44,6 +45,19 @@ struct holder_row {
     enum lock_state state;
     char *operator_name, *host, *run, *text;
     int64_t beat_mono_ns; /* NEVER unknown */
+};
+
+/* The newest incident (incident_stages.c). Times are UTC; 0 unknown. */
+struct incident_row {
+    char *region;
+    int64_t began_at_ns;
+    int64_t seen_mono_ns; /* when its stages were last evaluated; NEVER */
+    struct since ended;   /* NEVER while it lasts */
+    bool has_moved;       /* a stream was failed over */
+    struct {
+        enum stage_state state;
+        int64_t at_ns;
+    } stages[STAGES];
 };
 
 #define MOVE_ROWS_MOST 500

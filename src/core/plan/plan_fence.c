@@ -486,6 +486,7 @@ const struct verb verb_rescue = {
     .select = plan_take_streams,
     .add_steps = add_rescue_steps,
     .help = "restore the meta quorum that was lost with the region (nats-server 2.15 or later)",
+    .form_help = "form: restore the meta quorum without a dead region",
     .button = "Rescue",
     .undo = "not possible: the quorum no longer counts the lost servers",
 };

@@ -112,6 +112,34 @@ static bool next_step(struct plain_verdict *printed, const struct model *model,
     return true;
 }
 
+/* The console's incident line, whenever a stage changes. */
+static bool next_incident(struct plain_verdict *printed, const struct model *model,
+                          enum severity *severity, char *text)
+{
+    struct incident_view incident;
+    char stages[sizeof(printed->stages)] = "";
+    char part[STAGE_TEXT_BYTES];
+    if (!view_incident(model, &incident)) {
+        return false;
+    }
+    *severity = SEV_OK;
+    for (enum stage stage = 0; stage < STAGES; stage++) {
+        size_t used = strlen(stages);
+        enum severity own = incident_stage_severity(&incident, stage);
+        incident_print_stage(part, &incident, stage, false);
+        (void)snprintf(stages + used, sizeof(stages) - used, "%s%s",
+                       used > 0 && part[0] != '\0' ? ", " : "", part);
+        *severity = own > *severity && own != SEV_INFO ? own : *severity;
+    }
+    if (strcmp(stages, printed->stages) == 0) {
+        return false;
+    }
+    text_copy(printed->stages, sizeof(printed->stages), stages);
+    incident_print_clock(part, &incident, false);
+    (void)snprintf(text, PLAIN_LINE_BYTES, "%s (%.64s): %.340s", part, incident.region, stages);
+    return true;
+}
+
 /* Evaluated once a second at most, because it walks every object. */
 static bool next_readiness(struct plain_verdict *printed, const struct model *model,
                            enum severity *severity, char *text)
@@ -146,5 +174,6 @@ bool plain_verdict_next(struct plain_verdict *printed, const struct model *model
         printed->has_begun = true;
     }
     return has_line || next_step(printed, model, severity, text) ||
+           next_incident(printed, model, severity, text) ||
            next_readiness(printed, model, severity, text);
 }

@@ -10,6 +10,7 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/kube_overview.h"
 #include "farshore/core/model.h"
+#include "farshore/core/view_incident.h"
 #include "farshore/core/witness.h"
 
 #define PLAIN_LINE_BYTES 512
@@ -23,7 +24,8 @@ struct plain_verdict {
     enum severity step_severity;
     char step_region[WITNESS_NAME_BYTES];
     bool has_step;
-    bool has_readiness; /* of the standby's Kubernetes cluster */
+    char stages[STAGES * STAGE_TEXT_BYTES]; /* of the incident */
+    bool has_readiness;                     /* of the standby's Kubernetes cluster */
     enum kube_readiness readiness;
     size_t standby;
     int64_t kube_due_mono_ns;

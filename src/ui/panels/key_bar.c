@@ -53,7 +53,8 @@ static void add_actions(struct bar *bar)
         add_key(bar, ACTION_RUN, "run", 1);
     }
     if (advised != ACTION_NONE) {
-        add_key(bar, advised, advised == flip ? "flip DNS" : action_name(advised), 0);
+        add_key(bar, top_step_key(bar->screen, &facts->step),
+                advised == flip ? "flip DNS" : action_name(advised), 0);
         if (facts->step.kind == STEP_FENCE && advised != fence) {
             add_key(bar, fence, "fence", 1);
         }

@@ -13,6 +13,7 @@
 #include "farshore/base/text.h"
 
 #include "farshore/core/view_topology.h"
+#include "ui/advice/advice_words.h"
 #include "ui/widgets/evidence.h"
 #include "ui/widgets/screen.h"
 #include "ui/widgets/top.h"
@@ -287,14 +288,17 @@ static int draw_topology(const struct screen *screen, const struct area *area, i
 static int draw_step(const struct screen *screen, const struct area *area, int y)
 {
     struct step_view step;
+    char text[ADVICE_BYTES];
 
     view_step(screen->model, &step);
     if (step.text[0] == '\0') {
         return y;
     }
-    y = put_field(area, y, "NEXT", role_of_severity(step.severity), step.text);
+    (void)advice_for_console(step.text, NULL, NULL, text, sizeof(text));
+    y = put_field(area, y, "NEXT", role_of_severity(step.severity), text);
     if (step.cost[0] != '\0') {
-        y = put_field(area, y, "cost", ROLE_TEXT, step.cost);
+        (void)advice_for_console(step.cost, NULL, NULL, text, sizeof(text));
+        y = put_field(area, y, "cost", ROLE_TEXT, text);
     }
     return y + 1;
 }

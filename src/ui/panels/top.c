@@ -1,8 +1,9 @@
 /*
- * top.c - the three top lines, which are never covered: is it live, what is wrong, what to do.
+ * top.c - the top lines, which are never covered: is it live, what is wrong, what to do.
  *
  * Line 1 has the session and this console's own connection, line 2 the headline (top_verdict.c),
- * line 3 the next step (top_next.c). Parts that do not fit are dropped by rank, never the verdict.
+ * line 3 the next step (top_next.c). In an incident, line 4 has its stages.
+ * Parts that do not fit are dropped by rank, never the verdict.
  */
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view_topology.h"
 
+#include "ui/advice/incident_line.h"
 #include "ui/widgets/screen.h"
 #include "ui/widgets/top.h"
 
@@ -223,5 +225,10 @@ void top_draw(const struct screen *screen)
         top_replay_next(screen, screen->facts, 2);
     } else if (layout->top_rows >= 3) {
         top_next_draw(screen->facts, &screen->root, 2, false);
+    }
+    if (layout->top_rows >= 4) {
+        struct line line = line_begin(&screen->root, 3);
+        line_to(&line, 1);
+        incident_line_draw(&line, &screen->facts->incident);
     }
 }

@@ -14,6 +14,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "ui/advice/advice_words.h"
 
 #define NARROW_COLS 60
 #define FENCE_CLAUSE "fence only"
@@ -45,7 +46,7 @@ static void drop_clauses(char *text, int cols, bool is_ascii)
     }
 }
 
-/* The step with its keys: "[X] fail over to rg2, or [F] fence only (1:46 left to fence)". */
+/* The step with its keys: "[n] fail over to rg2, or [F] fence only (1:46 left to fence)". */
 static void step_segment(const struct top_facts *facts, const struct top_keys *keys,
                          struct segment *out)
 {
@@ -58,7 +59,10 @@ static void step_segment(const struct top_facts *facts, const struct top_keys *k
 
     segment_set(out, ROLE_TEXT, 0, "");
     if (step->kind != STEP_FENCE || fence == NULL) {
-        (void)snprintf(text, sizeof(text), "%s%s%s", keys->step, blank, step->text);
+        bool has_key = advice_for_console(step->text, action_name(top_step_action(step)),
+                                          keys->step, before, sizeof(before));
+        (void)snprintf(text, sizeof(text), "%s%s%s", has_key ? "" : keys->step,
+                       has_key ? "" : blank, before);
         text_copy(out->text, sizeof(out->text), text);
         return;
     }
@@ -77,7 +81,7 @@ static void step_segment(const struct top_facts *facts, const struct top_keys *k
 static void step_segments(const struct top_facts *facts, const struct top_keys *keys,
                           struct segment *parts)
 {
-    char text[96];
+    char text[SEGMENT_BYTES];
 
     if (facts->step.text[0] == '\0') {
         segment_set(&parts[PART_STEP], ROLE_DIM, 4, "no advice yet");
@@ -91,7 +95,9 @@ static void step_segments(const struct top_facts *facts, const struct top_keys *
         segment_set_brief(&parts[PART_ARM], 4, text);
     }
     if (!facts->has_loss || strstr(facts->step.cost, "lose ") == NULL) { /* the headline has it */
-        segment_set(&parts[PART_COST], ROLE_DIM, 5, facts->step.cost);
+        (void)advice_for_console(facts->step.cost, action_name(top_step_action(&facts->step)),
+                                 keys->step, text, sizeof(text));
+        segment_set(&parts[PART_COST], ROLE_DIM, 5, text);
     }
 }
 

@@ -57,6 +57,9 @@ static void make_layout(struct screen *screen)
     int wanted[UI_PANELS] = {0};
 
     layout_begin(&screen->layout, screen->root.cols, screen->root.rows - strip_rows(screen));
+    if (screen->facts->incident.region != NULL) {
+        layout_add_incident(&screen->layout, screen->form != NULL);
+    }
     for (enum ui_panel panel = 0; panel < UI_PANELS; panel++) {
         if (panel_by_id(panel)->want != NULL) {
             wanted[panel] = panel_by_id(panel)->want(screen, screen->layout.body.cols);

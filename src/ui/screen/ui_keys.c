@@ -12,7 +12,9 @@
 
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
+#include "farshore/core/stream_ref.h"
 
+#include "ui/widgets/top.h"
 #include "ui_impl.h"
 
 enum keymap_table ui_key_table(const struct ui *ui)
@@ -334,11 +336,53 @@ static void open_danger(struct ui *ui, enum action action, const char *words)
     }
 }
 
+/* The arguments of the step's form, as they would be typed after its name. */
+static void put_step_words(const struct step_view *step, struct strbuf *out)
+{
+    if ((step->has_from || step->kind == STEP_UNFENCE) && step->region != NULL) {
+        STRBUF_PUT(out, "from ", step->region, " ");
+    }
+    if (step->stream != NULL && step->account != NULL) {
+        stream_ref_put(out, step->account);
+        strbuf_put_char(out, '/');
+    }
+    if (step->stream != NULL) {
+        stream_ref_put(out, step->stream);
+    }
+}
+
+/* Open what the NEXT line advises, or else the run that is in progress. */
+static void open_next(struct ui *ui)
+{
+    struct acting_view acting;
+    struct step_view step;
+    struct strbuf words;
+
+    view_acting(ui->model, &acting);
+    view_step(ui->model, &step);
+    enum action action = acting.is_acting ? ACTION_RUN : top_step_action(&step);
+    strbuf_init(&words, alloc_heap());
+    put_step_words(&step, &words);
+    if (action == ACTION_NONE || words.has_failed) {
+        ui_show_message(ui, SEV_INFO, "the next step has no form: see the NEXT line");
+    } else if (page_of_action(action) != PAGE_MAIN) {
+        toggle_page(ui, page_of_action(action));
+    } else {
+        ui_show_page(ui, PAGE_MAIN);
+        open_danger(ui, action, action != ACTION_RUN ? words.text : "");
+    }
+    strbuf_destroy(&words);
+}
+
 void ui_act(struct ui *ui, enum action action, const char *words)
 {
     switch (action_describe(action).class) {
     case ACTION_DANGER:
-        open_danger(ui, action, words);
+        if (action == ACTION_NEXT && !ui->is_replay && ui->requests.danger != NULL) {
+            open_next(ui);
+        } else {
+            open_danger(ui, action, words);
+        }
         break;
     case ACTION_MARK:
     case ACTION_TIME:

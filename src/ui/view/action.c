@@ -58,6 +58,7 @@ static const struct action_info infos[ACTIONS] = {
     [ACTION_TIMELINE_ZOOM] = {"timeline-zoom", "zoom", ACTION_TIME,
                               "zoom the timeline: all, 1 hour, 10 minutes"},
     [ACTION_ARM] = {"arm", "arm", ACTION_DANGER, "allow changes for 30 min: arm INCIDENT REASON"},
+    [ACTION_NEXT] = {"next", "next", ACTION_DANGER, "open the form of the next step"},
     [ACTION_DISARM] = {"disarm", NULL, ACTION_DANGER, "return to read-only now"},
     [ACTION_RUN] = {"run", NULL, ACTION_DANGER, "show the current run, or the last that stopped"},
     [ACTION_ACCEPT] = {"accept", NULL, ACTION_TEXT, "submit the line"},

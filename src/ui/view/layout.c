@@ -10,6 +10,9 @@
 
 #include <string.h>
 
+#define PANEL_ROWS 10 /* the least that the incident line leaves to the panels */
+#define FORM_ROWS 20  /* and to a form, which needs all of an 80x24 screen */
+
 static int larger(int a, int b)
 {
     return a > b ? a : b;
@@ -30,6 +33,15 @@ void layout_begin(struct layout *out, int cols, int rows)
     out->has_keys = rows >= 8;
     out->body = (struct rect){0, out->top_rows, cols,
                               larger(rows - out->top_rows - (out->has_keys ? 1 : 0), 0)};
+}
+
+void layout_add_incident(struct layout *layout, bool has_form)
+{
+    if (layout->body.rows > (has_form ? FORM_ROWS : PANEL_ROWS)) {
+        layout->top_rows++;
+        layout->body.y++;
+        layout->body.rows--;
+    }
 }
 
 /* Apply shrink steps, the lowest order first, until the panels fit. Returns the rows left over. */

@@ -21,7 +21,7 @@ struct rect {
 struct layout {
     bool is_wide;
     bool is_tight;
-    int top_rows;    /* 1: verdict; 2: with the first line; 3: all */
+    int top_rows;    /* 1: verdict; 2: with the first line; 3: all; 4: with the incident */
     int verdict_row; /* the row of the headline */
     bool has_keys;
     struct rect body;
@@ -30,6 +30,9 @@ struct layout {
 
 /* Everything but the panels, for a screen of that size. */
 void layout_begin(struct layout *out, int cols, int rows);
+
+/* Take a row from the body for the incident line, if the screen has one to spare. */
+void layout_add_incident(struct layout *layout, bool has_form);
 
 /* Place the panels. wanted: the rows that each would like, its header included. */
 void layout_place(struct layout *layout, const int wanted[UI_PANELS]);

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
+#include "ui/advice/incident_line.h"
 
 #define MIRRORS_MOST 64
 
@@ -41,7 +42,8 @@ static struct wall_wants wants_of(const struct wall *wall)
                                .notices = facts->notice[0] != '\0' ? 1 : 0,
                                .mirrors = (int)(mirrors < MIRRORS_MOST ? mirrors : MIRRORS_MOST),
                                .has_users = facts->users.is_watched,
-                               .has_kube = facts->has_kube};
+                               .has_kube = facts->has_kube,
+                               .has_incident = wall->incident.region != NULL};
 }
 
 static void draw_rule(const struct wall *wall, enum wall_band band)
@@ -88,6 +90,17 @@ static void draw_bars(const struct wall *wall)
     }
 }
 
+static void draw_incident(const struct wall *wall)
+{
+    struct area area = wall_area(wall, BAND_INCIDENT, -1);
+    struct line line = line_begin(&area, 0);
+
+    if (area.rows > 0) {
+        line_to(&line, 1);
+        incident_line_draw(&line, &wall->incident);
+    }
+}
+
 void wall_draw(struct screen *screen)
 {
     static const enum wall_band rules[] = {BAND_RULE_TOP, BAND_RULE_LOSS, BAND_RULE_MIRRORS,
@@ -97,6 +110,7 @@ void wall_draw(struct screen *screen)
     view_session(screen->model, &screen->session);
     grid_blank(screen->root.grid);
     wall_facts_read(screen, &wall.facts);
+    (void)view_incident(screen->model, &wall.incident);
     struct wall_wants wants = wants_of(&wall);
     wall_layout_compute(&wall.layout, screen->root.cols, screen->root.rows, &wants);
     draw_bars(&wall);
@@ -104,6 +118,7 @@ void wall_draw(struct screen *screen)
         draw_rule(&wall, rules[i]);
     }
     wall_draw_header(&wall);
+    draw_incident(&wall);
     wall_draw_verdicts(&wall);
     wall_draw_kube(&wall);
     wall_draw_loss(&wall);

@@ -10,6 +10,7 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/kube_overview.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_incident.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/witness.h"
 
@@ -71,6 +72,7 @@ struct wall_facts {
 struct wall {
     const struct screen *screen;
     struct wall_facts facts;
+    struct incident_view incident;
     struct wall_layout layout;
 };
 

@@ -23,6 +23,7 @@ enum step_when {
     ONLY_SPLIT,
     ONLY_WIDE,
     NOT_WIDE,
+    IN_INCIDENT,
     USERS_BELOW /* DNS gets its own row if there are no halves */
 };
 
@@ -38,6 +39,7 @@ struct step {
 static const struct step first_steps[] = {
     {ALWAYS, {{BAND_NOTES, 1}}},
     {ALWAYS, {{BAND_VERDICT, BIG_ROWS - 1}, {BAND_NAMES, 1}, {BAND_DETAIL, 1}}},
+    {IN_INCIDENT, {{BAND_INCIDENT, 1}}},
     {USERS_BELOW, {{BAND_NOTES, 1}}},
     {ALWAYS, {{BAND_MIRRORS, 1}}},
     {ALWAYS, {{BAND_CHANGES, 1}}},
@@ -71,6 +73,8 @@ static bool step_applies(const struct wall_layout *layout, enum step_when when)
         return layout->is_wide;
     case NOT_WIDE:
         return !layout->is_wide;
+    case IN_INCIDENT:
+        return layout->has_incident;
     case USERS_BELOW:
         return layout->has_users && !layout->is_split;
     }
@@ -150,6 +154,7 @@ void wall_layout_compute(struct wall_layout *out, int cols, int rows,
     out->is_split = cols >= WALL_SPLIT_COLS && rows >= WALL_SPLIT_ROWS;
     out->is_wide = cols >= WALL_WIDE_COLS && out->is_split;
     out->has_users = wants->has_users;
+    out->has_incident = wants->has_incident;
     out->split = cols / 2;
     out->most_x = cols >= 2 * STRETCH_COLS ? cols / STRETCH_COLS : 1;
     left = add_rows(out, BAND_VERDICT, 1, left);

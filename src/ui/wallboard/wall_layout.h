@@ -18,6 +18,7 @@
 /* From top to bottom. A pad is a blank line. */
 enum wall_band {
     BAND_HEADER,
+    BAND_INCIDENT,
     BAND_RULE_TOP,
     BAND_NAMES,
     BAND_PAD_NAMES,
@@ -50,13 +51,14 @@ enum wall_band {
 struct wall_wants {
     int others, notices, mirrors;
     bool has_users; /* DNS takes half of the loss band */
-    bool has_kube;
+    bool has_kube, has_incident;
 };
 
 struct wall_layout {
-    bool is_split;                       /* two halves side by side */
-    bool is_wide;                        /* words in full, and margins */
-    bool has_users;                      /* DNS is shown beside the loss */
+    bool is_split;  /* two halves side by side */
+    bool is_wide;   /* words in full, and margins */
+    bool has_users; /* DNS is shown beside the loss */
+    bool has_incident;
     int split;                           /* column of the bar */
     int y[WALL_BANDS], rows[WALL_BANDS]; /* rows 0: not shown */
     int most_x;                          /* how far letters may be stretched sideways */

@@ -47,7 +47,7 @@ struct screen {
     struct layout layout;
 };
 
-/* The three top lines (top.c) and the last line (key_bar.c). */
+/* The top lines (top.c) and the last line (key_bar.c). */
 void top_draw(const struct screen *screen);
 void keys_draw(const struct screen *screen);
 

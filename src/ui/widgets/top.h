@@ -12,6 +12,7 @@
 #include "farshore/core/view.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_dns.h"
+#include "farshore/core/view_incident.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/view_outage.h"
 #include "farshore/core/view_run.h"
@@ -28,7 +29,7 @@ struct ui_replay;
 
 #define KEY_LABEL_BYTES 32
 
-/* Keys as the third line names them: "[X]", or "[:reclaim]" where none is bound; "" none applies. */
+/* Keys as the third line names them: "[n]", or "[:reclaim]" where none is bound; "" none applies. */
 struct top_keys {
     char step[KEY_LABEL_BYTES];
     char fence[KEY_LABEL_BYTES]; /* where a fence is the alternative to the step */
@@ -60,7 +61,8 @@ struct top_facts {
     struct step_view step;
     struct top_keys keys; /* filled in by top_keys_read() */
     struct outage_view outage;
-    bool has_loss; /* a region with mirrored data is suspect */
+    struct incident_view incident; /* its region is NULL if there is none */
+    bool has_loss;                 /* a region with mirrored data is suspect */
     struct total_loss_view loss;
     struct quorum_advice advice;
     char fatal[64];         /* regions that the quorum would not survive: "rg2, rg3"; "" none */
@@ -70,8 +72,11 @@ struct top_facts {
 /* mirror_counts: how many mirrors are in each state. */
 void top_facts_read(const struct model *model, const size_t *mirror_counts, struct top_facts *out);
 
-/* The action whose form does the advised step; ACTION_NONE: it is done by hand, or not at all. */
+/* The action whose form or page is for the advised step; ACTION_NONE: it is done by hand, or not at all. */
 enum action top_step_action(const struct step_view *step);
+
+/* The action whose key the screen names for it: ACTION_NEXT, unless the keymap has no key for that. */
+enum action top_step_key(const struct screen *screen, const struct step_view *step);
 
 /* Fill in facts->keys from the keymap and what is open on the screen. */
 void top_keys_read(const struct screen *screen, struct top_facts *facts);

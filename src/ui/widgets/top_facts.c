@@ -135,6 +135,7 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
     view_acting(model, &out->acting);
     view_situation(model, &out->step, &out->alarms, &out->outage);
     view_quorum_advice(model, &out->advice);
+    (void)view_incident(model, &out->incident);
     if (out->topology == TOPOLOGY_VIRTUAL_STREAMS) {
         out->outage.failing = 0; /* the other region's stream accepts the same writes */
     }
@@ -144,9 +145,19 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
 
 enum action top_step_action(const struct step_view *step)
 {
-    return step->run != NULL    ? ACTION_RUN
-           : step->verb != NULL ? action_by_name(step->verb)
-                                : ACTION_NONE;
+    const char *verb = step->verb != NULL ? step->verb : step->plan;
+    return step->run != NULL ? ACTION_RUN : verb != NULL ? action_by_name(verb) : ACTION_NONE;
+}
+
+enum action top_step_key(const struct screen *screen, const struct step_view *step)
+{
+    char key[KEY_LABEL_BYTES];
+    enum action action = top_step_action(step);
+
+    key_now(screen, ACTION_NEXT, key, sizeof(key));
+    bool is_bound = key[0] != ':' || key[1] == '\0';
+    bool has_words = step->has_from || step->stream != NULL;
+    return action != ACTION_NONE && (is_bound || has_words) ? ACTION_NEXT : action;
 }
 
 void top_keys_read(const struct screen *screen, struct top_facts *facts)
@@ -159,12 +170,12 @@ void top_keys_read(const struct screen *screen, struct top_facts *facts)
         return;
     }
     if (action != ACTION_NONE) {
-        key_label(screen, action, "", keys->step, sizeof(keys->step));
+        key_label(screen, top_step_key(screen, &facts->step), "", keys->step, sizeof(keys->step));
     }
     if (facts->step.kind == STEP_FENCE) {
         key_label(screen, action_of_verb(VERB_FENCE), "", keys->fence, sizeof(keys->fence));
     }
-    if (!screen->top->is_writable) {
+    if (!screen->top->is_writable && action_describe(action).class == ACTION_DANGER) {
         key_label(screen, ACTION_ARM, "", keys->arm, sizeof(keys->arm));
     }
     if ((facts->acting.is_here && facts->acting.text[0] != '\0') || facts->acting.needs_approval) {

@@ -90,7 +90,7 @@ static void who_is_led_home_need_not_be(void **state)
     RG1.successor_at_ns = 13 * 3600 * NS_PER_S;
     now->are_users_home = true;
     assert_string_equal(step_of(now).text,
-                        "repair rg1, and follow `farshore plan return` to start its servers");
+                        "repair rg1; `farshore plan return` shows how to start its servers");
     assert_string_equal(step_of(now).cost,
                         "rg2 serves the streams since 13:00Z, and DNS points there; stop frozen or "
                         "cut-off servers before they wake");

@@ -124,7 +124,7 @@ static void after_a_failover_clients_are_led_to_the_one_that_took_over(void **st
     assert_string_equal(step_of(now).text,
                         "point clients and DNS to rg2: it serves the streams of rg1 since 13:05Z");
     assert_string_equal(step_of(now).cost,
-                        "then repair rg1, and follow `farshore plan return` to start its servers; "
+                        "then repair rg1; `farshore plan return` shows how to start its servers; "
                         "stop frozen or cut-off servers before they wake");
     RG1.successor_at_ns = 0;
     assert_string_equal(step_of(now).text,

@@ -93,23 +93,52 @@ static void an_outage_shows_what_fails_its_cost_and_the_key(void **state)
     assert_true(shows(1, "rg1 is DOWN for 00:28, 7 of 7 signals agree"));
     assert_true(shows(1, "writes failing on 2 streams"));
     assert_int_equal(grid_cell(&ui->grid, 119, 1)->role, ROLE_HEADLINE_CRIT);
-    assert_true(shows(2, "[X] fail over to rg2, or [F] fence only (1:22 left to fence)"));
+    assert_true(shows(2, "[n] fail over to rg2, or [F] fence only (1:22 left to fence)"));
     assert_true(shows(-1, "rg1: 3 servers DOWN"));
-    assert_true(shows(35, " X failover  F fence  D flip DNS  A arm  ENTER details"));
+    assert_true(shows(35, " n failover  F fence  D flip DNS  A arm  ENTER details"));
     assert_false(shows(-1, "EVIDENCE"));
     look(80, 24, "");
     assert_true(shows(1, "at risk: 0-610 messages"));
-    assert_true(shows(2, "[X] fail over to rg2, or [F] fence"));
+    assert_true(shows(2, "[n] fail over to rg2, or [F] fence"));
     assert_true(shows(2, "[A] arms first"));
-    assert_true(shows(3, "gateway"));
+    assert_true(shows(4, "gateway"));
     assert_true(shows(-1, "quorum 4/7: held  no further server may fail"));
     assert_true(shows(-1, "api.example.org  -> rg1 (DOWN)"));
     assert_true(shows(-1, "AGENTESE"));
 }
 
+static void note_request(void *context, enum action action, const char *words)
+{
+    (void)words;
+    *(enum action *)context = action;
+}
+
+static void the_next_key_requests_the_advised_form_from_any_page(void **state)
+{
+    enum action requested = ACTION_NONE;
+
+    (void)state;
+    ui->requests.danger = note_request;
+    ui->requests.context = &requested;
+    look(80, 24, "n");
+    assert_int_equal(requested, ACTION_NONE);
+    assert_true(shows(23, "the next step has no form"));
+    assert_false(shows(3, "[failover]"));
+    kill_primary();
+    look(80, 24, "e");
+    assert_true(shows(3, "[failover]  apps  back  reconciled  protected"));
+    look(80, 24, "n");
+    assert_int_equal(requested, action_by_name("failover"));
+    requested = ACTION_NONE;
+    ui_set_replay(ui, &(struct ui_replay){.kind = UI_REPLAY_FILE, .speed_pct = 100});
+    look(80, 24, "n");
+    assert_int_equal(requested, ACTION_NONE);
+}
+
 static void next_names_only_keys_that_work(void **state)
 {
-    static const char keys[] = "bind main X none\nbind main <F5> failover\nbind main F none\n";
+    static const char keys[] =
+        "bind generic n none\nbind main X none\nbind main <F5> failover\nbind main F none\n";
     struct keymap keymap;
 
     (void)state;
@@ -212,6 +241,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_healthy_screen_is_green_and_offers_no_action, begin, end),
         cmocka_unit_test_setup_teardown(an_outage_shows_what_fails_its_cost_and_the_key, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(the_next_key_requests_the_advised_form_from_any_page, begin,
                                         end),
         cmocka_unit_test_setup_teardown(next_names_only_keys_that_work, begin, end),
         cmocka_unit_test_setup_teardown(evidence_returns_when_signals_disagree, begin, end),

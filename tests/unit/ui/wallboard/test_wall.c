@@ -108,7 +108,7 @@ static void the_layout_never_takes_more_rows_than_there_are(void **state)
         for (int cols = 1; cols <= 320; cols += 7) {
             for (int mirrors = 0; mirrors < 70; mirrors += 23) {
                 struct wall_wants wants = {mirrors / 23, mirrors > 0 ? 1 : 0, mirrors,
-                                           mirrors % 2 > 0, mirrors % 3 > 0};
+                                           mirrors % 2 > 0, mirrors % 3 > 0, cols % 2 > 0};
                 struct wall_layout layout;
                 int sum = 0;
                 wall_layout_compute(&layout, cols, rows, &wants);

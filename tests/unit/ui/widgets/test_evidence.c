@@ -291,7 +291,7 @@ static void a_step_that_is_cut_short_keeps_its_key_and_the_first_thing_to_do(voi
 
     (void)state;
     situation_make(SITUATION_DOWN_WITH_DISSENT, &views);
-    assert_non_null(strstr(next_line(&views.top, 40), "NEXT  [X] fail over to rg2"));
+    assert_non_null(strstr(next_line(&views.top, 40), "NEXT  [n] fail over to rg2"));
     views.top.keys = (struct top_keys){.step = "[:nudge]"};
     step->left_ns = -1;
     step->kind = STEP_NUDGE;

@@ -1,0 +1,70 @@
+/*
+ * view_incident.h - the stages of the current incident, from the outage until the streams have copies again.
+ *
+ * An incident begins when a region that has streams or mirrors is DOWN. It ends when the region recovers without a
+ * failover, or else when the failed-over streams are protected again, and stays in view for INCIDENT_CALM_NS.
+ * A process that did not see a stage complete knows its time only if the newest run shows it.
+ * Texts are borrowed from the model until its next event.
+ */
+#ifndef FARSHORE_CORE_VIEW_INCIDENT_H
+#define FARSHORE_CORE_VIEW_INCIDENT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "farshore/core/names.h"
+
+struct model;
+
+enum stage {
+    STAGE_DETECTED,
+    STAGE_FAILED_OVER,
+    STAGE_APPLICATIONS,
+    STAGE_BACK,
+    STAGE_RECONCILED,
+    STAGE_PROTECTED,
+    STAGES,
+};
+
+enum stage_state {
+    STAGE_PENDING,
+    STAGE_DONE,
+    STAGE_NOT_NEEDED, /* there is nothing to fail over, or the region recovered first */
+    STAGE_PARTIAL,    /* done for some streams or applications */
+    STAGE_STOPPED,    /* its run has stopped halfway */
+    STAGE_UNKNOWN,
+};
+
+struct stage_view {
+    enum stage_state state;
+    int64_t after_ns;     /* STAGE_DONE: since the outage began; -1 unknown */
+    int64_t objective_ns; /* objectives.stream_rto or api_rto; 0 none */
+    bool is_late;         /* it took, or is taking, longer than that */
+};
+
+struct incident_view {
+    const char *region;
+    bool is_over;
+    int64_t elapsed_ns;   /* since the outage began, or how long it lasted; -1 unknown */
+    int64_t objective_ns; /* the earliest one of a stage that is still awaited; 0 none */
+    enum stage current;   /* STAGES once it is over */
+    struct stage_view stages[STAGES];
+};
+
+/* False if there is no incident to show. */
+bool view_incident(const struct model *model, struct incident_view *out);
+
+#define STAGE_TEXT_BYTES 80
+
+/* "failed over 0:45", "[rg1 back]" for the current stage, "reconciled"; "" if it is not needed. */
+void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view *incident,
+                          enum stage stage, bool is_short);
+
+/* "INCIDENT 0:31 of RTO 5:00", "INCIDENT 12:03", "INCIDENT over". */
+void incident_print_clock(char out[STAGE_TEXT_BYTES], const struct incident_view *incident,
+                          bool is_short);
+
+/* SEV_OK done, SEV_INFO not begun, SEV_WARN current or partial, SEV_CRIT late or stopped. */
+enum severity incident_stage_severity(const struct incident_view *incident, enum stage stage);
+
+#endif

@@ -1,0 +1,356 @@
+/*
+ * incident_stages.c - follow an incident through its stages, and remember when each was reached.
+ *
+ * Why:   the model keeps only the newest run and the present verdicts, so the times need a row of their own.
+ * How:   once an interval, each stage is read from the same situation as the next step. A stage that a run
+ *        completes takes that run's time, which every console gets. Others take the time at which they were seen.
+ * Rules: a stage that was complete before this process watched has no time. A region that goes down again while
+ *        its streams are still elsewhere continues the incident.
+ * See:   include/farshore/core/view_incident.h; tests/unit/core/advice/test_incident_stages.c
+ */
+#include "core/sources/source.h"
+#include "farshore/base/array.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view_applications.h"
+#include "farshore/core/view_topology.h"
+#include "farshore/core/wide.h"
+#include "next_step.h"
+
+#define SETTLED_NS (15 * NS_PER_S) /* by then a new process has read all configs and the last run */
+
+struct stage_ctx {
+    const struct model *model;
+    const struct situation *now;
+    const struct step_region *region;
+    struct incident_row *row;
+    int64_t seen_at_ns; /* the time for a change that is seen now; 0 if it may be old */
+};
+
+static int64_t at_of(const struct model *model, int64_t mono_ns)
+{
+    return mono_ns == NEVER ? 0 : wide_add(model->at_ns, mono_ns - model->mono_ns);
+}
+
+static void set_stage(struct incident_row *row, enum stage stage, enum stage_state state,
+                      int64_t at_ns)
+{
+    if (row->stages[stage].state != state) {
+        row->stages[stage].state = state;
+        row->stages[stage].at_ns = state == STAGE_DONE ? at_ns : 0;
+    }
+}
+
+static bool is_done(const struct incident_row *row, enum stage stage)
+{
+    return row->stages[stage].state == STAGE_DONE;
+}
+
+/* The newest run since the outage began that has one of these traits, and was not refused. */
+static bool find_run(const struct stage_ctx *ctx, unsigned traits, struct run_view *out)
+{
+    bool is_found = false;
+    for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
+        struct run_view run;
+        if (view_run(ctx->model, place, &run) && (run.traits & traits) != 0 &&
+            run.state != ACT_REFUSED && run.since_at_ns >= ctx->row->began_at_ns &&
+            (!is_found || run.since_at_ns > out->since_at_ns)) {
+            *out = run;
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
+static bool has_stopped(const struct run_view *run)
+{
+    return run->state == ACT_STOPPED || run->is_lost;
+}
+
+static bool is_up(const struct step_region *region)
+{
+    return region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED;
+}
+
+/* ---- the stages ---- */
+
+static void follow_death(const struct stage_ctx *ctx, const struct region_row *region)
+{
+    int64_t life_ns = wide_later(region->life_mono_ns, region->seen_mono_ns);
+    if (ctx->row->began_at_ns == 0 && !is_up(ctx->region) && region->back_mono_ns <= life_ns) {
+        ctx->row->began_at_ns = at_of(ctx->model, life_ns);
+    }
+}
+
+static void follow_failover(const struct stage_ctx *ctx)
+{
+    const struct step_region *region = ctx->region;
+    struct incident_row *row = ctx->row;
+    struct run_view run;
+    bool has_run = find_run(ctx, RUN_FAILS_OVER, &run) && text_equal(run.from, region->name);
+
+    row->has_moved = row->has_moved || region->successor != NULL;
+    if (is_done(row, STAGE_FAILED_OVER) || (is_up(region) && region->successor == NULL)) {
+        return;
+    }
+    if (has_run && (has_stopped(&run) || run.state == ACT_RUNNING)) {
+        set_stage(row, STAGE_FAILED_OVER, has_stopped(&run) ? STAGE_STOPPED : STAGE_PENDING, 0);
+    } else if (region->successor != NULL) {
+        set_stage(row, STAGE_FAILED_OVER, region->has_origins ? STAGE_PARTIAL : STAGE_DONE,
+                  has_run && run.state == ACT_DONE ? run.since_at_ns : ctx->seen_at_ns);
+    } else {
+        bool is_standby =
+            !region->has_origins && region->serves == 0 && region->role != ROLE_PRIMARY;
+        bool is_needed = !is_standby && view_topology_refusal(ctx->model) == NULL;
+        set_stage(row, STAGE_FAILED_OVER, is_needed ? STAGE_PENDING : STAGE_NOT_NEEDED, 0);
+    }
+}
+
+/* The view is about the latest move. Once that is the failback, the failover's result stays as it was. */
+static void follow_applications(const struct stage_ctx *ctx)
+{
+    struct incident_row *row = ctx->row;
+    struct applications_view view;
+
+    view_applications(ctx->model, &view);
+    bool is_ours =
+        view.has_move && text_equal(view.from, row->region) && view.moved_at_ns >= row->began_at_ns;
+    if (is_done(row, STAGE_APPLICATIONS) || !is_done(row, STAGE_FAILED_OVER) ||
+        (!is_ours && row->stages[STAGE_APPLICATIONS].state != STAGE_PENDING)) {
+        return;
+    }
+    set_stage(row, STAGE_APPLICATIONS,
+              !is_ours || !view.is_known                    ? STAGE_UNKNOWN
+              : view.is_working                             ? STAGE_DONE
+              : view.consumers.back + view.clients.back > 0 ? STAGE_PARTIAL
+                                                            : STAGE_PENDING,
+              view.working_at_ns);
+}
+
+/* A region is back once no server there can accept writes for a stream that has moved. */
+static void follow_return(const struct stage_ctx *ctx)
+{
+    const struct step_region *region = ctx->region;
+    bool is_safe = region->moved.state == MOVED_NOTHING || region->moved.state == MOVED_FENCED;
+
+    if (is_up(region) && is_safe) {
+        set_stage(ctx->row, STAGE_BACK, STAGE_DONE, ctx->seen_at_ns);
+    } else if (region->verdict == VERDICT_DOWN || region->moved.state == MOVED_AWAY) {
+        set_stage(ctx->row, STAGE_BACK, STAGE_PENDING, 0);
+    }
+}
+
+/* A failback and a demote begin with a reconcile. */
+static void follow_reconcile(const struct stage_ctx *ctx)
+{
+    struct run_view run;
+
+    if (is_done(ctx->row, STAGE_RECONCILED) || !ctx->row->has_moved ||
+        !find_run(ctx, RUN_RECONCILES | RUN_RELOCATES_STREAMS, &run)) {
+        return;
+    }
+    bool is_stopped = has_stopped(&run) && (run.traits & RUN_RECONCILES) != 0;
+    set_stage(ctx->row, STAGE_RECONCILED,
+              run.state == ACT_DONE ? STAGE_DONE
+              : is_stopped          ? STAGE_STOPPED
+                                    : STAGE_PENDING,
+              run.since_at_ns);
+}
+
+static void follow_protection(const struct stage_ctx *ctx)
+{
+    const struct situation *now = ctx->now;
+    struct run_view run;
+    bool has_run = find_run(ctx, RUN_RELOCATES_STREAMS, &run);
+    bool has_ended = has_run && run.state == ACT_DONE;
+
+    if (has_run && (has_stopped(&run) || run.state == ACT_RUNNING)) {
+        set_stage(ctx->row, STAGE_PROTECTED, has_stopped(&run) ? STAGE_STOPPED : STAGE_PENDING, 0);
+    } else if (ctx->region->successor != NULL || !now->coverage.is_known ||
+               !(has_ended || is_done(ctx->row, STAGE_BACK))) {
+        set_stage(ctx->row, STAGE_PROTECTED, STAGE_PENDING, 0);
+    } else {
+        bool has_gaps = now->coverage.bare > 0 || now->alarms.counts[ALARM_UNPROTECTED] > 0;
+        set_stage(ctx->row, STAGE_PROTECTED, has_gaps ? STAGE_PARTIAL : STAGE_DONE,
+                  has_ended ? run.since_at_ns : ctx->seen_at_ns);
+    }
+}
+
+/* ---- the incident ---- */
+
+/* What is still open gets this state, and the clock stops at the last stage. */
+static void end_incident(const struct stage_ctx *ctx, enum stage last, enum stage_state rest)
+{
+    struct incident_row *row = ctx->row;
+    for (enum stage stage = 0; stage < STAGES; stage++) {
+        if (row->stages[stage].state == STAGE_PENDING ||
+            row->stages[stage].state == STAGE_STOPPED) {
+            set_stage(row, stage, rest, 0);
+        }
+    }
+    row->ended.mono_ns = ctx->model->mono_ns;
+    row->ended.at_ns = is_done(row, last) ? row->stages[last].at_ns : ctx->seen_at_ns;
+}
+
+static void follow(struct model *model, const struct situation *now, uint32_t region)
+{
+    struct incident_row *row = &model->incidents[0];
+    bool was_watching = model->mono_ns - model->begun_mono_ns > SETTLED_NS &&
+                        row->seen_mono_ns != NEVER &&
+                        model->mono_ns - row->seen_mono_ns <= MISSES * model->interval_ns;
+    const struct stage_ctx ctx = {model, now, &now->regions[region], row,
+                                  was_watching ? model->at_ns : 0};
+
+    row->seen_mono_ns = model->mono_ns;
+    follow_death(&ctx, &model->regions[region]);
+    follow_failover(&ctx);
+    follow_applications(&ctx);
+    follow_return(&ctx);
+    if (row->has_moved) {
+        follow_reconcile(&ctx);
+        follow_protection(&ctx);
+        if (is_done(row, STAGE_PROTECTED) || row->stages[STAGE_PROTECTED].state == STAGE_PARTIAL) {
+            end_incident(&ctx, STAGE_PROTECTED, STAGE_UNKNOWN);
+        }
+    } else if (is_done(row, STAGE_BACK) && is_up(ctx.region) && ctx.region->clear_left_ns < 0 &&
+               now->acting[0] == '\0') {
+        end_incident(&ctx, STAGE_BACK, STAGE_NOT_NEEDED);
+    }
+}
+
+/* A failover on an operator's word that the region is dead needs no DOWN verdict. */
+static bool is_failing_over(const struct model *model, const struct region_row *region)
+{
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        const struct run_row *run = &model->runs[i];
+        if ((run->traits & RUN_FAILS_OVER) != 0 && run->state == ACT_RUNNING &&
+            text_equal(run->from, region->name) && region->verdict != VERDICT_OK) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_dead(const struct model *model, const struct region_row *region)
+{
+    return region->verdict == VERDICT_DOWN || is_failing_over(model, region);
+}
+
+/* For a process that starts after the region's return. A switchover leaves the same traces for a moment. */
+static bool was_failed_over(const struct model *model, const struct region_row *region)
+{
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        unsigned traits = model->runs[i].traits;
+        if ((traits & RUN_MOVES_LIVE) != 0 && (traits & RUN_RETURNS_HOME) == 0) {
+            return false;
+        }
+    }
+    return model->incident_count == 0 && region->successors + region->displaced > 0;
+}
+
+static void begin_incident(struct model *model, const struct region_row *region)
+{
+    if (model->incident_count == 0 &&
+        !model_make_room(model, (void **)&model->incidents, 0, &model->incident_capacity,
+                         sizeof(*model->incidents))) {
+        return;
+    }
+    struct incident_row *row = &model->incidents[0];
+    if (model->incident_count > 0) {
+        model_free_text(model, &row->region);
+    }
+    model->incident_count = 1;
+    *row = (struct incident_row){.seen_mono_ns = NEVER, .ended = {NEVER, 0}};
+    model_set_text(model, &row->region, region->name);
+    /* Without a handover, a late process reaches the verdict later than those that saw the region die. */
+    bool is_first_verdict = region->verdict == VERDICT_DOWN &&
+                            (region->life_mono_ns != NEVER || region->past_mono_ns != NEVER);
+    set_stage(row, STAGE_DETECTED, STAGE_DONE, is_first_verdict ? region->since.at_ns : 0);
+}
+
+/* The region of the incident that is not over; ROW_NONE. */
+static uint32_t open_region(const struct model *model)
+{
+    const struct incident_row *row = model->incident_count > 0 ? &model->incidents[0] : NULL;
+    return row != NULL && row->region != NULL && row->ended.mono_ns == NEVER
+               ? model_find_region(model, row->region)
+               : ROW_NONE;
+}
+
+/* A dead region replaces an open incident unless that one's region is dead too. */
+static bool may_begin(const struct model *model, uint32_t index, uint32_t open)
+{
+    const struct region_row *region = &model->regions[index];
+    return index != open && region->role != ROLE_ARBITER &&
+           (open == ROW_NONE || !is_dead(model, &model->regions[open])) &&
+           (is_dead(model, region) || was_failed_over(model, region));
+}
+
+static void sweep(struct model *model)
+{
+    uint32_t open = open_region(model);
+    bool has_work = open != ROW_NONE;
+    struct situation now;
+
+    for (uint32_t i = 0; i < model->region_count && !has_work; i++) {
+        has_work = may_begin(model, i, open);
+    }
+    if (!has_work) {
+        return;
+    }
+    situation_read(model, &now);
+    if (now.is_blind) {
+        return;
+    }
+    for (uint32_t i = 0; i < now.region_count; i++) {
+        const struct step_region *region = &now.regions[i];
+        bool has_left = region->successor != NULL;
+        if (may_begin(model, i, open) && (has_left || (is_dead(model, &model->regions[i]) &&
+                                                       step_region_is_concerned(region)))) {
+            begin_incident(model, &model->regions[i]);
+            open = open_region(model);
+        }
+    }
+    if (open < now.region_count) {
+        follow(model, &now, open);
+    }
+}
+
+/* ---- the table ---- */
+
+static const char *const state_words[] = {
+    [STAGE_PENDING] = "pending", [STAGE_DONE] = "done",       [STAGE_NOT_NEEDED] = "not needed",
+    [STAGE_PARTIAL] = "partial", [STAGE_STOPPED] = "stopped", [STAGE_UNKNOWN] = "unknown",
+};
+static const struct name_table names_stage_state = {state_words, ARRAY_COUNT(state_words)};
+
+#define ROW struct incident_row
+#define COLUMN_STAGE(key, stage)                                                                   \
+    COLUMN_ENUM(key, stages[stage].state, names_stage_state),                                      \
+        COLUMN(key "_at_ns", stages[stage].at_ns, STATE_I64)
+static const struct state_field columns[] = {
+    COLUMN("region", region, STATE_TEXT),
+    COLUMN("began_at_ns", began_at_ns, STATE_I64),
+    COLUMN("seen_mono_ns", seen_mono_ns, STATE_TIME),
+    COLUMN("has_moved", has_moved, STATE_BOOL),
+    COLUMN_SINCE("ended", ended),
+    COLUMN_STAGE("detected", STAGE_DETECTED),
+    COLUMN_STAGE("failed_over", STAGE_FAILED_OVER),
+    COLUMN_STAGE("applications", STAGE_APPLICATIONS),
+    COLUMN_STAGE("back", STAGE_BACK),
+    COLUMN_STAGE("reconciled", STAGE_RECONCILED),
+    COLUMN_STAGE("protected", STAGE_PROTECTED),
+};
+#undef ROW
+
+static const struct state_table incident_table = {
+    .id = 47,
+    .name = "incident",
+    FIELDS(columns),
+    ARRAY(struct model, incidents, incident_count, incident_capacity),
+    .most = 1,
+};
+
+const struct source source_incident = {
+    TABLES(&incident_table),
+    .sweep = sweep,
+};

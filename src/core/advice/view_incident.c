@@ -1,0 +1,143 @@
+/*
+ * view_incident.c - the stages of the current incident, and their words.
+ *
+ * Rules: the words need no colour: a stage that is done has its time, and the current one is in brackets.
+ * See:   incident_stages.c
+ */
+#include "farshore/core/view_incident.h"
+
+#include "core/model/model_impl.h"
+#include "core/util/line.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/incident.h"
+#include "farshore/core/wide.h"
+
+static int64_t after_of(const struct incident_row *row, int64_t at_ns)
+{
+    return row->began_at_ns > 0 && at_ns > 0 ? wide_count(at_ns - row->began_at_ns) : -1;
+}
+
+/* Without a failover, only the region's return is awaited. */
+static enum stage_state state_of(const struct incident_row *row, enum stage stage)
+{
+    bool has_no_failover = row->stages[STAGE_FAILED_OVER].state == STAGE_NOT_NEEDED ||
+                           (!row->has_moved && row->stages[STAGE_BACK].state == STAGE_DONE);
+    return has_no_failover && stage != STAGE_DETECTED && stage != STAGE_BACK
+               ? STAGE_NOT_NEEDED
+               : row->stages[stage].state;
+}
+
+static bool is_awaited(const struct stage_view *stage)
+{
+    return stage->state == STAGE_PENDING || stage->state == STAGE_STOPPED ||
+           stage->state == STAGE_PARTIAL;
+}
+
+/* The first stage that is awaited after the last one that is done. */
+static enum stage current_of(const struct incident_view *incident)
+{
+    enum stage current = STAGES;
+    for (enum stage stage = STAGES; stage-- > 0 && incident->stages[stage].state != STAGE_DONE;) {
+        current = is_awaited(&incident->stages[stage]) ? stage : current;
+    }
+    return incident->is_over ? STAGES : current;
+}
+
+bool view_incident(const struct model *model, struct incident_view *out)
+{
+    const struct incident_row *row = model->incident_count > 0 ? &model->incidents[0] : NULL;
+    *out = (struct incident_view){.elapsed_ns = -1, .current = STAGES};
+    if (row == NULL || row->region == NULL ||
+        (row->ended.mono_ns != NEVER && model->mono_ns - row->ended.mono_ns > INCIDENT_CALM_NS)) {
+        return false;
+    }
+    out->region = row->region;
+    out->is_over = row->ended.mono_ns != NEVER;
+    out->elapsed_ns = after_of(row, out->is_over ? row->ended.at_ns : model->at_ns);
+    out->stages[STAGE_FAILED_OVER].objective_ns = model->stream_rto_ns;
+    out->stages[STAGE_APPLICATIONS].objective_ns = model->api_rto_ns;
+    for (enum stage i = 0; i < STAGES; i++) {
+        struct stage_view *stage = &out->stages[i];
+        stage->state = state_of(row, i);
+        stage->after_ns = stage->state == STAGE_DONE ? after_of(row, row->stages[i].at_ns) : -1;
+        bool is_running = is_awaited(stage) && !out->is_over;
+        stage->is_late = stage->objective_ns > 0 &&
+                         (is_running ? out->elapsed_ns : stage->after_ns) > stage->objective_ns;
+        if (is_running && stage->objective_ns > 0 &&
+            (out->objective_ns == 0 || stage->objective_ns < out->objective_ns)) {
+            out->objective_ns = stage->objective_ns;
+        }
+    }
+    out->current = current_of(out);
+    return true;
+}
+
+/* "0:45", "12:03", "1:02:03"; "?" if unknown. */
+static void add_time(char out[STAGE_TEXT_BYTES], int64_t ns)
+{
+    char clock[DURATION_TEXT_BYTES] = "?";
+    if (ns >= 0) {
+        (void)duration_print_clock(clock, ns);
+    }
+    line_add(out, STAGE_TEXT_BYTES, clock[0] == '0' ? clock + 1 : clock);
+}
+
+void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view *incident,
+                          enum stage stage, bool is_short)
+{
+    static const char *const words[STAGES][2] = {
+        [STAGE_DETECTED] = {"detected", "down"},
+        [STAGE_FAILED_OVER] = {"failed over", "failover"},
+        [STAGE_APPLICATIONS] = {"apps working", "apps"},
+        [STAGE_BACK] = {"region back", "back"},
+        [STAGE_RECONCILED] = {"reconciled", "reconciled"},
+        [STAGE_PROTECTED] = {"protected again", "protected"},
+    };
+    static const char *const suffixes[] = {
+        [STAGE_PENDING] = "",        [STAGE_DONE] = " done",       [STAGE_NOT_NEEDED] = "",
+        [STAGE_PARTIAL] = " PARTLY", [STAGE_STOPPED] = " STOPPED", [STAGE_UNKNOWN] = " ?",
+    };
+    const struct stage_view *view = &incident->stages[stage];
+    bool is_current = stage == incident->current;
+
+    out[0] = '\0';
+    if (view->state == STAGE_NOT_NEEDED) {
+        line_add(out, STAGE_TEXT_BYTES, stage == STAGE_FAILED_OVER ? "no failover" : "");
+        return;
+    }
+    LINE_ADD(out, STAGE_TEXT_BYTES, is_current ? "[" : "",
+             words[stage][is_short || view->state == STAGE_STOPPED ? 1 : 0],
+             view->after_ns >= 0 ? " " : suffixes[view->state]);
+    if (view->after_ns >= 0) {
+        add_time(out, view->after_ns);
+    }
+    LINE_ADD(out, STAGE_TEXT_BYTES, view->is_late ? " LATE" : "", is_current ? "]" : "");
+}
+
+void incident_print_clock(char out[STAGE_TEXT_BYTES], const struct incident_view *incident,
+                          bool is_short)
+{
+    bool has_objective = incident->objective_ns > 0 && incident->elapsed_ns >= 0;
+
+    out[0] = '\0';
+    if (incident->is_over) {
+        line_add(out, STAGE_TEXT_BYTES, is_short ? "OVER" : "INCIDENT OVER");
+        return;
+    }
+    line_add(out, STAGE_TEXT_BYTES, !is_short ? "INCIDENT " : has_objective ? "" : "T+");
+    add_time(out, incident->elapsed_ns);
+    if (has_objective) {
+        line_add(out, STAGE_TEXT_BYTES, " of RTO ");
+        add_time(out, incident->objective_ns);
+    }
+}
+
+enum severity incident_stage_severity(const struct incident_view *incident, enum stage stage)
+{
+    const struct stage_view *view = &incident->stages[stage];
+    return view->is_late || view->state == STAGE_STOPPED                ? SEV_CRIT
+           : view->state == STAGE_DONE                                  ? SEV_OK
+           : view->state == STAGE_UNKNOWN                               ? SEV_UNKNOWN
+           : view->state == STAGE_PARTIAL || stage == incident->current ? SEV_WARN
+                                                                        : SEV_INFO;
+}

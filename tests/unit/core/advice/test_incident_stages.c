@@ -1,0 +1,205 @@
+/*
+ * test_incident_stages.c - the stages of an incident, for a process that sees all of it and for one that starts late.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/core/view_incident.h"
+#include "support/core/names_world.h"
+
+static const char *const no_steps[] = {NULL};
+
+static struct incident_view incident(void)
+{
+    struct incident_view view;
+    assert_true(view_incident(world.model, &view));
+    return view;
+}
+
+/* The stages in their short words, with "T" for each time. */
+static const char *line(void)
+{
+    static char text[STAGES * STAGE_TEXT_BYTES];
+    const struct incident_view view = incident();
+    size_t used = 0;
+    for (enum stage stage = 0; stage < STAGES; stage++) {
+        char part[STAGE_TEXT_BYTES];
+        incident_print_stage(part, &view, stage, true);
+        if (part[0] != '\0' && used > 0) {
+            text[used++] = ',';
+        }
+        for (const char *at = part; *at != '\0';) {
+            size_t digits = strspn(at, "0123456789:");
+            text[used++] = (char)(digits > 0 ? 'T' : *at);
+            at += digits > 0 ? digits : 1;
+        }
+    }
+    text[used] = '\0';
+    return text;
+}
+
+static void assert_after(enum stage stage, int64_t seconds)
+{
+    assert_in_range(incident().stages[stage].after_ns, (seconds - 2) * NS_PER_S,
+                    (seconds + 2) * NS_PER_S);
+}
+
+/* The run ends 92 s after the kill. */
+static void fail_over(void)
+{
+    kill_rg1();
+    post_run("failover", ACT_RUNNING, no_steps);
+    promote_mirror(2);
+    reclaim_name(0);
+    post_run("failover", ACT_DONE, no_steps);
+    pass(8);
+}
+
+static void bring_rg1_back(void)
+{
+    streams[ORIGIN].servers = 0;
+    start_rg1();
+    pass(40);
+}
+
+static void demote(void)
+{
+    post_run("switchover", ACT_REFUSED, no_steps);
+    pass(1);
+    post_run("demote", ACT_RUNNING, no_steps);
+    streams[MIRROR].servers = RG1;
+    streams[MIRROR].leader = 1;
+    pass(5);
+    assert_false(incident().is_over);
+    post_run("demote", ACT_DONE, no_steps);
+    pass(10);
+}
+
+static void a_healthy_deployment_has_no_incident(void **state)
+{
+    struct incident_view view;
+    (void)state;
+    pass(60);
+    assert_false(view_incident(world.model, &view));
+}
+
+static void each_stage_gets_its_time(void **state)
+{
+    (void)state;
+    fail_over();
+    assert_string_equal(incident().region, "rg1");
+    assert_string_equal(line(), "down T,failover T,apps ?,[back],reconciled,protected");
+    assert_after(STAGE_FAILED_OVER, 92);
+    bring_rg1_back();
+    assert_string_equal(line(), "down T,failover T,apps ?,back T,[reconciled],protected");
+    pass(1);
+    post_run("reconcile", ACT_DONE, no_steps);
+    pass(2);
+    assert_string_equal(line(), "down T,failover T,apps ?,back T,reconciled T,[protected]");
+    demote();
+    assert_string_equal(line(), "down T,failover T,apps ?,back T,reconciled T,protected T");
+    assert_true(incident().is_over);
+    assert_after(STAGE_FAILED_OVER, 92);
+    assert_after(STAGE_RECONCILED, 141);
+    assert_after(STAGE_PROTECTED, 149);
+    assert_int_equal(incident().elapsed_ns, incident().stages[STAGE_PROTECTED].after_ns);
+    struct incident_view view;
+    pass(601);
+    assert_false(view_incident(world.model, &view));
+}
+
+static void a_later_run_does_not_undo_the_reconcile(void **state)
+{
+    (void)state;
+    fail_over();
+    streams[ORIGIN] = (struct replicas){.name = "FARSHORE_TAIL_ORDERS",
+                                        .servers = RG1,
+                                        .created_ns = 1,
+                                        .subjects = "_HELD.FARSHORE_TAIL_ORDERS.100"};
+    start_rg1();
+    pass(40);
+    assert_int_equal(step().kind, STEP_RECONCILE);
+    post_run("reconcile", ACT_DONE, no_steps);
+    pass(2);
+    post_run("nudge", ACT_DONE, no_steps);
+    pass(2);
+    assert_int_equal(step().kind, STEP_FAILBACK);
+}
+
+static void a_stopped_failover_is_not_done(void **state)
+{
+    (void)state;
+    kill_rg1();
+    assert_string_equal(line(), "down T,[failover],apps,back,reconciled,protected");
+    post_run("failover", ACT_STOPPED, no_steps);
+    promote_mirror(3);
+    assert_string_equal(line(), "down T,[failover STOPPED],apps,back,reconciled,protected");
+}
+
+static void a_recovery_ends_the_incident_and_the_next_outage_is_new(void **state)
+{
+    (void)state;
+    kill_rg1();
+    start_rg1();
+    pass(100);
+    assert_true(incident().is_over);
+    assert_string_equal(line(), "down T,no failover,back T");
+    assert_in_range(incident().elapsed_ns, 90 * NS_PER_S, 95 * NS_PER_S);
+    kill_rg1();
+    assert_false(incident().is_over);
+    assert_in_range(incident().elapsed_ns, 89 * NS_PER_S, 92 * NS_PER_S);
+    assert_string_equal(line(), "down T,[failover],apps,back,reconciled,protected");
+}
+
+static void a_failed_return_continues_the_incident(void **state)
+{
+    (void)state;
+    fail_over();
+    bring_rg1_back();
+    kill_rg1();
+    assert_string_equal(line(), "down T,failover T,apps ?,[back],reconciled,protected");
+    assert_after(STAGE_FAILED_OVER, 92);
+}
+
+static void a_dead_standby_needs_no_failover(void **state)
+{
+    (void)state;
+    for (unsigned i = 3; i < 6; i++) {
+        world.is_alive[i] = false;
+    }
+    world_conn(&world, "rg2", CONN_LOST);
+    pass(90);
+    assert_string_equal(incident().region, "rg2");
+    assert_string_equal(line(), "down T,no failover,[back]");
+    assert_int_equal(incident().objective_ns, 0);
+}
+
+static void a_late_process_invents_no_time(void **state)
+{
+    (void)state;
+    fail_over();
+    bring_rg1_back();
+    start_later();
+    pass(40);
+    assert_string_equal(line(), "down done,failover done,apps ?,back done,[reconciled],protected");
+    assert_int_equal(incident().elapsed_ns, -1);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
+    const struct CMUnitTest tests[] = {
+        TEST(a_healthy_deployment_has_no_incident),
+        TEST(each_stage_gets_its_time),
+        TEST(a_later_run_does_not_undo_the_reconcile),
+        TEST(a_stopped_failover_is_not_done),
+        TEST(a_recovery_ends_the_incident_and_the_next_outage_is_new),
+        TEST(a_failed_return_continues_the_incident),
+        TEST(a_dead_standby_needs_no_failover),
+        TEST(a_late_process_invents_no_time),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

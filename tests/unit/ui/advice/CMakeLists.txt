@@ -1,0 +1,1 @@
+fs_test(incident_line LIBS PkgConfig::UTF8PROC)
