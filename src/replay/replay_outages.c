@@ -3,7 +3,7 @@
  *
  * Why:   one outage changes a verdict several times, and is still one incident.
  * Rules: those of an export: an incident begins with a verdict other than OK and UNKNOWN, and ends when all
- *        regions have been OK for INCIDENT_CALM_NS.
+ *        regions have been OK for INCIDENT_CALM_NS, or for INCIDENT_APART_NS before the next one.
  * See:   docs/FORMATS.md "Incidents"; src/report/incident/review.c
  */
 #include "replay_outages.h"
@@ -24,14 +24,14 @@ struct grouping {
     size_t incidents;
 };
 
-static bool is_open(const struct grouping *grouping)
+static bool is_open(const struct grouping *grouping, int64_t calm_ns)
 {
     int64_t calm_for_ns = 0;
 
     return grouping->unhealthy_count > 0 ||
            (grouping->incidents > 0 &&
             !__builtin_sub_overflow(grouping->now_ns, grouping->calm_ns, &calm_for_ns) &&
-            calm_for_ns <= INCIDENT_CALM_NS);
+            calm_for_ns <= calm_ns);
 }
 
 static void take_verdict(struct grouping *grouping, const char *region, enum verdict verdict)
@@ -47,7 +47,7 @@ static void take_verdict(struct grouping *grouping, const char *region, enum ver
         grouping->unhealthy_count--;
         grouping->calm_ns = grouping->now_ns;
     } else if (verdict != VERDICT_OK && verdict != VERDICT_UNKNOWN && i == count && i < REGIONS) {
-        grouping->incidents += is_open(grouping) ? 0 : 1;
+        grouping->incidents += is_open(grouping, INCIDENT_APART_NS) ? 0 : 1;
         text_copy(grouping->unhealthy[grouping->unhealthy_count++], REPLAY_REGION_BYTES, region);
     }
 }
@@ -81,7 +81,7 @@ struct replay_outages replay_count_outages(const struct recording *recording, ui
                 take_verdict(&grouping, region, before); /* the file may begin in mid-outage */
                 take_verdict(&grouping, region, after);
             }
-            if (entry->seq == seq && is_open(&grouping)) {
+            if (entry->seq == seq && is_open(&grouping, INCIDENT_CALM_NS)) {
                 current = grouping.incidents;
             }
         }

@@ -15,6 +15,9 @@
 
 /* An incident ends when all regions have been OK for this long. */
 #define INCIDENT_CALM_NS (600 * INT64_C(1000000000))
+/* After this long it also ends with the next unhealthy verdict, which begins another incident. A
+ * region that fails again sooner has not recovered. */
+#define INCIDENT_APART_NS (30 * INT64_C(1000000000))
 
 struct incident {
     const char *kind; /* "verdict", "action", "fault", "mark", "note" */

@@ -476,5 +476,5 @@ const struct verb verb_failover = {
         "cut-off ones before they wake. `farshore plan return` has the commands",
     .form_help = "form: fail over from a dead region to the standby",
     .button = "Fail over",
-    .undo = "not possible after the first promotion or deletion; before that, unfence",
+    .undo = "unfence, but only until the first promotion or deletion",
 };

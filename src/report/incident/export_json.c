@@ -13,6 +13,7 @@
 #include "farshore/core/json_out.h"
 #include "report/plan/guard_words.h"
 #include "review_impl.h"
+#include "review_recovery.h"
 #include "review_times.h"
 
 static void put_since(struct json_out *out, const char *key, struct instant when,
@@ -182,6 +183,48 @@ static void put_loss(struct json_out *out, const struct review *review,
     json_close(out, '}');
 }
 
+static void put_failover(struct json_out *out, const struct review_incident *incident)
+{
+    const struct failover_loss *loss = &incident->failover_loss;
+    if (incident->failover == NULL) {
+        json_text(out, "failover", NULL);
+        return;
+    }
+    json_open(out, "failover", '{');
+    json_text(out, "run", incident->failover->run);
+    json_int_or_null(out, "loss_low", loss->is_recorded, loss->low);
+    json_int_or_null(out, "loss_high", loss->is_recorded && loss->high >= 0, loss->high);
+    json_close(out, '}');
+}
+
+static void put_recovered(struct json_out *out, const struct review *review,
+                          const struct review_incident *incident)
+{
+    struct review_recovery recovery;
+    review_recovery(review, incident, &recovery);
+    if (recovery.tally.count == 0) {
+        review_recovery_free(&recovery);
+        json_text(out, "recovered", NULL);
+        return;
+    }
+    json_open(out, "recovered", '{');
+    json_int(out, "copied", recovery.copied);
+    json_bool(out, "at_least", recovery.uncounted > 0);
+    json_open(out, "streams", '[');
+    for (size_t i = 0; i < recovery.tally.count; i++) {
+        const struct recovered_stream *row = &recovery.streams[i];
+        json_open(out, NULL, '{');
+        json_text(out, "stream", row->name);
+        json_int_or_null(out, "found", row->found >= 0, row->found);
+        json_int_or_null(out, "copied", row->copied >= 0, row->copied);
+        json_bool(out, "still_missing", row->is_short);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+    json_close(out, '}');
+    review_recovery_free(&recovery);
+}
+
 static void put_changes(struct json_out *out, const struct review_incident *incident)
 {
     json_open(out, "verdicts", '[');
@@ -260,7 +303,7 @@ static void put_actions(const struct review *review, const struct review_inciden
 {
     json_open(out, "actions", '[');
     for (size_t i = 0; i < review->action_tally.count; i++) {
-        if (review_is_of(review, &review->actions[i], incident)) {
+        if (review_is_of(&review->actions[i], incident)) {
             put_action(out, &review->actions[i]);
         }
     }
@@ -270,7 +313,7 @@ static void put_actions(const struct review *review, const struct review_inciden
     }
     json_open(out, "waivers", '[');
     for (size_t i = 0; i < review->action_tally.count; i++) {
-        if (review_is_of(review, &review->actions[i], incident)) {
+        if (review_is_of(&review->actions[i], incident)) {
             put_waivers(out, &review->actions[i]);
         }
     }
@@ -290,6 +333,8 @@ static void put_incident(struct json_out *out, const struct review *review,
     put_regions(out, incident);
     put_outages(out, incident);
     put_loss(out, review, incident);
+    put_failover(out, incident);
+    put_recovered(out, review, incident);
     review_kube_json(incident->kube_begin, "kubernetes_begin", out);
     review_kube_json(incident->kube_end, "kubernetes_end", out);
     put_actions(review, incident, out);

@@ -86,7 +86,11 @@ static void put_head(const struct export_source *source, const struct review *re
         strbuf_printf(out, " %s, ", name_of(&names_verdict, worst_region(incident)->worst));
     }
     put_date(out, incident != NULL ? incident->fault : review->begin);
-    strbuf_put(out, "\n\n- Status: " OPEN_MARK "draft, reviewed or final\n- Severity: " OPEN_MARK
+    strbuf_put(out, "\n\n");
+    if (incident != NULL) {
+        markdown_picture(review, incident, out);
+    }
+    strbuf_put(out, "- Status: " OPEN_MARK "draft, reviewed or final\n- Severity: " OPEN_MARK
                     "by your own scale\n- Authors: " OPEN_MARK "names\n- Deployment: ");
     markdown_code(out, review->context != NULL ? review->context : "?");
     if (review->operator_name != NULL && review->host != NULL) {
@@ -182,7 +186,18 @@ static void put_summary(const struct export_source *source, const struct review 
                         "are lower bounds.");
     }
     put_writes_summary(incident, out);
-    put_loss_summary(incident, out);
+    if (incident->failover != NULL) {
+        markdown_failover_summary(review, incident, out);
+    }
+    if (incident->failover == NULL || !incident->failover_loss.is_recorded) {
+        put_loss_summary(incident, out);
+    }
+    size_t others = review->incident_tally.count - 1 + (size_t)review->incident_tally.more;
+    if (others > 0) {
+        strbuf_printf(out,
+                      "\n\nThe recording has %zu other incident%s: see \"Supporting information\".",
+                      others, others == 1 ? "" : "s");
+    }
     strbuf_put(out, "\n\n");
     put_placeholder(out, "two sentences for a reader who was not there: what users noticed, why it "
                          "happened, what ended it.");
@@ -298,11 +313,11 @@ static void put_times(const struct review *review, const struct review_incident 
 
 /* ---- loss ---- */
 
-static void put_loss(const struct review_loss *row, bool has_accounts, struct strbuf *out)
+static void put_loss(const struct review_incident *incident, const struct review_loss *row, struct strbuf *out)
 {
     char name[VIEW_QUALIFIED_BYTES];
     strbuf_put(out, "| ");
-    markdown_code(out, view_qualified(has_accounts ? row->account : NULL, row->stream, name));
+    markdown_code(out, view_qualified(incident->has_accounts ? row->account : NULL, row->stream, name));
     strbuf_put(out, " | ");
     markdown_code(out, row->origin);
     strbuf_put(out, " | ");
@@ -310,6 +325,10 @@ static void put_loss(const struct review_loss *row, bool has_accounts, struct st
     strbuf_put(out, " | ");
     strbuf_put(out, row->is_rpo_at_least ? "at least " : "");
     markdown_length(out, row->rpo_ns);
+    if (incident->failover != NULL) { /* a later mirror of that name says nothing about the loss */
+        strbuf_put(out, " |\n");
+        return;
+    }
     strbuf_put(out, " | ");
     if (!row->is_there) {
         strbuf_put(out, "no longer a mirror");
@@ -338,20 +357,23 @@ static void put_losses(const struct review *review, const struct review_incident
         markdown_strays(incident, out);
         return;
     }
-    strbuf_put(out, "What a promotion would have lost at ");
-    markdown_clock(out, incident->losses_at);
-    strbuf_put(out, ", when the verdict became ");
-    strbuf_put(out, name_of(&names_verdict, incident->losses_verdict));
+    if (incident->failover_loss.is_recorded) {
+        strbuf_put(out, "What the mirrors may have lacked when the failover began, at ");
+        markdown_clock(out, incident->losses_at);
+    } else {
+        strbuf_put(out, "What a promotion would have lost at ");
+        markdown_clock(out, incident->losses_at);
+        strbuf_printf(out, ", when the verdict became %s",
+                      name_of(&names_verdict, incident->losses_verdict));
+    }
     strbuf_put(out, ". Oldest message at risk: ");
     markdown_length(out, rpo_ns);
     strbuf_put(out, "; objective ");
     put_objective(out, "rpo", review->rpo_ns, result);
-    strbuf_put(out, ".\n"
-                    "\n"
-                    "| Mirror | Origin | Messages | Oldest message | At the end of the incident |\n"
-                    "|---|---|---|---|---|\n");
+    strbuf_put(out, ".\n\n| Mirror | Origin | Messages | Oldest message |");
+    strbuf_put(out, incident->failover != NULL ? "\n|---|---|---|---|\n" : " At the end of the incident |\n|---|---|---|---|---|\n");
     for (size_t i = 0; i < incident->loss_tally.count; i++) {
-        put_loss(&incident->losses[i], incident->has_accounts, out);
+        put_loss(incident, &incident->losses[i], out);
     }
     if (incident->loss_tally.more > 0) {
         strbuf_printf(out,
@@ -392,7 +414,7 @@ static void put_marks(const struct review *review, const struct review_incident 
         strbuf_put(out, "No marks were set.\n\n");
         return;
     }
-    markdown_lines(review->marks, review->mark_tally.count, true,
+    markdown_lines(review->marks, review->mark_tally.count, false,
                    incident != NULL ? incident->fault : review->begin, incident != NULL, out);
     if (review->mark_tally.more > 0) {
         strbuf_printf(out, "\n%llu further marks are not shown.\n",
@@ -493,6 +515,7 @@ void export_markdown(const struct export_source *source, const struct review *re
         put_impact(review, incident, out);
         put_times(review, incident, out);
         put_losses(review, incident, out);
+        markdown_recovery(review, incident, out);
     } else {
         strbuf_put(out, "## Summary\n\n");
         markdown_missing(source, review, out);
@@ -516,4 +539,5 @@ void export_markdown(const struct export_source *source, const struct review *re
         strbuf_put(out, "\n");
     }
     put_recording(source, review, incident, out);
+    markdown_all_steps(review, incident, out);
 }

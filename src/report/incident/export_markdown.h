@@ -35,7 +35,23 @@ void markdown_strays(const struct review_incident *incident, struct strbuf *out)
 void markdown_timeline(const struct review_incident *incident, struct strbuf *out);
 void markdown_evidence(const struct review_incident *incident, struct strbuf *out);
 
-/* The section on runs; incident NULL: of the whole span. */
+/* The timeline as bars in a code block. */
+void markdown_picture(const struct review *review, const struct review_incident *incident,
+                      struct strbuf *out);
+
+/* The sentences on what the incident's failover lost, and on what was recovered. */
+void markdown_failover_summary(const struct review *review, const struct review_incident *incident,
+                               struct strbuf *out);
+
+/* A table of what was recovered of each stream, if any. */
+void markdown_recovery(const struct review *review, const struct review_incident *incident,
+                       struct strbuf *out);
+
+/* The section with every step, if there are any. */
+void markdown_all_steps(const struct review *review, const struct review_incident *incident,
+                        struct strbuf *out);
+
+/* The section on runs, by phase; incident NULL: the runs outside incidents. */
 void markdown_actions(const struct review *review, const struct review_incident *incident,
                       struct strbuf *out);
 

@@ -79,13 +79,27 @@ static void put_offset(struct strbuf *out, struct instant when, struct instant f
     strbuf_put(out, is_set(from) ? offset_text(text, instant_after(when, from)) : "-");
 }
 
+/* Routine lines, and the copies of one event that several servers report, are only in the whole log. */
+static bool is_in_timeline(const struct review_line *lines, size_t at)
+{
+    const struct review_line *line = &lines[at];
+    for (size_t i = at; i > 0 && instant_after(line->when, lines[i - 1].when) < NS_PER_S; i--) {
+        if (strcmp(lines[i - 1].text, line->text) == 0) {
+            return false;
+        }
+    }
+    return line->is_main && !review_is_step_line(line) &&
+           (line->severity != SEV_INFO || (strncmp(line->text, "write probe: not probed", 23) != 0 &&
+             (strncmp(line->text, "stream ", 7) != 0 || strstr(line->text, " elected leader ") == NULL)));
+}
+
 void markdown_lines(const struct review_line *lines, size_t count, bool only_main,
                     struct instant from, bool is_fault, struct strbuf *out)
 {
     strbuf_printf(out, "| Time (UTC) | %s | Level | Event |\n|---|---|---|---|\n",
                   is_fault ? "From the fault" : "From the start");
     for (size_t i = 0; i < count; i++) {
-        if (only_main && !lines[i].is_main) {
+        if (only_main && !is_in_timeline(lines, i)) {
             continue;
         }
         strbuf_put(out, "| ");
@@ -110,11 +124,16 @@ void markdown_timeline(const struct review_incident *incident, struct strbuf *ou
         strbuf_printf(out, "\n%llu further lines are not shown.\n",
                       (unsigned long long)incident->main_tally.more);
     }
-    if (incident->minor_tally.count > 0) {
-        strbuf_printf(out,
-                      "\n<details><summary>The whole log, with each server, gateway and mirror "
-                      "(%zu lines)</summary>\n\n",
-                      tally->count);
+    size_t shown = 0;
+    while (shown < tally->count && is_in_timeline(incident->lines, shown)) {
+        shown++;
+    }
+    if (shown < tally->count) {
+        strbuf_printf(
+            out,
+            "\n<details><summary>The whole log, with each step, server, gateway and mirror "
+            "(%zu lines)</summary>\n\n",
+            tally->count);
         markdown_lines(incident->lines, tally->count, false, incident->fault, true, out);
         if (incident->minor_tally.more > 0) {
             strbuf_printf(out, "\n%llu further lines are not shown.\n",
@@ -245,68 +264,4 @@ void markdown_evidence(const struct review_incident *incident, struct strbuf *ou
         strbuf_printf(out, "%llu further changes are not shown.\n\n",
                       (unsigned long long)incident->change_tally.more);
     }
-}
-
-static void put_named(struct strbuf *out, const char *before, const char *text, const char *after)
-{
-    if (text != NULL && text[0] != '\0') {
-        strbuf_put(out, before);
-        markdown_text(out, text);
-        strbuf_put(out, after);
-    }
-}
-
-static void put_run(struct strbuf *out, const struct review_action *action)
-{
-    strbuf_put(out, "### ");
-    markdown_text(out, action->verb);
-    put_named(out, " ", action->to, "");
-    strbuf_printf(out, ": %s\n\n", name_of(&names_act_state, action->state));
-    put_named(out, "By ", action->operator_name, "");
-    put_named(out, " on ", action->host, "");
-    strbuf_put(out, ", from ");
-    markdown_clock(out, action->begin);
-    strbuf_put(out, " to ");
-    markdown_clock(out, action->end);
-    put_named(out, ", run ", action->run, "");
-    put_named(out, ". Reason: ", action->reason, "");
-    put_named(out, ". Accepted risks: ", review_waived(action), "");
-    put_named(out, ". Result: ", action->text, "");
-    strbuf_put(out, ".\n\n| Step | State | Time (UTC) | Took | Result |\n|---|---|---|---|---|\n");
-    for (size_t i = 0; i < action->step_tally.count; i++) {
-        const struct review_step *step = &action->steps[i];
-        strbuf_put(out, "| ");
-        markdown_code(out, step->id);
-        strbuf_printf(out, " | %s | ", name_of(&names_act_step_state, step->state));
-        markdown_clock(out, step->when);
-        strbuf_put(out, " | ");
-        if (step->took_ns > 0) {
-            strbuf_put_i64(out, step->took_ns / NS_PER_MS);
-            strbuf_put(out, " ms");
-        }
-        strbuf_put(out, " | ");
-        markdown_text(out, step->text);
-        strbuf_put(out, " |\n");
-    }
-    if (action->step_tally.more > 0) {
-        strbuf_printf(out, "\n%llu further steps are not shown.\n",
-                      (unsigned long long)action->step_tally.more);
-    }
-    strbuf_put(out, "\n");
-}
-
-void markdown_actions(const struct review *review, const struct review_incident *incident,
-                      struct strbuf *out)
-{
-    size_t shown = 0;
-    strbuf_put(out, "## Actions, guards and waivers\n\n");
-    for (size_t i = 0; i < review->action_tally.count; i++) {
-        if (review_is_of(review, &review->actions[i], incident)) {
-            put_run(out, &review->actions[i]);
-            shown++;
-        }
-    }
-    strbuf_put(out, shown == 0 ? "No actions were recorded. " : "");
-    strbuf_put(out, OPEN_MARK
-               "what was done by other tools, by whom, and what it was checked against.\n\n");
 }

@@ -93,10 +93,21 @@ static bool is_minor(const char *text)
     return strncmp(text, "writes to ", 10) == 0 && strstr(text, " through ") != NULL;
 }
 
+bool review_is_step_line(const struct review_line *line)
+{
+    return line->severity == SEV_INFO && strncmp(line->text, "step ", 5) == 0;
+}
+
+static struct tally *tally_of(struct review_incident *incident, const struct review_line *line)
+{
+    return line->is_main && !review_is_step_line(line) ? &incident->main_tally
+                                                       : &incident->minor_tally;
+}
+
 /* Takes ownership of the text. Minor lines have their own limit, so they cannot hide a verdict. */
 static void add_line(struct review_incident *incident, struct review_line line)
 {
-    struct tally *tally = line.is_main ? &incident->main_tally : &incident->minor_tally;
+    struct tally *tally = tally_of(incident, &line);
     struct review_line *row = NULL;
     if (tally->count < LINES) {
         row = tally_add(&incident->lines, &incident->line_tally, sizeof(*row), SIZE_MAX);
@@ -134,11 +145,20 @@ void review_take_line(struct review *review, struct review_line line)
         return;
     }
     line.is_main = !is_minor(line.text);
-    if (review->watch->open != NULL) {
-        add_line(review->watch->open, line);
-    } else {
+    if (review->watch->open == NULL) {
         keep_calm_line(review, line);
+        return;
     }
+    /* While all is well again, the line may turn out to be the lead-in of the next incident. */
+    struct review_line copy = line;
+    copy.text = is_set(review->watch->calm) &&
+                        instant_after(line.when, review->watch->calm) > INCIDENT_APART_NS / 2
+                    ? copy_text(line.text)
+                    : NULL;
+    if (copy.text != NULL) {
+        keep_calm_line(review, copy);
+    }
+    add_line(review->watch->open, line);
 }
 
 static void take_log(struct review *review, const struct model *model)
@@ -216,15 +236,33 @@ static void open_incident(struct review *review, const struct model *model, stru
     review->calm_tally.count = 0;
 }
 
-static void close_incident(struct review *review, const struct model *model)
+/* Remove the newest lines, which the next incident takes as its lead-in. */
+static void drop_lead_in(const struct review *review, struct review_incident *incident,
+                         struct instant now)
+{
+    while (incident->line_tally.count > 0 && review->calm_tally.count > 0) {
+        struct review_line *last = &incident->lines[incident->line_tally.count - 1];
+        if (instant_after(now, last->when) > REVIEW_LEAD_NS ||
+            instant_after(last->when, review->calm[0].when) < 0) {
+            break;
+        }
+        tally_of(incident, last)->count--;
+        incident->line_tally.count--;
+        free(last->text);
+    }
+}
+
+/* Outages of services that began after `until` belong to the next incident. */
+static void close_incident(struct review *review, const struct model *model, struct instant until)
 {
     struct watch *watch = review->watch;
     struct review_incident *incident = watch->open;
     if (incident == NULL) {
         return;
     }
-    watch_end_services(watch, instant_of(model));
+    watch_end_services(watch, until, instant_of(model));
     review_end_losses(incident, model);
+    review_forget_losses(watch);
     review_choose_main(watch, incident);
     incident->kube_end = review_kube_take(model);
     incident->end = watch->calm;
@@ -266,6 +304,15 @@ static void take_region(struct review *review, const struct model *model, size_t
     }
     watch->was_alive[index] = watch->was_alive[index] || review_is_life(verdict);
     if (verdict_rank(verdict) > 0) {
+        if (watch->open != NULL && is_set(watch->calm) &&
+            instant_after(since, watch->calm) > INCIDENT_APART_NS) {
+            drop_lead_in(review, watch->open, since);
+            close_incident(review, model, watch->calm);
+        }
+        while (watch->open != NULL &&
+               review->calm_tally.count > 0) { /* they lead into nothing new */
+            free(review->calm[--review->calm_tally.count].text);
+        }
         if (watch->open == NULL && is_calm(watch)) {
             open_incident(review, model, since);
         }
@@ -276,10 +323,12 @@ static void take_region(struct review *review, const struct model *model, size_t
     if (watch->open != NULL) {
         review_take_region(watch, model, index, verdict, since, is_reported);
     }
-    watch->calm = is_calm(watch) ? since : (struct instant){0};
+    if (!is_calm(watch) || !is_set(watch->calm)) {
+        watch->calm = is_calm(watch) ? since : (struct instant){0};
+    }
 }
 
-static size_t find_region(const struct model *model, const char *name)
+size_t review_find_region(const struct model *model, const char *name)
 {
     size_t count = view_regions(model);
     for (size_t i = 0; i < count; i++) {
@@ -295,7 +344,7 @@ static size_t find_region(const struct model *model, const char *name)
 void review_take_verdict(struct review *review, const struct model *model,
                          const struct evt_verdict *verdict, struct instant now, bool is_reported)
 {
-    size_t index = find_region(model, verdict->region);
+    size_t index = review_find_region(model, verdict->region);
     take_region(review, model, index, verdict->after, now, is_reported);
     if (review->watch->open != NULL && index < REVIEW_REGIONS) {
         note_change(review->watch->open, verdict, now);
@@ -331,7 +380,7 @@ static bool changes_health(const struct review *review, size_t index, enum verdi
 bool review_changes_health(const struct review *review, const struct model *model,
                            const char *region, enum verdict verdict)
 {
-    size_t index = find_region(model, region);
+    size_t index = review_find_region(model, region);
     return index < REVIEW_REGIONS && changes_health(review, index, verdict);
 }
 
@@ -394,25 +443,32 @@ void review_take(struct review *review, const struct model *model, const struct 
     } else {
         watch_services(watch, event, now);
         watch_names(watch, model, event, now);
-        review_take_action(review, event, now);
+        review_take_action(review, model, event, now);
     }
     if (watch->open != NULL && view_mirrors(model) < watch->mirrors &&
         event->type == EVT_STREAM_CONFIG && !is_set(watch->open->promoted)) {
         watch->open->promoted = now; /* a mirror was promoted */
     }
     watch->mirrors = view_mirrors(model);
+    if (watch->open != NULL) {
+        review_follow_losses(watch, model);
+    }
     if (watch->open != NULL && instant_after(now, watch->strays) >= STRAYS_NS) {
         watch->strays = now;
         review_take_strays(watch->open, model);
     }
     if (watch->open != NULL && is_set(watch->calm) &&
         instant_after(now, watch->calm) > INCIDENT_CALM_NS) {
-        close_incident(review, model);
+        close_incident(review, model, now);
     }
 }
 
 bool review_is_calm(const struct review *review)
 {
+    size_t runs = review->action_tally.count;
+    if (runs > 0 && review->actions[runs - 1].state == ACT_RUNNING) {
+        return false;
+    }
     return review->watch->open == NULL && is_calm(review->watch);
 }
 
@@ -430,7 +486,8 @@ void review_end(struct review *review, const struct model *model)
     if (instant_after(review->missing_to, review->end) > 0) {
         review->end = review->missing_to; /* the rest could not be read */
     }
-    close_incident(review, model);
+    close_incident(review, model, instant_of(model));
+    review_assign_actions(review);
     review->kube_end = review_kube_take(model);
     for (size_t i = 0; i < review->watch->service_count; i++) {
         review->has_writes = review->has_writes || review->watch->services[i].is_write;
@@ -484,7 +541,8 @@ const struct review_incident *review_worst(const struct review *review)
     int64_t longest_ns = -1;
     for (size_t i = 0; i < review->incident_tally.count; i++) {
         const struct review_incident *row = &review->incidents[i];
-        unsigned rank = verdict_rank(row->regions[row->main].worst);
+        unsigned rank = verdict_rank(row->regions[row->main].worst) +
+                        (row->failover != NULL ? verdict_rank(VERDICT_DOWN) : 0);
         struct instant end = is_set(row->end) ? row->end : review->end;
         int64_t length_ns = instant_after(end, row->begin);
         if (rank > most || (rank == most && length_ns > longest_ns)) {

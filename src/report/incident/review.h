@@ -3,7 +3,7 @@
  *
  * Call review_begin(), review_take() after each event is applied, and review_end(). An incident
  * begins when a region's verdict becomes unhealthy and ends when all regions have been healthy for
- * INCIDENT_CALM_NS. Memory is bounded: rows beyond the limits are only counted, in `more`.
+ * INCIDENT_CALM_NS, or for INCIDENT_APART_NS before the next one. Memory is bounded: rows beyond the limits are only counted, in `more`.
  *
  * Owner: the caller, who frees the review with review_destroy().
  * Source: docs/FORMATS.md "Exports"
@@ -90,6 +90,13 @@ enum fault_basis {
     FAULT_UNHEALTHY /* the first unhealthy verdict */
 };
 
+/* The total that a failover's plan shows, read from the model when the run began. */
+struct failover_loss {
+    bool is_recorded;
+    bool is_wider;     /* it counts more mirrors than the run moved */
+    int64_t low, high; /* messages; high < 0: unknown */
+};
+
 struct review_incident {
     struct instant begin, end; /* `end` is unset while the incident is open */
     bool is_older;             /* already open at the start of the time range */
@@ -101,6 +108,9 @@ struct review_incident {
     struct instant fenced, promoted, flipped;
     struct instant losses_at;
     enum verdict losses_verdict;
+    struct failover_loss failover_loss; /* if recorded, `losses` are of that moment too */
+    size_t failover_index; /* of the run that failover_loss is about, in review.actions */
+    const struct review_action *failover; /* set by review_end(); NULL if none was run */
     struct review_line *lines;
     struct review_change *changes;
     struct review_loss *losses;
@@ -137,14 +147,14 @@ void review_take(struct review *review, const struct model *model, const struct 
 void review_take_note(struct review *review, const struct model *model, const char *text);
 void review_end(struct review *review, const struct model *model);
 
-/* True if no incident is open, so that routine events may be skipped. */
+/* True if no incident is open and no run is in progress, so that routine events may be skipped. */
 bool review_is_calm(const struct review *review);
 
 /* Account for skipped events. `model` is the state after them. */
 void review_skip(struct review *review, const struct model *model, uint64_t events);
 void review_destroy(struct review *review);
 
-/* The worst incident (the longest, on a tie); NULL if there is none. */
+/* The worst incident: by a failover, then by verdict, then by length. NULL if there is none. */
 const struct review_incident *review_worst(const struct review *review);
 
 #endif

@@ -2,7 +2,8 @@
  * review_action.c - the runs in a recording, and the outcome of each step.
  *
  * How:   a run is reported with all of its steps when it begins, and then with each change. A
- *        step's last report counts.
+ *        step's last report counts. A run belongs to the incident in which it began, or else to the
+ *        nearest one; a run that follows up a failover belongs to that failover's, however late.
  * See:   include/farshore/core/events_run.h
  */
 #include "review_action.h"
@@ -12,10 +13,14 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/incident.h"
+#include "farshore/core/plan_phase.h"
+#include "farshore/core/verb.h"
 #include "farshore/core/view_run.h"
 #include "review_impl.h"
 
 #define ACTIONS_MOST 64
+#define RUN_NEWS_NS (5 * NS_PER_S) /* a run that is reported later has not just begun */
 
 static void replace_text(char **slot, const char *text)
 {
@@ -33,8 +38,34 @@ static struct review_action *find_action(const struct review *review, const char
     return NULL;
 }
 
-static void take_run(struct review *review, const struct evt_run *event, struct instant now)
+static bool is_failover(const char *verb)
 {
+    return verb_name_has(verb, VERB_LOSES_MESSAGES) && !verb_name_has(verb, VERB_RECLAIMS);
+}
+
+bool review_is_reconcile(const struct review_action *action)
+{
+    return text_equal(action->verb, name_of(&names_plan_verb, VERB_RECONCILE));
+}
+
+/* True if this new run is the incident's failover, and the loss was sampled before it began. */
+static bool begins_failover(const struct review *review, const struct review_incident *incident, const struct evt_run *event, struct instant begin)
+{
+    const struct review_action *earlier = &review->actions[incident->failover_index];
+    for (size_t i = 0; incident->failover_loss.is_recorded && i < earlier->step_tally.count; i++) {
+        if (earlier->steps[i].state == ACT_STEP_DONE && step_class_of(earlier->steps[i].id).role == STEP_ROLE_RESUMES_WRITES) {
+            return false;
+        }
+    }
+    return is_failover(event->verb) && event->state != ACT_REFUSED && 
+           instant_after(begin, incident->begin) > 0 && instant_after(begin, review->begin) > 0 &&
+           (is_set(incident->promoted) || event->age_ns < RUN_NEWS_NS);
+}
+
+static void take_run(struct review *review, const struct model *model, const struct evt_run *event,
+                     struct instant now)
+{
+    struct review_incident *open = review->watch->open;
     struct review_action *row = find_action(review, event->run);
     if (row == NULL) {
         row = tally_add(&review->actions, &review->action_tally, sizeof(*row), ACTIONS_MOST);
@@ -43,6 +74,9 @@ static void take_run(struct review *review, const struct evt_run *event, struct 
         }
         row->run = copy_text(event->run);
         row->begin = instant_before(now, event->age_ns);
+        if (open != NULL && begins_failover(review, open, event, row->begin) && review_take_failover_loss(review->watch, model, event)) {
+            open->failover_index = review->action_tally.count - 1;
+        }
     }
     replace_text(&row->verb, event->verb);
     const char *from = event->from;
@@ -107,7 +141,9 @@ static void take_step(struct review *review, const struct evt_step *event, struc
     }
     replace_text(&row->id, event->id);
     replace_text(&row->title, event->title);
-    replace_text(&row->text, event->text);
+    if (event->text != NULL || row->state != event->state) { /* a summary has no results */
+        replace_text(&row->text, event->text);
+    }
     bool is_timed = event->state != ACT_STEP_NOT_STARTED && event->age_ns >= 0;
     if (is_timed) {
         row->when = instant_before(now, event->age_ns);
@@ -123,10 +159,11 @@ static void take_step(struct review *review, const struct evt_step *event, struc
     }
 }
 
-void review_take_action(struct review *review, const struct event *event, struct instant now)
+void review_take_action(struct review *review, const struct model *model, const struct event *event,
+                        struct instant now)
 {
     if (event->type == EVT_RUN && event->u.run.run != NULL) {
-        take_run(review, &event->u.run, now);
+        take_run(review, model, &event->u.run, now);
     } else if (event->type == EVT_STEP && event->u.step.id != NULL) {
         take_step(review, &event->u.step, now);
     }
@@ -151,24 +188,54 @@ void review_free_actions(struct review *review)
     free(review->actions);
 }
 
-static bool is_within(const struct review_action *action, const struct review_incident *incident)
+/* The incident in which the run began, or the nearest that began or ended shortly before or after. */
+static struct review_incident *nearest_incident(struct review *review, struct instant begin)
 {
-    return instant_after(incident->begin, action->begin) <= REVIEW_LEAD_NS &&
-           (!is_set(incident->end) || instant_after(action->begin, incident->end) <= 0);
-}
-
-bool review_is_of(const struct review *review, const struct review_action *action,
-                  const struct review_incident *incident)
-{
-    if (incident != NULL) {
-        return is_within(action, incident);
-    }
+    struct review_incident *nearest = NULL;
+    int64_t least_ns = INT64_MAX;
     for (size_t i = 0; i < review->incident_tally.count; i++) {
-        if (is_within(action, &review->incidents[i])) {
-            return false;
+        struct review_incident *incident = &review->incidents[i];
+        int64_t before_ns = instant_after(incident->begin, begin);
+        int64_t after_ns = is_set(incident->end) ? instant_after(begin, incident->end) : 0;
+        int64_t apart_ns = before_ns > after_ns ? before_ns : after_ns;
+        if (before_ns <= REVIEW_LEAD_NS && after_ns <= INCIDENT_CALM_NS && apart_ns < least_ns) {
+            nearest = incident;
+            least_ns = apart_ns;
         }
     }
-    return true;
+    return nearest;
+}
+
+void review_assign_actions(struct review *review)
+{
+    const struct review_incident *moved = NULL; /* failed over, and not yet protected again */
+    for (size_t i = 0; i < review->action_tally.count; i++) {
+        struct review_action *action = &review->actions[i];
+        struct review_incident *nearest = nearest_incident(review, action->begin);
+        bool follows_up =
+            moved != NULL && instant_after(action->begin, moved->begin) > 0 &&
+            verb_name_has(action->verb, VERB_AFTER_FAILOVER | VERB_RECLAIMS | VERB_RETIRES);
+        action->incident = follows_up ? moved : nearest;
+        if (follows_up && action->state == ACT_DONE &&
+            verb_name_has(action->verb, VERB_DEMOTES | VERB_RETIRES)) {
+            moved = NULL;
+        }
+        if (nearest != NULL && is_failover(action->verb) && action->state != ACT_REFUSED) {
+            moved = nearest;
+            nearest->failover = nearest->failover != NULL ? nearest->failover : action;
+        }
+    }
+    for (size_t i = 0; i < review->incident_tally.count; i++) {
+        struct review_incident *incident = &review->incidents[i];
+        if (incident->failover != NULL && incident->failover_loss.is_recorded) {
+            incident->failover = &review->actions[incident->failover_index];
+        }
+    }
+}
+
+bool review_is_of(const struct review_action *action, const struct review_incident *incident)
+{
+    return action->incident == incident;
 }
 
 const char *review_waived(const struct review_action *action)

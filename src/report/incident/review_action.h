@@ -8,6 +8,7 @@
 
 #include "farshore/core/event.h"
 
+struct model;
 struct review;
 struct review_incident;
 
@@ -35,16 +36,21 @@ struct review_action {
     struct instant begin, end; /* after an interruption, the latest end */
     struct review_step *steps;
     struct tally step_tally;
-    bool is_unordered; /* a step is not in the row of its index */
+    const struct review_incident *incident; /* set by review_end(); NULL none */
+    bool is_unordered;                      /* a step is not in the row of its index */
 };
 
 /* Collect a run or step event. */
-void review_take_action(struct review *review, const struct event *event, struct instant now);
+void review_take_action(struct review *review, const struct model *model, const struct event *event,
+                        struct instant now);
+/* Give each run its incident, and each incident its failover. */
+void review_assign_actions(struct review *review);
 void review_free_actions(struct review *review);
 
-/* True if the run began in this incident or shortly before it. NULL matches runs in no incident. */
-bool review_is_of(const struct review *review, const struct review_action *action,
-                  const struct review_incident *incident);
+/* True if the run belongs to this incident. NULL matches runs in no incident. */
+bool review_is_of(const struct review_action *action, const struct review_incident *incident);
+
+bool review_is_reconcile(const struct review_action *action);
 
 /* The waived guards at the end of its confirmation, "G4,G5"; NULL when there are none. */
 const char *review_waived(const struct review_action *action);

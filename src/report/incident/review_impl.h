@@ -5,6 +5,7 @@
 #define FARSHORE_REPORT_REVIEW_IMPL_H
 
 #include "farshore/base/duration.h"
+#include "farshore/core/advice.h"
 #include "review.h"
 
 #define WATCH_SERVICES 64
@@ -26,7 +27,16 @@ struct fault_note {
     char words[96];
 };
 
+/* A run of another process is reported after its first promotions, when the loss is out of view. */
+struct latest_loss {
+    struct instant when; /* unset: none */
+    size_t region;
+    struct total_loss_view total; /* its strings are not valid */
+    struct review_incident rows;  /* only its losses are used */
+};
+
 struct watch {
+    struct latest_loss latest;
     struct instant begin;         /* of the span */
     struct review_incident *open; /* NULL if no incident is open */
     struct instant strays;        /* last check for split-brain writes */
@@ -75,6 +85,12 @@ static inline struct instant instant_before(struct instant instant, int64_t ns)
 
 struct instant instant_of(const struct model *model);
 
+/* The index of a region in the model; SIZE_MAX if there is none. */
+size_t review_find_region(const struct model *model, const char *name);
+
+/* True for the log line of a step that went well; the tables of steps have these. */
+bool review_is_step_line(const struct review_line *line);
+
 /* Ranks verdicts: higher is worse; 0 is OK or unknown. */
 unsigned verdict_rank(enum verdict verdict);
 
@@ -99,6 +115,11 @@ void review_take_present(struct review *review, const struct model *model);
 /* Record what a promotion would now lose of the streams whose origin is in the region. */
 void review_take_losses(struct review_incident *incident, const struct model *model,
                         const char *region, enum verdict verdict);
+/* Keep watch->latest up to date, until the first promotion. */
+void review_follow_losses(struct watch *watch, const struct model *model);
+/* Replace the open incident's losses with those of the failover that begins. False if unknown. */
+bool review_take_failover_loss(struct watch *watch, const struct model *model, const struct evt_run *run);
+void review_forget_losses(struct watch *watch);
 /* Record the messages that only the former origins hold. */
 void review_take_strays(struct review_incident *incident, const struct model *model);
 /* Record the mirrors' state at the end of the incident. */
@@ -109,8 +130,8 @@ void review_free_losses(struct review_incident *incident);
 
 /* Track outages, injected faults and fences from an event. */
 void watch_services(struct watch *watch, const struct event *event, struct instant now);
-/* Add the ongoing outages to the open incident. */
-void watch_end_services(struct watch *watch, struct instant now);
+/* Add the ongoing outages that began before `until` to the open incident. */
+void watch_end_services(struct watch *watch, struct instant until, struct instant now);
 /* Reset after a skipped quiet period, so that it does not count as an outage. */
 void watch_skip(struct watch *watch);
 void watch_destroy(struct watch *watch);

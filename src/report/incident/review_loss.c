@@ -1,19 +1,22 @@
 /*
  * review_loss.c - what a promotion would have lost per stream, and each mirror's final state.
  *
- * Why:   the loss is sampled at the worst verdict. Later the origin's samples are stale, and after
+ * Why:   the loss is sampled when a failover begins, or else at the worst verdict. Later the origin's samples are stale, and after
  *        its return the messages that were at risk can no longer be determined.
  * Rules: only the LOSSES worst streams are listed.
  */
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/advice.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_moved.h"
 #include "review_impl.h"
 
 #define LOSSES 200
+#define MIRRORS_PER_S 1000 /* more mirrors are sampled less often than once a second */
 
 /* Keep the first ones; the rest is freed and counted. */
 static void cut_losses(struct review_incident *incident, size_t most)
@@ -65,14 +68,10 @@ static int by_loss(const void *a, const void *b)
                   right->stream != NULL ? right->stream : "");
 }
 
-void review_take_losses(struct review_incident *incident, const struct model *model,
-                        const char *region, enum verdict verdict)
+static void sample_losses(struct review_incident *incident, const struct model *model,
+                          const char *region, enum verdict verdict)
 {
     bool is_begun = false;
-    if (verdict_rank(verdict) <= verdict_rank(incident->losses_verdict) &&
-        is_set(incident->losses_at)) {
-        return;
-    }
     for (size_t i = 0; i < view_mirrors(model); i++) {
         struct mirror_view mirror;
         view_mirror(model, i, &mirror);
@@ -93,6 +92,86 @@ void review_take_losses(struct review_incident *incident, const struct model *mo
         qsort(incident->losses, incident->loss_tally.count, sizeof(*incident->losses), by_loss);
         cut_losses(incident, LOSSES);
     }
+}
+
+void review_take_losses(struct review_incident *incident, const struct model *model,
+                        const char *region, enum verdict verdict)
+{
+    if (!incident->failover_loss.is_recorded &&
+        (verdict_rank(verdict) > verdict_rank(incident->losses_verdict) ||
+         !is_set(incident->losses_at))) {
+        sample_losses(incident, model, region, verdict);
+    }
+}
+
+/* The count of streams in a phrase such as "failover rg2 5 waive G4"; UINT64_MAX if unknown. */
+static uint64_t streams_of(const char *phrase)
+{
+    const char *region = phrase != NULL ? strchr(phrase, ' ') : NULL;
+    const char *count = region != NULL ? strchr(region + 1, ' ') : NULL;
+    uint64_t number = 0;
+    return count != NULL && number_parse_u64(count + 1, strcspn(count + 1, " "), &number)
+               ? number
+               : UINT64_MAX;
+}
+
+void review_forget_losses(struct watch *watch)
+{
+    review_free_losses(&watch->latest.rows);
+    watch->latest = (struct latest_loss){0};
+}
+
+static void sample_latest(struct watch *watch, const struct model *model, size_t index)
+{
+    struct region_view region;
+    review_forget_losses(watch);
+    view_region(model, index, &region);
+    view_total_loss(model, index, &watch->latest.total);
+    sample_losses(&watch->latest.rows, model, region.name, region.verdict);
+    watch->latest.when = instant_of(model);
+    watch->latest.region = index;
+}
+
+void review_follow_losses(struct watch *watch, const struct model *model)
+{
+    const struct review_incident *incident = watch->open;
+    int64_t every_ns = (int64_t)(1 + view_mirrors(model) / MIRRORS_PER_S) * NS_PER_S;
+    if (incident->loss_tally.count == 0 || is_set(incident->promoted) || is_set(watch->calm) ||
+        (is_set(watch->latest.when) && instant_after(instant_of(model), watch->latest.when) < every_ns)) {
+        return;
+    }
+    size_t index = review_find_region(model, incident->losses[0].origin_region);
+    if (index != SIZE_MAX) {
+        sample_latest(watch, model, index);
+    }
+}
+
+bool review_take_failover_loss(struct watch *watch, const struct model *model, const struct evt_run *run)
+{
+    struct review_incident *incident = watch->open;
+    struct latest_loss *latest = &watch->latest;
+    size_t index = review_find_region(model, run->from);
+    if (index != SIZE_MAX && !is_set(incident->promoted)) {
+        sample_latest(watch, model, index);
+    }
+    if (!is_set(latest->when) || latest->region != index) {
+        return false;
+    }
+    const struct total_loss_view *total = &latest->total;
+    uint64_t moved = streams_of(run->sentence); /* 0: virtual streams, of which none moves */
+    incident->failover_loss = (struct failover_loss){
+        .is_recorded = true,
+        .is_wider = moved > 0 && moved < total->mirrors,
+        .low = total->low,
+        .high = total->unknown > 0 || total->is_unbounded ? -1 : total->high};
+    cut_losses(incident, 0);
+    free(incident->losses);
+    incident->losses = latest->rows.losses;
+    incident->loss_tally = latest->rows.loss_tally;
+    incident->losses_at = latest->when;
+    incident->has_accounts = view_has_several_accounts(model);
+    *latest = (struct latest_loss){0};
+    return true;
 }
 
 static struct review_loss *find_loss(struct review_incident *incident,

@@ -68,7 +68,9 @@ static void note_outage(struct watch *watch, const struct service *service, stru
                         const char *by, bool is_back)
 {
     struct review_outage *row = watch->open != NULL ? outage_row(watch->open, service) : NULL;
-    if (row == NULL) {
+    /* A pause after the recovery, such as a failback's, does not prolong the outage. */
+    if (row == NULL ||
+        (is_set(row->to) && is_set(watch->calm) && instant_after(service->from, watch->calm) > 0)) {
         return;
     }
     row->out_ns += instant_after(now, service->from);
@@ -179,10 +181,10 @@ void watch_services(struct watch *watch, const struct event *event, struct insta
     }
 }
 
-void watch_end_services(struct watch *watch, struct instant now)
+void watch_end_services(struct watch *watch, struct instant until, struct instant now)
 {
     for (size_t i = 0; i < watch->service_count; i++) {
-        if (watch->services[i].is_out) {
+        if (watch->services[i].is_out && instant_after(until, watch->services[i].from) >= 0) {
             note_outage(watch, &watch->services[i], now, NULL, false);
         }
     }
@@ -208,6 +210,7 @@ void watch_destroy(struct watch *watch)
         free(watch->services[i].by);
         free(watch->services[i].account_key);
     }
+    review_forget_losses(watch);
     free(watch);
 }
 

@@ -116,7 +116,7 @@ static void set_first_step_time(const struct review *review, const struct review
 {
     for (size_t a = 0; a < review->action_tally.count; a++) {
         const struct review_action *action = &review->actions[a];
-        bool is_of = review_is_of(review, action, incident);
+        bool is_of = review_is_of(action, incident);
         for (size_t s = 0; is_of && s < action->step_tally.count; s++) {
             const struct review_step *step = &action->steps[s];
             struct step_class class = step_class_of(step->id);

@@ -243,8 +243,7 @@ static void put_duration(const struct plan *plan, struct strbuf *out)
     } else if (count < 0) {
         strbuf_put(out, ", possibly all of them PERMANENTLY");
     } else {
-        strbuf_printf(out, ", which can be recovered if %s returns%s%s", plan->from,
-                      count_gated(plan) > 0 ? " with its disks, through its gates" : "",
+        strbuf_printf(out, count_gated(plan) > 0 ? ", recoverable if %s returns through its gates%s" : ", which can be recovered if %s returns%s", plan->from,
                       count_reclaimed(plan) > count_gated(plan) ? ", except perhaps the newest"
                                                                 : "");
     }
@@ -347,8 +346,7 @@ static void add_frozen(struct summary *summary)
         end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
     } else if (!plan->is_virtual && plan->from != NULL &&
                verb_has(plan->verb, VERB_LOSES_MESSAGES) && !verb_has(plan->verb, VERB_RECLAIMS)) {
-        strbuf_printf(&summary->text, "stop frozen or cut-off servers of %s before they wake%s",
-                      plan->from, plan->has_gates ? ": they pass no gate" : "");
+        strbuf_printf(&summary->text, "stop frozen or cut-off servers of %s before they wake", plan->from);
         end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
     }
 }

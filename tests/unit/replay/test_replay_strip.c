@@ -136,7 +136,7 @@ static void one_outage_is_one_incident(void **state)
 {
     static const char *const outage[] = {"rg1 OK -> DEGRADED", "rg1 DEGRADED -> SUSPECT",
                                          "rg1 SUSPECT -> DOWN", "rg1 DOWN -> OK"};
-    static const int calm_s[] = {599, 601, 5}; /* after each outage */
+    static const int calm_s[] = {29, 31, 5}; /* after each outage */
     static struct logged story;
     char path[WORLD_PATH_BYTES];
     struct recording *recording;

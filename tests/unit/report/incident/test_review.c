@@ -77,8 +77,8 @@ static void a_run_is_kept_with_what_came_of_its_steps(void **state)
     story_tell(&story);
     assert_int_equal(story.review.action_tally.count, 1);
     const struct review_action *action = &story.review.actions[0];
-    assert_true(review_is_of(&story.review, action, review_worst(&story.review)));
-    assert_false(review_is_of(&story.review, action, NULL));
+    assert_true(review_is_of(action, review_worst(&story.review)));
+    assert_false(review_is_of(action, NULL));
     assert_int_equal(action->state, ACT_STOPPED);
     assert_int_equal(action->step_tally.count, 2);
     assert_int_equal(action->steps[0].state, ACT_STEP_DONE);

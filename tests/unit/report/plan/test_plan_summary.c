@@ -145,7 +145,7 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
     stream.naming.tail = PLAN_TAIL_GATE;
     assert_string_equal(
         row_of(&plan, NULL, "You lose"),
-        "3-312 messages, which can be recovered if rg1 returns with its disks, through its gates");
+        "3-312 messages, recoverable if rg1 returns through its gates");
     assert_non_null(strstr(row_of(&plan, NULL, "You must"), "frozen or cut-off servers of rg1"));
 }
 

@@ -1,0 +1,255 @@
+/*
+ * test_review_story.c - which outage a run belongs to, what it lost and recovered, and its picture.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/core/advice.h"
+#include "support/report/story.h"
+
+static struct logged story;
+static struct strbuf page;
+
+static int begin(void **state)
+{
+    (void)state;
+    story_begin(&story);
+    strbuf_init(&page, alloc_heap());
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    strbuf_destroy(&page);
+    story_end(&story);
+    return 0;
+}
+
+static void put_run(const char *verb, enum act_state state, int64_t age_ns)
+{
+    char run[64];
+    (void)snprintf(run, sizeof(run), "20261123T031244Z-%s-9f3a", verb);
+    world_put(&story.world, (struct event){.type = EVT_RUN,
+                                           .u.run = {.run = run,
+                                                     .verb = verb,
+                                                     .from = "rg1",
+                                                     .to = "rg2",
+                                                     .state = state,
+                                                     .age_ns = age_ns}});
+}
+
+static void put_step(const char *verb, int64_t index, const char *id, const char *text)
+{
+    char run[64];
+    (void)snprintf(run, sizeof(run), "20261123T031244Z-%s-9f3a", verb);
+    world_put(&story.world, (struct event){.type = EVT_STEP,
+                                           .u.step = {.run = run,
+                                                      .id = id,
+                                                      .index = index,
+                                                      .title = id,
+                                                      .state = ACT_STEP_DONE,
+                                                      .took_ns = NS_PER_S,
+                                                      .text = text}});
+}
+
+/* A run of one step, which takes two seconds. */
+static void run(const char *verb, const char *id, const char *text)
+{
+    put_run(verb, ACT_RUNNING, 0);
+    story_run(&story, 2);
+    put_step(verb, 0, id, text);
+    put_run(verb, ACT_DONE, 0);
+}
+
+static void outage(int dead_s, bool fails_over, int healthy_s)
+{
+    story_kill(&story);
+    story_run(&story, dead_s);
+    if (fails_over) {
+        run("failover", "promote.AGENTESE", NULL);
+    }
+    story_return(&story);
+    story_run(&story, 10 + healthy_s); /* the verdict is OK after 10 s */
+}
+
+static const struct review_incident *finish(void)
+{
+    static const struct recording_report report;
+    review_end(&story.review, story.world.model);
+    story.has_review = false;
+    export_markdown(&(struct export_source){.file = "a.frec", .report = &report}, &story.review,
+                    &page);
+    return story.review.incidents;
+}
+
+static void expect_text(const char *text)
+{
+    if (strstr(page.text, text) == NULL) {
+        fail_msg("\"%s\" is not in:\n%.3000s", text, page.text);
+    }
+}
+
+static size_t count_lines(const struct review_incident *incident, const char *text)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < incident->line_tally.count; i++) {
+        count += strstr(incident->lines[i].text, text) != NULL ? 1 : 0;
+    }
+    return count;
+}
+
+static void a_healthy_minute_separates_two_outages(void **state)
+{
+    (void)state;
+    outage(90, false, 60);
+    outage(15, true, 20);
+    const struct review_incident *incidents = finish();
+    assert_int_equal(story.review.incident_tally.count, 2);
+    assert_ptr_equal(review_worst(&story.review), &incidents[1]); /* shorter, but failed over */
+    assert_false(review_is_of(&story.review.actions[0], &incidents[0]));
+    assert_true(review_is_of(&story.review.actions[0], &incidents[1]));
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(count_lines(&incidents[i], "rg1 OK -> "), 1);
+        assert_int_equal(count_lines(&incidents[i], "-> OK"), 1);
+        assert_true(incidents[i].losses_at.at_ns > incidents[i].begin.at_ns);
+    }
+    assert_in_range(incidents[1].outages[0].out_ns / NS_PER_S, 15, 20);
+    expect_text("1 other incident");
+}
+
+static void a_region_that_fails_again_within_seconds_has_one_outage(void **state)
+{
+    (void)state;
+    outage(15, false, 20);
+    story_mark(&story, "between");
+    outage(15, false, 40);
+    outage(15, false, 5);
+    const struct review_incident *incidents = finish();
+    assert_int_equal(story.review.incident_tally.count, 2);
+    assert_int_equal(count_lines(&incidents[0], "between"), 1);
+    assert_int_equal(count_lines(&incidents[0], "-> OK"), 2);
+}
+
+static void later_recovery_runs_belong_to_their_failover(void **state)
+{
+    (void)state;
+    outage(15, true, 700);
+    outage(12, false, 20);
+    run("reconcile", "copy.AGENTESE",
+        "AGENTESE has all 1,204 unreplicated messages: 1,200 copied now");
+    run("failback", "move.AGENTESE", NULL);
+    story_run(&story, 700);
+    run("demote", "move.AGENTESE", NULL); /* the failback has ended that story */
+    const struct review_incident *incidents = finish();
+    for (size_t i = 0; i < 3; i++) {
+        assert_true(review_is_of(&story.review.actions[i], &incidents[0]));
+        assert_false(review_is_of(&story.review.actions[i], &incidents[1]));
+    }
+    assert_true(review_is_of(&story.review.actions[3], NULL));
+    expect_text("recovered 1,200 messages.");
+    expect_text("| `AGENTESE` | 1,204 | 1,200 |");
+    expect_text("// idle time left out");
+}
+
+static void the_loss_is_that_of_the_moment_of_the_failover(void **state)
+{
+    struct total_loss_view shown;
+    char text[64];
+    (void)state;
+    story_kill(&story);
+    story_run(&story, 40);
+    view_total_loss(story.world.model, 0, &shown);
+    int64_t at_ns = model_at_ns(story.world.model);
+    run("failover", "promote.AGENTESE", NULL);
+    story_run(&story, 5);
+    run("promote", "promote.OTHER", NULL); /* it sees only what the first has left */
+    assert_int_equal(finish()->losses_at.at_ns, at_ns);
+    assert_true(shown.high > 0);
+    (void)snprintf(text, sizeof(text), "lost %lld-%lld messages", (long long)shown.low,
+                   (long long)shown.high);
+    expect_text(text);
+    expect_text("No reconcile was recorded, so what was recovered is unknown.");
+}
+
+/* Another process's run is read from the state bucket, a moment after its promotions. */
+static void the_loss_is_that_before_the_first_promotion(void **state)
+{
+    struct total_loss_view shown;
+    (void)state;
+    story_kill(&story);
+    story_run(&story, 40);
+    view_total_loss(story.world.model, 0, &shown);
+    int64_t at_ns = model_at_ns(story.world.model);
+    story.writer = "AGENTESE_MIRROR";
+    story.world.is_name_kept = true;
+    story_run(&story, 3);
+    put_run("failover", ACT_RUNNING, 3 * NS_PER_S);
+    const struct review_incident *incident = finish();
+    assert_true(incident->failover_loss.is_recorded);
+    assert_int_equal(incident->failover_loss.high, shown.high);
+    assert_int_equal(incident->losses[0].high, shown.high);
+    assert_in_range(at_ns - incident->losses_at.at_ns, 0, NS_PER_S);
+}
+
+static void a_failover_that_is_reported_afterwards_has_no_figure(void **state)
+{
+    (void)state;
+    story_kill(&story);
+    story_run(&story, 40);
+    put_run("failover", ACT_DONE, 20 * NS_PER_S);
+    (void)finish();
+    expect_text("The loss of the failover is unknown");
+}
+
+static void a_recovery_without_a_count_is_not_called_complete(void **state)
+{
+    (void)state;
+    outage(15, true, 5);
+    put_run("reconcile", ACT_RUNNING, 0);
+    put_step("reconcile", 0, "import.A",
+             "A has the 7 unreplicated messages that were found: 7 copied now");
+    put_step("reconcile", 1, "copy.A", "A has 4 of the 5 unreplicated messages: 1 copied now");
+    put_step("reconcile", 2, "copy.B", NULL);
+    put_step("reconcile", 3, "copy.C", "nothing was missing from C");
+    put_step("reconcile", 4, "copy.D", "nothing was found to copy to D; BUT 3 messages are lost");
+    put_run("reconcile", ACT_DONE, 0);
+    (void)finish();
+    expect_text("recovered at least 8 messages; the count of 1 stream is unknown; 1 stream may "
+                "still lack messages.");
+    expect_text("| `A` | 7 | 8 |");
+    expect_text("| `B` | unknown | unknown |");
+    expect_text("| reconcile 4 streams | DONE | 4 of 4 |");
+}
+
+static void a_name_cannot_end_the_picture(void **state)
+{
+    (void)state;
+    story_kill(&story);
+    story_run(&story, 15);
+    run("\n```\n<b>", "x", NULL);
+    (void)finish();
+    expect_text("\n.....<b> ");
+    const char *picture = strstr(page.text, "```text\n");
+    assert_true(picture != NULL && picture < strstr(page.text, "## Summary"));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    static const struct CMUnitTest tests[] = {
+        TEST(a_healthy_minute_separates_two_outages),
+        TEST(a_region_that_fails_again_within_seconds_has_one_outage),
+        TEST(later_recovery_runs_belong_to_their_failover),
+        TEST(the_loss_is_that_of_the_moment_of_the_failover),
+        TEST(the_loss_is_that_before_the_first_promotion),
+        TEST(a_failover_that_is_reported_afterwards_has_no_figure),
+        TEST(a_recovery_without_a_count_is_not_called_complete),
+        TEST(a_name_cannot_end_the_picture),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
