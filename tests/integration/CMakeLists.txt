@@ -136,6 +136,7 @@ fs_lab_test(keep_names_fan_in keep_names/fan_in.py 180 RUNS farshore PARTS TIMEO
 fs_lab_test(keep_names_move keep_names/move.py 210 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_gate keep_names/gate.py 70 RUNS farshore PARTS DEFAULT asan:kept_names)
 fs_lab_test(keep_names_pull_again keep_names/pull_again.py 180 RUNS farshore PARTS)
+fs_lab_test(keep_names_applications keep_names/applications.py 150 RUNS farshore PARTS)
 fs_lab_test(keep_names_retire keep_names/retire.py 300 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_repair keep_names/repair.py 240 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_alarms keep_names/alarms.py 180 RUNS farshore PARTS)

@@ -48,7 +48,8 @@ struct applications_view {
     const char *from, *to; /* the streams are now in `to` */
     int64_t moved_at_ns;   /* when it ended */
     struct application_counts consumers, clients;
-    bool is_known;         /* the consumers have a baseline */
+    /* The consumers have a baseline; if none was in use, the clients have one too. */
+    bool is_known;
     bool is_working;       /* is_known, and no consumer or client is missing or unknown */
     int64_t working_at_ns; /* since when; 0 unless is_working */
     bool is_recent;        /* worth a line: for an hour after is_working, or a day after the move */
@@ -70,14 +71,24 @@ struct application_view {
     int64_t pending;    /* messages that wait for a consumer that is not back; -1 unknown */
 };
 
-/* Iterate over those in one state. *at starts at 0; false at the end. */
-bool view_application(const struct model *model, enum application_state state, size_t *at,
-                      struct application_view *out);
+/* False if the slot has nothing that is compared. index is below view_application_slots(). */
+size_t view_application_slots(const struct model *model);
+bool view_application(const struct model *model, size_t index, struct application_view *out);
+
+/* Iterate, worst first. *at starts at 0; false at the end. */
+bool view_application_next(const struct model *model, size_t *at, struct application_view *out);
+
+#define APPLICATION_DETAIL_BYTES 96
+
+/* "not in use; 42 pending", "2 of 3 connected since 03:14:02" */
+void application_print_detail(char out[APPLICATION_DETAIL_BYTES],
+                              const struct application_view *view);
 
 #define APPLICATIONS_TEXT_BYTES 320
 
-/* "2 of 3 consumers and 1 of 2 clients are back in rg2; missing: ORDERS/billing, billing-api".
- * Returns its severity; "" and SEV_OK without a move. */
-enum severity view_applications_text(const struct model *model, char out[APPLICATIONS_TEXT_BYTES]);
+/* "2 of 3 consumers and 1 of 2 clients back in rg2; missing: ORDERS/billing, billing-api", with at most
+ * `names` names. Returns its severity; "" and SEV_OK without a move. */
+enum severity view_applications_text(const struct model *model, int64_t names,
+                                     char out[APPLICATIONS_TEXT_BYTES]);
 
 #endif

@@ -21,6 +21,7 @@
     X(CONSUMERS, panel_consumers)                                                                  \
     X(RAFT, panel_raft)                                                                            \
     X(CONNECTIONS, panel_connections)                                                              \
+    X(APPLICATIONS, panel_applications)                                                            \
     X(KUBERNETES, panel_kubernetes)
 
 /* In the order of the key bar and the help. */
@@ -29,6 +30,7 @@
     X(LINKS, page_links)                                                                           \
     X(DNS, page_dns)                                                                               \
     X(KUBERNETES, page_kubernetes)                                                                 \
+    X(APPLICATIONS, page_applications)                                                             \
     X(LOG, page_log)                                                                               \
     X(STREAMS, page_streams)                                                                       \
     X(CONSUMERS, page_consumers)                                                                   \

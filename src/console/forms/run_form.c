@@ -17,12 +17,14 @@
 #include "farshore/base/text.h"
 #include "farshore/core/plan_phase.h"
 #include "farshore/core/verb.h"
+#include "farshore/core/view_applications.h"
 #include "farshore/core/view_gap.h"
 #include "guard_lines.h"
 #include "report/plan/guard_words.h"
 
 #define BEFORE_SHOWN 60    /* steps listed before the current one */
 #define OPEN_STEPS_SHOWN 4 /* under one phase */
+#define MISSING_NAMED 3    /* applications */
 #define JOURNAL_MARK "Journal"
 
 static enum severity severity_of(enum act_step_state state)
@@ -336,6 +338,18 @@ static void add_names(const struct model *model, enum run_place place, const str
     }
 }
 
+static void add_applications(const struct model *model, const struct run_view *run,
+                             struct ui_form *out)
+{
+    struct applications_view view;
+    char text[APPLICATIONS_TEXT_BYTES];
+    view_applications(model, &view);
+    if (view.has_move && text_equal(view.run, run->run)) {
+        enum severity severity = view_applications_text(model, MISSING_NAMED, text);
+        ui_form_add(out, severity, "Apps", "", -1, text);
+    }
+}
+
 static void add_approval(const struct model *model, enum run_place place, struct ui_form *out)
 {
     struct approval_view approval;
@@ -371,6 +385,7 @@ bool run_form(const struct model *model, enum run_place place, bool lists_steps,
     set_title(&run, present, out);
     add_state(&run, out);
     add_gap(model, place, out);
+    add_applications(model, &run, out);
     add_approval(model, place, out);
     if (run.state == ACT_DONE) {
         add_names(model, place, &run, out);

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/model/wiring.h"
+#include "core/util/line.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
@@ -27,7 +27,8 @@
 #define OUTDATED_NS (30 * NS_PER_MINUTE)       /* a list this long before the move is no baseline */
 #define UNSEEN_OUTAGE_NS (360 * NS_PER_MINUTE) /* assumed, if this process never saw the region */
 #define LATE_NS (30 * NS_PER_S)                /* a list this long after its start is none either */
-#define SAME_LIST_NS NS_PER_S                  /* from a row's event to the end of its list */
+#define RECONNECT_NS NS_PER_MINUTE
+#define SAME_LIST_NS NS_PER_S /* from a row's event to the end of its list */
 
 static int64_t time_between(int64_t from_ns, int64_t to_ns)
 {
@@ -327,7 +328,7 @@ static int64_t judge_consumer(const struct model *model, const struct applicatio
     } else if (out->pending == 0 && !row->has_waited) {
         conclude(out, APPLICATION_NO_WORK, "no messages to pull");
     } else {
-        conclude(out, APPLICATION_MISSING, "no client uses it");
+        conclude(out, APPLICATION_MISSING, "not in use");
     }
     return 0;
 }
@@ -349,13 +350,12 @@ static int64_t judge_client(const struct model *model, const struct application_
     }
     if (has_stayed &&
         model_domain(model, from) == model_domain(model, model_find_region(model, move->to))) {
-        conclude(out, APPLICATION_STAYED, "connected to the former region");
+        conclude(out, APPLICATION_STAYED, "still in the former region");
     } else if (list == NULL || list->is_partial) {
         conclude(out, APPLICATION_UNKNOWN,
                  list == NULL ? "not sampled since the move" : "the list of clients is partial");
     } else {
-        conclude(out, APPLICATION_MISSING,
-                 has_stayed ? "connected to the former region" : "not connected");
+        conclude(out, APPLICATION_MISSING, has_stayed ? "in the former region" : "not connected");
     }
     return 0;
 }
@@ -421,6 +421,34 @@ static void compare(struct model *model, struct application_move_row *move)
     }
 }
 
+bool applications_are_known(const struct application_move_row *move)
+{
+    return move->consumers.is_known && (move->consumers.before > 0 || move->clients.is_known);
+}
+
+/* Once, when clients have had time to reconnect. */
+static void log_missing(struct model *model, struct application_move_row *move)
+{
+    int64_t missing = (int64_t)move->consumers.missing + move->clients.missing;
+    int64_t age_ns = time_between(move->ended_at_ns, model->at_ns);
+    if (!move->is_shown || move->is_logged || missing == 0 || age_ns < RECONNECT_NS) {
+        return;
+    }
+    char text[CHANGE_TEXT_BYTES] = "";
+    for (uint32_t i = 0; i < model->applications.count; i++) {
+        const struct application_row *row = &model->applications.rows[i];
+        struct application_view view;
+        (void)judge(model, row, &view);
+        if (view.state == APPLICATION_MISSING) {
+            LINE_ADD(text, sizeof(text), text[0] != '\0' ? ", " : "",
+                     row->stream != NULL ? row->stream : "", row->stream != NULL ? "/" : "",
+                     row->name);
+        }
+    }
+    move->is_logged = true;
+    CHANGE(model, SEV_WARN, "applications that are not back in ", move->to, ": ", text);
+}
+
 void applications_evaluate(struct model *model)
 {
     struct application_move_row *move = move_of(model);
@@ -435,8 +463,9 @@ void applications_evaluate(struct model *model)
     take_baseline(model, true);
     take_baseline(model, false);
     compare(model, move);
+    log_missing(model, move);
     const struct application_counts *consumers = &move->consumers, *clients = &move->clients;
-    bool is_working = move->is_shown && consumers->is_known &&
+    bool is_working = move->is_shown && applications_are_known(move) &&
                       consumers->missing + consumers->unknown == 0 &&
                       clients->missing + clients->unknown == 0;
     bool was_working = move->working_at_ns > 0;

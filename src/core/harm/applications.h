@@ -24,6 +24,9 @@ uint64_t applications_move_id(const char *run);
 bool applications_begin_move(struct model *model, const char *run, const char *from, const char *to,
                              int64_t begun_at_ns);
 
+/* Is there enough of a baseline to say that the applications work? */
+bool applications_are_known(const struct application_move_row *move);
+
 /* Follow the runs, and count the applications that are back. */
 void applications_evaluate(struct model *model);
 

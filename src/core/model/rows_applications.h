@@ -41,7 +41,8 @@ struct application_move_row {
     uint64_t id;           /* as in application_row.move */
     int64_t begun_at_ns, ended_at_ns;
     bool is_done;
-    bool is_shown; /* it has ended, and has moved something */
+    bool is_shown;  /* it has ended, and has moved something */
+    bool is_logged; /* the missing ones were named in the log */
     struct application_counts consumers, clients;
     int64_t working_at_ns;
 };

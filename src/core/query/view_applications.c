@@ -14,7 +14,6 @@
 
 #define WORKING_RECENT_NS (60 * NS_PER_MINUTE)
 #define MOVE_RECENT_NS (24 * WORKING_RECENT_NS)
-#define NAMED_MOST 3
 #define NAME_BYTES 64
 
 static const char *const state_words[] = {
@@ -51,7 +50,7 @@ void view_applications(const struct model *model, struct applications_view *out)
     out->moved_at_ns = move->ended_at_ns;
     out->consumers = move->consumers;
     out->clients = move->clients;
-    out->is_known = move->consumers.is_known;
+    out->is_known = applications_are_known(move);
     out->is_working = move->working_at_ns > 0;
     out->working_at_ns = move->working_at_ns;
     out->is_recent =
@@ -59,23 +58,67 @@ void view_applications(const struct model *model, struct applications_view *out)
                                         : wide_add(move->ended_at_ns, MOVE_RECENT_NS));
 }
 
-bool view_application(const struct model *model, enum application_state state, size_t *at,
-                      struct application_view *out)
+size_t view_application_slots(const struct model *model)
 {
-    while (shown_move(model) != NULL && *at < model->applications.count) {
-        const struct application_row *row = &model->applications.rows[(*at)++];
-        applications_judge(model, row, out);
-        if (out->state == state) {
-            out->is_client = row->stream == NULL;
-            out->account = view_account_name(model, row->account_key);
-            out->stream = row->stream;
-            out->name = row->name;
-            out->before = row->before;
-            out->back_at_ns = row->back_at_ns;
+    return shown_move(model) != NULL ? model->applications.count : 0;
+}
+
+bool view_application(const struct model *model, size_t index, struct application_view *out)
+{
+    const struct application_row *row = &model->applications.rows[index];
+    applications_judge(model, row, out);
+    if (out->state == APPLICATION_NOT_COMPARED) {
+        return false;
+    }
+    out->is_client = row->stream == NULL;
+    out->account = view_account_name(model, row->account_key);
+    out->stream = row->stream;
+    out->name = row->name;
+    out->before = row->before;
+    out->back_at_ns = row->back_at_ns;
+    return true;
+}
+
+/* One pass over the slots for each state. */
+bool view_application_next(const struct model *model, size_t *at, struct application_view *out)
+{
+    size_t slots = view_application_slots(model);
+    while (*at < slots * APPLICATION_NOT_COMPARED) {
+        size_t here = (*at)++;
+        if (view_application(model, here % slots, out) && out->state == here / slots) {
             return true;
         }
     }
     return false;
+}
+
+void application_print_detail(char out[APPLICATION_DETAIL_BYTES],
+                              const struct application_view *view)
+{
+    const size_t bytes = APPLICATION_DETAIL_BYTES;
+    char clock[DURATION_TEXT_BYTES];
+    bool is_back = view->state == APPLICATION_BACK || view->state == APPLICATION_FEWER;
+    line_set(out, bytes, is_back ? "" : view->reason);
+    if (view->is_client && is_back) {
+        line_count(out, bytes, view->now);
+        line_add(out, bytes, " of ");
+        line_count(out, bytes, view->before);
+        line_add(out, bytes, " connected");
+    } else if (is_back) {
+        line_add(out, bytes, "in use");
+    } else if (view->is_client && view->state == APPLICATION_MISSING) {
+        line_add(out, bytes, "; had ");
+        line_count(out, bytes, view->before);
+        line_add(out, bytes, view->before == 1 ? " connection" : " connections");
+    } else if (view->pending > 0) {
+        line_add(out, bytes, "; ");
+        line_count(out, bytes, view->pending);
+        line_add(out, bytes, " pending");
+    }
+    if (is_back && view->back_at_ns > 0) {
+        (void)time_print_clock(clock, view->back_at_ns);
+        LINE_ADD(out, bytes, " since ", clock);
+    }
 }
 
 /* ---- the sentence ---- */
@@ -99,22 +142,23 @@ static void add_share(char *out, const struct application_counts *counts, const 
     ADD(" ", noun, counts->before == 1 ? "" : "s");
 }
 
-static void add_missing(const struct model *model, int64_t missing, char *out)
+static void add_missing(const struct model *model, int64_t missing, int64_t names, char *out)
 {
     struct application_view one;
     int64_t named = 0;
-    for (size_t at = 0; named < NAMED_MOST && named < missing &&
-                        view_application(model, APPLICATION_MISSING, &at, &one);
+    for (size_t at = 0; named < names && named < missing &&
+                        view_application_next(model, &at, &one) && one.state == APPLICATION_MISSING;
          named++) {
         char name[NAME_BYTES] = "";
         LINE_ADD(name, sizeof(name), one.is_client ? "" : one.stream, one.is_client ? "" : "/",
                  one.name);
         ADD(named == 0 ? "; missing: " : ", ", name);
     }
-    add_count(out, named > 0 ? " and " : "; missing: ", missing - named, named > 0 ? " more" : "");
+    add_count(out, named > 0 ? " and " : "; ", missing - named, named > 0 ? " more" : " missing");
 }
 
-enum severity view_applications_text(const struct model *model, char out[APPLICATIONS_TEXT_BYTES])
+enum severity view_applications_text(const struct model *model, int64_t names,
+                                     char out[APPLICATIONS_TEXT_BYTES])
 {
     struct applications_view view;
     view_applications(model, &view);
@@ -136,7 +180,7 @@ enum severity view_applications_text(const struct model *model, char out[APPLICA
         add_share(out, clients, "client");
     }
     ADD(" back in ", view.to);
-    add_missing(model, missing, out);
+    add_missing(model, missing, names, out);
     add_count(out, "; ", (int64_t)consumers->unknown + clients->unknown, " unknown");
     add_count(out, "; ", clients->fewer, " with fewer connections");
     add_count(out, "; ", clients->excused, " still connected to ");

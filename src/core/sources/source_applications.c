@@ -211,6 +211,7 @@ static const struct state_field move_columns[] = {
     COUNTS("consumers", consumers),
     COUNTS("clients", clients),
     COLUMN("working_at_ns", working_at_ns, STATE_I64),
+    COLUMN_ADDED("is_logged", is_logged, STATE_BOOL),
 };
 #undef ROW
 

@@ -79,6 +79,7 @@ struct status_section {
     SECTION(runs,     140,  20,   130,    0) \
     SECTION(dns,      150, 120,   140,   70) \
     SECTION(kube,     180, 125,   180,  120) \
+    SECTION(applications, 200, 55, 0,     0) \
     SECTION(overflow,  80, 130,   150,   80)
 /* clang-format on */
 

@@ -116,7 +116,7 @@ static void identify(const struct listing_entry *entry, struct ui_identity *out)
 {
     char group[2 * UI_NAME_BYTES + 16];
 
-    (void)snprintf(group, sizeof(group), "%s, account %s", entry->within, entry->account);
+    (void)snprintf(group, sizeof(group), "%s%saccount %s", entry->within, entry->within[0] != '\0' ? ", " : "", entry->account);
     identity_set(out, group, entry->name);
 }
 
@@ -244,9 +244,9 @@ void listing_draw(const struct listing_kind *kind, const struct screen *screen,
 {
     struct listing list = listing_read(kind, screen);
     size_t selected = position_of(&list, &screen->state->selected[kind->panel]);
-    struct list_window window = list_window(list.count, selected, area->rows - 3);
+    int y = kind->draw_summary != NULL ? kind->draw_summary(screen->model, area, 1) : 1;
+    struct list_window window = list_window(list.count, selected, area->rows - y - 2);
     struct column at[LISTING_COLUMNS];
-    int y = 1;
 
     draw_header(kind, screen, area, &list);
     size_t measured = list.count < MEASURED_MOST ? list.count : MEASURED_MOST;

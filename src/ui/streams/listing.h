@@ -17,7 +17,7 @@ struct listing_entry {
     int rank;
     int64_t key;
     const char *name, *account;
-    const char *within; /* a stream's region, or a consumer's stream */
+    const char *within; /* a stream's region, a consumer's stream, or "" */
 };
 
 struct listing_kind {
@@ -33,6 +33,8 @@ struct listing_kind {
     size_t name_column, account_column, within_column; /* drawn and sized by listing_draw() */
     /* Size the other columns for what they will hold. May be NULL. */
     void (*widen)(const struct model *model, bool is_ascii, struct column *at);
+    /* Lines above the table, from row y. Returns the row after them. May be NULL. */
+    int (*draw_summary)(const struct model *model, const struct area *area, int y);
     /* The other cells. */
     void (*draw_cells)(const struct model *model, size_t index, const struct line *row,
                        const struct column *at);

@@ -1,7 +1,7 @@
 // Command apps runs clients that use nats.go as applications do: they name their streams, consumers and buckets,
 // and know nothing of a failover.
 //
-//	apps -servers URLS -creds FILE -ca FILE -tag TAG [-domain DOMAIN] CLIENT...
+//	apps -servers URLS -creds FILE -ca FILE -tag TAG [-domain DOMAIN] [-name NAME] CLIENT...
 //
 // A CLIENT is publish:SUBJECT, consume:STREAM:DURABLE, messages:STREAM:DURABLE, push:STREAM:DURABLE, ordered:STREAM,
 // kv:BUCKET, watch:BUCKET or object:BUCKET. "consume-5s" and, in nats.js, "ordered-5s" let their pull requests expire
@@ -224,8 +224,9 @@ func main() {
 	tag := flag.String("tag", "app", "the start of this process's message ids, and its key")
 	inOrder := flag.Bool("in-order", false, "try the servers in the given order")
 	domain := flag.String("domain", "", "the JetStream domain that the clients name")
+	connection := flag.String("name", "", "the connection's name")
 	flag.Parse()
-	options := []nats.Option{nats.UserCredentials(*creds), nats.RootCAs(*ca), nats.MaxReconnects(-1)}
+	options := []nats.Option{nats.UserCredentials(*creds), nats.RootCAs(*ca), nats.MaxReconnects(-1), nats.Name(*connection)}
 	if *inOrder {
 		options = append(options, nats.DontRandomize())
 	}

@@ -384,6 +384,30 @@ static void a_failed_step_is_not_hidden_by_those_that_run(void **state)
     assert_string_equal(form.lines[form.follow + 2].text, "fence.S0");
 }
 
+static void a_run_that_is_done_names_the_missing_applications(void **state)
+{
+    static struct ui_form form;
+    (void)state;
+    world_put(&world, (struct event){.type = EVT_APPLICATIONS});
+    world_put(&world,
+              (struct event){.type = EVT_CLIENT, .u.client = {"rg2", "APP", "billing", 2, 2}});
+    for (int round = 0; round < 2; round++) {
+        world_put(&world,
+                  (struct event){.type = EVT_APPLICATION_LIST,
+                                 .u.application_list = {.cluster = round == 0 ? "rg2" : "rg3"}});
+        world_put(&world, (struct event){.type = EVT_RUN,
+                                         .u.run = {.run = "20991124T030031Z-failover-9f3a",
+                                                   .verb = "failover",
+                                                   .from = "rg2",
+                                                   .to = "rg3",
+                                                   .state = ACT_DONE}});
+        world_run(&world, 2);
+    }
+    assert_true(run_form(world.model, RUN_ELSEWHERE, false, &form));
+    assert_string_equal(form.lines[1].mark, "Apps");
+    assert_non_null(strstr(form.lines[1].text, "0 of 1 client back in rg3; missing: billing"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -391,6 +415,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(where_it_stopped_is_in_view_with_what_may_be_done, begin,
                                         end),
         cmocka_unit_test_setup_teardown(what_was_chosen_is_asked_for_by_a_sentence, begin, end),
+        cmocka_unit_test_setup_teardown(a_run_that_is_done_names_the_missing_applications, begin,
+                                        end),
         cmocka_unit_test(it_can_be_stopped_before_its_first_step),
         cmocka_unit_test_setup_teardown(what_the_choices_mean_stands_in_the_form, begin, end),
         cmocka_unit_test_setup_teardown(its_report_is_plain_text, begin, end),

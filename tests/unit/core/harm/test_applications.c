@@ -14,7 +14,7 @@
 static void assert_text(enum severity severity, const char *expected)
 {
     char text[APPLICATIONS_TEXT_BYTES];
-    enum severity found = view_applications_text(world.model, text);
+    enum severity found = view_applications_text(world.model, 3, text);
     assert_string_equal(text, expected);
     assert_int_equal(found, severity);
 }
@@ -23,7 +23,9 @@ static struct application_view first(enum application_state state)
 {
     struct application_view view;
     size_t at = 0;
-    assert_true(view_application(world.model, state, &at, &view));
+    do {
+        assert_true(view_application_next(world.model, &at, &view));
+    } while (view.state != state);
     return view;
 }
 
@@ -84,6 +86,9 @@ static void those_that_have_not_returned_are_named(void **state)
     assert_int_equal(first(APPLICATION_FEWER).before, 3);
     assert_int_equal(first(APPLICATION_FEWER).now, 2);
     assert_false(applications().is_working);
+    assert_false(world_has_change(&world, "not back"));
+    pass_with_clients(60);
+    assert_true(world_has_change(&world, "not back in rg2: ORDERS/billing, billing"));
     bring_all_back();
     int64_t back_at_ns = world.at_ns;
     pass_with_clients(10);

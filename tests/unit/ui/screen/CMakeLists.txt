@@ -13,3 +13,5 @@ fs_test(streams GOLDEN ui SUPPORT ui/frame ui/golden ui/world LIBS PkgConfig::UT
 fs_test(topology GOLDEN ui SUPPORT core/wired_world core/world ui/frame ui/golden LIBS PkgConfig::UTF8PROC)
 fs_test(bell SUPPORT ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(mouse SUPPORT ui/world LIBS PkgConfig::UTF8PROC)
+fs_test(applications_page GOLDEN ui LIBS PkgConfig::UTF8PROC
+        SUPPORT core/applications_world core/names_world core/world ui/golden)

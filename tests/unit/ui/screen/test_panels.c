@@ -183,6 +183,19 @@ static int make_model(void **state)
                                                     .account = "APP",
                                                     .stream = world.mirror[0].origin,
                                                     .consumer = "worker"}});
+    world_put(&world, (struct event){.type = EVT_PAST_APPLICATION,
+                                     .u.past_application = {.cluster = "rg1",
+                                                            .account_key = "APP",
+                                                            .name = "billing",
+                                                            .run = "run",
+                                                            .before = 1}});
+    world_put(&world, (struct event){.type = EVT_APPLICATIONS,
+                                     .u.applications = {.run = "run",
+                                                        .from = "rg1",
+                                                        .to = "rg2",
+                                                        .ended_at_ns = 1,
+                                                        .is_done = true,
+                                                        .clients_at_ns = 1}});
     world_put(&world, (struct event){.type = EVT_KUBE_CONFIG});
     world_put(&world, (struct event){.type = EVT_KUBE_CLUSTER, .u.kube_cluster.region = "rg1"});
     *state = world.model;

@@ -1,0 +1,197 @@
+/*
+ * page_applications.c - the consumers and clients from before the latest move, missing ones first.
+ *
+ * See: tests/unit/ui/screen/test_applications_page.c
+ */
+#include <stdio.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/core/view_applications.h"
+#include "listing.h"
+#include "stream_detail.h"
+
+#define SPACIOUS_ROWS 12
+
+enum {
+    COL_STATE,
+    COL_KIND,
+    COL_ACCOUNT,
+    COL_STREAM,
+    COL_NAME,
+    COL_DETAIL,
+    COLS
+};
+
+static const struct {
+    enum severity severity;
+    const char *meaning;
+} states[] = {
+    [APPLICATION_MISSING] =
+        {SEV_WARN, "It was in use before the move, and has not been seen in the new region since. "
+                   "Check that the application runs and can reach that region, or restart it."},
+    [APPLICATION_UNKNOWN] = {SEV_UNKNOWN, "There is no complete sample of the new region yet."},
+    [APPLICATION_FEWER] =
+        {SEV_WARN,
+         "It has connected to the new region, with fewer connections than before the move."},
+    [APPLICATION_STAYED] =
+        {SEV_INFO,
+         "It reaches its streams through the gateways, and still depends on the former region."},
+    [APPLICATION_NO_WORK] = {SEV_INFO, "Its application leaves no pull request waiting, so it is "
+                                       "only seen when there are messages."},
+    [APPLICATION_BACK] = {SEV_OK, "It was seen in the new region after the move."},
+    [APPLICATION_NOT_COMPARED] = {SEV_INFO, ""},
+};
+
+static bool read_entry(const struct model *model, size_t index, struct listing_entry *out)
+{
+    struct application_view view;
+
+    if (!view_application(model, index, &view)) {
+        return false;
+    }
+    *out = (struct listing_entry){.rank = (int)view.state,
+                                  .key = view.is_client ? 0 : 1,
+                                  .name = view.name,
+                                  .account = view.account,
+                                  .within = view.is_client ? "" : view.stream};
+    return true;
+}
+
+static void draw_cells(const struct model *model, size_t index, const struct line *row,
+                       const struct column *at)
+{
+    struct application_view view;
+    char detail[APPLICATION_DETAIL_BYTES];
+
+    (void)view_application(model, index, &view);
+    application_print_detail(detail, &view);
+    column_text(row, &at[COL_STATE], role_of_severity(states[view.state].severity),
+                name_of(&names_application_state, view.state));
+    column_text(row, &at[COL_KIND], ROLE_TEXT, view.is_client ? "client" : "consumer");
+    column_text(row, &at[COL_DETAIL], ROLE_TEXT, detail);
+}
+
+static int draw_summary(const struct model *model, const struct area *area, int y)
+{
+    struct applications_view view;
+    char text[APPLICATIONS_TEXT_BYTES];
+    char moved[DURATION_TEXT_BYTES];
+    char before[DURATION_TEXT_BYTES];
+
+    view_applications(model, &view);
+    if (!view.has_move) {
+        return y;
+    }
+    enum severity severity = view_applications_text(model, 0, text);
+    y = line_wrapped(area, y, 1, role_of_severity(severity), text, NULL);
+    int64_t before_at_ns =
+        view.consumers.is_known ? view.consumers.before_at_ns : view.clients.before_at_ns;
+    if (area->rows < SPACIOUS_ROWS) {
+        return y;
+    }
+    if (before_at_ns > 0) {
+        (void)time_print_clock(moved, view.moved_at_ns);
+        (void)time_print_clock(before, before_at_ns);
+        (void)snprintf(text, sizeof(text), "Compared with %.64s at %s. The run ended at %s.",
+                       view.from, before, moved);
+        y = line_wrapped(area, y, 1, ROLE_DIM, text, NULL);
+    }
+    return y + 1;
+}
+
+static const struct listing_kind applications = {
+    .panel = PANEL_APPLICATIONS,
+    .title = "APPLICATIONS",
+    .note = "A client is all connections with one name.",
+    .empty = "Nothing to compare. After a failover, switchover or failback, this page lists the "
+             "consumers and clients that were in use before it. They are sampled while a console "
+             "or an observer runs.",
+    .slots = view_application_slots,
+    .read = read_entry,
+    .columns =
+        {
+            [COL_STATE] = {.head = "STATE", .least = 7},
+            [COL_KIND] = {.head = "KIND", .rank = 3, .least = 8},
+            [COL_ACCOUNT] = {.head = "ACCOUNT", .rank = 2},
+            [COL_STREAM] = {.head = "STREAM", .rank = 1},
+            [COL_NAME] = {.head = "NAME"},
+            [COL_DETAIL] = {.head = "DETAIL", .least = 28, .want = 36},
+        },
+    .column_count = COLS,
+    .name_column = COL_NAME,
+    .account_column = COL_ACCOUNT,
+    .within_column = COL_STREAM,
+    .draw_summary = draw_summary,
+    .draw_cells = draw_cells,
+};
+
+static void applications_detail(const struct screen *screen, const struct ui_identity *identity,
+                                struct detail *detail)
+{
+    struct application_view view;
+    char text[APPLICATION_DETAIL_BYTES];
+    size_t index;
+
+    if (!listing_find(&applications, screen->model, identity, &index)) {
+        detail_gone(detail);
+        return;
+    }
+    (void)view_application(screen->model, index, &view);
+    application_print_detail(text, &view);
+    struct line line = detail_next(detail, "state");
+    line_put(&line, role_of_severity(states[view.state].severity),
+             name_of(&names_application_state, view.state));
+    detail_wrapped(detail, "", ROLE_TEXT, text);
+    detail_wrapped(detail, "", ROLE_DIM, states[view.state].meaning);
+    detail_wrapped(detail, view.is_client ? "client" : "consumer", ROLE_TEXT, view.name);
+    detail_wrapped(detail, "stream", ROLE_TEXT, view.is_client ? "" : view.stream);
+    detail_text(detail, "account", view.account);
+}
+
+static void applications_draw(const struct screen *screen, const struct area *area)
+{
+    listing_draw(&applications, screen, area);
+}
+
+static size_t applications_count(const struct screen *screen)
+{
+    return listing_count(&applications, screen);
+}
+
+static size_t applications_selected(const struct screen *screen)
+{
+    return listing_selected(&applications, screen);
+}
+
+static void applications_identify(const struct screen *screen, size_t row, struct ui_identity *out)
+{
+    listing_identify(&applications, screen, row, out);
+}
+
+static bool has_move(const struct screen *screen)
+{
+    struct applications_view view;
+
+    view_applications(screen->model, &view);
+    return view.has_move;
+}
+
+const struct panel panel_applications = {
+    .name = "applications",
+    .draw = applications_draw,
+    .count = applications_count,
+    .identify = applications_identify,
+    .selected = applications_selected,
+    .detail = applications_detail,
+    .detail_preposition = "in",
+};
+
+const struct page page_applications = {
+    .name = "applications",
+    .help = "page: which consumers and clients are back after a move",
+    .key = "a",
+    .key_rank = 2,
+    .panel = PANEL_APPLICATIONS,
+    .is_offered = has_move,
+    .filter_hint = "part of a consumer's, client's, stream's or account's name",
+};

@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+"""After a move, `status` names the nats.go applications that have not returned, from the observer's baseline.
+
+Usage: applications.py FARSHORE
+"""
+import base64
+import glob
+import json
+import os
+import subprocess
+import sys
+import time
+
+import parts
+from deployment import ORIGINS, Apps, Deployment, build_apps, check, server_version
+from operator_mode import ApiError, retry
+from servers import die_with_parent
+
+SHOP = ["publish:orders.new", "consume:ORDERS:worker", "push:ORDERS:mailer"]
+BILLING = ["consume:ORDERS:invoices"]
+ALL = {"shop", "worker", "mailer", "billing", "invoices"}
+
+
+def start(site, name, clients, regions):
+    if not os.path.exists(site.apps_path):
+        build_apps(site.apps_path)
+    apps = Apps(site, f"{name}-{len(site.children)}", clients, [site.apps_path, "-name", name, "-in-order"], regions)
+    site.children.append(apps.process)
+    apps.wait_until_working()
+    return apps
+
+
+def start_both(site):
+    """shop knows both regions. billing knows only east. No application uses the consumer `unused`."""
+    site.add_consumer("ORDERS", "unused")
+    shop = start(site, "shop", SHOP, ("east", "west"))
+    start(site, "billing", BILLING, ("east",))
+
+    def stored():
+        reply = site.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.applications"})
+        lines = [json.loads(line) for line in base64.b64decode(reply.get("message", {}).get("data", "")).splitlines()]
+        time.sleep(1)
+        return {line["name"] for line in lines if line.get("usual")} >= ALL
+    retry("the observer's copy of the applications in use", stored)
+    check("there is nothing to compare before a move", site.json("status")["applications"] is None)
+    return shop
+
+
+def wait_for_states(site, **wanted):
+    def attempt():
+        found = site.json("status")["applications"]
+        if not found or {row["name"]: row["state"] for row in found["list"]} != wanted:
+            raise ApiError(found)
+        return found
+    return retry(f"the states {wanted}", attempt)
+
+
+def restart_observer(site):
+    site.observer.terminate()
+    site.observer.wait()
+    site.observer = subprocess.Popen([site.program, "--config", site.config, "observe"], env=site.env, stdout=subprocess.DEVNULL,
+                                     preexec_fn=die_with_parent)
+    site.children.append(site.observer)
+
+
+def check_recordings(site):
+    site.observer.terminate()
+    site.observer.wait()
+    files = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "recordings", "**", "*.*"), recursive=True)
+    results = [site.farshore("verify", "--frames", file) for file in files if ".jsonl" in file]
+    check("the recordings replay to the same state", results and all(done.returncode == 0 for done in results), (files, results))
+
+
+def failover(site):
+    shop = start_both(site)
+    site.wait_until_mirrored()
+    site.lose("east")
+    restart_observer(site)  # the new one never saw east
+    site.finish("failover")
+    shop.wait_until_working()
+    found = wait_for_states(site, shop="BACK", worker="BACK", mailer="BACK", billing="MISSING", invoices="MISSING")
+    check("the applications do not count as working", found["state"] == "MISSING" and found["working_at"] is None, found)
+    text = site.farshore("status").stdout
+    check("the text has the counts and the names", "2 of 3 consumers and 1 of 2 clients back in west" in text and "invoices" in text, text)
+    start(site, "billing", BILLING, ("west",))
+    found = wait_for_states(site, **dict.fromkeys(ALL, "BACK"))
+    check("they work since the last one returned",
+          found["state"] == "WORKING" and found["working_at"] == max(row["back_at"] for row in found["list"]), found)
+    check_recordings(site)
+
+
+def switchover(site):
+    start_both(site)
+    site.finish("switchover")
+    found = wait_for_states(site, shop="STAYED", billing="STAYED", worker="BACK", mailer="BACK", invoices="BACK")
+    check("clients that work through the gateways are not missing", found["state"] == "WORKING", found)
+
+
+def main(farshore):
+    for part in parts.select([failover, switchover]):
+        if server_version() < (2, 10):
+            print("keeping names needs nats-server 2.10: skipped")
+            sys.exit(77)
+        with Deployment(farshore, origins={"ORDERS": ORIGINS["ORDERS"]}) as site:
+            part(site)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

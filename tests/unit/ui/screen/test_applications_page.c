@@ -1,0 +1,78 @@
+/*
+ * test_applications_page.c - the page of applications.
+ *
+ * FS_GOLDEN_UPDATE=1 writes the files in tests/golden/ui anew.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/ui/ui.h"
+#include "support/core/applications_world.h"
+#include "support/ui/golden.h"
+
+static void draw(int cols, int rows, const char *keys, struct strbuf *out)
+{
+    struct ui *ui = NULL;
+    assert_int_equal(ui_create(&(struct ui_options){.is_ascii = true}, &ui, NULL), ST_OK);
+    ui_resize(ui, cols, rows);
+    (void)ui_draw(ui, world.model);
+    ui_input_bytes(ui, world.model, keys, strlen(keys));
+    (void)ui_draw(ui, world.model);
+    strbuf_init(out, alloc_heap());
+    ui_dump(ui, out);
+    ui_destroy(ui);
+}
+
+static void expect(const char *keys, const char *text, bool is_shown)
+{
+    struct strbuf shown;
+    draw(80, 24, keys, &shown);
+    if ((strstr(shown.text, text) != NULL) != is_shown) {
+        fail_msg("\"%s\" in:\n%s", text, shown.text);
+    }
+    strbuf_destroy(&shown);
+}
+
+static void missing_ones_come_first(void **state)
+{
+    static const int sizes[][2] = {{120, 36}, {80, 24}, {40, 12}};
+    (void)state;
+    clients[2] = (struct named_clients){.name = "audit-exporter", .counts = {2, 0}};
+    pass_with_clients(2);
+    kill_rg1();
+    fail_over_to_rg2();
+    clients[0].counts[1] = 2;
+    clients[2].counts[1] = 2;
+    pass_with_clients(6);
+    for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+        struct strbuf shown;
+        char file[64];
+        draw(sizes[i][0], sizes[i][1], "a", &shown);
+        (void)snprintf(file, sizeof(file), "applications-%dx%d-ascii", sizes[i][0], sizes[i][1]);
+        golden_compare(file, &shown);
+        strbuf_destroy(&shown);
+    }
+    expect("a/audit\r", "audit-exporter", true);
+    expect("a/audit\r", "orders-api", false);
+    expect("aG\r", "audit-exporter in account APP", true);
+    expect("a\r", "billing in ORDERS, account APP", true);
+}
+
+static void before_a_move_the_page_explains_itself(void **state)
+{
+    (void)state;
+    expect(":applications\r", "Nothing to compare.", true);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, applications_begin, names_end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(missing_ones_come_first),
+        TEST(before_a_move_the_page_explains_itself),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
