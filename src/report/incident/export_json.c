@@ -138,11 +138,24 @@ static void put_outages(struct json_out *out, const struct review_incident *inci
     json_close(out, ']');
 }
 
+static void put_stream_loss(struct json_out *out, const struct review_loss *row)
+{
+    json_text(out, "account", row->account);
+    json_text(out, "account_key", row->account_key);
+    json_text(out, "stream", row->stream);
+    json_text(out, "origin", row->origin);
+    json_bool(out, "known", row->is_known);
+    json_int_or_null(out, "low", row->is_known, row->low);
+    json_int_or_null(out, "high", row->is_known && row->high >= 0, row->high);
+    json_age(out, "rpo_ms", row->rpo_ns);
+    json_bool(out, "rpo_at_least", row->is_rpo_at_least);
+}
+
 static void put_loss(struct json_out *out, const struct review *review,
                      const struct review_incident *incident)
 {
     enum objective_result result = OBJECTIVE_NONE;
-    int64_t rpo_ns = review_rpo(review, incident, &result);
+    int64_t rpo_ns = review_rpo(review, incident->losses, incident->loss_tally.count, &result);
     json_open(out, "loss", '{');
     json_time(out, "at", incident->losses_at.at_ns);
     json_age(out, "rpo_ms", rpo_ns);
@@ -152,15 +165,7 @@ static void put_loss(struct json_out *out, const struct review *review,
     for (size_t i = 0; i < incident->loss_tally.count; i++) {
         const struct review_loss *row = &incident->losses[i];
         json_open(out, NULL, '{');
-        json_text(out, "account", row->account);
-        json_text(out, "account_key", row->account_key);
-        json_text(out, "stream", row->stream);
-        json_text(out, "origin", row->origin);
-        json_bool(out, "known", row->is_known);
-        json_int_or_null(out, "low", row->is_known, row->low);
-        json_int_or_null(out, "high", row->is_known && row->high >= 0, row->high);
-        json_age(out, "rpo_ms", row->rpo_ns);
-        json_bool(out, "rpo_at_least", row->is_rpo_at_least);
+        put_stream_loss(out, row);
         json_text(out, "end_state",
                   row->is_there ? name_of(&names_mirror_state, row->state) : NULL);
         json_int_or_null(out, "end_lag", row->is_there && row->lag >= 0, row->lag);
@@ -192,8 +197,16 @@ static void put_failover(struct json_out *out, const struct review_incident *inc
     }
     json_open(out, "failover", '{');
     json_text(out, "run", incident->failover->run);
-    json_int_or_null(out, "loss_low", loss->is_recorded, loss->low);
-    json_int_or_null(out, "loss_high", loss->is_recorded && loss->high >= 0, loss->high);
+    json_int_or_null(out, "loss_low", is_set(loss->at), loss->low);
+    json_int_or_null(out, "loss_high", is_set(loss->at) && loss->high >= 0, loss->high);
+    json_open(out, "streams", '[');
+    for (size_t i = 0; i < loss->tally.count; i++) {
+        json_open(out, NULL, '{');
+        put_stream_loss(out, &loss->rows[i]);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+    json_int(out, "more", (int64_t)loss->tally.more);
     json_close(out, '}');
 }
 

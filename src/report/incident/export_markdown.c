@@ -189,7 +189,7 @@ static void put_summary(const struct export_source *source, const struct review 
     if (incident->failover != NULL) {
         markdown_failover_summary(review, incident, out);
     }
-    if (incident->failover == NULL || !incident->failover_loss.is_recorded) {
+    if (incident->failover == NULL || !is_set(incident->failover_loss.at)) {
         put_loss_summary(incident, out);
     }
     size_t others = review->incident_tally.count - 1 + (size_t)review->incident_tally.more;
@@ -313,11 +313,13 @@ static void put_times(const struct review *review, const struct review_incident 
 
 /* ---- loss ---- */
 
-static void put_loss(const struct review_incident *incident, const struct review_loss *row, struct strbuf *out)
+static void put_loss(const struct review_incident *incident, const struct review_loss *row,
+                     struct strbuf *out)
 {
     char name[VIEW_QUALIFIED_BYTES];
     strbuf_put(out, "| ");
-    markdown_code(out, view_qualified(incident->has_accounts ? row->account : NULL, row->stream, name));
+    markdown_code(out,
+                  view_qualified(incident->has_accounts ? row->account : NULL, row->stream, name));
     strbuf_put(out, " | ");
     markdown_code(out, row->origin);
     strbuf_put(out, " | ");
@@ -345,10 +347,15 @@ static void put_loss(const struct review_incident *incident, const struct review
 static void put_losses(const struct review *review, const struct review_incident *incident,
                        struct strbuf *out)
 {
+    bool is_of_failover = incident->failover != NULL && incident->failover_loss.tally.count > 0;
+    const struct review_loss *rows =
+        is_of_failover ? incident->failover_loss.rows : incident->losses;
+    const struct tally *tally =
+        is_of_failover ? &incident->failover_loss.tally : &incident->loss_tally;
     enum objective_result result = OBJECTIVE_NONE;
-    int64_t rpo_ns = review_rpo(review, incident, &result);
+    int64_t rpo_ns = review_rpo(review, rows, tally->count, &result);
     strbuf_put(out, "## Loss per stream\n\n");
-    if (incident->loss_tally.count == 0) {
+    if (tally->count == 0) {
         strbuf_put(out, is_set(review->missing_from)
                             ? "Unknown: the readable part of the recording has no loss data.\n"
                               "\n"
@@ -357,9 +364,9 @@ static void put_losses(const struct review *review, const struct review_incident
         markdown_strays(incident, out);
         return;
     }
-    if (incident->failover_loss.is_recorded) {
+    if (is_of_failover) {
         strbuf_put(out, "What the mirrors may have lacked when the failover began, at ");
-        markdown_clock(out, incident->losses_at);
+        markdown_clock(out, incident->failover_loss.at);
     } else {
         strbuf_put(out, "What a promotion would have lost at ");
         markdown_clock(out, incident->losses_at);
@@ -371,15 +378,17 @@ static void put_losses(const struct review *review, const struct review_incident
     strbuf_put(out, "; objective ");
     put_objective(out, "rpo", review->rpo_ns, result);
     strbuf_put(out, ".\n\n| Mirror | Origin | Messages | Oldest message |");
-    strbuf_put(out, incident->failover != NULL ? "\n|---|---|---|---|\n" : " At the end of the incident |\n|---|---|---|---|---|\n");
-    for (size_t i = 0; i < incident->loss_tally.count; i++) {
-        put_loss(incident, &incident->losses[i], out);
+    strbuf_put(out, incident->failover != NULL
+                        ? "\n|---|---|---|---|\n"
+                        : " At the end of the incident |\n|---|---|---|---|---|\n");
+    for (size_t i = 0; i < tally->count; i++) {
+        put_loss(incident, &rows[i], out);
     }
-    if (incident->loss_tally.more > 0) {
+    if (tally->more > 0) {
         strbuf_printf(out,
                       "\n"
                       "Mirrors with a smaller loss, not listed: %llu.\n",
-                      (unsigned long long)incident->loss_tally.more);
+                      (unsigned long long)tally->more);
     }
     strbuf_put(out, "\n");
     markdown_strays(incident, out);

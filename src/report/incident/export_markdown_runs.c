@@ -199,7 +199,7 @@ void markdown_all_steps(const struct review *review, const struct review_inciden
 static void put_failover_loss(const struct review_incident *incident, struct strbuf *out)
 {
     const struct failover_loss *loss = &incident->failover_loss;
-    if (!loss->is_recorded) {
+    if (!is_set(loss->at)) {
         strbuf_put(out,
                    " The loss of the failover is unknown: the recording does not have its start.");
         return;

@@ -41,7 +41,7 @@ struct review_change {
     int64_t before_for_ns;
 };
 
-/* What a promotion would have lost of one stream at `losses_at`. */
+/* What a promotion would have lost of one stream at one moment. */
 struct review_loss {
     char *account, *account_key, *stream, *origin;
     char *origin_region;
@@ -90,11 +90,13 @@ enum fault_basis {
     FAULT_UNHEALTHY /* the first unhealthy verdict */
 };
 
-/* The total that a failover's plan shows, read from the model when the run began. */
+/* The loss that a failover's plan shows, read from the model when the run began. */
 struct failover_loss {
-    bool is_recorded;
+    struct instant at; /* unset: unknown */
     bool is_wider;     /* it counts more mirrors than the run moved */
     int64_t low, high; /* messages; high < 0: unknown */
+    struct review_loss *rows;
+    struct tally tally;
 };
 
 struct review_incident {
@@ -108,7 +110,7 @@ struct review_incident {
     struct instant fenced, promoted, flipped;
     struct instant losses_at;
     enum verdict losses_verdict;
-    struct failover_loss failover_loss; /* if recorded, `losses` are of that moment too */
+    struct failover_loss failover_loss;
     size_t failover_index; /* of the run that failover_loss is about, in review.actions */
     const struct review_action *failover; /* set by review_end(); NULL if none was run */
     struct review_line *lines;

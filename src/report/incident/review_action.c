@@ -49,15 +49,17 @@ bool review_is_reconcile(const struct review_action *action)
 }
 
 /* True if this new run is the incident's failover, and the loss was sampled before it began. */
-static bool begins_failover(const struct review *review, const struct review_incident *incident, const struct evt_run *event, struct instant begin)
+static bool begins_failover(const struct review *review, const struct review_incident *incident,
+                            const struct evt_run *event, struct instant begin)
 {
     const struct review_action *earlier = &review->actions[incident->failover_index];
-    for (size_t i = 0; incident->failover_loss.is_recorded && i < earlier->step_tally.count; i++) {
-        if (earlier->steps[i].state == ACT_STEP_DONE && step_class_of(earlier->steps[i].id).role == STEP_ROLE_RESUMES_WRITES) {
+    for (size_t i = 0; is_set(incident->failover_loss.at) && i < earlier->step_tally.count; i++) {
+        if (earlier->steps[i].state == ACT_STEP_DONE &&
+            step_class_of(earlier->steps[i].id).role == STEP_ROLE_RESUMES_WRITES) {
             return false;
         }
     }
-    return is_failover(event->verb) && event->state != ACT_REFUSED && 
+    return is_failover(event->verb) && event->state != ACT_REFUSED &&
            instant_after(begin, incident->begin) > 0 && instant_after(begin, review->begin) > 0 &&
            (is_set(incident->promoted) || event->age_ns < RUN_NEWS_NS);
 }
@@ -74,7 +76,8 @@ static void take_run(struct review *review, const struct model *model, const str
         }
         row->run = copy_text(event->run);
         row->begin = instant_before(now, event->age_ns);
-        if (open != NULL && begins_failover(review, open, event, row->begin) && review_take_failover_loss(review->watch, model, event)) {
+        if (open != NULL && begins_failover(review, open, event, row->begin) &&
+            review_take_failover_loss(review->watch, model, event)) {
             open->failover_index = review->action_tally.count - 1;
         }
     }
@@ -227,7 +230,7 @@ void review_assign_actions(struct review *review)
     }
     for (size_t i = 0; i < review->incident_tally.count; i++) {
         struct review_incident *incident = &review->incidents[i];
-        if (incident->failover != NULL && incident->failover_loss.is_recorded) {
+        if (incident->failover != NULL && is_set(incident->failover_loss.at)) {
             incident->failover = &review->actions[incident->failover_index];
         }
     }

@@ -5,7 +5,6 @@
 #define FARSHORE_REPORT_REVIEW_IMPL_H
 
 #include "farshore/base/duration.h"
-#include "farshore/core/advice.h"
 #include "review.h"
 
 #define WATCH_SERVICES 64
@@ -29,10 +28,9 @@ struct fault_note {
 
 /* A run of another process is reported after its first promotions, when the loss is out of view. */
 struct latest_loss {
-    struct instant when; /* unset: none */
+    struct failover_loss loss;
     size_t region;
-    struct total_loss_view total; /* its strings are not valid */
-    struct review_incident rows;  /* only its losses are used */
+    uint32_t mirrors;
 };
 
 struct watch {
@@ -117,8 +115,9 @@ void review_take_losses(struct review_incident *incident, const struct model *mo
                         const char *region, enum verdict verdict);
 /* Keep watch->latest up to date, until the first promotion. */
 void review_follow_losses(struct watch *watch, const struct model *model);
-/* Replace the open incident's losses with those of the failover that begins. False if unknown. */
-bool review_take_failover_loss(struct watch *watch, const struct model *model, const struct evt_run *run);
+/* Record the loss of the failover that begins in the open incident. False if unknown. */
+bool review_take_failover_loss(struct watch *watch, const struct model *model,
+                               const struct evt_run *run);
 void review_forget_losses(struct watch *watch);
 /* Record the messages that only the former origins hold. */
 void review_take_strays(struct review_incident *incident, const struct model *model);

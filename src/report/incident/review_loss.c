@@ -1,7 +1,7 @@
 /*
  * review_loss.c - what a promotion would have lost per stream, and each mirror's final state.
  *
- * Why:   the loss is sampled when a failover begins, or else at the worst verdict. Later the origin's samples are stale, and after
+ * Why:   the loss is sampled at the worst verdict, and again when a failover begins. Later the origin's samples are stale, and after
  *        its return the messages that were at risk can no longer be determined.
  * Rules: only the LOSSES worst streams are listed.
  */
@@ -19,11 +19,10 @@
 #define MIRRORS_PER_S 1000 /* more mirrors are sampled less often than once a second */
 
 /* Keep the first ones; the rest is freed and counted. */
-static void cut_losses(struct review_incident *incident, size_t most)
+static void cut_losses(struct review_loss *rows, struct tally *tally, size_t most)
 {
-    struct tally *tally = &incident->loss_tally;
     while (tally->count > most) {
-        struct review_loss *row = &incident->losses[--tally->count];
+        struct review_loss *row = &rows[--tally->count];
         free(row->account);
         free(row->account_key);
         free(row->stream);
@@ -33,11 +32,10 @@ static void cut_losses(struct review_incident *incident, size_t most)
     }
 }
 
-static void add_loss(struct review_incident *incident, const struct model *model,
+static void add_loss(struct review_loss **rows, struct tally *tally, const struct model *model,
                      const struct mirror_view *mirror)
 {
-    struct review_loss *row =
-        tally_add(&incident->losses, &incident->loss_tally, sizeof(*row), SIZE_MAX);
+    struct review_loss *row = tally_add(rows, tally, sizeof(*row), SIZE_MAX);
     if (row != NULL) {
         *row =
             (struct review_loss){.account = copy_text(mirror->account),
@@ -68,8 +66,9 @@ static int by_loss(const void *a, const void *b)
                   right->stream != NULL ? right->stream : "");
 }
 
-static void sample_losses(struct review_incident *incident, const struct model *model,
-                          const char *region, enum verdict verdict)
+/* Replace the rows. False, with the rows unchanged, if no mirror has its origin in the region. */
+static bool sample_losses(struct review_loss **rows, struct tally *tally, const struct model *model,
+                          const char *region)
 {
     bool is_begun = false;
     for (size_t i = 0; i < view_mirrors(model); i++) {
@@ -80,29 +79,31 @@ static void sample_losses(struct review_incident *incident, const struct model *
         }
         if (!is_begun) {
             is_begun = true;
-            incident->has_accounts = view_has_several_accounts(model);
-            cut_losses(incident, 0);
-            incident->loss_tally.more = 0;
-            incident->losses_at = instant_of(model);
-            incident->losses_verdict = verdict;
+            cut_losses(*rows, tally, 0);
+            tally->more = 0;
         }
-        add_loss(incident, model, &mirror);
+        add_loss(rows, tally, model, &mirror);
     }
-    if (is_begun && incident->loss_tally.count > 0) {
-        qsort(incident->losses, incident->loss_tally.count, sizeof(*incident->losses), by_loss);
-        cut_losses(incident, LOSSES);
+    if (is_begun && tally->count > 0) {
+        qsort(*rows, tally->count, sizeof(**rows), by_loss);
+        cut_losses(*rows, tally, LOSSES);
     }
+    return is_begun;
 }
 
 void review_take_losses(struct review_incident *incident, const struct model *model,
                         const char *region, enum verdict verdict)
 {
-    if (!incident->failover_loss.is_recorded &&
-        (verdict_rank(verdict) > verdict_rank(incident->losses_verdict) ||
-         !is_set(incident->losses_at))) {
-        sample_losses(incident, model, region, verdict);
+    bool is_worst = verdict_rank(verdict) > verdict_rank(incident->losses_verdict) ||
+                    !is_set(incident->losses_at);
+    if (is_worst && sample_losses(&incident->losses, &incident->loss_tally, model, region)) {
+        incident->has_accounts = view_has_several_accounts(model);
+        incident->losses_at = instant_of(model);
+        incident->losses_verdict = verdict;
     }
 }
+
+/* ---- the failover ---- */
 
 /* The count of streams in a phrase such as "failover rg2 5 waive G4"; UINT64_MAX if unknown. */
 static uint64_t streams_of(const char *phrase)
@@ -115,21 +116,32 @@ static uint64_t streams_of(const char *phrase)
                : UINT64_MAX;
 }
 
-void review_forget_losses(struct watch *watch)
+static void free_failover_loss(struct failover_loss *loss)
 {
-    review_free_losses(&watch->latest.rows);
-    watch->latest = (struct latest_loss){0};
+    cut_losses(loss->rows, &loss->tally, 0);
+    free(loss->rows);
+    *loss = (struct failover_loss){0};
 }
 
-static void sample_latest(struct watch *watch, const struct model *model, size_t index)
+void review_forget_losses(struct watch *watch)
+{
+    free_failover_loss(&watch->latest.loss);
+}
+
+static void sample_latest(struct latest_loss *latest, const struct model *model, size_t index)
 {
     struct region_view region;
-    review_forget_losses(watch);
+    struct total_loss_view total;
     view_region(model, index, &region);
-    view_total_loss(model, index, &watch->latest.total);
-    sample_losses(&watch->latest.rows, model, region.name, region.verdict);
-    watch->latest.when = instant_of(model);
-    watch->latest.region = index;
+    view_total_loss(model, index, &total);
+    free_failover_loss(&latest->loss);
+    *latest = (struct latest_loss){
+        .loss = {.at = instant_of(model),
+                 .low = total.low,
+                 .high = total.unknown > 0 || total.is_unbounded ? -1 : total.high},
+        .region = index,
+        .mirrors = total.mirrors};
+    (void)sample_losses(&latest->loss.rows, &latest->loss.tally, model, region.name);
 }
 
 void review_follow_losses(struct watch *watch, const struct model *model)
@@ -137,40 +149,33 @@ void review_follow_losses(struct watch *watch, const struct model *model)
     const struct review_incident *incident = watch->open;
     int64_t every_ns = (int64_t)(1 + view_mirrors(model) / MIRRORS_PER_S) * NS_PER_S;
     if (incident->loss_tally.count == 0 || is_set(incident->promoted) || is_set(watch->calm) ||
-        (is_set(watch->latest.when) && instant_after(instant_of(model), watch->latest.when) < every_ns)) {
+        (is_set(watch->latest.loss.at) &&
+         instant_after(instant_of(model), watch->latest.loss.at) < every_ns)) {
         return;
     }
     size_t index = review_find_region(model, incident->losses[0].origin_region);
     if (index != SIZE_MAX) {
-        sample_latest(watch, model, index);
+        sample_latest(&watch->latest, model, index);
     }
 }
 
-bool review_take_failover_loss(struct watch *watch, const struct model *model, const struct evt_run *run)
+bool review_take_failover_loss(struct watch *watch, const struct model *model,
+                               const struct evt_run *run)
 {
     struct review_incident *incident = watch->open;
     struct latest_loss *latest = &watch->latest;
     size_t index = review_find_region(model, run->from);
     if (index != SIZE_MAX && !is_set(incident->promoted)) {
-        sample_latest(watch, model, index);
+        sample_latest(&watch->latest, model, index);
     }
-    if (!is_set(latest->when) || latest->region != index) {
+    if (!is_set(latest->loss.at) || latest->region != index) {
         return false;
     }
-    const struct total_loss_view *total = &latest->total;
     uint64_t moved = streams_of(run->sentence); /* 0: virtual streams, of which none moves */
-    incident->failover_loss = (struct failover_loss){
-        .is_recorded = true,
-        .is_wider = moved > 0 && moved < total->mirrors,
-        .low = total->low,
-        .high = total->unknown > 0 || total->is_unbounded ? -1 : total->high};
-    cut_losses(incident, 0);
-    free(incident->losses);
-    incident->losses = latest->rows.losses;
-    incident->loss_tally = latest->rows.loss_tally;
-    incident->losses_at = latest->when;
-    incident->has_accounts = view_has_several_accounts(model);
-    *latest = (struct latest_loss){0};
+    free_failover_loss(&incident->failover_loss);
+    incident->failover_loss = latest->loss;
+    incident->failover_loss.is_wider = moved > 0 && moved < latest->mirrors;
+    latest->loss = (struct failover_loss){0};
     return true;
 }
 
@@ -245,7 +250,8 @@ void review_end_losses(struct review_incident *incident, const struct model *mod
 
 void review_free_losses(struct review_incident *incident)
 {
-    cut_losses(incident, 0);
+    free_failover_loss(&incident->failover_loss);
+    cut_losses(incident->losses, &incident->loss_tally, 0);
     free(incident->losses);
     for (size_t i = 0; i < incident->stray_tally.count; i++) {
         free(incident->strays[i].account);

@@ -260,13 +260,13 @@ size_t review_times(const struct review *review, const struct review_incident *i
     return COUNT;
 }
 
-int64_t review_rpo(const struct review *review, const struct review_incident *incident,
+int64_t review_rpo(const struct review *review, const struct review_loss *rows, size_t count,
                    enum objective_result *result)
 {
     int64_t worst_ns = -1;
-    bool is_unknown = incident->loss_tally.count == 0;
-    for (size_t i = 0; i < incident->loss_tally.count; i++) {
-        const struct review_loss *row = &incident->losses[i];
+    bool is_unknown = count == 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct review_loss *row = &rows[i];
         is_unknown = is_unknown || !row->is_known || row->rpo_ns < 0;
         worst_ns = row->rpo_ns > worst_ns ? row->rpo_ns : worst_ns;
     }

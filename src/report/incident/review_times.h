@@ -32,7 +32,7 @@ size_t review_times(const struct review *review, const struct review_incident *i
                     struct review_time out[REVIEW_TIMES]);
 
 /* The oldest message that a promotion would have lost, against the RPO; -1 unknown. */
-int64_t review_rpo(const struct review *review, const struct review_incident *incident,
+int64_t review_rpo(const struct review *review, const struct review_loss *rows, size_t count,
                    enum objective_result *result);
 
 /* "+00:01:12.3", "-00:00:04.0"; out: DURATION_TEXT_BYTES. Returns out. */

@@ -75,7 +75,8 @@ def new_reason_stops_the_run(site):
           process.stdout)
     check("the mirror was not promoted", "mirror" in site.client("west").info("ORDERS_MIRROR")["config"])
     process = resume(site, head["run"], "--waive", "G22")
-    check("--waive on the resume accepts it", process.returncode == 0 and "waived: 2 of 3 servers of west" in process.stdout, process.stdout)
+    check("--waive on the resume accepts it", process.returncode == 0 and
+          "waived: 2 of 3 servers of west" in process.stdout, process.stdout)
 
 
 scenario.run(shown_reason_stays_waived, new_reason_stops_the_run)

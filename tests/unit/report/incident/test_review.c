@@ -65,7 +65,8 @@ static void losses_are_those_of_the_worst_moment(void **state)
     assert_string_equal(incident->losses[0].stream, "AGENTESE_MIRROR");
     assert_true(incident->losses[0].is_known && incident->losses[0].high > 0);
     assert_true(incident->losses[0].is_there);
-    assert_true(review_rpo(&story.review, incident, &result) >= 0);
+    assert_true(review_rpo(&story.review, incident->losses, incident->loss_tally.count, &result) >=
+                0);
     assert_int_equal(result, OBJECTIVE_MET);
     story_end(&story);
 }

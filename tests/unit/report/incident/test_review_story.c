@@ -167,7 +167,7 @@ static void the_loss_is_that_of_the_moment_of_the_failover(void **state)
     run("failover", "promote.AGENTESE", NULL);
     story_run(&story, 5);
     run("promote", "promote.OTHER", NULL); /* it sees only what the first has left */
-    assert_int_equal(finish()->losses_at.at_ns, at_ns);
+    assert_int_equal(finish()->failover_loss.at.at_ns, at_ns);
     assert_true(shown.high > 0);
     (void)snprintf(text, sizeof(text), "lost %lld-%lld messages", (long long)shown.low,
                    (long long)shown.high);
@@ -189,10 +189,9 @@ static void the_loss_is_that_before_the_first_promotion(void **state)
     story_run(&story, 3);
     put_run("failover", ACT_RUNNING, 3 * NS_PER_S);
     const struct review_incident *incident = finish();
-    assert_true(incident->failover_loss.is_recorded);
     assert_int_equal(incident->failover_loss.high, shown.high);
-    assert_int_equal(incident->losses[0].high, shown.high);
-    assert_in_range(at_ns - incident->losses_at.at_ns, 0, NS_PER_S);
+    assert_int_equal(incident->failover_loss.rows[0].high, shown.high);
+    assert_in_range(at_ns - incident->failover_loss.at.at_ns, 0, NS_PER_S);
 }
 
 static void a_failover_that_is_reported_afterwards_has_no_figure(void **state)
