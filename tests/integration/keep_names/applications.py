@@ -66,8 +66,8 @@ def restart_observer(site):
 def check_recordings(site):
     site.observer.terminate()
     site.observer.wait()
-    files = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "recordings", "**", "*.*"), recursive=True)
-    results = [site.farshore("verify", "--frames", file) for file in files if ".jsonl" in file]
+    files = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "recordings", "*.frec"))
+    results = [site.farshore("verify", "--frames", file) for file in files]
     check("the recordings replay to the same state", results and all(done.returncode == 0 for done in results), (files, results))
 
 
