@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/view_run.h"
+#include "farshore/feeds/outage_watch.h"
 #include "farshore/feeds/run_watch.h"
 #include "feed.h"
 #include "session_state.h"
@@ -25,6 +26,7 @@
 struct remote_runs {
     const struct feed_env *env;
     struct remote_run_filter filter;
+    struct outage_watch outage;
     struct run_watch *watch;
     struct logins *logins;
     bool is_view;
@@ -82,6 +84,14 @@ void remote_run_filter_put(void *context, const struct event *event)
     }
 }
 
+static void put_watched(void *context, const struct event *event)
+{
+    struct remote_runs *runs = context;
+    if (!outage_watch_take(&runs->outage, event)) {
+        remote_run_filter_put(&runs->filter, event);
+    }
+}
+
 static void login_done(void *context, const struct login *login,
                        const struct nats_login_source *source)
 {
@@ -119,18 +129,36 @@ static enum fs_status open_remote_runs(const struct feed_env *env, void **out, s
                                               runs->is_view ? LOGINS_VIEW : LOGINS_FIRST_OBSERVE,
                                           .done = login_done,
                                           .context = runs};
-    enum fs_status status = run_watch_open(
-        &runs->watch, env->loop, &(struct event_sink){&runs->filter, remote_run_filter_put}, err);
-    return status == ST_OK ? logins_start(&runs->logins, &logins, err) : status;
+    enum fs_status status =
+        run_watch_open(&runs->watch, env->loop, &(struct event_sink){runs, put_watched}, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    const struct outage_watch_options outage = {.model = env->model,
+                                                .sink = env->sink,
+                                                .host = env->host,
+                                                .is_observer = env->options->is_observer,
+                                                .is_console =
+                                                    text_equal(env->options->mode, "live") ||
+                                                    text_equal(env->options->mode, "lab")};
+    outage_watch_begin(&runs->outage, &outage, runs->watch);
+    return logins_start(&runs->logins, &logins, err);
 }
 
 static bool hurry_remote_runs(void *context, const struct agreement *agreement,
                               enum agreement_use use)
 {
-    const struct remote_runs *runs = context;
+    struct remote_runs *runs = context;
     (void)agreement;
     (void)use;
-    return run_watch_knows_run(runs->watch);
+    return outage_watch_hurry(&runs->outage) && run_watch_knows_run(runs->watch);
+}
+
+static void tick_remote_runs(void *context, const struct feed_env *env)
+{
+    struct remote_runs *runs = context;
+    (void)env;
+    outage_watch_tick(&runs->outage);
 }
 
 static void stop_remote_runs(void *context)
@@ -158,6 +186,7 @@ static void close_remote_runs(void *context)
 const struct session_feed feed_remote_runs = {
     .open = open_remote_runs,
     .hurry = hurry_remote_runs,
+    .tick = tick_remote_runs,
     .stop = stop_remote_runs,
     .disconnect = disconnect_remote_runs,
     .close = close_remote_runs,

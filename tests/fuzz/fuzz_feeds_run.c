@@ -1,11 +1,13 @@
 /*
- * fuzz_feeds_run.c - the keys `run`, `ends`, `moves` and `lock`, as somebody else wrote them, into a console's model.
+ * fuzz_feeds_run.c - the keys `run`, `ends`, `moves`, `outage` and `lock`, as somebody else wrote them, into a console's model.
  */
 #include <stddef.h>
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/assert.h"
+#include "farshore/core/advice.h"
+#include "farshore/core/outage_record.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_run.h"
 #include "feeds/kv/run_watch_impl.h"
@@ -21,6 +23,28 @@ static void put(void *context, const struct event *event)
     model_apply(context, &stamped);
 }
 
+static void put_outage(void *context, const struct event *event)
+{
+    struct outage_reading reading = {.regions = 0};
+    struct event stamped = *event;
+    stamped.mono_ns = 1000000000;
+    (void)outage_record_take(context, event, &reading);
+    model_apply(context, &stamped);
+}
+
+static void read_outage(struct model *model, const uint8_t *data, size_t size)
+{
+    struct event region = {.type = EVT_REGION, .u.region = {.region = "rg1", .role = ROLE_PRIMARY}};
+    struct total_loss_view loss;
+    struct fence_view fence;
+    model_apply(model, &region);
+    run_watch_read_outage((const char *)data, size, 5, INT64_MAX,
+                          &(struct event_sink){model, put_outage});
+    view_total_loss(model, SIZE_MAX, &loss);
+    view_fence(model, 0, &fence);
+    (void)outage_record_need(model, &(struct outage_reading){.regions = 0});
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct model *model = model_create(alloc_heap(), NULL);
@@ -34,6 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         run_watch_read_run((const char *)data, size, 5, INT64_MAX, &sink);
         run_watch_read_ends((const char *)data, size, 5, INT64_MAX, &sink);
         run_watch_read_moves((const char *)data, size, 5, INT64_MAX, &sink);
+        read_outage(model, data, size);
         view_alarms(model, &alarms);
         view_acting(model, &acting);
         if (view_run(model, RUN_ELSEWHERE, &run)) {

@@ -76,6 +76,7 @@ fs_lab_test(logins monitoring/logins.py 85 RUNS farshore DEFAULT release EXTENDE
 fs_lab_test(matrix monitoring/matrix.py 60 RUNS farshore PARTS HEAVY way-* TIMEOUT 3600)
 fs_lab_test(notifications monitoring/notifications.py 170 RUNS farshore stop_at)
 fs_lab_test(observer monitoring/observer.py 100 RUNS farshore PARTS EXTENDED tsan)
+fs_lab_test(one_figure monitoring/one_figure.py 35 RUNS farshore DEFAULT release EXTENDED asan tsan)
 fs_lab_test(probes monitoring/probes.py 35 RUNS farshore probe_watch DEFAULT release)
 fs_lab_test(scrape monitoring/scrape.py 50 RUNS farshore)
 fs_lab_test(causes keep_names/causes.py 60 RUNS farshore PARTS)

@@ -71,12 +71,16 @@ struct fence_view {
 };
 
 /* What a failover would lose now, summed over the streams of a region. */
+/* Follows a loss that is_own_estimate. */
+#define OWN_ESTIMATE " (own estimate)"
+
 struct total_loss_view {
     uint32_t mirrors, unknown; /* unknown: mirrors whose loss is unknown */
     uint32_t partial; /* unknown ones that copy only a part, so the loss cannot be measured */
     uint32_t bare;    /* streams without any copy in the standby */
     const char *bare_stream; /* the name of one such stream; borrowed */
     bool is_unbounded;       /* an unpromoted stream's loss is unknown, so `high` is too */
+    bool is_own_estimate;    /* of at least one stream; see loss_view */
     int64_t low, high;       /* an unknown mirror adds its lower bound to both; high < 0: unknown */
     int64_t holes;           /* the part of `low` that the mirrors will never receive */
     int64_t growing_per_s;

@@ -113,6 +113,8 @@
     EVENT(EVT_APPLICATION_LIST, application_list, applications) /* all of them were listed */   \
     EVENT(EVT_PAST_APPLICATION, past_application, applications) /* one, from another process */ \
     EVENT(EVT_OBSERVER, observer, observer)            /* the observer's heartbeat */           \
+    EVENT(EVT_OUTAGE, outage, outage)                  /* a region's shared time of death */    \
+    EVENT(EVT_OUTAGE_LOSS, outage_loss, outage)        /* a stream's shared loss */             \
     EVENT(EVT_RECORDER, recorder, recorder)            /* the health of this recording */       \
     EVENT(EVT_MARK, mark, recorder)                    /* a moment that the operator marked */  \
     EVENT(EVT_SCREEN, screen, recorder)                /* what the operator chose to see */     \

@@ -101,6 +101,29 @@ struct evt_consumer {
     bool is_push_bound; /* a subscriber receives from it */
 };
 
+/* The outage of a region, as one process recorded it for all; see outage_record.h. */
+struct evt_outage {
+    const char *region;
+    const char *host;   /* of that process */
+    int64_t died_at_ns; /* UTC; also identifies the record */
+    int64_t age_ns;     /* of died_at_ns */
+    int64_t fence_ns;   /* from died_at_ns until the fence window closes; 0 unknown */
+    bool is_withdrawn;  /* the region was, or may have been, alive at died_at_ns */
+};
+
+/* What a stream loses in that outage: a mirror that is promoted, or a stream without a copy. */
+struct evt_outage_loss {
+    const char *account;
+    const char *stream;
+    const char *account_key;                              /* NULL: the same as the name */
+    const char *cluster;                                  /* where this stream is */
+    const char *region;                                   /* that died */
+    int64_t died_at_ns;                                   /* as in its evt_outage */
+    uint64_t last_seq;                                    /* of this stream */
+    int64_t low, high, missing_low, missing_high, rpo_ns; /* as in loss_view */
+    bool is_rpo_at_least;
+};
+
 /* The heartbeat of the observer, which stores its state in the standby. */
 struct evt_observer {
     const char *host;

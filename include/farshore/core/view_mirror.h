@@ -36,6 +36,8 @@ struct shortfall {
 struct loss_view {
     bool is_known;
     bool is_partial;          /* unknown because the mirror has a filter */
+    bool is_shared;           /* from the outage's record, so every process has the same figure */
+    bool is_own_estimate;     /* the origin's region is DOWN, and the figure is not shared */
     bool is_growing;          /* the origin still accepted writes at the last sample */
     int64_t low, high;        /* messages; high < 0: unknown. low also holds if !is_known */
     struct shortfall missing; /* of those, what is not lag */

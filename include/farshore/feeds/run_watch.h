@@ -47,6 +47,21 @@ enum fs_status run_watch_add_domain(struct run_watch *watch, const struct nats_e
 /* Has the bucket returned the last run, or that there was none? */
 bool run_watch_knows_run(const struct run_watch *watch);
 
+/*
+ * The key `outage` (core/outage_record.h) is read only on request. Its events reach the sink, and then
+ * on_outage is called; is_read is false if they were not the whole current record. Set it before
+ * run_watch_add_domain() and the first poll.
+ */
+void run_watch_on_outage(struct run_watch *watch, void (*on_outage)(void *context, bool is_read),
+                         void *context);
+
+/* False if no answer is to be expected. */
+bool run_watch_poll_outage(struct run_watch *watch);
+
+/* Store the model's record, unless the key has changed since it was read, and read it again. Does
+ * nothing with a login that may not write. False if the record was too large to be stored whole. */
+bool run_watch_put_outage(struct run_watch *watch, const struct model *model, const char *host);
+
 /* Stop all requests and events, and begin to close the connections. Accepts NULL. */
 void run_watch_stop(struct run_watch *watch);
 

@@ -7,8 +7,11 @@
  *        origin's last sample until the first missed poll after its last sign of life.
  *        Stale samples widen the range. `low` drops by what a connected mirror may have copied
  *        since it was polled, and `high` grows by the writes of one round trip.
+ *        After a crash that both our connection and the mirror noticed, `high` is what the origin
+ *        can have reached by the crash, less what the mirror has: see narrow_by_crash().
  *        The RPO is the age, at the end of that time, of the first message that the mirror lacks.
- * Rules: the loss of an origin that was never sampled is unknown, not 0.
+ * Rules: the loss of an origin that was never sampled is unknown, not 0. Once an outage has a
+ *        shared record, its figures replace the estimate (outage_record.h).
  * See:   docs/ARCHITECTURE.md; tests/unit/core/health/test_loss.c
  */
 #include "loss.h"
@@ -17,6 +20,7 @@
 
 #include "core/health/judge.h"
 #include "core/health/origin_break.h"
+#include "death.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
@@ -27,6 +31,8 @@
 #define RATE_WINDOW_NS (5 * NS_PER_S)
 #define DELAY_MOST_NS (2 * NS_PER_S) /* requests time out after this */
 #define ACK_NS (5 * NS_PER_MS)       /* from storing a message to its ack, when idle */
+#define CRASH_NS (150 * NS_PER_MS)   /* for servers that die one after the other, and for jitter */
+#define PAUSES_LEAST 4 /* samples, before short pauses count as evidence of even writes */
 #define LATE_WINDOW_NS (10 * NS_PER_S)
 
 void loss_writes_read(const struct model *model, struct loss_writes *out)
@@ -76,11 +82,7 @@ static int64_t last_probe_success(const struct model *model, const struct loss_w
     return last;
 }
 
-/*
- * The latest time at which the origin may have accepted writes. Signs of life from any signal
- * count, and so does any period in which farshore could not have observed one. See also
- * note_quiet().
- */
+/* The latest time at which the origin may have accepted writes: the first poll that it missed. */
 static int64_t end_of_life(const struct model *model, const struct stream_row *origin,
                            int64_t taken_ns)
 {
@@ -89,12 +91,7 @@ static int64_t end_of_life(const struct model *model, const struct stream_row *o
     if (origin->region != ROW_NONE) {
         const struct region_row *row = &model->regions[origin->region];
         life_ns = wide_later(row->life_mono_ns, row->seen_mono_ns);
-        bool is_unconfirmed =
-            row->watch_mono_ns > row->quiet_mono_ns; /* silence not confirmed yet */
-        int64_t unseen_ns = is_unconfirmed ? row->watch_mono_ns : row->unseen_mono_ns;
-        sign = wide_later(sign, wide_later(life_ns, unseen_ns));
-        /* A region that was partitioned while alive may still be serving its clients. */
-        sign = row->was_apart ? wide_later(sign, model->mono_ns) : sign;
+        sign = wide_later(sign, death_last_sign(model, row));
     }
     sign = wide_add(sign, judge_streams_interval(model, origin->region));
     return life_ns == NEVER ? wide_add(sign, model->hold_ns) : sign;
@@ -195,6 +192,102 @@ static void time_loss(const struct model *model, const struct stream_row *origin
     }
 }
 
+/* The time for which publishers may have saved up messages: twice the longest pause seen. */
+static int64_t burst_of(const struct mirror_row *row)
+{
+    int64_t pause_ns = wide_later(row->pause_ns, row->earlier_pause_ns);
+    return row->pauses < PAUSES_LEAST ? NS_PER_S : 2 * wide_clamp(pause_ns, 0, NS_PER_S / 2);
+}
+
+/*
+ * If the mirror's contact ended when our connection was reset, two independent paths date the death,
+ * and the mirror received what was written until then. A reset alone may be that of a single server.
+ * Replaces `unseen` and the mirror's lag in out->high.
+ */
+static void narrow_by_crash(const struct model *model, const struct mirror_row *row,
+                            int64_t taken_ns, struct loss_view *out)
+{
+    const struct stream_row *mirror = &model->streams[row->stream];
+    const struct stream_row *origin = &model->streams[row->origin];
+    int64_t died_ns =
+        origin->region != ROW_NONE ? death_by_reset(model, &model->regions[origin->region]) : NEVER;
+    int64_t slack_ns = burst_of(row) + delay_of(model, origin) + CRASH_NS;
+    if (died_ns == NEVER || origin->traits.is_sealed || !origin->is_from_leader ||
+        row->contact_mono_ns < died_ns - slack_ns || mirror->sample_mono_ns < died_ns + CRASH_NS ||
+        wide_later(taken_ns, origin->sample_mono_ns) > died_ns + CRASH_NS) {
+        return;
+    }
+    int64_t silent_ns = sub_floor(died_ns, row->contact_mono_ns);
+    int64_t since_ns = sub_floor(died_ns, origin->sample_mono_ns);
+    int64_t ahead = wide_signed(mirror->last_seq - origin->last_seq);
+    int64_t behind = 0;
+    if (mirror->last_seq < origin->last_seq) {
+        behind = wide_signed(origin->last_seq - mirror->last_seq);
+        ahead = 0;
+    } else if (origin->last_ts_ns > 0) {
+        /* Count from the last sampled message. A mirror preserves the origin's timestamps. */
+        int64_t stamped_ns = wide_add(sub_floor(mirror->last_ts_ns, origin->last_ts_ns), silent_ns);
+        since_ns = wide_clamp(stamped_ns, since_ns, wide_add(since_ns, NS_PER_S));
+    }
+    /* The mirror may have seen a higher rate than any sample did. */
+    int64_t rate = wide_later(wide_later(origin->peak_per_s, 1),
+                              wide_scale(ahead, NS_PER_S, wide_later(since_ns, CRASH_NS)));
+    int64_t written = wide_scale(rate, wide_add(since_ns, slack_ns), NS_PER_S);
+    int64_t by_sample = wide_add(behind, sub_floor(written, ahead));
+    int64_t by_contact = wide_add(row->lag, wide_scale(rate, silent_ns + slack_ns, NS_PER_S));
+    int64_t lost = wide_add(wide_later(by_sample, by_contact), 1); /* both were rounded down */
+    out->high = wide_add(lost, out->missing.high);
+    time_loss(model, origin, mirror, died_ns + CRASH_NS, out);
+    if (behind == 0) {
+        out->rpo_ns = wide_clamp(wide_scale(lost, NS_PER_S, rate), 0, out->rpo_ns);
+    }
+}
+
+/* The shared record of a stream, if it is of the present outage of its origin's region. */
+static const struct shared_loss *find_shared(const struct model *model,
+                                             const struct stream_row *row, uint32_t origin_region)
+{
+    const struct shared_loss *shared = &row->shared;
+    if (shared->died_at_ns == 0 || shared->region >= model->region_count ||
+        (origin_region != ROW_NONE && origin_region != shared->region) || shared->low < 0 ||
+        shared->high < shared->low) {
+        return NULL;
+    }
+    const struct region_row *region = &model->regions[shared->region];
+    return region->outage.died_at_ns == shared->died_at_ns && outage_is_shared(model, region)
+               ? shared
+               : NULL;
+}
+
+/* False if there is no record, or this process has seen more than the record allows for. */
+static bool take_shared(const struct model *model, const struct mirror_row *row,
+                        struct loss_view *out)
+{
+    const struct stream_row *mirror = &model->streams[row->stream];
+    const struct stream_row *origin = &model->streams[row->origin];
+    const struct shared_loss *shared = find_shared(model, mirror, origin->region);
+    if (shared == NULL || mirror->last_seq > shared->last_seq ||
+        outage_is_outlived(model, &model->regions[shared->region], row->contact_mono_ns) ||
+        (origin->last_seq > shared->last_seq &&
+         wide_signed(origin->last_seq - shared->last_seq) > shared->high)) {
+        return false;
+    }
+    out->is_known = out->is_shared = true;
+    out->low = shared->low;
+    /* A mirror can fall back, when a lagging replica becomes its leader. */
+    out->high = wide_add(shared->high, wide_signed(shared->last_seq - mirror->last_seq));
+    out->missing.low = wide_clamp(shared->missing_low, 0, out->low);
+    out->missing.high = wide_clamp(shared->missing_high, out->missing.low, out->high);
+    out->rpo_ns = wide_later(shared->rpo_ns, -1);
+    out->is_rpo_at_least = shared->is_rpo_at_least;
+    return true;
+}
+
+static bool is_down(const struct model *model, const struct stream_row *row)
+{
+    return row->region != ROW_NONE && model->regions[row->region].verdict == VERDICT_DOWN;
+}
+
 static void grow_loss(const struct model *model, const struct mirror_row *row, int64_t taken_ns,
                       struct loss_view *out)
 {
@@ -210,34 +303,14 @@ static void grow_loss(const struct model *model, const struct mirror_row *row, i
     out->growing_per_s = !out->is_growing ? 0 : rate > 0 ? rate : 1;
 }
 
-void loss_of_mirror(const struct model *model, const struct mirror_row *row,
-                    const struct loss_writes *writes, struct loss_view *out)
+static void estimate(const struct model *model, const struct mirror_row *row,
+                     const struct loss_writes *writes, struct loss_view *out)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
     const struct stream_row *origin = &model->streams[row->origin];
-    out->high = -1;
-    out->sample_age_ns = -1;
-    out->rpo_ns = -1;
-    if (origin->sample_mono_ns == NEVER) {
-        return;
-    }
-    out->sample_age_ns = model->mono_ns - origin->sample_mono_ns;
-    if (mirror->sample_mono_ns == NEVER || mirror->gone_mono_ns != NEVER) {
-        return; /* a deleted mirror cannot be promoted */
-    }
     enum origin_break broken = origin_break_of(model, row);
-    if (broken < ORIGIN_THROWN_BACK) {
-        out->missing = shortfall_of(model, row);
-        out->low = out->missing.low;
-    }
-    if (row->is_partial) {
-        out->is_partial = true;
-        return; /* counts give no upper bound for filtered-out messages */
-    }
-    if (writes == NULL || !history_has_rate(&origin->history)) {
-        return; /* one sample gives no write rate */
-    }
     out->is_known = true;
+    out->is_own_estimate = is_down(model, origin);
     int64_t taken_ns = last_probe_success(model, writes, origin);
     int64_t end_ns = end_of_life(model, origin, taken_ns);
     int64_t peak = origin->peak_per_s < 1 ? 1 : origin->peak_per_s;
@@ -260,7 +333,40 @@ void loss_of_mirror(const struct model *model, const struct mirror_row *row,
         out->high = wide_add(out->high, wide_add(again, before_seen));
     }
     time_loss(model, origin, mirror, end_ns, out);
+    if (broken < ORIGIN_THROWN_BACK) {
+        narrow_by_crash(model, row, taken_ns, out);
+    }
     grow_loss(model, row, taken_ns, out);
+}
+
+void loss_of_mirror(const struct model *model, const struct mirror_row *row,
+                    const struct loss_writes *writes, struct loss_view *out)
+{
+    const struct stream_row *mirror = &model->streams[row->stream];
+    const struct stream_row *origin = &model->streams[row->origin];
+    out->high = -1;
+    out->sample_age_ns = -1;
+    out->rpo_ns = -1;
+    bool is_sampled = origin->sample_mono_ns != NEVER;
+    if (is_sampled) {
+        out->sample_age_ns = model->mono_ns - origin->sample_mono_ns;
+    }
+    if (mirror->sample_mono_ns == NEVER || mirror->gone_mono_ns != NEVER) {
+        return; /* a deleted mirror cannot be promoted */
+    }
+    if (is_sampled && origin_break_of(model, row) < ORIGIN_THROWN_BACK) {
+        out->missing = shortfall_of(model, row);
+        out->low = out->missing.low;
+    }
+    if (row->is_partial) {
+        out->is_partial = is_sampled;
+        return; /* counts give no upper bound for filtered-out messages */
+    }
+    /* One sample gives no write rate. */
+    if (writes != NULL && !take_shared(model, row, out) && is_sampled &&
+        history_has_rate(&origin->history)) {
+        estimate(model, row, writes, out);
+    }
 }
 
 int64_t loss_of_holes(const struct model *model, const struct mirror_row *row)
@@ -275,7 +381,8 @@ int64_t loss_of_holes(const struct model *model, const struct mirror_row *row)
     return !row->is_partial && (missing.low > 0 || missing.high == 0) ? missing.low : -1;
 }
 
-void loss_of_whole(const struct model *model, const struct stream_row *row, struct loss_view *out)
+void loss_estimate_whole(const struct model *model, const struct stream_row *row,
+                         struct loss_view *out)
 {
     *out = (struct loss_view){.high = -1, .sample_age_ns = -1, .rpo_ns = -1};
     if (row->sample_mono_ns == NEVER) {
@@ -288,6 +395,19 @@ void loss_of_whole(const struct model *model, const struct stream_row *row, stru
     if (out->is_known) {
         int64_t end_ns = end_of_life(model, row, NEVER);
         out->high = wide_add(row->msgs, unseen_writes(model, row, peak, end_ns));
+        out->is_own_estimate = is_down(model, row);
+    }
+}
+
+void loss_of_whole(const struct model *model, const struct stream_row *row, struct loss_view *out)
+{
+    const struct shared_loss *shared = find_shared(model, row, row->region);
+    loss_estimate_whole(model, row, out);
+    if (shared != NULL && row->mirror == ROW_NONE && row->msgs <= shared->high) {
+        out->is_known = out->is_shared = true;
+        out->is_own_estimate = false;
+        out->low = shared->low;
+        out->high = shared->high;
     }
 }
 
@@ -301,6 +421,7 @@ void loss_begin(struct total_loss_view *out)
 static void add_range(struct total_loss_view *out, const struct loss_view *loss)
 {
     out->sample_age_ns = wide_later(out->sample_age_ns, loss->sample_age_ns);
+    out->is_own_estimate = out->is_own_estimate || loss->is_own_estimate;
     out->low = wide_add(out->low, loss->low);
     out->holes = wide_add(out->holes, loss->is_partial ? 0 : loss->missing.low);
     if (out->is_unbounded) {

@@ -33,6 +33,10 @@ int64_t loss_of_holes(const struct model *model, const struct mirror_row *row);
 /* What a stream without a copy would lose: all of its messages. */
 void loss_of_whole(const struct model *model, const struct stream_row *row, struct loss_view *out);
 
+/* The same from this process's own samples, even if there is a shared figure. */
+void loss_estimate_whole(const struct model *model, const struct stream_row *row,
+                         struct loss_view *out);
+
 /* Sum losses. An unknown loss is counted as unknown, never as 0. */
 void loss_begin(struct total_loss_view *out);
 void loss_add(struct total_loss_view *out, const struct loss_view *loss);

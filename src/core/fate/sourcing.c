@@ -92,7 +92,7 @@ void sourcing_backlog(const struct model *model, const struct sourcing_row *row,
     if (origin == NULL) {
         return;
     }
-    loss_of_whole(model, origin, &whole);
+    loss_estimate_whole(model, origin, &whole);
     out->sample_age_ns = whole.sample_age_ns;
     /* While the origin lives, the source may have reconnected since its report. */
     if (row->is_lag_settled && !is_answering(model, origin) && !row->is_origin_replaced &&

@@ -140,4 +140,10 @@ void subject_apply(struct model *model, struct stream_row *row, const char *serv
 void subject_want(struct model *model, struct stream_row *row);
 void subject_forget(struct model *model, struct stream_row *row);
 
+/* Is the region's record of the present outage, and does no evidence of this process contradict it? */
+bool outage_is_shared(const struct model *model, const struct region_row *row);
+
+/* Is a sign of life that another server reported clearly later than the recorded death? */
+bool outage_is_outlived(const struct model *model, const struct region_row *row, int64_t life_ns);
+
 #endif

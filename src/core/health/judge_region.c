@@ -368,6 +368,16 @@ static void note_quiet(const struct model *model, struct region_row *row,
     row->quiet_life_ns = life_ns;
 }
 
+/* Without replies from elsewhere, a lost connection may be the fault of our own link or process. */
+static void note_reset(const struct model *model, struct region_row *row)
+{
+    if (row->conn != CONN_UP && row->conn_mono_ns != NEVER &&
+        model->last_answer_mono_ns > wide_later(row->conn_mono_ns, row->last_mono_ns) &&
+        model->last_answer_mono_ns <= row->conn_mono_ns + model->interval_ns / 2 * 3) {
+        row->is_reset_watched = true;
+    }
+}
+
 /*
  * The only region has no second witness but its hosts. Where it was never reached, the address may be
  * wrong, so nothing is concluded before the hold is over.
@@ -415,6 +425,7 @@ void judge_region(struct model *model, uint32_t region)
         now = (struct conclusion){.verdict = VERDICT_SUSPECT, .is_cut = true, .is_downable = true};
     }
     note_edges(model, row, &now);
+    note_reset(model, row);
     row->seen_mono_ns = wide_later(row->seen_mono_ns, witness_last_life(witnesses, count));
     note_apart(model, row, &now);
     note_outside_evidence(model, row, &now,
@@ -449,6 +460,22 @@ void judge_regions(struct model *model)
 }
 
 /* ---- handover from another process ---- */
+
+/* A report dates a contact too late by its transit time, and gateway traffic by up to an interval. */
+bool outage_is_outlived(const struct model *model, const struct region_row *row, int64_t life_ns)
+{
+    return life_ns > wide_add(row->outage.died_mono_ns, model->interval_ns / 2 * 3);
+}
+
+/* A period in which this process was blind contradicts nothing: the writer may have watched. */
+bool outage_is_shared(const struct model *model, const struct region_row *row)
+{
+    int64_t life_ns = wide_later(row->life_mono_ns, row->seen_mono_ns);
+    /* Without any sign of life, the record could be of an earlier outage. */
+    return row->outage.host != NULL && !row->outage.is_withdrawn && judge_is_dying(row) &&
+           !row->was_apart && life_ns != NEVER && !outage_is_outlived(model, row, life_ns) &&
+           row->last_mono_ns <= wide_add(row->outage.died_mono_ns, model->interval_ns / 2);
+}
 
 /* True if this model has seen the region respond, or has concluded more than silence. */
 static bool is_judged(const struct region_row *row)

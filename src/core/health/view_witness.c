@@ -173,7 +173,8 @@ void view_verdict(const struct model *model, size_t region_index, struct verdict
     out->of = sides.agree + sides.disagree;
     out->confidence = confidence_of(row->verdict, &sides);
     if (row->silence_mono_ns != NEVER) {
-        out->silent_ns = model_age(model, row->silence_mono_ns);
+        out->silent_ns = outage_is_shared(model, row) ? model->mono_ns - row->outage.died_mono_ns
+                                                      : model_age(model, row->silence_mono_ns);
     }
     if (row->verdict == VERDICT_SUSPECT && judge_is_downable(row, &row->said)) {
         out->hold_left_ns = judge_hold_left_ns(model, row);

@@ -42,6 +42,7 @@
     SOURCE(applications) \
     SOURCE(incident) \
     SOURCE(observer) \
+    SOURCE(outage) \
     SOURCE(recorder) \
     SOURCE(handover)
 /* clang-format on */

@@ -78,6 +78,15 @@ struct region_wiring {
     struct domain_meta meta; /* in the first region of a domain */
 };
 
+/* The last shared record of a region's outage. It counts only while outage_is_shared(). */
+struct region_outage {
+    char *host;         /* NULL: no record */
+    int64_t died_at_ns; /* UTC, by the clock of that host */
+    int64_t died_mono_ns;
+    int64_t fence_ns; /* as in evt_outage */
+    bool is_withdrawn;
+};
+
 struct region_row {
     char *name;
     char *conn_reason;
@@ -106,6 +115,7 @@ struct region_row {
     struct series clients;
     struct since moved_since;
     struct region_wiring wiring;
+    struct region_outage outage;
     enum region_role role;
     enum conn_state conn;
     uint32_t via; /* region whose connection brought the last answer */
@@ -116,7 +126,8 @@ struct region_row {
     uint32_t writers;                        /* current or former origins that accept writes here */
     uint32_t displaced;                      /* streams deleted here and recreated elsewhere */
     bool is_configured;
-    bool is_met; /* the connected server has confirmed that it is in this region */
+    bool is_met;           /* the connected server has confirmed that it is in this region */
+    bool is_reset_watched; /* other regions still replied just after our connection was lost */
     bool is_slowed;
     bool is_lost;   /* for longer than a reply takes */
     bool was_apart; /* other regions lost it while it was alive, and have not seen it since */

@@ -79,6 +79,15 @@ struct domain_pair {
     enum writers_cause alarm;
 };
 
+/* As in evt_outage_loss. */
+struct shared_loss {
+    int64_t died_at_ns; /* 0: none */
+    uint64_t last_seq;
+    int64_t low, high, missing_low, missing_high, rpo_ns;
+    uint32_t region; /* that died; not checked when a snapshot is read */
+    bool is_rpo_at_least;
+};
+
 /* A row whose name is NULL is free. */
 struct stream_row {
     uint32_t next_free;
@@ -159,6 +168,7 @@ struct stream_row {
     uint64_t sourcer, foreign_mirror;
     struct return_harm harm;
     struct domain_pair pair;
+    struct shared_loss shared;
 };
 
 /* A row that is not shown is free. */
@@ -181,6 +191,9 @@ struct mirror_row {
     uint64_t held_seq;        /* its sequence when it was last reported as a mirror */
     int64_t lags[STEPS];      /* highest of each step; -1 unknown */
     int64_t lag_step;
+    /* The longest active_ns after which the origin was heard again, in this and the previous period. */
+    int64_t pause_ns, earlier_pause_ns;
+    int64_t pauses; /* how many were sampled */
     bool is_gone;
     /* Where model->mirrored counts it; derived by roles.c. */
     bool is_counted;

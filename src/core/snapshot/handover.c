@@ -277,6 +277,8 @@ static const struct {
     {EVT_RUN, {AGE(run, age_ns)}},
     {EVT_STEP, {AGE(step, age_ns)}},
     {EVT_STREAM_END, {0}},
+    {EVT_OUTAGE, {AGE(outage, age_ns)}},
+    {EVT_OUTAGE_LOSS, {0}},
     {EVT_PAST_RETURN, {0}},
     {EVT_KUBE_LIST, {AGE(kube_list, age_ns)}},
     {EVT_KUBE_WORKLOAD, {0}},

@@ -48,6 +48,7 @@ static void apply_conn(struct model *model, const struct event *any)
     row->conn = event->state;
     if (was_up != (event->state == CONN_UP)) {
         row->conn_mono_ns = model->mono_ns;
+        row->is_reset_watched = false;
     }
     if (!was_up && event->state == CONN_UP && judge_is_deaf(model)) {
         model->hearing_mono_ns = model->mono_ns;
@@ -214,6 +215,12 @@ static const struct state_field region_columns[] = {
               .limit = TRI_YES + 1, .is_added = true),
     COLUMN_ADDED("is_retired", is_retired, STATE_BOOL),
     COLUMN_ADDED("configured_domain", wiring.configured_domain, STATE_TEXT),
+    COLUMN_ADDED("is_reset_watched", is_reset_watched, STATE_BOOL),
+    COLUMN_ADDED("outage_host", outage.host, STATE_TEXT),
+    COLUMN_ADDED("outage_died_at_ns", outage.died_at_ns, STATE_I64),
+    COLUMN_ADDED("outage_died_mono_ns", outage.died_mono_ns, STATE_TIME),
+    COLUMN_ADDED("outage_fence_ns", outage.fence_ns, STATE_TIME),
+    COLUMN_ADDED("outage_is_withdrawn", outage.is_withdrawn, STATE_BOOL),
 };
 #undef ROW
 

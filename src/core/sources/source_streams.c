@@ -31,6 +31,7 @@
 #include "stream_identity.h"
 
 #define UNMIRRORED_CONFIGS_MOST 2000 /* streams in the model */
+#define PAUSES_A_PERIOD 5
 #define PEAK_WINDOW_NS (60 * NS_PER_S)
 #define SAMPLES_APART_NS (NS_PER_S / 4) /* closer samples reply to the same request */
 
@@ -419,6 +420,22 @@ static void end_reverse_mirror(struct model *model, const struct evt_mirror *eve
     }
 }
 
+/* Call it before the report is applied. A silence counts only once it has ended. */
+static void note_pause(const struct model *model, struct mirror_row *row, int64_t active_ns)
+{
+    if (row->active_ns < 0 || active_ns < 0 || row->report_mono_ns == NEVER ||
+        model->mono_ns - row->report_mono_ns < SAMPLES_APART_NS ||
+        active_ns >= model->mono_ns - row->report_mono_ns) {
+        return;
+    }
+    if (row->pauses % PAUSES_A_PERIOD == 0) {
+        row->earlier_pause_ns = row->pause_ns;
+        row->pause_ns = 0;
+    }
+    row->pauses = wide_add(row->pauses, 1);
+    row->pause_ns = wide_later(row->pause_ns, row->active_ns);
+}
+
 static void apply_mirror(struct model *model, const struct event *any)
 {
     const struct evt_mirror *event = &any->u.mirror;
@@ -432,6 +449,7 @@ static void apply_mirror(struct model *model, const struct event *any)
         return;
     }
     struct mirror_row *row = &model->mirrors[mirror];
+    note_pause(model, row, event->active_ns);
     row->report_mono_ns = model->mono_ns;
     row->lag = wide_count(event->lag);
     row->held_seq = model->streams[row->stream].last_seq;
@@ -815,6 +833,15 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("pair_is_accident", pair.is_accident, STATE_BOOL),
     COLUMN_OF("pair_alarm", pair.alarm, STATE_WORD, .count = 1, .names = &names_writers_cause,
               .is_added = true),
+    COLUMN_ADDED("shared_died_at_ns", shared.died_at_ns, STATE_I64),
+    COLUMN_ADDED("shared_last_seq", shared.last_seq, STATE_U64),
+    COLUMN_ADDED("shared_low", shared.low, STATE_I64),
+    COLUMN_ADDED("shared_high", shared.high, STATE_I64),
+    COLUMN_ADDED("shared_missing_low", shared.missing_low, STATE_I64),
+    COLUMN_ADDED("shared_missing_high", shared.missing_high, STATE_I64),
+    COLUMN_ADDED("shared_rpo_ns", shared.rpo_ns, STATE_I64),
+    COLUMN_ADDED("shared_region", shared.region, STATE_NUMBER),
+    COLUMN_ADDED("shared_is_rpo_at_least", shared.is_rpo_at_least, STATE_BOOL),
 };
 #undef ROW
 
@@ -853,6 +880,9 @@ static const struct state_field mirror_columns[] = {
     COLUMN("lag_step", lag_step, STATE_TIME),
     COLUMN("is_gone", is_gone, STATE_BOOL),
     COLUMN_ADDED("renames", renames, STATE_BOOL),
+    COLUMN_ADDED("pause_ns", pause_ns, STATE_I64),
+    COLUMN_ADDED("earlier_pause_ns", earlier_pause_ns, STATE_I64),
+    COLUMN_ADDED("pauses", pauses, STATE_I64),
 };
 #undef ROW
 

@@ -19,6 +19,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/lock_value.h"
@@ -35,6 +36,8 @@
 #define NOT_FOUND 404
 #define MOVES_MOST 500
 #define HISTORY 256 /* requests whose replies still count: those of about two minutes */
+#define OUTAGE_KEY "$KV.FARSHORE_STATE.outage"
+#define PUT_OUTAGE RUN_QUESTIONS /* as the tag of a request */
 #define INBOX_MSGS 64
 #define INBOX_BYTES (4 << 20)
 
@@ -61,6 +64,7 @@ struct reply_summary {
     enum run_question which;
     enum answer answer;
     uint64_t seen; /* the poll's `seen` before this reply */
+    uint64_t stored_seq;
 };
 
 struct run_watch {
@@ -68,8 +72,12 @@ struct run_watch {
     struct event_sink sink;
     struct own_route route;
     ev_timer ticker;
-    bool is_stopped, is_up, is_view;
+    bool is_stopped, is_up, is_view, is_put_denied;
     unsigned turn;
+    int64_t max_payload;
+    uint64_t outage_seq; /* of the stored record, as last read; 0 none */
+    void (*on_outage)(void *context, bool is_read);
+    void *outage_context;
     struct key_poll polls[RUN_QUESTIONS];
     struct run_watch *_Atomic twin; /* the other domain's watch; the first one owns the second */
 };
@@ -82,11 +90,13 @@ static const char *const subjects[2][RUN_QUESTIONS] = {
     {[ASK_MOVES] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.moves",
      [ASK_RUN] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run",
      [ASK_LOCK] = "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.lock",
-     [ASK_ENDS] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.ends"},
+     [ASK_ENDS] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.ends",
+     [ASK_OUTAGE] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE." OUTAGE_KEY},
     {[ASK_MOVES] = "farshore.told.state.moves",
      [ASK_RUN] = "farshore.told.run",
      [ASK_LOCK] = "farshore.told.lock",
-     [ASK_ENDS] = "farshore.told.state.ends"}};
+     [ASK_ENDS] = "farshore.told.state.ends",
+     [ASK_OUTAGE] = "farshore.told.state.outage"}};
 
 /* ---- values, on any thread ---- */
 
@@ -128,6 +138,15 @@ static void put_end(void *context, const struct event *event)
     }
 }
 
+static void put_outage(void *context, const struct event *event)
+{
+    const struct event_sink *out = context;
+    if (event->type == EVT_OUTAGE || event->type == EVT_OUTAGE_LOSS ||
+        event->type == EVT_PAST_STREAM || event->type == EVT_CONSUMER) {
+        out->put(out->context, event);
+    }
+}
+
 static void read_events(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
                         const struct event_sink *out)
 {
@@ -152,6 +171,13 @@ void run_watch_read_ends(const char *text, size_t length, int64_t wall_ns, int64
 {
     struct event_sink own = *out;
     read_events(text, length, wall_ns, most_ns, &(struct event_sink){&own, put_end});
+}
+
+void run_watch_read_outage(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
+                           const struct event_sink *out)
+{
+    struct event_sink own = *out;
+    read_events(text, length, wall_ns, most_ns, &(struct event_sink){&own, put_outage});
 }
 
 void run_watch_read_moves(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
@@ -249,7 +275,7 @@ static void take_answer(struct run_watch *watch, enum run_question which, enum a
 static void send_polls(struct run_watch *watch, int64_t now_ns)
 {
     watch->turn++;
-    for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
+    for (unsigned i = 0; i < ASK_OUTAGE; i++) {
         struct key_poll *key_poll = &watch->polls[i];
         if (i == ASK_ENDS && watch->turn % ENDS_TURNS != 0) {
             continue;
@@ -286,8 +312,9 @@ static void on_change(void *context, bool is_up, int64_t max_payload)
 {
     struct run_watch *watch = context;
     bool was_up = watch->is_up;
-    (void)max_payload;
+    watch->max_payload = max_payload;
     watch->is_up = is_up;
+    watch->is_put_denied = false;
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
         struct key_poll *key_poll = &watch->polls[i];
         if (key_poll->answer == ANSWER_SILENCE && watch->is_up != was_up) {
@@ -307,6 +334,7 @@ static void on_change(void *context, bool is_up, int64_t max_payload)
 static void on_denied(void *context, const char *subject)
 {
     struct run_watch *watch = context;
+    watch->is_put_denied = watch->is_put_denied || text_equal(subject, OUTAGE_KEY);
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
         if (text_equal(subject, watch->polls[i].subject)) {
             take_answer(watch, (enum run_question)i, ANSWER_DENIED);
@@ -318,6 +346,18 @@ static bool on_result(void *context, const struct nats_result *result)
 {
     struct run_watch *watch = context;
     const struct reply_summary *summary = result->data;
+    if (summary->which == PUT_OUTAGE) {
+        (void)run_watch_poll_outage(watch); /* also if another process wrote first */
+        return true;
+    }
+    if (summary->which == ASK_OUTAGE && !watch->is_stopped) {
+        bool is_current = summary->answer == ANSWER_ABSENT ||
+                          (summary->answer == ANSWER_VALUE && summary->stored_seq >= summary->seen);
+        watch->outage_seq = is_current ? summary->stored_seq : watch->outage_seq;
+        take_answer(watch, ASK_OUTAGE, summary->answer);
+        watch->on_outage(watch->outage_context, is_current && !result->has_dropped_events);
+        return true;
+    }
     if (result->has_dropped_events) { /* so that the value is read again */
         atomic_store(&watch->polls[summary->which].seen, summary->seen);
     }
@@ -332,7 +372,8 @@ static void (*const readers[RUN_QUESTIONS])(const char *text, size_t length, int
     [ASK_MOVES] = run_watch_read_moves,
     [ASK_RUN] = run_watch_read_run,
     [ASK_LOCK] = run_watch_read_lock,
-    [ASK_ENDS] = run_watch_read_ends};
+    [ASK_ENDS] = run_watch_read_ends,
+    [ASK_OUTAGE] = run_watch_read_outage};
 
 /* Record when a value was written. True if the other domain has a later one. `ends` has no such
  * time, because the findings of both domains count. */
@@ -358,22 +399,30 @@ static void on_reply(void *context, const struct nats_reply *reply)
     const struct nats_message *message = reply->message;
     unsigned index = 0;
     memcpy(&index, reply->request->tag, sizeof(index));
+    if (index == PUT_OUTAGE) {
+        nats_reply_post(reply, &(struct reply_summary){.which = PUT_OUTAGE},
+                        sizeof(struct reply_summary));
+        return;
+    }
     struct key_poll *key_poll = &watch->polls[index];
     pthread_mutex_lock(&twins_mutex);
-    const struct reply_summary summary = {.which = (enum run_question)index,
-                                          .answer = message->status == 0 ? ANSWER_VALUE
-                                                    : message->status == NOT_FOUND
-                                                        ? ANSWER_ABSENT
-                                                        : ANSWER_NO_RESPONDERS,
-                                          .seen = atomic_load(&key_poll->seen)};
+    const struct reply_summary summary = {
+        .which = (enum run_question)index,
+        .answer = message->status == 0           ? ANSWER_VALUE
+                  : message->status == NOT_FOUND ? ANSWER_ABSENT
+                                                 : ANSWER_NO_RESPONDERS,
+        .seen = atomic_load(&key_poll->seen),
+        .stored_seq = message->status == 0 ? message->stored_seq : 0};
     if (summary.answer == ANSWER_VALUE) {
         int64_t now_ns = clock_mono_ns();
         int64_t read_ns = atomic_exchange(&key_poll->read_ns, now_ns);
         const struct event_sink out = bridge_writer_sink(reply->writer);
-        if (message->stored_seq > summary.seen) {
+        bool is_new = message->stored_seq > summary.seen;
+        /* The outage's record is reported again, because it applies only to streams that are known. */
+        if (is_new || (index == ASK_OUTAGE && message->stored_seq == summary.seen)) {
             if (!is_outdated(watch, index, message) || summary.seen != 0) {
                 readers[index](message->data, message->length, clock_wall_ns(),
-                               summary.seen != 0 ? now_ns - read_ns : INT64_MAX, &out);
+                               summary.seen != 0 && is_new ? now_ns - read_ns : INT64_MAX, &out);
             }
             atomic_store(&key_poll->seen, message->stored_seq);
         }
@@ -441,9 +490,60 @@ enum fs_status run_watch_add_domain(struct run_watch *watch, const struct nats_e
     if (twin == NULL) {
         return status;
     }
+    run_watch_on_outage(twin, watch->on_outage, watch->outage_context);
     twin->twin = watch;
     watch->twin = twin;
     return run_watch_connect(twin, region, is_view, true, err);
+}
+
+void run_watch_on_outage(struct run_watch *watch, void (*on_outage)(void *context, bool is_read),
+                         void *context)
+{
+    watch->on_outage = on_outage;
+    watch->outage_context = context;
+}
+
+/* Across domains, the watch whose region is up. */
+static struct run_watch *find_outage_watch(struct run_watch *watch)
+{
+    struct run_watch *twin = watch->twin;
+    bool is_answered = watch->is_up && watch->polls[ASK_LOCK].answer != ANSWER_SILENCE;
+    struct run_watch *found = is_answered || twin == NULL ? watch : twin;
+    return found->is_up && !found->is_stopped ? found : NULL;
+}
+
+bool run_watch_poll_outage(struct run_watch *watch)
+{
+    unsigned tag = ASK_OUTAGE;
+    watch = find_outage_watch(watch);
+    return watch != NULL && watch->polls[ASK_OUTAGE].answer != ANSWER_DENIED &&
+           own_route_send(
+               &watch->route, &(struct nats_outgoing){.subject = watch->polls[tag].subject},
+               &(struct nats_request_options){.tag = &tag, .tag_bytes = sizeof(tag)}) == ST_OK;
+}
+
+bool run_watch_put_outage(struct run_watch *watch, const struct model *model, const char *host)
+{
+    unsigned tag = PUT_OUTAGE;
+    char expected[NUMBER_TEXT_BYTES];
+    struct strbuf text;
+    watch = find_outage_watch(watch);
+    if (watch == NULL || watch->is_view || watch->is_put_denied) {
+        return true;
+    }
+    strbuf_init(&text, alloc_heap());
+    bool is_whole = outage_value_print(model, host, watch->max_payload, &text);
+    (void)number_print_u64(expected, watch->outage_seq);
+    const struct nats_header header = {"Nats-Expected-Last-Subject-Sequence", expected};
+    if (!text.has_failed) {
+        (void)own_route_send(
+            &watch->route,
+            &(struct nats_outgoing){
+                .subject = OUTAGE_KEY, .body = text.text, .headers = &header, .header_count = 1},
+            &(struct nats_request_options){.tag = &tag, .tag_bytes = sizeof(tag)});
+    }
+    strbuf_destroy(&text);
+    return is_whole;
 }
 
 static bool has_read_run(const struct run_watch *watch)

@@ -9,13 +9,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/base/strbuf.h"
 #include "farshore/core/event.h"
+#include "farshore/core/model.h"
 
 enum run_question {
     ASK_MOVES, /* first, so that an ended run is never seen with outdated moves */
     ASK_RUN,
     ASK_LOCK,
     ASK_ENDS,
+    ASK_OUTAGE, /* only on request */
     RUN_QUESTIONS,
 };
 
@@ -26,9 +29,15 @@ void run_watch_read_run(const char *text, size_t length, int64_t wall_ns, int64_
                         const struct event_sink *out);
 void run_watch_read_ends(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
                          const struct event_sink *out);
+void run_watch_read_outage(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
+                           const struct event_sink *out);
 void run_watch_read_moves(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
                           const struct event_sink *out);
 void run_watch_read_lock(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
                          const struct event_sink *out);
+
+/* The value of the key `outage`, within max_payload unless that is 0. False if a part was left out. */
+bool outage_value_print(const struct model *model, const char *host, int64_t max_payload,
+                        struct strbuf *out);
 
 #endif

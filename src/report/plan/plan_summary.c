@@ -243,7 +243,10 @@ static void put_duration(const struct plan *plan, struct strbuf *out)
     } else if (count < 0) {
         strbuf_put(out, ", possibly all of them PERMANENTLY");
     } else {
-        strbuf_printf(out, count_gated(plan) > 0 ? ", recoverable if %s returns through its gates%s" : ", which can be recovered if %s returns%s", plan->from,
+        strbuf_printf(out,
+                      count_gated(plan) > 0 ? ", recoverable if %s returns through its gates%s"
+                                            : ", which can be recovered if %s returns%s",
+                      plan->from,
                       count_reclaimed(plan) > count_gated(plan) ? ", except perhaps the newest"
                                                                 : "");
     }
@@ -258,6 +261,7 @@ static void put_failover_loss(const struct plan *plan, struct strbuf *out)
     } else {
         plan_put_range(loss->low, is_unknown ? -1 : loss->high, out);
         strbuf_put(out, loss->low == 1 && loss->high <= 1 ? " message" : " messages");
+        strbuf_put(out, loss->is_own_estimate ? OWN_ESTIMATE : "");
     }
     put_duration(plan, out);
     if (loss->unknown > 0 && loss->low > 0) {
@@ -346,7 +350,8 @@ static void add_frozen(struct summary *summary)
         end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
     } else if (!plan->is_virtual && plan->from != NULL &&
                verb_has(plan->verb, VERB_LOSES_MESSAGES) && !verb_has(plan->verb, VERB_RECLAIMS)) {
-        strbuf_printf(&summary->text, "stop frozen or cut-off servers of %s before they wake", plan->from);
+        strbuf_printf(&summary->text, "stop frozen or cut-off servers of %s before they wake",
+                      plan->from);
         end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
     }
 }

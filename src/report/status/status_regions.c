@@ -7,6 +7,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/advice.h"
+#include "farshore/core/outage_record.h"
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/witness.h"
 #include "section.h"
@@ -85,6 +86,10 @@ static void put_verdict(struct json_out *out, const struct model *model, size_t 
     json_age(out, "hold_left_ms", row.hold_left_ns);
     json_age(out, "clear_left_ms", row.clear_left_ns);
     json_age(out, "silent_ms", row.silent_ns);
+    struct death_view death = {.at_ns = 0};
+    (void)view_death(model, region, &death);
+    json_time(out, "died_at", death.at_ns);
+    json_text(out, "recorded_by", death.host);
     put_fence(out, model, region);
 }
 

@@ -268,6 +268,7 @@ static void json_loss(const struct status_input *in, struct json_out *out)
     json_age(out, "sample_age_ms", loss.sample_age_ns);
     json_age(out, "rpo_ms", loss.rpo_ns);
     json_bool(out, "rpo_at_least", loss.is_rpo_at_least);
+    json_bool(out, "own_estimate", loss.is_own_estimate);
     json_close(out, '}');
     put_coverage(out, model);
 }

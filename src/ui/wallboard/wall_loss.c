@@ -72,7 +72,8 @@ static void known_note(const struct wall_facts *facts, char *out)
     if (is_all_known(facts)) {
         range_text(loss, false, number);
         length =
-            snprintf(out, NOTE_BYTES, "%s message%s", number, strcmp(number, "1") == 0 ? "" : "s");
+            snprintf(out, NOTE_BYTES, "%s message%s%s", number, strcmp(number, "1") == 0 ? "" : "s",
+                     loss->is_own_estimate ? OWN_ESTIMATE : "");
     } else {
         (void)number_print_grouped(number, loss->low);
         length = loss->unknown > 0

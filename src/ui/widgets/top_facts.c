@@ -250,6 +250,7 @@ enum theme_role total_loss_text(const struct total_loss_view *loss, char *out, s
                        loss->bare == 1 ? "stream has" : "streams have");
     }
     put_holes(loss, whole, sizeof(whole));
+    const char *own = loss->is_own_estimate ? OWN_ESTIMATE : "";
     if (loss->unknown >= loss->mirrors) {
         (void)snprintf(out, out_bytes, "at risk: UNKNOWN (%u of %u mirror%s)%s", loss->unknown,
                        loss->mirrors, loss->mirrors == 1 ? "" : "s", whole);
@@ -268,9 +269,9 @@ enum theme_role total_loss_text(const struct total_loss_view *loss, char *out, s
     if (loss->high < 0) {
         range[strlen(range) - 1] = '\0'; /* "or more" replaces the "+" */
     }
-    (void)snprintf(out, out_bytes, "at risk: %s%s message%s%s%s%s", range,
+    (void)snprintf(out, out_bytes, "at risk: %s%s message%s%s%s%s%s", range,
                    loss->high < 0 ? " or more" : "", loss->low == 1 && loss->high == 1 ? "" : "s",
-                   grows, unknown, whole);
+                   own, grows, unknown, whole);
     return loss->unknown > 0 ? ROLE_UNKNOWN : ROLE_TITLE;
 }
 
@@ -290,7 +291,8 @@ void total_loss_brief(const struct total_loss_view *loss, char *out, size_t out_
         (void)snprintf(out, out_bytes, "at risk: %s msgs, %u UNKNOWN%s", range, loss->unknown,
                        whole);
     } else {
-        (void)snprintf(out, out_bytes, "at risk: %s msgs%s", range, whole);
+        (void)snprintf(out, out_bytes, "at risk: %s msgs%s%s", range,
+                       loss->is_own_estimate ? OWN_ESTIMATE : "", whole);
     }
 }
 

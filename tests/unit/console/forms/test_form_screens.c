@@ -125,7 +125,7 @@ static void a_failover_fits_at_every_size(void **state)
     (void)state;
     make_plan(true, false);
     fill_plan_form(PLAN_PAGE_SUMMARY);
-    shoot_sizes("failover", IN_VIEW("This will", "20-58 messages", "[ ] keep names (^N", "Undo",
+    shoot_sizes("failover", IN_VIEW("This will", "20-28 messages", "[ ] keep names (^N", "Undo",
                                     "NOT CHECKED", "(G38)", "point 2 DNS", "done in about", "Steps",
                                     " all)", "^N keep names", "^G", "^R"));
     fill_plan_form(PLAN_PAGE_CHECKS);

@@ -50,7 +50,7 @@ static void each_verb_says_what_it_does(void **state)
         {VERB_FAILOVER, true,
          "promote 2 mirrors in rg2, recreate 2 consumers; DNS is not changed: point clients to rg2 "
          "yourself",
-         "20-58 messages, which can be recovered if rg1 returns"},
+         "20-28 messages (own estimate), which can be recovered if rg1 returns"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         plan_world_begin("2.15.2", 7);
@@ -143,9 +143,8 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
         row_of(&plan, NULL, "You lose"),
         "3-312 messages, which can be recovered if rg1 returns, except perhaps the newest");
     stream.naming.tail = PLAN_TAIL_GATE;
-    assert_string_equal(
-        row_of(&plan, NULL, "You lose"),
-        "3-312 messages, recoverable if rg1 returns through its gates");
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "3-312 messages, recoverable if rg1 returns through its gates");
     assert_non_null(strstr(row_of(&plan, NULL, "You must"), "frozen or cut-off servers of rg1"));
 }
 
