@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Write the README's picture: the real console, watching a lab whose primary region was killed.
+"""Write the manual's pictures: the real console, its failover form and the wallboard, while a lab's primary region is down.
 
-Starts a lab in a temporary folder, runs the console in a private tmux server, kills rg1, waits for DOWN, and
-converts the captured screen to SVG. The only edit is that the local user and host become oncall@ops1.
+Starts a lab in a temporary folder, runs both programs in a private tmux server, kills rg1, waits for DOWN, and
+converts the captured screens to SVG. The only edit is that the local user and host become oncall@ops1.
 Takes about a minute and a half, and leaves nothing running.
 """
 
@@ -115,11 +115,11 @@ def draw_run(x, y, text, style):
             yield f'<text x="{left}" y="{y + 13}" textLength="{width}" fill="{ink}"{look}>{html.escape(match[0])}</text>'
 
 
-def to_svg(rows):
+def to_svg(rows, title="farshore"):
     width, height = COLS * CELL_WIDTH + 2 * MARGIN, len(rows) * CELL_HEIGHT + 2 * MARGIN
     lines = [f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}"',
              ' font-family="DejaVu Sans Mono,Menlo,Consolas,monospace" font-size="13.3" shape-rendering="crispEdges">',
-             "<title>The farshore console while region rg1 is down</title>",
+             f"<title>{title}</title>",
              f'<rect width="{width}" height="{height}" rx="6" fill="{BACKGROUND}"/>']
     for number, row in enumerate(rows):
         x = MARGIN
@@ -139,9 +139,17 @@ def capture_incident(farshore, server, folder):
     def run(*command, check=True):
         return subprocess.run(command, env=environment, stdout=subprocess.PIPE, encoding="utf-8", check=check).stdout
 
+    def capture(session):
+        return run(*tmux, "capture-pane", "-t", session, "-p", "-e", "-N")
+
+    def press(*keys):
+        for key in keys:
+            time.sleep(0.2)  # faster keys count as a paste
+            run(*tmux, "send-keys", "-t", "console", key)
+
     def wait_for(pattern):
         deadline = time.monotonic() + 180
-        while not re.search(pattern, screen := run(*tmux, "capture-pane", "-p")):
+        while not re.search(pattern, screen := run(*tmux, "capture-pane", "-t", "console", "-p")):
             if time.monotonic() > deadline:
                 sys.exit(f"screenshot: the console never showed '{pattern}':\n{screen}")
             time.sleep(0.5)
@@ -149,13 +157,20 @@ def capture_incident(farshore, server, folder):
     try:
         up = run(farshore, "lab", "up", *lab, "--keep-names", *(["--nats-server", server] if server else []))
         console = ["env", "TERM=screen-256color", farshore, "--config", up.splitlines()[-1], "--theme", "dark"]
-        run(*tmux, "new-session", "-d", "-x", str(COLS), "-y", str(ROWS), shlex.join(console))
+        for session, words in (("console", []), ("wallboard", ["wall"])):
+            run(*tmux, "new-session", "-d", "-s", session, "-x", str(COLS), "-y", str(ROWS), shlex.join(console + words))
         wait_for("CAUGHT UP")
         time.sleep(45)  # some history for the sparklines
         run(farshore, "lab", "fault", "kill", "rg1", *lab)
         wait_for(r"(?m)^ *rg1 is DOWN")
         time.sleep(3)
-        return run(*tmux, "capture-pane", "-p", "-e", "-N")
+        screens = {"console": capture("console"), "wallboard": capture("wallboard")}
+        press("n")
+        wait_for("ARM this console")
+        press(*"INC-1", "Enter")
+        wait_for("type the phrase first")
+        time.sleep(2)
+        return {**screens, "form": capture("console")}
     finally:
         run(*tmux, "kill-server", check=False)
         run(farshore, "lab", "down", *lab, check=False)
@@ -165,13 +180,15 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--farshore", default=ROOT / "build/release/bin/farshore", help="default: the release build")
     parser.add_argument("--nats-server", help="2.10 or later (default: the one that `farshore lab up` finds)")
-    parser.add_argument("--output", type=pathlib.Path, default=ROOT / "docs/console.svg", help="default: docs/console.svg")
+    parser.add_argument("--output", type=pathlib.Path, default=ROOT / "docs", help="the folder for the pictures (default: docs)")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the lab is stopped
     with tempfile.TemporaryDirectory(prefix="farshore-shot-") as folder:
-        capture = capture_incident(os.path.abspath(options.farshore), options.nats_server, folder)
-    options.output.write_text(to_svg(anonymize(parse(capture))), encoding="utf-8")
-    print(options.output)
+        screens = capture_incident(os.path.abspath(options.farshore), options.nats_server, folder)
+    for name, screen in screens.items():
+        path = options.output / f"{name}.svg"
+        path.write_text(to_svg(anonymize(parse(screen)), f"The farshore {name} while region rg1 is down"), encoding="utf-8")
+        print(path)
 
 
 if __name__ == "__main__":
