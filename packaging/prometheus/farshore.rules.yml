@@ -130,7 +130,7 @@ groups:
         annotations:
           summary: '{{ $labels.stream }} in account {{ $labels.account }} had two writers when a region returned.'
           description: 'A lock may have had two holders. Restart the applications that hold locks there.'
-          runbook: docs/CONCEPTS.md#the-harm-of-a-return
+          runbook: docs/RETURN.md#the-harm-of-a-return
 
       - alert: FarshoreStreamAlarm
         expr: farshore_stream_alarm{kind!="TWO WRITERS"} == 1
@@ -264,7 +264,7 @@ groups:
         annotations:
           summary: 'DNS record {{ $labels.name }} sends clients to a region that accepts no writes.'
           description: 'Run "farshore status" for the cause and the next step.'
-          runbook: docs/CONCEPTS.md#clients-without-writes
+          runbook: docs/DNS.md#clients-without-writes
 
       # 4 is EMPTY.
       - alert: FarshoreDnsRecordMissing
@@ -275,7 +275,7 @@ groups:
         annotations:
           summary: 'DNS record {{ $labels.name }} ({{ $labels.type }}) is missing from an authoritative server.'
           description: 'Restore the record.'
-          runbook: docs/CONCEPTS.md#dns
+          runbook: docs/DNS.md#states
 
       # 1 is a warning, and 3 is unknown.
       - alert: FarshoreDnsRecordUnhealthy
@@ -286,7 +286,7 @@ groups:
         annotations:
           summary: 'DNS record {{ $labels.name }} is inconsistent, points at an unhealthy region, or cannot be read.'
           description: 'Run "farshore status" for the answers of each server.'
-          runbook: docs/CONCEPTS.md#dns
+          runbook: docs/DNS.md#states
 
   - name: farshore-kubernetes
     rules:
@@ -429,4 +429,4 @@ groups:
         annotations:
           summary: 'The observer cannot post to the webhook {{ $labels.webhook }}.'
           description: 'Read the lines about the webhook in the output of the observer, and run "farshore notify test".'
-          runbook: docs/NOTIFICATIONS.md#delivery
+          runbook: docs/MONITORING.md#delivery

@@ -1,7 +1,7 @@
 /*
  * command_notify.c - `farshore notify test`: send a test message to the configured webhooks.
  *
- * See: docs/NOTIFICATIONS.md
+ * See: docs/MONITORING.md
  */
 #include <stdio.h>
 #include <string.h>
@@ -57,8 +57,7 @@ static int test_webhooks(const struct options *options, struct config *config)
     size_t count = config->notifications.webhooks.count;
     bool is_chosen[CONFIG_MAX_WEBHOOKS] = {false};
     if (count == 0) {
-        return command_fail(EXIT_CONFIG,
-                            "%s has no notifications.webhooks; see docs/NOTIFICATIONS.md",
+        return command_fail(EXIT_CONFIG, "%s has no notifications.webhooks; see docs/MONITORING.md",
                             config->path);
     }
     for (size_t k = 1; k < options->operand_count; k++) {

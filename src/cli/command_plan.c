@@ -361,7 +361,7 @@ static void put_verbs(struct strbuf *out)
 {
     verb_put_help(out);
     strbuf_put(out, "`plan return` explains how to restart a region after a failover, and shows "
-                    "the state of each of\nits servers (docs/OPERATIONS.md).\n"
+                    "the state of each of\nits servers (docs/RETURN.md).\n"
                     "docs/GUARDS.md lists the guards. Exit codes:\n"
                     "  0  the plan would run\n"
                     "  1  the plan needs waivers\n"

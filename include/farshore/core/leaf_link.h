@@ -5,7 +5,7 @@
  * A client in the receiving region subscribes to the test's subjects. The other region's LEAFZ then
  * shows which of them it would forward. Nothing is published.
  *
- * Source  docs/DOMAINS.md "What check verifies"
+ * Source  docs/TOPOLOGIES.md "What check verifies"
  */
 #ifndef FARSHORE_CORE_LEAF_LINK_H
 #define FARSHORE_CORE_LEAF_LINK_H

@@ -7,7 +7,7 @@
  * How:   pause the old consumers, wait briefly for their acks, and create the new ones at those floors.
  *        A work queue's mirror still has the finished jobs, so they are purged first.
  * Rules: the step can be repeated: a consumer that exists on the successor is left unchanged.
- * See:   step_adopt.c; docs/DOMAINS.md "Switchover and failback"
+ * See:   step_adopt.c; docs/TOPOLOGIES.md "Switchover and failback"
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
  *        this is repeated until none comes back, or the DNS records have expired.
  * Rules: only clients of the planned accounts on servers of the planned domain; never a leaf node or
  *        farshore itself. Each request is journaled.
- * See:   docs/DOMAINS.md "Switchover and failback"; tests/integration/domains/failback.py
+ * See:   docs/TOPOLOGIES.md "Switchover and failback"; tests/integration/domains/failback.py
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
  *        forms_query.c. The confirmation phrase names each waivable WARN by its id.
  * Rules: a single key never sends a change. If the console is not armed, the arming form opens
  *        first. A form closes 60 s after the last key, or at the latest 5 minutes after it opened.
- * See:   plan_form.c; docs/OPERATIONS.md "Acting from the console"
+ * See:   plan_form.c; docs/CONSOLE.md "Acting from the console"
  */
 #include "forms.h"
 

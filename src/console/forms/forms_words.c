@@ -4,7 +4,7 @@
  * How:   [waive IDS] [create-empty STREAMS] [import FILES] [[from] REGION] [without-kubernetes]
  *        [without-steps] [dead REASON | STREAMS | OBJECTS | BACKUP].
  *        Without "from", REGION is the one that the confirmation phrase names.
- * See:   docs/OPERATIONS.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
+ * See:   docs/CONSOLE.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
  */
 #include <string.h>
 

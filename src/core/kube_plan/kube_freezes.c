@@ -3,7 +3,7 @@
  *
  * Rules: a move resumes only what it paused itself, and NACK in a failback. What would undo a step stays
  *        paused, and so do the owners of everything that stays paused.
- * See:   docs/KUBERNETES-ACTIONS.md; tests/unit/core/kube_plan/test_kube_controllers.c
+ * See:   docs/KUBERNETES.md; tests/unit/core/kube_plan/test_kube_controllers.c
  */
 #include <string.h>
 

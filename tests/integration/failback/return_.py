@@ -11,7 +11,7 @@ at once, where strays may be. After the idle return `run failback` brings the st
 find every acknowledged message.
 
 The full cut does that five times with each server: on an idle machine, beside processes that want all of it, with 200 more streams in the
-region, and both; then by the commands that `plan return` prints. Each prints a line of figures for docs/OPERATIONS.md "Return". At last a stream with
+region, and both; then by the commands that `plan return` prints. Each prints a line of figures. At last a stream with
 one replica returns.
 """
 import contextlib
