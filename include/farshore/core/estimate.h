@@ -39,6 +39,8 @@ struct estimate {
     struct estimate_time times[PHASES];
     int64_t timeouts_ns[PHASES]; /* of a phase's unknown part; 0 if it has no timeout */
     struct estimate_time total;
+    int64_t
+        compaction_ns; /* of the total: the wait before streams that were just failed over can move */
     bool resumes_writes;         /* the plan promotes streams whose region is dead */
     struct estimate_time writes; /* until the last of them accepts writes */
     /* For how long clients may use the old addresses after the DNS phase; 0 without one, -1 unknown. */

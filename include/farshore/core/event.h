@@ -112,6 +112,7 @@
     EVENT(EVT_CLIENT, client, applications)            /* a region's connections of one name */ \
     EVENT(EVT_APPLICATION_LIST, application_list, applications) /* all of them were listed */   \
     EVENT(EVT_PAST_APPLICATION, past_application, applications) /* one, from another process */ \
+    EVENT(EVT_PAST_INCIDENT, past_incident, incident)  /* its stages, from another process */   \
     EVENT(EVT_OBSERVER, observer, observer)            /* the observer's heartbeat */           \
     EVENT(EVT_OUTAGE, outage, outage)                  /* a region's shared time of death */    \
     EVENT(EVT_OUTAGE_LOSS, outage_loss, outage)        /* a stream's shared loss */             \

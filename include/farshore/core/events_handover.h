@@ -124,6 +124,17 @@ struct evt_outage_loss {
     bool is_rpo_at_least;
 };
 
+/* The times of the current incident (view_incident.h). */
+struct evt_past_incident {
+    const char *region;
+    int64_t age_ns;     /* of this report */
+    int64_t elapsed_ns; /* since the outage began, then; -1 unknown */
+    int64_t over_ns;    /* since the incident ended, then; -1 it has not */
+    bool has_moved;     /* a stream was failed over */
+    /* By enum stage: from the outage until it was done; -1 not done, -2 done at an unknown time. */
+    int64_t after_ns[6];
+};
+
 /* The heartbeat of the observer, which stores its state in the standby. */
 struct evt_observer {
     const char *host;

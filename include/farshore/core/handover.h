@@ -21,7 +21,7 @@
 #define HAND_OVER_SAMPLES 32 /* of an origin, at most */
 
 enum hand_over_part {
-    HAND_OVER_REGIONS,      /* EVT_PAST of each region that has a verdict */
+    HAND_OVER_REGIONS,      /* EVT_PAST of each region that has a verdict; EVT_PAST_INCIDENT */
     HAND_OVER_STREAMS,      /* EVT_PAST_STREAM of each stream except mirrors; EVT_PAST_RETURN */
     HAND_OVER_CONSUMERS,    /* EVT_CONSUMER of each durable consumer that is known */
     HAND_OVER_SERVERS,      /* EVT_PAST_SERVER of each server that answered once */

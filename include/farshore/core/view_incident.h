@@ -2,8 +2,9 @@
  * view_incident.h - the stages of the current incident, from the outage until the streams have copies again.
  *
  * An incident begins when a region that has streams or mirrors is DOWN. It ends when the region recovers without a
- * failover, or else when the failed-over streams are protected again, and stays in view for INCIDENT_CALM_NS.
- * A process that did not see a stage complete knows its time only if the newest run shows it.
+ * failover, or else when the failed-over streams are protected again, and stays in view for INCIDENT_SHOWN_NS.
+ * The observer hands its times to all other processes. Without one, a process that did not see a stage complete
+ * knows its time only if the newest run shows it.
  * Texts are borrowed from the model until its next event.
  */
 #ifndef FARSHORE_CORE_VIEW_INCIDENT_H
@@ -13,6 +14,8 @@
 #include <stdint.h>
 
 #include "farshore/core/names.h"
+
+#define INCIDENT_SHOWN_NS (600 * INT64_C(1000000000))
 
 struct model;
 

@@ -224,6 +224,7 @@ void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, 
 
 /* forms_run.c */
 void run_open_form(struct forms *forms, enum run_key choice);
+bool run_offers_next(const struct forms *forms); /* its form has the choice RUN_KEY_NEXT */
 void run_refresh(struct forms *forms);
 void run_confirmed(struct forms *forms, const char *sentence);
 void run_begin(struct forms *forms);  /* start the run prepared in forms->current */

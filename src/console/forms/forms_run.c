@@ -105,6 +105,14 @@ static void add_journal_folder(struct ui_form *form)
     }
 }
 
+bool run_offers_next(const struct forms *forms)
+{
+    const struct model *model = session_model(forms->host.session);
+    struct run_view run;
+    return forms->current.live == NULL && view_run(model, forms->current.place, &run) &&
+           run.state == ACT_DONE;
+}
+
 /* Fill the run's form with its choices, or with the confirmation prompt of the pending choice. */
 static void fill_run_form(struct forms *forms)
 {
@@ -142,6 +150,10 @@ static void fill_run_form(struct forms *forms)
     }
     if (current->choice == RUN_KEY_NONE && (current->live == NULL || current->is_reported)) {
         run_form_decisions(model, current->place, &forms->shown);
+    }
+    if (run_offers_next(forms) && forms->shown.choice_count < FORM_CHOICES) {
+        forms->shown.choices[forms->shown.choice_count++] = (struct ui_form_choice){
+            RUN_KEY_NEXT, "close this, and open the next step if it has a form"};
     }
 }
 

@@ -252,6 +252,11 @@ void run_choose(struct forms *forms, char key)
     struct run_view other;
     char run[JOURNAL_RUN_BYTES];
 
+    if (choice == RUN_KEY_NEXT && run_offers_next(forms)) {
+        forms_dismiss(forms, SEV_INFO, "");
+        ui_run_line(forms->host.ui, session_model(forms->host.session), action_name(ACTION_NEXT));
+        return;
+    }
     if (key == FORM_KEY_NAMES || key == FORM_KEY_CHECKS) { /* keys of the plan's form */
         return;
     }

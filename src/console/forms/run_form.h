@@ -21,6 +21,7 @@ enum run_key {
     RUN_KEY_APPROVE = 'a',
     RUN_KEY_REJECT = 'j',
     RUN_KEY_OVERRIDE = 'v',
+    RUN_KEY_NEXT = 'n', /* in a run that is done */
 };
 
 /*

@@ -4,6 +4,7 @@
  * Why:   the model keeps only the newest run and the present verdicts, so the times need a row of their own.
  * How:   once an interval, each stage is read from the same situation as the next step. A stage that a run
  *        completes takes that run's time, which every console gets. Others take the time at which they were seen.
+ *        The observer's times replace a process's own, so that all screens show the same.
  * Rules: a stage that was complete before this process watched has no time. A region that goes down again while
  *        its streams are still elsewhere continues the incident.
  * See:   include/farshore/core/view_incident.h; tests/unit/core/advice/test_incident_stages.c
@@ -11,12 +12,16 @@
 #include "core/sources/source.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/outage_record.h"
 #include "farshore/core/view_applications.h"
 #include "farshore/core/view_topology.h"
 #include "farshore/core/wide.h"
 #include "next_step.h"
 
 #define SETTLED_NS (15 * NS_PER_S) /* by then a new process has read all configs and the last run */
+#define FRESH_NS (30 * NS_PER_S)   /* an older report is from an observer that has died */
+#define SAME_NS                                                                                    \
+    (30 * NS_PER_S) /* by so much two processes may differ about the start of one outage */
 
 struct stage_ctx {
     const struct model *model;
@@ -26,9 +31,9 @@ struct stage_ctx {
     int64_t seen_at_ns; /* the time for a change that is seen now; 0 if it may be old */
 };
 
-static int64_t at_of(const struct model *model, int64_t mono_ns)
+static bool has_settled(const struct model *model)
 {
-    return mono_ns == NEVER ? 0 : wide_add(model->at_ns, mono_ns - model->mono_ns);
+    return model->begun_mono_ns != NEVER && model->mono_ns - model->begun_mono_ns > SETTLED_NS;
 }
 
 static void set_stage(struct incident_row *row, enum stage stage, enum stage_state state,
@@ -73,11 +78,19 @@ static bool is_up(const struct step_region *region)
 
 /* ---- the stages ---- */
 
-static void follow_death(const struct stage_ctx *ctx, const struct region_row *region)
+/* The shared time of death replaces this process's own. A death after a return is not the start. */
+static void follow_death(const struct stage_ctx *ctx, uint32_t region)
 {
-    int64_t life_ns = wide_later(region->life_mono_ns, region->seen_mono_ns);
-    if (ctx->row->began_at_ns == 0 && !is_up(ctx->region) && region->back_mono_ns <= life_ns) {
-        ctx->row->began_at_ns = at_of(ctx->model, life_ns);
+    struct incident_row *row = ctx->row;
+    struct death_view death;
+    if (!view_death(ctx->model, region, &death)) {
+        return;
+    }
+    int64_t at_ns = wide_count(wide_add(ctx->model->at_ns, -death.age_ns));
+    int64_t moved_at_ns = ctx->region->successor_at_ns;
+    if (row->began_at_ns == 0 ? moved_at_ns == 0 || at_ns < moved_at_ns
+                              : death.host != NULL && at_ns < row->stages[STAGE_DETECTED].at_ns) {
+        row->began_at_ns = at_ns;
     }
 }
 
@@ -177,16 +190,21 @@ static void follow_protection(const struct stage_ctx *ctx)
 
 /* ---- the incident ---- */
 
-/* What is still open gets this state, and the clock stops at the last stage. */
-static void end_incident(const struct stage_ctx *ctx, enum stage last, enum stage_state rest)
+static void close_stages(struct incident_row *row, enum stage_state rest)
 {
-    struct incident_row *row = ctx->row;
     for (enum stage stage = 0; stage < STAGES; stage++) {
         if (row->stages[stage].state == STAGE_PENDING ||
             row->stages[stage].state == STAGE_STOPPED) {
             set_stage(row, stage, rest, 0);
         }
     }
+}
+
+/* What is still open gets the state `rest`, and the clock stops at the last stage. */
+static void end_incident(const struct stage_ctx *ctx, enum stage last, enum stage_state rest)
+{
+    struct incident_row *row = ctx->row;
+    close_stages(row, rest);
     row->ended.mono_ns = ctx->model->mono_ns;
     row->ended.at_ns = is_done(row, last) ? row->stages[last].at_ns : ctx->seen_at_ns;
 }
@@ -194,17 +212,20 @@ static void end_incident(const struct stage_ctx *ctx, enum stage last, enum stag
 static void follow(struct model *model, const struct situation *now, uint32_t region)
 {
     struct incident_row *row = &model->incidents[0];
-    bool was_watching = model->mono_ns - model->begun_mono_ns > SETTLED_NS &&
-                        row->seen_mono_ns != NEVER &&
+    bool is_settled = has_settled(model);
+    bool was_watching = is_settled && row->seen_mono_ns != NEVER &&
                         model->mono_ns - row->seen_mono_ns <= MISSES * model->interval_ns;
     const struct stage_ctx ctx = {model, now, &now->regions[region], row,
                                   was_watching ? model->at_ns : 0};
 
     row->seen_mono_ns = model->mono_ns;
-    follow_death(&ctx, &model->regions[region]);
+    follow_death(&ctx, region);
     follow_failover(&ctx);
     follow_applications(&ctx);
     follow_return(&ctx);
+    if (row->has_moved && !is_settled && ctx.region->successor == NULL) {
+        return; /* the observer knows of a failover that this process has not read yet */
+    }
     if (row->has_moved) {
         follow_reconcile(&ctx);
         follow_protection(&ctx);
@@ -247,12 +268,13 @@ static bool was_failed_over(const struct model *model, const struct region_row *
     return model->incident_count == 0 && region->successors + region->displaced > 0;
 }
 
-static void begin_incident(struct model *model, const struct region_row *region)
+/* Replace the row by an empty one; NULL if out of memory. */
+static struct incident_row *new_incident(struct model *model, const char *region)
 {
     if (model->incident_count == 0 &&
         !model_make_room(model, (void **)&model->incidents, 0, &model->incident_capacity,
                          sizeof(*model->incidents))) {
-        return;
+        return NULL;
     }
     struct incident_row *row = &model->incidents[0];
     if (model->incident_count > 0) {
@@ -260,7 +282,16 @@ static void begin_incident(struct model *model, const struct region_row *region)
     }
     model->incident_count = 1;
     *row = (struct incident_row){.seen_mono_ns = NEVER, .ended = {NEVER, 0}};
-    model_set_text(model, &row->region, region->name);
+    model_set_text(model, &row->region, region);
+    return row;
+}
+
+static void begin_incident(struct model *model, const struct region_row *region)
+{
+    struct incident_row *row = new_incident(model, region->name);
+    if (row == NULL) {
+        return;
+    }
     /* Without a handover, a late process reaches the verdict later than those that saw the region die. */
     bool is_first_verdict = region->verdict == VERDICT_DOWN &&
                             (region->life_mono_ns != NEVER || region->past_mono_ns != NEVER);
@@ -315,6 +346,81 @@ static void sweep(struct model *model)
     }
 }
 
+/* ---- from the observer ---- */
+
+static bool is_same_outage(const struct incident_row *row, const char *region, int64_t began_at_ns)
+{
+    bool is_near =
+        row->began_at_ns <= 0 || began_at_ns <= 0 ||
+        (row->began_at_ns - began_at_ns < SAME_NS && began_at_ns - row->began_at_ns < SAME_NS);
+    return text_equal(row->region, region) && is_near;
+}
+
+/* A process that has just started takes the whole incident. Later it takes only the times of what it sees as done. */
+static void apply_past_incident(struct model *model, const struct event *any)
+{
+    const struct evt_past_incident *event = &any->u.past_incident;
+    bool is_young = !has_settled(model);
+    if (event->age_ns < 0 || event->age_ns > FRESH_NS || !model_is_name(event->region) ||
+        (!is_young && text_equal(model->mode, "observe"))) {
+        return; /* an observer reads its own heartbeats */
+    }
+    int64_t sent_at_ns = wide_add(model->at_ns, -event->age_ns);
+    int64_t began_at_ns =
+        event->elapsed_ns >= 0 ? wide_count(wide_add(sent_at_ns, -event->elapsed_ns)) : 0;
+    struct incident_row *row = model->incident_count > 0 ? &model->incidents[0] : NULL;
+    row = row == NULL && is_young ? new_incident(model, event->region) : row;
+    if (row == NULL || !is_same_outage(row, event->region, began_at_ns)) {
+        return;
+    }
+    if (is_young && event->over_ns >= 0 && row->ended.mono_ns == NEVER) {
+        int64_t over_ns = wide_clamp(event->over_ns, 0, INCIDENT_SHOWN_NS);
+        row->ended = (struct since){model->mono_ns - over_ns, wide_add(sent_at_ns, -over_ns)};
+        close_stages(row, event->has_moved ? STAGE_UNKNOWN : STAGE_NOT_NEEDED);
+    }
+    if ((row->ended.mono_ns != NEVER) != (event->over_ns >= 0)) {
+        return; /* one of the two is a heartbeat behind */
+    }
+    row->began_at_ns = row->began_at_ns > 0 ? row->began_at_ns : began_at_ns;
+    row->has_moved = row->has_moved || (is_young && event->has_moved);
+    for (enum stage stage = 0; stage < STAGES; stage++) {
+        int64_t after_ns = event->after_ns[stage];
+        bool is_taken = is_young || row->stages[stage].state == STAGE_UNKNOWN;
+        if (after_ns != -1 && is_taken) {
+            set_stage(row, stage, STAGE_DONE, 0);
+        }
+        if (after_ns >= 0 && is_done(row, stage) && row->began_at_ns > 0) {
+            row->stages[stage].at_ns = wide_add(row->began_at_ns, after_ns);
+        }
+    }
+}
+
+_Static_assert(ARRAY_COUNT(((struct evt_past_incident *)NULL)->after_ns) == STAGES,
+               "a time for each stage");
+
+static const struct event_field past_incident_fields[] = {
+    KEY_TEXT("region", past_incident.region),
+    I64("age_ns", past_incident.age_ns, UNIT_NS),
+    I64("elapsed_ns", past_incident.elapsed_ns, UNIT_NS),
+    I64("over_ns", past_incident.over_ns, UNIT_NS),
+    BOOL("has_moved", past_incident.has_moved),
+    I64("detected_ns", past_incident.after_ns[STAGE_DETECTED], UNIT_NS),
+    I64("failed_over_ns", past_incident.after_ns[STAGE_FAILED_OVER], UNIT_NS),
+    I64("applications_ns", past_incident.after_ns[STAGE_APPLICATIONS], UNIT_NS),
+    I64("back_ns", past_incident.after_ns[STAGE_BACK], UNIT_NS),
+    I64("reconciled_ns", past_incident.after_ns[STAGE_RECONCILED], UNIT_NS),
+    I64("protected_ns", past_incident.after_ns[STAGE_PROTECTED], UNIT_NS),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_PAST_INCIDENT,
+     .name = "past_incident",
+     BODY(past_incident),
+     FIELDS(past_incident_fields),
+     .apply = apply_past_incident,
+     .is_apart = true},
+};
+
 /* ---- the table ---- */
 
 static const char *const state_words[] = {
@@ -351,6 +457,7 @@ static const struct state_table incident_table = {
 };
 
 const struct source source_incident = {
+    EVENTS(events),
     TABLES(&incident_table),
     .sweep = sweep,
 };

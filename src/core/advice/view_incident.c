@@ -9,13 +9,6 @@
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/incident.h"
-#include "farshore/core/wide.h"
-
-static int64_t after_of(const struct incident_row *row, int64_t at_ns)
-{
-    return row->began_at_ns > 0 && at_ns > 0 ? wide_count(at_ns - row->began_at_ns) : -1;
-}
 
 /* Without a failover, only the region's return is awaited. */
 static enum stage_state state_of(const struct incident_row *row, enum stage stage)
@@ -45,21 +38,21 @@ static enum stage current_of(const struct incident_view *incident)
 
 bool view_incident(const struct model *model, struct incident_view *out)
 {
-    const struct incident_row *row = model->incident_count > 0 ? &model->incidents[0] : NULL;
+    const struct incident_row *row = incident_shown(model);
     *out = (struct incident_view){.elapsed_ns = -1, .current = STAGES};
-    if (row == NULL || row->region == NULL ||
-        (row->ended.mono_ns != NEVER && model->mono_ns - row->ended.mono_ns > INCIDENT_CALM_NS)) {
+    if (row == NULL) {
         return false;
     }
     out->region = row->region;
     out->is_over = row->ended.mono_ns != NEVER;
-    out->elapsed_ns = after_of(row, out->is_over ? row->ended.at_ns : model->at_ns);
+    out->elapsed_ns = incident_after_ns(row, out->is_over ? row->ended.at_ns : model->at_ns);
     out->stages[STAGE_FAILED_OVER].objective_ns = model->stream_rto_ns;
     out->stages[STAGE_APPLICATIONS].objective_ns = model->api_rto_ns;
     for (enum stage i = 0; i < STAGES; i++) {
         struct stage_view *stage = &out->stages[i];
         stage->state = state_of(row, i);
-        stage->after_ns = stage->state == STAGE_DONE ? after_of(row, row->stages[i].at_ns) : -1;
+        stage->after_ns =
+            stage->state == STAGE_DONE ? incident_after_ns(row, row->stages[i].at_ns) : -1;
         bool is_running = is_awaited(stage) && !out->is_over;
         stage->is_late = stage->objective_ns > 0 &&
                          (is_running ? out->elapsed_ns : stage->after_ns) > stage->objective_ns;

@@ -192,6 +192,7 @@ void estimate_plan(const struct plan *plan, const struct estimate_limits *limits
         out->times[phase].ns = time_of(&ctx.loads[phase], &lower);
         out->timeouts_ns[phase] = ctx.loads[phase].lacks_timeout ? 0 : out->timeouts_ns[phase];
         add(&out->total.ns, out->times[phase].ns);
+        add(&out->compaction_ns, ctx.loads[phase].wait_ns);
         out->total.is_partial = out->total.is_partial || out->times[phase].is_partial;
         if (verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
             (phase == PHASE_PROMOTE || phase == PHASE_EMPTY)) {

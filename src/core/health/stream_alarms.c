@@ -273,6 +273,9 @@ static bool is_run_active(const struct model *model)
             (run->is_here || model_age(model, run->received_mono_ns) < RUN_OVERDUE_NS)) {
             return true;
         }
+        if (run->state == ACT_DONE && model_age(model, run->since.mono_ns) < RUN_DELAY_NS) {
+            return true; /* the next poll shows that its moves are finished */
+        }
     }
     return model->holder_count > 0 && model->holders[0].run != NULL &&
            model_age(model, model->holders[0].beat_mono_ns) < RUN_OVERDUE_NS;

@@ -73,6 +73,11 @@ static inline enum act_step_state run_step_state(const struct run_step_row *step
     return step->id != NULL || step->has_state ? step->state : ACT_STEP_DONE;
 }
 
+/* The incident, unless there is none or it ended long ago. */
+const struct incident_row *incident_shown(const struct model *model);
+/* From the start of its outage to this time; -1 if either is unknown. */
+int64_t incident_after_ns(const struct incident_row *row, int64_t at_ns);
+
 /* ---- run_rows.c: the only writer of a step's id and state ---- */
 
 /* Add rows up to this step; false if it is out of range or memory is out. */

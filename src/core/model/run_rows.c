@@ -9,6 +9,7 @@
 
 #include "farshore/base/hash.h"
 #include "farshore/core/step_stream.h"
+#include "farshore/core/wide.h"
 #include "model_impl.h"
 
 struct step_key {
@@ -173,4 +174,17 @@ void run_set_step_state(struct run_row *run, uint32_t step, enum act_step_state 
     row->state = state;
     row->has_state = row->id == NULL;
     count_step(run, step);
+}
+
+const struct incident_row *incident_shown(const struct model *model)
+{
+    const struct incident_row *row = model->incident_count > 0 ? &model->incidents[0] : NULL;
+    bool is_old = row != NULL && row->ended.mono_ns != NEVER &&
+                  model->mono_ns - row->ended.mono_ns > INCIDENT_SHOWN_NS;
+    return row != NULL && row->region != NULL && !is_old ? row : NULL;
+}
+
+int64_t incident_after_ns(const struct incident_row *row, int64_t at_ns)
+{
+    return row->began_at_ns > 0 && at_ns > 0 ? wide_count(at_ns - row->began_at_ns) : -1;
 }

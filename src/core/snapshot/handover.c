@@ -51,6 +51,26 @@ static void emit_regions(const struct model *model, const struct event_sink *out
     }
 }
 
+static void emit_incident(const struct model *model, const struct event_sink *out)
+{
+    const struct incident_row *row = incident_shown(model);
+    if (row == NULL) {
+        return;
+    }
+    struct event event = {.type = EVT_PAST_INCIDENT,
+                          .u.past_incident = {.region = row->region,
+                                              .elapsed_ns = incident_after_ns(row, model->at_ns),
+                                              .over_ns = age_of(model, row->ended.mono_ns),
+                                              .has_moved = row->has_moved}};
+    for (enum stage stage = 0; stage < STAGES; stage++) {
+        int64_t after_ns = incident_after_ns(row, row->stages[stage].at_ns);
+        event.u.past_incident.after_ns[stage] = row->stages[stage].state != STAGE_DONE ? -1
+                                                : after_ns < 0                         ? -2
+                                                                                       : after_ns;
+    }
+    emit(model, out, &event);
+}
+
 /* Newest first, with times in ms before the stream's last sample. */
 static void print_samples(const struct stream_row *row, char out[HAND_OVER_SAMPLES * SAMPLE_BYTES])
 {
@@ -240,6 +260,7 @@ void hand_over_emit(const struct model *model, enum hand_over_part part,
     switch (part) {
     case HAND_OVER_REGIONS:
         emit_regions(model, out);
+        emit_incident(model, out);
         return;
     case HAND_OVER_STREAMS:
         emit_streams(model, out);
@@ -269,6 +290,7 @@ static const struct {
     size_t ages[2];
 } handed_on[] = {
     {EVT_PAST, {AGE(past, age_ns)}},
+    {EVT_PAST_INCIDENT, {AGE(past_incident, age_ns)}},
     {EVT_PAST_STREAM, {AGE(past_stream, age_ns), AGE(past_stream, config_age_ns)}},
     {EVT_PAST_SERVER, {AGE(past_server, age_ns), AGE(past_server, push_age_ns)}},
     {EVT_PAST_SOURCE, {AGE(past_source, age_ns), AGE(past_source, reached_age_ns)}},

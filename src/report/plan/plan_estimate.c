@@ -66,6 +66,11 @@ void plan_estimate_put(const struct estimate *estimate, struct strbuf *out)
     }
     strbuf_put(out, "done in ");
     put_time(estimate->total, "about ", out);
+    if (estimate->compaction_ns > 0) {
+        strbuf_put(out, ", ");
+        put_duration(estimate_round(estimate->compaction_ns), out);
+        strbuf_put(out, " of it waiting for Raft log compaction");
+    }
     put_ttl(estimate, out);
 }
 

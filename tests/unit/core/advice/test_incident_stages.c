@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/handover.h"
 #include "farshore/core/view_incident.h"
 #include "support/core/names_world.h"
 
@@ -188,6 +189,80 @@ static void a_late_process_invents_no_time(void **state)
     assert_int_equal(incident().elapsed_ns, -1);
 }
 
+static void keep_incident(void *context, const struct event *event)
+{
+    if (event->type == EVT_PAST_INCIDENT) {
+        *(struct event *)context = *event;
+        ((struct event *)context)->u.past_incident.region = "rg1";
+    }
+}
+
+static struct event observer_report(void)
+{
+    struct event event = {.type = EVT_TICK};
+    hand_over_emit(world.model, HAND_OVER_REGIONS, &(struct event_sink){&event, keep_incident});
+    assert_true(hand_over_age(&event, 0));
+    return event;
+}
+
+static void a_late_process_takes_the_times_of_the_observer(void **state)
+{
+    (void)state;
+    fail_over();
+    bring_rg1_back();
+    for (int is_over = 0; is_over < 2; is_over++) {
+        const struct incident_view first = incident();
+        struct event report = observer_report();
+        start_later();
+        world_post(&world, &report);
+        pass(20);
+        assert_int_equal(incident().is_over, is_over);
+        for (enum stage stage = 0; stage < STAGES; stage++) {
+            assert_int_equal(incident().stages[stage].state, first.stages[stage].state);
+            assert_int_equal(incident().stages[stage].after_ns, first.stages[stage].after_ns);
+        }
+        if (is_over == 0) {
+            demote();
+        }
+    }
+}
+
+static void a_process_that_starts_at_the_end_follows_the_observer_there(void **state)
+{
+    (void)state;
+    fail_over();
+    bring_rg1_back();
+    struct event before = observer_report();
+    demote();
+    struct event after = observer_report();
+    start_later();
+    before.u.past_incident.elapsed_ns += 16 * NS_PER_S;
+    world_post(&world, &before);
+    pass(2);
+    assert_false(incident().is_over);
+    world_post(&world, &after);
+    assert_string_equal(line(), "down T,failover T,apps ?,back T,reconciled T,protected T");
+}
+
+static void only_a_fresh_report_of_the_same_outage_counts(void **state)
+{
+    (void)state;
+    fail_over();
+    struct event report = observer_report();
+    report.u.past_incident.after_ns[STAGE_FAILED_OVER] = 80 * NS_PER_S;
+    report.u.past_incident.after_ns[STAGE_BACK] = 99 * NS_PER_S;
+    struct event stale = report, other = report;
+    stale.u.past_incident.age_ns = 31 * NS_PER_S;
+    stale.u.past_incident.elapsed_ns -= 31 * NS_PER_S;
+    other.u.past_incident.elapsed_ns += 60 * NS_PER_S;
+    world_post(&world, &stale);
+    world_post(&world, &other);
+    assert_after(STAGE_FAILED_OVER, 92);
+    world_post(&world, &report);
+    assert_after(STAGE_FAILED_OVER, 80);
+    assert_int_equal(incident().current, STAGE_BACK);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
@@ -200,6 +275,9 @@ int main(void)
         TEST(a_failed_return_continues_the_incident),
         TEST(a_dead_standby_needs_no_failover),
         TEST(a_late_process_invents_no_time),
+        TEST(a_late_process_takes_the_times_of_the_observer),
+        TEST(a_process_that_starts_at_the_end_follows_the_observer_there),
+        TEST(only_a_fresh_report_of_the_same_outage_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -144,6 +144,7 @@ static void moves_after_a_failover_wait_once_for_the_compaction(void **state)
             (struct plan_value){PLAN_CONFIGURED_NS, "915000000000"};
     }
     assert_int_equal(total_s((struct estimate_limits){64, 1, 64}), 100 + 8);
+    assert_int_equal(estimate_with(wide).compaction_ns, 100 * NS_PER_S);
     plan->made_ns += 101 * NS_PER_S;
     assert_int_equal(total_s(wide), 4);
     plan->made_ns = 0; /* a server's clock is ahead */

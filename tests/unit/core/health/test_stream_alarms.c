@@ -247,6 +247,17 @@ static void an_unfinished_move_is_an_alarm_while_no_run_is_at_work(void **state)
     assert_int_equal(alarms().all, 0);
 }
 
+static void the_list_of_moves_may_lag_behind_the_end_of_their_run(void **state)
+{
+    (void)state;
+    post_move("switchover", "ORDERS");
+    post_run("switchover", ACT_DONE, moves_orders);
+    pass(2);
+    assert_int_equal(alarms().counts[ALARM_UNFINISHED], 0);
+    pass(4);
+    assert_int_equal(alarms().counts[ALARM_UNFINISHED], 1);
+}
+
 static void a_stopped_switchover_is_not_resumed_once_its_source_is_dead(void **state)
 {
     (void)state;
@@ -280,6 +291,8 @@ int main(void)
                                         names_end),
         cmocka_unit_test_setup_teardown(a_local_mirror_beside_a_remote_one_is_no_alarm, names_begin,
                                         names_end),
+        cmocka_unit_test_setup_teardown(the_list_of_moves_may_lag_behind_the_end_of_their_run,
+                                        names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_tail_mirror_is_no_protection, names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_move_without_a_run_is_an_alarm_until_it_is_undone,
                                         names_begin, names_end),

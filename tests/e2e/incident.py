@@ -1,0 +1,140 @@
+"""A lab with its stream names kept, and a console and a wallboard in 80x24 tmux windows. FARSHORE_TEST_SCREENS=1 prints them."""
+
+import os
+import re
+import shlex
+import shutil
+import signal
+import subprocess
+import tempfile
+import time
+import unittest
+
+import labs
+from servers import Client
+
+PROGRAM = os.environ["FARSHORE"]
+KEY_S = 0.04  # between two keys of a person
+TIME = r"\d+:\d\d"
+
+
+class Screen:
+    """farshore in a tmux server of its own."""
+
+    def __init__(self, folder, name, *words):
+        self.name, self.socket = name, os.path.join(folder, name + ".tmux")
+        self.env = {**os.environ, "LC_ALL": "C.UTF-8", "XDG_STATE_HOME": os.path.join(folder, name)}
+        self.tmux("-u", "-f", os.devnull, "new-session", "-d", "-x", "80", "-y", "24", "-c", folder, "exec " + shlex.join([PROGRAM, *words]),
+                  ";", "set", "-g", "status", "off")
+
+    def tmux(self, *words):
+        return subprocess.run(["tmux", "-S", self.socket, *words], env=self.env, capture_output=True, encoding="utf-8",
+                              timeout=60, check=False).stdout
+
+    def text(self):
+        return self.tmux("capture-pane", "-p")
+
+    def wait(self, pattern, limit_s=30):
+        end = time.monotonic() + labs.patience(limit_s)
+        while not (match := re.search(pattern, screen := self.text())):
+            if time.monotonic() > end:
+                raise AssertionError(f"the {self.name} never showed {pattern!r}:\n{screen}")
+            time.sleep(0.2)
+        if os.environ.get("FARSHORE_TEST_SCREENS"):
+            print(f"==== {time.strftime('%X')} {self.name}: {pattern}\n{screen}", flush=True)
+        return match
+
+    def press(self, *keys):
+        for key in keys:
+            time.sleep(0.3)
+            self.tmux("send-keys", key)
+
+    def submit(self, text):
+        """On a busy machine keys can arrive together, and are then refused as a paste: the text is typed again."""
+        for _ in range(5):
+            self.press("C-u")
+            for character in text:
+                self.tmux("send-keys", "-l", character)
+                time.sleep(KEY_S)
+            time.sleep(0.3)
+            if re.search("TAB, then ENTER|ENTER confirms", self.text()):
+                return
+        raise AssertionError(f"{text!r} was never accepted:\n{self.text()}")
+
+
+class Incident(unittest.TestCase):
+    """One lab, a console and a wallboard."""
+
+    def setUp(self):
+        servers = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
+        if not servers or shutil.which("tmux") is None:
+            print("SKIPPED ALL: no nats-server, or no tmux")
+            self.skipTest("no nats-server, or no tmux")
+        self.say = labs.Say("journey")
+        self.folder = tempfile.mkdtemp(prefix="farshore-journey-")
+        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+        self.lab = labs.Lab(PROGRAM, servers[-1], self.say, "--keep-names", "--rate", "20", has_observer=True, has_dns=True)
+        self.addCleanup(self.lab.__exit__, None, None, None)
+        self.prepare_streams()
+        self.console = self.open("console")
+        self.wall = self.open("wallboard", "wall", "--ascii", "--no-color")
+
+    def prepare_streams(self):
+        """Change the lab's streams before any screen sees them."""
+
+    def client(self):
+        with open(os.path.join(self.lab.dir, "password.app"), encoding="utf-8") as file:
+            client = Client(self.lab.nodes["rg2-n1"]["client_port"], "app", file.read().strip())
+        self.addCleanup(client.close)
+        return client
+
+    def kill_with_a_tail(self):
+        """The last second's messages reach the tail mirrors, but not the standby."""
+        self.console.wait("all 3 regions are OK for 00:(0[6-9]|[1-5])")  # enough samples for the loss
+        workload = self.lab.status()["workload"]["pid"]
+        self.lab.fault("cut", "rg1-rg2")
+        time.sleep(1)
+        os.kill(workload, signal.SIGSTOP)
+        try:
+            time.sleep(1)
+            self.lab.fault("kill", "rg1")
+        finally:
+            os.kill(workload, signal.SIGCONT)
+        self.lab.fault("heal", "rg1-rg2")
+
+    def open(self, name, *words):
+        screen = Screen(self.folder, name, "--config", self.lab.config, *words)
+        self.addCleanup(screen.tmux, "kill-server")
+        return screen
+
+    def start(self, verb):
+        """Confirm the open form with its phrase."""
+        console = self.console
+        console.wait("type the phrase first")
+        console.submit(console.wait(rf"Type +({verb} rg\d [^│|\n]*?) *[│|\n]").group(1))
+        console.press("Tab", "Enter")
+
+    def confirm(self, verb, limit_s=60):
+        """The same, and watch the run to its end."""
+        console = self.console
+        self.start(verb)
+        self.assertEqual(console.wait(rf"(?i:{verb}).*\b(DONE|STOPPED|REFUSED)\b", limit_s).group(1), "DONE", console.text())
+
+    def expect_same_line(self, pattern, *screens):
+        """Each screen takes the observer's times with its next heartbeat."""
+        self.say.wait("the same stages on every screen", lambda: len({screen.wait(pattern).group(0) for screen in screens}) == 1, 10)
+
+    def fail_over(self):
+        console = self.console
+        console.wait(r"NEXT +\[n\] fail over")
+        console.press("n")
+        console.wait("ARM this console")
+        console.submit("INC-1")
+        console.press("Enter")
+        self.confirm("failover")
+
+    def expect_nothing_missing(self):
+        audit = self.lab.audit()
+        self.assertGreater(audit["acked"], 0)
+        self.assertEqual((audit["missing"], audit["work_queue"]["lost"], audit["kv"]["lost"], audit["object_store"]["lost"]),
+                         (0, 0, 0, 0), audit)

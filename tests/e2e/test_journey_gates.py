@@ -1,0 +1,62 @@
+"""The console reconciles from the files of `gate export`, and explains why replicated streams wait before they fail back."""
+
+import os
+import subprocess
+import unittest
+
+import incident
+
+
+class Gates(incident.Incident):
+    """The lab's replicated streams, without tail mirrors: only the gates' folders have the last messages."""
+
+    def prepare_streams(self):
+        client = self.client()
+        for name in client.request("$JS.API.STREAM.NAMES", {})["streams"]:
+            if name.startswith("FARSHORE_TAIL_"):
+                self.assertNotIn("error", client.request("$JS.API.STREAM.DELETE." + name, None))
+
+    def export(self):
+        """What an operator does on each server; the names of the files."""
+        names = self.lab.names("rg1")
+        for name in names:
+            with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
+                subprocess.run([incident.PROGRAM, "gate", "export", "--store", self.lab.nodes[name]["store"]],
+                               stdout=file, check=True, timeout=60)
+        return ",".join(names)
+
+    def command(self, line):
+        self.console.press(":")
+        self.console.tmux("send-keys", "-l", line)
+        self.console.press("Enter")
+
+    def test_import_and_wait(self):
+        console = self.console
+        self.kill_with_a_tail()
+        self.fail_over()
+        console.press("Escape")
+        self.lab.fault("start", "rg1")
+        console.wait(r"NEXT +\[n\] reconcile", 60)
+        self.assertGreater(self.lab.audit()["missing"], 0)
+        console.press("n")
+        console.wait(":reconcile[ │\n]+import")
+        console.press("Escape")
+        self.command("reconcile import nowhere")
+        console.wait("cannot import nowhere")
+        self.command("reconcile import " + self.export())
+        console.wait(r"To copy +[1-9]\d* message")
+        console.press("C-r")
+        console.wait("TO COPY FROM THE FILES OF AGENTESE")
+        self.confirm("reconcile")
+        self.expect_nothing_missing()
+        console.wait("NEXT +fail back")
+        console.press("n")
+        console.wait("type the phrase first")
+        console.press("NPage", "NPage")
+        console.wait("waiting for Raft log")
+        self.start("failback")
+        console.wait(r"waiting[ │\n]+\d+[ │\n]+s[ │\n]+until")
+
+
+if __name__ == "__main__":
+    unittest.main()
