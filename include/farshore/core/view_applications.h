@@ -67,7 +67,7 @@ struct application_view {
     uint32_t before,
         now;            /* a client's connections: in the former region then, in the new one now */
     int64_t back_at_ns; /* when it was first seen back; 0 not */
-    const char *reason; /* why it has this state; "" for BACK */
+    const char *reason; /* why it has this state; "" if that is plain */
     int64_t pending;    /* messages that wait for a consumer that is not back; -1 unknown */
 };
 
@@ -80,7 +80,7 @@ bool view_application_next(const struct model *model, size_t *at, struct applica
 
 #define APPLICATION_DETAIL_BYTES 96
 
-/* "not in use; 42 pending", "2 of 3 connected since 03:14:02" */
+/* "not in use; 42 pending", "2 of 3 connected", "3 connected since 03:14:02Z" */
 void application_print_detail(char out[APPLICATION_DETAIL_BYTES],
                               const struct application_view *view);
 

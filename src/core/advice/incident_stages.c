@@ -127,6 +127,10 @@ static void follow_applications(const struct stage_ctx *ctx)
     view_applications(ctx->model, &view);
     bool is_ours =
         view.has_move && text_equal(view.from, row->region) && view.moved_at_ns >= row->began_at_ns;
+    if (is_done(row, STAGE_APPLICATIONS) && is_ours && view.is_working) {
+        row->stages[STAGE_APPLICATIONS].at_ns =
+            view.working_at_ns; /* the observer's, once it is read */
+    }
     if (is_done(row, STAGE_APPLICATIONS) || !is_done(row, STAGE_FAILED_OVER) ||
         (!is_ours && row->stages[STAGE_APPLICATIONS].state != STAGE_PENDING)) {
         return;

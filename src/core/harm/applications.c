@@ -353,9 +353,9 @@ static int64_t judge_client(const struct model *model, const struct application_
         conclude(out, APPLICATION_STAYED, "still in the former region");
     } else if (list == NULL || list->is_partial) {
         conclude(out, APPLICATION_UNKNOWN,
-                 list == NULL ? "not sampled since the move" : "the list of clients is partial");
+                 list == NULL ? "not sampled since the move" : "the client list is partial");
     } else {
-        conclude(out, APPLICATION_MISSING, has_stayed ? "in the former region" : "not connected");
+        conclude(out, APPLICATION_MISSING, has_stayed ? "still in the former region" : "");
     }
     return 0;
 }

@@ -98,24 +98,21 @@ void application_print_detail(char out[APPLICATION_DETAIL_BYTES],
     const size_t bytes = APPLICATION_DETAIL_BYTES;
     char clock[DURATION_TEXT_BYTES];
     bool is_back = view->state == APPLICATION_BACK || view->state == APPLICATION_FEWER;
-    line_set(out, bytes, is_back ? "" : view->reason);
-    if (view->is_client && is_back) {
+    bool has_count = view->is_client && (is_back || view->reason[0] == '\0');
+    line_set(out, bytes, has_count ? "" : is_back ? "in use" : view->reason);
+    if (has_count) {
         line_count(out, bytes, view->now);
-        line_add(out, bytes, " of ");
-        line_count(out, bytes, view->before);
+        if (view->state != APPLICATION_BACK || view->now < view->before) {
+            line_add(out, bytes, " of ");
+            line_count(out, bytes, view->before);
+        }
         line_add(out, bytes, " connected");
-    } else if (is_back) {
-        line_add(out, bytes, "in use");
-    } else if (view->is_client && view->state == APPLICATION_MISSING) {
-        line_add(out, bytes, "; had ");
-        line_count(out, bytes, view->before);
-        line_add(out, bytes, view->before == 1 ? " connection" : " connections");
     } else if (view->pending > 0) {
         line_add(out, bytes, "; ");
         line_count(out, bytes, view->pending);
         line_add(out, bytes, " pending");
     }
-    if (is_back && view->back_at_ns > 0) {
+    if (view->state == APPLICATION_BACK && view->back_at_ns > 0) {
         (void)time_print_clock(clock, view->back_at_ns);
         LINE_ADD(out, bytes, " since ", clock);
     }

@@ -2,7 +2,8 @@
  * source_applications.c - the clients of each region, and what another process knows about applications.
  *
  * Rules: a handover's parts may arrive in any order, and more than once. Of two samples the later one
- *        counts, and of two times at which an application was back the earlier one.
+ *        counts. The observer's times of the run's end and of each return replace this process's, so
+ *        that all screens agree.
  * See:   core/harm/applications.c draws the conclusions; tests/unit/core/harm/test_applications.c
  */
 #include <string.h>
@@ -10,6 +11,8 @@
 #include "core/harm/applications.h"
 #include "farshore/core/wide.h"
 #include "source.h"
+
+#define OUTDATED_NS (30 * NS_PER_MINUTE)
 
 static const struct state_table move_table;
 
@@ -36,7 +39,7 @@ static void apply_applications(struct model *model, const struct event *any)
                                                  wide_count(event->begun_at_ns))) {
         return;
     }
-    if (!move->is_done && event->ended_at_ns > 0) {
+    if ((event->is_done || !move->is_done) && event->ended_at_ns > 0) {
         move->ended_at_ns = event->ended_at_ns;
         move->is_done = event->is_done;
     }
@@ -79,6 +82,16 @@ static uint32_t bounded(int64_t count)
     return (uint32_t)wide_clamp(count, 0, INT32_MAX);
 }
 
+/* The bucket keeps what a dead observer wrote last, while the healthy region's own lists have moved on. */
+static bool is_outdated(const struct model *model, const struct evt_past_application *event)
+{
+    uint32_t region = model_find_region(model, event->cluster);
+    const struct application_list_row *list =
+        application_list_find(model, event->cluster, event->stream != NULL);
+    return region != ROW_NONE && model->regions[region].verdict <= VERDICT_DEGRADED &&
+           list != NULL && list->at_ns > wide_add(event->usual_at_ns, OUTDATED_NS);
+}
+
 static void apply_past(struct model *model, const struct event *any)
 {
     const struct evt_past_application *event = &any->u.past_application;
@@ -93,7 +106,8 @@ static void apply_past(struct model *model, const struct event *any)
         row->seen_at_ns = event->seen_at_ns;
         row->count = bounded(event->count);
     }
-    if (event->usual_at_ns > row->usual_at_ns || bounded(event->usual) > row->usual) {
+    if (!is_outdated(model, event) &&
+        (event->usual_at_ns > row->usual_at_ns || bounded(event->usual) > row->usual)) {
         row->usual = bounded(event->usual);
         row->usual_at_ns = event->usual_at_ns;
     }
@@ -103,9 +117,7 @@ static void apply_past(struct model *model, const struct event *any)
     }
     uint64_t id = applications_move_id(event->run);
     if (row->move != id || event->back_at_ns > 0) {
-        bool is_earlier =
-            row->move == id && row->back_at_ns > 0 && row->back_at_ns < event->back_at_ns;
-        row->back_at_ns = is_earlier ? row->back_at_ns : wide_count(event->back_at_ns);
+        row->back_at_ns = wide_count(event->back_at_ns);
     }
     row->move = id;
     row->before = bounded(event->before);

@@ -115,7 +115,7 @@ static const struct listing_kind applications = {
             [COL_ACCOUNT] = {.head = "ACCOUNT", .rank = 2},
             [COL_STREAM] = {.head = "STREAM", .rank = 1},
             [COL_NAME] = {.head = "NAME"},
-            [COL_DETAIL] = {.head = "DETAIL", .least = 28, .want = 36},
+            [COL_DETAIL] = {.head = "DETAIL", .least = 27},
         },
     .column_count = COLS,
     .name_column = COL_NAME,

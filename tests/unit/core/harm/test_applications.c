@@ -142,6 +142,38 @@ static void a_process_that_starts_after_the_move_has_the_same_times(void **state
     assert_int_equal(applications().clients.back, 2);
 }
 
+static void the_times_of_the_observer_take_precedence(void **state)
+{
+    (void)state;
+    kill_rg1();
+    fail_over_to_rg2();
+    bring_all_back();
+    int64_t later_ns = applications().working_at_ns + NS_PER_S;
+    world_post(&world, &(struct event){.type = EVT_PAST_APPLICATION,
+                                       .u.past_application = {.cluster = "rg1",
+                                                              .account_key = "APP",
+                                                              .name = "billing",
+                                                              .run = applications().run,
+                                                              .before = 1,
+                                                              .back_at_ns = later_ns}});
+    pass_with_clients(2);
+    assert_int_equal(applications().working_at_ns, later_ns);
+}
+
+static void what_a_dead_observer_saw_long_ago_is_no_baseline(void **state)
+{
+    (void)state;
+    int64_t then_ns = world.at_ns - 60 * NS_PER_MINUTE;
+    world_post(&world, &(struct event){.type = EVT_PAST_APPLICATION,
+                                       .u.past_application = {.cluster = "rg1",
+                                                              .account_key = "APP",
+                                                              .name = "retired",
+                                                              .usual = 1,
+                                                              .usual_at_ns = then_ns}});
+    move_live("switchover", 10, RG2, 3);
+    assert_int_equal(applications().clients.before, 2);
+}
+
 static void idle_stopped_and_short_lived_ones_are_not_missing(void **state)
 {
     (void)state;
@@ -278,6 +310,8 @@ int main(void)
         TEST(without_a_baseline_it_is_unknown),
         TEST(the_baseline_reaches_a_process_that_starts_in_the_outage),
         TEST(a_process_that_starts_after_the_move_has_the_same_times),
+        TEST(the_times_of_the_observer_take_precedence),
+        TEST(what_a_dead_observer_saw_long_ago_is_no_baseline),
         TEST(idle_stopped_and_short_lived_ones_are_not_missing),
         TEST(clients_that_leave_just_before_the_outage_still_count),
         TEST(pulls_during_the_run_do_not_count),

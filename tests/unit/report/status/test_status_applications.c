@@ -45,7 +45,7 @@ static void the_text_lists_only_those_that_are_not_back(void **state)
            true);
     expect("\"name\":\"orders-api\",\"connections_before\":3,\"connections\":3,", true);
     expect("applications: 0 of 1 consumer and 1 of 2 clients back in rg2; 2 missing\n", true);
-    expect("MISSING  not connected; had 1 connection\n", true);
+    expect("MISSING  0 of 1 connected\n", true);
     expect("\norders-api", false);
 }
 
