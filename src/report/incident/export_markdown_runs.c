@@ -230,9 +230,16 @@ void markdown_failover_summary(const struct review *review, const struct review_
         strbuf_put(out, " No reconcile was recorded, so what was recovered is unknown.");
         return;
     }
-    strbuf_put(out, " Reconciling recovered ");
-    plan_put_range(recovery.copied, recovery.uncounted > 0 ? -1 : recovery.copied, out);
-    strbuf_put(out, recovery.copied == 1 ? " message" : " messages");
+    if (!recovery.has_found && recovery.uncounted == 0) {
+        strbuf_put(out, " Reconciling found no unreplicated message");
+    } else {
+        strbuf_put(out, " Reconciling recovered ");
+        plan_put_range(recovery.copied, recovery.uncounted > 0 ? -1 : recovery.copied, out);
+        strbuf_put(out, recovery.copied == 1 ? " message" : " messages");
+    }
+    if (recovery.has_uncopied) {
+        strbuf_put(out, "; others that it found were there already or were left out");
+    }
     if (recovery.uncounted > 0) {
         strbuf_put(out, "; the count of ");
         phase_put_count((int64_t)recovery.uncounted, "stream", out);
@@ -264,7 +271,7 @@ void markdown_recovery(const struct review *review, const struct review_incident
     review_recovery(review, incident, &recovery);
     if (recovery.tally.count > 0) {
         strbuf_put(out, "Recovered from the old region:\n\n| Stream | Unreplicated messages found "
-                        "| Copied | Last result |\n|---|---|---|---|\n");
+                        "| Copied | Result |\n|---|---|---|---|\n");
     }
     for (size_t i = 0; i < recovery.tally.count && i < RECOVERED_SHOWN; i++) {
         const struct recovered_stream *row = &recovery.streams[i];
@@ -273,7 +280,7 @@ void markdown_recovery(const struct review *review, const struct review_incident
         put_count(row->found, row->is_uncounted, out);
         put_count(row->copied, row->is_uncounted, out);
         strbuf_put(out, " | ");
-        markdown_text(out, row->last_result);
+        markdown_text(out, row->result);
         strbuf_put(out, " |\n");
     }
     if (recovery.tally.count > RECOVERED_SHOWN) {

@@ -92,8 +92,11 @@ static void take_step(struct review_recovery *recovery, const struct review_step
         recovery->copied = sum;
     }
     row->is_uncounted = row->is_uncounted || copied < 0;
-    row->last_result = text;
+    bool was_short = row->is_short;
     row->is_short = strstr(text, "; BUT ") != NULL || strstr(text, " REFUSES ITS ") != NULL;
+    if (found != 0 || row->found == 0 || row->is_short || was_short) {
+        row->result = text;
+    }
 }
 
 void review_recovery(const struct review *review, const struct review_incident *incident,
@@ -111,6 +114,8 @@ void review_recovery(const struct review *review, const struct review_incident *
     }
     for (size_t i = 0; i < out->tally.count; i++) {
         out->uncounted += out->streams[i].is_uncounted ? 1 : 0;
+        out->has_found = out->has_found || out->streams[i].found > 0;
+        out->has_uncopied = out->has_uncopied || out->streams[i].found > out->streams[i].copied;
         out->short_streams += out->streams[i].is_short ? 1 : 0;
     }
     out->uncounted += (size_t)out->tally.more;

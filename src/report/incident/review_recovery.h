@@ -7,11 +7,11 @@
 #include "review.h"
 
 struct recovered_stream {
-    char *name;              /* "ORDERS" or "APP/ORDERS", as in the ids of steps */
-    int64_t found, copied;   /* unreplicated messages; -1 unknown */
-    bool is_uncounted;       /* a step has no count, so `copied` is a lower bound */
-    bool is_short;           /* its last step says that messages are still missing */
-    const char *last_result; /* of its last step; borrowed from the review */
+    char *name;            /* "ORDERS" or "APP/ORDERS", as in the ids of steps */
+    int64_t found, copied; /* unreplicated messages; -1 unknown */
+    bool is_uncounted;     /* a step has no count, so `copied` is a lower bound */
+    bool is_short;         /* its last step says that messages are still missing */
+    const char *result;    /* of its last step that had something to say; borrowed */
 };
 
 struct review_recovery {
@@ -19,6 +19,8 @@ struct review_recovery {
     struct tally tally; /* no stream: no copy step was recorded */
     int64_t copied;
     size_t uncounted, short_streams;
+    bool has_found;     /* any unreplicated message */
+    bool has_uncopied;  /* one was found and not copied: it was there already, or left out */
     bool is_unfinished; /* a reconcile began and is not done */
 };
 

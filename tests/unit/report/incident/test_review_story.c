@@ -150,7 +150,7 @@ static void later_recovery_runs_belong_to_their_failover(void **state)
         assert_false(review_is_of(&story.review.actions[i], &incidents[1]));
     }
     assert_true(review_is_of(&story.review.actions[3], NULL));
-    expect_text("recovered 1,200 messages.");
+    expect_text("recovered 1,200 messages; others that it found were there already");
     expect_text("| `AGENTESE` | 1,204 | 1,200 |");
     expect_text("// idle time left out");
 }
@@ -224,6 +224,15 @@ static void a_recovery_without_a_count_is_not_called_complete(void **state)
     expect_text("| reconcile 4 streams | DONE | 4 of 4 |");
 }
 
+static void a_reconcile_that_finds_nothing_says_so(void **state)
+{
+    (void)state;
+    outage(15, true, 5);
+    run("reconcile", "copy.A", "nothing was missing from A");
+    (void)finish();
+    expect_text("Reconciling found no unreplicated message.");
+}
+
 static void a_name_cannot_end_the_picture(void **state)
 {
     (void)state;
@@ -248,6 +257,7 @@ int main(void)
         TEST(the_loss_is_that_before_the_first_promotion),
         TEST(a_failover_that_is_reported_afterwards_has_no_figure),
         TEST(a_recovery_without_a_count_is_not_called_complete),
+        TEST(a_reconcile_that_finds_nothing_says_so),
         TEST(a_name_cannot_end_the_picture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
