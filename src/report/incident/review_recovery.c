@@ -94,7 +94,8 @@ static void take_step(struct review_recovery *recovery, const struct review_step
     row->is_uncounted = row->is_uncounted || copied < 0;
     bool was_short = row->is_short;
     row->is_short = strstr(text, "; BUT ") != NULL || strstr(text, " REFUSES ITS ") != NULL;
-    if (found != 0 || row->found == 0 || row->is_short || was_short) {
+    bool says_less = copied == 0 && (row->copied > 0 || found < row->found);
+    if (!says_less || row->is_short || was_short) {
         row->result = text;
     }
 }
