@@ -35,9 +35,15 @@ static int64_t time_between(int64_t from_ns, int64_t to_ns)
     return wide_add(to_ns, -wide_count(from_ns));
 }
 
+static bool is_tracking(const struct model *model)
+{
+    return model->applications.move_count > 0;
+}
+
+/* Only while is_tracking(). */
 static struct application_move_row *move_of(const struct model *model)
 {
-    return model->applications.move_count > 0 ? &model->applications.moves[0] : NULL;
+    return model->applications.moves;
 }
 
 /* ---- usage ---- */
@@ -71,7 +77,7 @@ void applications_note_consumer(struct model *model, const struct consumer_row *
 {
     const struct stream_row *stream = &model->streams[consumer->stream];
     bool is_waiting = event->has_pull_request || event->is_push_bound;
-    if (move_of(model) == NULL || event->server == NULL || !event->is_leader ||
+    if (!is_tracking(model) || event->server == NULL || !event->is_leader ||
         stream->region == ROW_NONE || coverage_is_own(stream->stream) ||
         (!is_waiting && !has_progressed(model, consumer, event))) {
         return;
@@ -89,7 +95,7 @@ void applications_note_consumer(struct model *model, const struct consumer_row *
 void applications_note_client(struct model *model, const struct evt_client *event)
 {
     const struct application_key key = {event->cluster, event->account_key, NULL, event->name};
-    struct application_row *row = move_of(model) != NULL ? application_take(model, key) : NULL;
+    struct application_row *row = is_tracking(model) ? application_take(model, key) : NULL;
     if (row != NULL) {
         note_use(model, row, event->count, event->settled);
     }
@@ -98,7 +104,7 @@ void applications_note_client(struct model *model, const struct evt_client *even
 void applications_note_list(struct model *model, uint32_t region, bool is_consumers,
                             bool is_partial)
 {
-    if (move_of(model) == NULL || region == ROW_NONE) {
+    if (!is_tracking(model) || region == ROW_NONE) {
         return;
     }
     const struct region_row *home = &model->regions[region];
@@ -452,7 +458,7 @@ static void log_missing(struct model *model, struct application_move_row *move)
 void applications_evaluate(struct model *model)
 {
     struct application_move_row *move = move_of(model);
-    if (move == NULL) {
+    if (!is_tracking(model)) {
         return;
     }
     follow_run(model, run_at(model, false));
