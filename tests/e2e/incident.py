@@ -1,5 +1,6 @@
 """A lab with its stream names kept, and a console and a wallboard in 80x24 tmux windows. FARSHORE_TEST_SCREENS=1 prints them."""
 
+import contextlib
 import os
 import re
 import shlex
@@ -24,8 +25,8 @@ class Screen:
     def __init__(self, folder, name, *words):
         self.name, self.socket = name, os.path.join(folder, name + ".tmux")
         self.env = {**os.environ, "LC_ALL": "C.UTF-8", "XDG_STATE_HOME": os.path.join(folder, name)}
-        self.tmux("-u", "-f", os.devnull, "new-session", "-d", "-x", "80", "-y", "24", "-c", folder, "exec " + shlex.join([PROGRAM, *words]),
-                  ";", "set", "-g", "status", "off")
+        self.tmux("-u", "-f", os.devnull, "new-session", "-d", "-x", "80", "-y", "24", "-c", folder,
+                  "exec " + shlex.join([PROGRAM, *words]), ";", "set", "-g", "status", "off")
 
     def tmux(self, *words):
         return subprocess.run(["tmux", "-S", self.socket, *words], env=self.env, capture_output=True, encoding="utf-8",
@@ -133,8 +134,15 @@ class Incident(unittest.TestCase):
         console.press("Enter")
         self.confirm("failover")
 
+    def audit(self):
+        """The servers cannot list the streams while a returned server still catches up."""
+        for _ in range(5):
+            with contextlib.suppress(labs.Failure):
+                return self.lab.audit()
+        return self.lab.audit()
+
     def expect_nothing_missing(self):
-        audit = self.lab.audit()
+        audit = self.audit()
         self.assertGreater(audit["acked"], 0)
         self.assertEqual((audit["missing"], audit["work_queue"]["lost"], audit["kv"]["lost"], audit["object_store"]["lost"]),
                          (0, 0, 0, 0), audit)

@@ -14,7 +14,7 @@ class Gates(incident.Incident):
         client = self.client()
         for name in client.request("$JS.API.STREAM.NAMES", {})["streams"]:
             if name.startswith("FARSHORE_TAIL_"):
-                self.assertNotIn("error", client.request("$JS.API.STREAM.DELETE." + name, None))
+                self.assertNotIn("error", client.request("$JS.API.STREAM.DELETE." + name, {}))
 
     def export(self):
         """What an operator does on each server; the names of the files."""
@@ -37,7 +37,7 @@ class Gates(incident.Incident):
         console.press("Escape")
         self.lab.fault("start", "rg1")
         console.wait(r"NEXT +\[n\] reconcile", 60)
-        self.assertGreater(self.lab.audit()["missing"], 0)
+        self.assertGreater(self.audit()["missing"], 0)
         console.press("n")
         console.wait(":reconcile[ │\n]+import")
         console.press("Escape")

@@ -42,11 +42,12 @@ extern const struct name_table names_step_kind;
 struct step_view {
     enum step_kind kind;
     enum severity severity;
-    const char *region;           /* NULL if the step is not about one region */
-    const char *verb;             /* the verb that does it, or NULL */
-    const char *run;              /* the run to resume, or NULL */
-    const char *plan;             /* else the verb that its text names, or NULL */
-    bool has_from;                /* its command needs --from with the region */
+    const char *region; /* NULL if the step is not about one region */
+    const char *verb;   /* the verb that does it, or NULL */
+    const char *run;    /* the run to resume, or NULL */
+    const char *plan;   /* else the verb that its text names, or NULL */
+    bool is_returning;  /* there is nothing to run, but `plan return` shows the progress */
+    bool has_from;      /* its command needs --from with the region */
     const char *account, *stream; /* its command is only for this stream; each may be NULL */
     char text[ADVICE_BYTES];      /* what to do */
     char cost[ADVICE_BYTES];      /* what it costs or risks; may be "" */

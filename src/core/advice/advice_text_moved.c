@@ -44,7 +44,7 @@ void step_text_split(const struct situation *now, const struct step_region *regi
 void step_text_back(const struct situation *now, const struct step_region *region,
                     struct step_view *out)
 {
-    out->plan = "return";
+    out->is_returning = true;
     TEXT(out, "keep clients away from ");
     TEXT(out, region->name);
     if (region->moved.streams == 0 && region->moved.displaced > 0) {

@@ -75,7 +75,7 @@ void step_text_stale(const struct situation *now, const struct step_region *regi
 {
     (void)now;
     const char *server = region->moved.stale_server != NULL ? region->moved.stale_server : "?";
-    out->plan = "return";
+    out->is_returning = true;
     LINE_ADD(out->text, ADVICE_BYTES, "keep clients away from ", region->name, ": ", server,
              " still serves the deleted stream ",
              region->moved.stale_stream != NULL ? region->moved.stale_stream : "?");

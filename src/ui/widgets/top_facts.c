@@ -146,6 +146,9 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
 enum action top_step_action(const struct step_view *step)
 {
     const char *verb = step->verb != NULL ? step->verb : step->plan;
+    if (step->is_returning) {
+        return ACTION_RETURN;
+    }
     return step->run != NULL ? ACTION_RUN : verb != NULL ? action_by_name(verb) : ACTION_NONE;
 }
 
