@@ -109,6 +109,7 @@ struct evt_outage {
     int64_t age_ns;     /* of died_at_ns */
     int64_t fence_ns;   /* from died_at_ns until the fence window closes; 0 unknown */
     bool is_withdrawn;  /* the region was, or may have been, alive at died_at_ns */
+    bool is_exact; /* a reset dates the death; otherwise it was up to a polling interval later */
 };
 
 /* What a stream loses in that outage: a mirror that is promoted, or a stream without a copy. */

@@ -471,10 +471,14 @@ bool outage_is_outlived(const struct model *model, const struct region_row *row,
 bool outage_is_shared(const struct model *model, const struct region_row *row)
 {
     int64_t life_ns = wide_later(row->life_mono_ns, row->seen_mono_ns);
+    if (life_ns == NEVER && row->outage.has_contact) {
+        life_ns = row->outage.contact_mono_ns;
+    }
+    int64_t doubt_ns = row->outage.is_exact ? model->interval_ns / 2 : model->interval_ns;
     /* Without any sign of life, the record could be of an earlier outage. */
     return row->outage.host != NULL && !row->outage.is_withdrawn && judge_is_dying(row) &&
            !row->was_apart && life_ns != NEVER && !outage_is_outlived(model, row, life_ns) &&
-           row->last_mono_ns <= wide_add(row->outage.died_mono_ns, model->interval_ns / 2);
+           row->last_mono_ns <= wide_add(row->outage.died_mono_ns, doubt_ns);
 }
 
 /* True if this model has seen the region respond, or has concluded more than silence. */

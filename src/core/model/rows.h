@@ -84,7 +84,10 @@ struct region_outage {
     int64_t died_at_ns; /* UTC, by the clock of that host */
     int64_t died_mono_ns;
     int64_t fence_ns; /* as in evt_outage */
-    bool is_withdrawn;
+    /* The last contact of a recorded mirror, which dates a region that this process never saw. */
+    int64_t contact_mono_ns;
+    bool has_contact;
+    bool is_withdrawn, is_exact;
 };
 
 struct region_row {

@@ -227,6 +227,8 @@ static void emit_outage(const struct model *model, uint32_t region, const char *
         body.host = death.host != NULL ? death.host : host;
         body.died_at_ns = death.at_ns;
         body.age_ns = death.age_ns;
+        body.is_exact =
+            death.host != NULL ? row->outage.is_exact : death_by_reset(model, row) != NEVER;
         body.fence_ns = death.host != NULL   ? row->outage.fence_ns
                         : closes_ns != NEVER ? closes_ns - (model->mono_ns - death.age_ns)
                                              : 0;

@@ -20,6 +20,15 @@ static void apply_outage(struct model *model, const struct event *any)
     row->died_mono_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
     row->fence_ns = wide_clamp(event->fence_ns, -INTERVAL_MAX_NS, INTERVAL_MAX_NS);
     row->is_withdrawn = event->is_withdrawn;
+    row->is_exact = event->is_exact;
+}
+
+static void note_contact(struct region_outage *outage, int64_t contact_ns)
+{
+    if (contact_ns != NEVER && (!outage->has_contact || contact_ns > outage->contact_mono_ns)) {
+        outage->contact_mono_ns = contact_ns;
+        outage->has_contact = true;
+    }
 }
 
 static void apply_outage_loss(struct model *model, const struct event *any)
@@ -32,6 +41,10 @@ static void apply_outage_loss(struct model *model, const struct event *any)
                           : ROW_NONE;
     if (region == ROW_NONE || stream == ROW_NONE) {
         return;
+    }
+    if (model->streams[stream].mirror != ROW_NONE) {
+        note_contact(&model->regions[region].outage,
+                     model->mirrors[model->streams[stream].mirror].contact_mono_ns);
     }
     model->streams[stream].shared = (struct shared_loss){.died_at_ns = event->died_at_ns,
                                                          .last_seq = event->last_seq,
@@ -51,6 +64,7 @@ static const struct event_field outage_fields[] = {
     I64("age_ns", outage.age_ns, UNIT_NS),
     I64("fence_ns", outage.fence_ns, UNIT_NS),
     BOOL("is_withdrawn", outage.is_withdrawn),
+    BOOL("is_exact", outage.is_exact),
 };
 
 static const struct event_field outage_loss_fields[] = {

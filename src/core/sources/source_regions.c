@@ -221,6 +221,9 @@ static const struct state_field region_columns[] = {
     COLUMN_ADDED("outage_died_mono_ns", outage.died_mono_ns, STATE_TIME),
     COLUMN_ADDED("outage_fence_ns", outage.fence_ns, STATE_TIME),
     COLUMN_ADDED("outage_is_withdrawn", outage.is_withdrawn, STATE_BOOL),
+    COLUMN_ADDED("outage_is_exact", outage.is_exact, STATE_BOOL),
+    COLUMN_ADDED("outage_contact_mono_ns", outage.contact_mono_ns, STATE_TIME),
+    COLUMN_ADDED("outage_has_contact", outage.has_contact, STATE_BOOL),
 };
 #undef ROW
 

@@ -1,5 +1,5 @@
-"""Is the loss that status tells true? rg1 is killed under load again and again, every other time two
-seconds after the way to its mirrors.
+"""Is the loss that status tells true? rg1 is killed or frozen under load again and again, some
+times after the way to its mirrors has become a black hole (KINDS).
 
 The truth is the lab's: the workload counts each message that the origin acknowledged, and the mirror's
 leader says on its own port what it holds. What was acknowledged and is not in the mirror would be lost by
@@ -12,6 +12,9 @@ import time
 from labs import ORIGINS, Failure, Lab, Say, in_time, mirrors
 from situations_region import is_dead
 from situations_row import Row, Scene, Stage, settle, write_log
+
+# The fault, and the seconds of black hole before it. The shortest lasts only as long as the lab takes for a fault.
+KINDS = [("kill", 2), ("kill", None), ("kill", 0), ("stop", None)]
 
 
 def acks(lab):
@@ -54,23 +57,25 @@ def compare(scene, true):
     return count, wrong, widths
 
 
-def kill_once(scene, lab, say, is_cut_off, pulse):
-    """is_cut_off: the way to the mirrors goes two seconds before the region, so that there is much to lose."""
+def kill_once(scene, lab, say, kind, pulse):
+    fault, cut_s = kind
     settle(scene, 3)
+    if fault == "kill" and not cut_s:
+        scene.look(11)  # the range narrows once ten polls have seen no long pause, and settle() causes one
     pulse.pid = scene.watch.process.pid
-    if is_cut_off:
+    if cut_s is not None:
         lab.run("fault", "stall", "rg1-rg2")
-        scene.look(2)
+        scene.look(cut_s)
     scene.begun = time.monotonic()
-    lab.run("fault", "kill", "rg1")
-    scene.watch.wait("rg1 is gone", is_dead, 4, scene.begun)
+    lab.run("fault", fault, "rg1")
+    scene.watch.wait("rg1 is gone", is_dead, 6, scene.begun)
     true = truth(lab, say)
-    say.check(not is_cut_off or min(true.values()) > 0, "something is lost: %s" % true)
+    say.check(not cut_s or min(true.values()) > 0, "something is lost: %s" % true)
     scene.look(2)
     scene.mending = time.monotonic()
     count, wrong, widths = compare(scene, true)
-    say("FAIL" if wrong or not count else "ok", "lost %s of %s; %d ranges, %d wrong %s; widths %s..%s" % (
-        true, acks(lab), count, len(wrong), wrong[:2], min(widths, default=None), max(widths, default=None)))
+    say("FAIL" if wrong or not count else "ok", "%s: lost %s of %s; %d ranges, %d wrong %s; widths %s..%s" % (
+        kind, true, acks(lab), count, len(wrong), wrong[:2], min(widths, default=None), max(widths, default=None)))
     return [] if count and not wrong else ["%d of %d ranges do not hold %s: %s" % (len(wrong), count, true, wrong[:2])]
 
 
@@ -80,7 +85,7 @@ def run_once(whole, server, rate, number, say, pulse):
     with Lab(whole.options.farshore, server, say, "--no-gate", "--rate", str(rate)) as lab:
         scene = Scene(whole.options.farshore, lab, say, whole.options.hold)
         try:
-            failed = kill_once(scene, lab, say, number % 2 == 0, pulse)
+            failed = kill_once(scene, lab, say, KINDS[number % len(KINDS)], pulse)
             return failed, {} if failed else {"contained": 0.0}
         except Failure as failure:
             return [str(failure)], {}

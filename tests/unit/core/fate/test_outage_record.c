@@ -197,6 +197,54 @@ static void a_record_gives_every_process_the_same_figures(void **state)
     assert_int_equal(other.left_ns, fence.left_ns);
 }
 
+/* Its last reply came 0.8 s after the last sign of life that the writer saw. */
+static bool is_shared_after_later_reply(const struct process *writer)
+{
+    play(writer);
+    write_record();
+    stored_ms -= 800;
+    play(&(struct process){.pause_ms = 2, .reset_ms = -1, .seconds = 4});
+    (void)read_record();
+    return mirror().loss.is_shared;
+}
+
+static void a_later_reply_contradicts_only_a_death_that_a_reset_dated(void **state)
+{
+    (void)state;
+    assert_false(is_shared_after_later_reply(&(struct process){.pause_ms = 2, .seconds = 4}));
+    assert_true(is_shared_after_later_reply(
+        &(struct process){.pause_ms = 2, .reset_ms = -1, .seconds = 4}));
+}
+
+/* A process starts without an observer, and knows of rg1 only its mirror's last contact. */
+static struct loss_view loss_of_newcomer(int64_t lived_on_ms)
+{
+    play(&crash);
+    write_record();
+    world_end(&world);
+    world.model = model_create(alloc_heap(), NULL);
+    world.leader = -1;
+    world_pass(&world, 60 * NS_PER_S);
+    world_settings(&world, NS_PER_S, 10 * NS_PER_S);
+    for (unsigned i = 0; i < 3; i++) {
+        const char *name = world_region_name(3 * i);
+        world_post(&world,
+                   &(struct event){.type = EVT_REGION,
+                                   .u.region = {.region = name, .role = (enum region_role)i}});
+        world_conn(&world, name, i == 0 ? CONN_LOST : CONN_UP);
+    }
+    watch(&(struct process){.cut_ms = -lived_on_ms}, 4);
+    (void)read_record();
+    return mirror().loss;
+}
+
+static void a_new_process_takes_only_the_record_of_the_present_outage(void **state)
+{
+    (void)state;
+    assert_true(loss_of_newcomer(0).is_shared);
+    assert_false(loss_of_newcomer(30000).is_known);
+}
+
 static void nothing_is_recorded_before_the_evidence_has_settled(void **state)
 {
     (void)state;
@@ -315,6 +363,8 @@ int main(void)
         TEST(one_observation_alone_does_not_date_the_death),
         TEST(publishers_that_pause_may_have_lost_a_whole_burst),
         TEST(a_record_gives_every_process_the_same_figures),
+        TEST(a_later_reply_contradicts_only_a_death_that_a_reset_dated),
+        TEST(a_new_process_takes_only_the_record_of_the_present_outage),
         TEST(nothing_is_recorded_before_the_evidence_has_settled),
         TEST(a_figure_that_is_not_shared_is_marked),
         TEST(a_mirror_that_received_more_is_estimated_again),
