@@ -31,7 +31,7 @@
 #define RATE_WINDOW_NS (5 * NS_PER_S)
 #define DELAY_MOST_NS (2 * NS_PER_S) /* requests time out after this */
 #define ACK_NS (5 * NS_PER_MS)       /* from storing a message to its ack, when idle */
-#define CRASH_NS (150 * NS_PER_MS)   /* for servers that die one after the other, and for jitter */
+#define CRASH_NS (100 * NS_PER_MS)   /* for servers that die one after the other, and for jitter */
 #define PAUSES_LEAST 4 /* samples, before short pauses count as evidence of even writes */
 #define LATE_WINDOW_NS (10 * NS_PER_S)
 
@@ -211,9 +211,11 @@ static void narrow_by_crash(const struct model *model, const struct mirror_row *
     const struct stream_row *origin = &model->streams[row->origin];
     int64_t died_ns =
         origin->region != ROW_NONE ? death_by_reset(model, &model->regions[origin->region]) : NEVER;
-    int64_t slack_ns = burst_of(row) + delay_of(model, origin) + CRASH_NS;
+    int64_t slack_ns = delay_of(model, origin) + CRASH_NS;
+    int64_t burst_ns = burst_of(row);
     if (died_ns == NEVER || origin->traits.is_sealed || !origin->is_from_leader ||
-        row->contact_mono_ns < died_ns - slack_ns || mirror->sample_mono_ns < died_ns + CRASH_NS ||
+        row->contact_mono_ns < died_ns - burst_ns - slack_ns ||
+        mirror->sample_mono_ns < died_ns + CRASH_NS ||
         wide_later(taken_ns, origin->sample_mono_ns) > died_ns + CRASH_NS) {
         return;
     }
@@ -221,6 +223,7 @@ static void narrow_by_crash(const struct model *model, const struct mirror_row *
     int64_t since_ns = sub_floor(died_ns, origin->sample_mono_ns);
     int64_t ahead = wide_signed(mirror->last_seq - origin->last_seq);
     int64_t behind = 0;
+    int64_t saved_ns = burst_ns; /* for what publishers had saved up at the sample */
     if (mirror->last_seq < origin->last_seq) {
         behind = wide_signed(origin->last_seq - mirror->last_seq);
         ahead = 0;
@@ -228,13 +231,15 @@ static void narrow_by_crash(const struct model *model, const struct mirror_row *
         /* Count from the last sampled message. A mirror preserves the origin's timestamps. */
         int64_t stamped_ns = wide_add(sub_floor(mirror->last_ts_ns, origin->last_ts_ns), silent_ns);
         since_ns = wide_clamp(stamped_ns, since_ns, wide_add(since_ns, NS_PER_S));
+        saved_ns = 0;
     }
     /* The mirror may have seen a higher rate than any sample did. */
     int64_t rate = wide_later(wide_later(origin->peak_per_s, 1),
                               wide_scale(ahead, NS_PER_S, wide_later(since_ns, CRASH_NS)));
-    int64_t written = wide_scale(rate, wide_add(since_ns, slack_ns), NS_PER_S);
+    int64_t written = wide_scale(rate, wide_add(since_ns, saved_ns + slack_ns), NS_PER_S);
     int64_t by_sample = wide_add(behind, sub_floor(written, ahead));
-    int64_t by_contact = wide_add(row->lag, wide_scale(rate, silent_ns + slack_ns, NS_PER_S));
+    int64_t unheard_ns = wide_later(silent_ns, burst_ns) + slack_ns;
+    int64_t by_contact = wide_add(row->lag, wide_scale(rate, unheard_ns, NS_PER_S));
     int64_t lost = wide_add(wide_later(by_sample, by_contact), 1); /* both were rounded down */
     out->high = wide_add(lost, out->missing.high);
     time_loss(model, origin, mirror, died_ns + CRASH_NS, out);

@@ -170,6 +170,70 @@ static void publishers_that_pause_may_have_lost_a_whole_burst(void **state)
     assert_true(mirror().loss.high >= RATE);
 }
 
+/* Batches of period_ms messages, each stored within 10 ms. Returns how many were stored by then. */
+static int64_t batched_by(int64_t ms, int64_t period_ms)
+{
+    int64_t into_ms = ms % period_ms;
+    return ms - into_ms + (into_ms < 10 ? into_ms * period_ms / 10 : period_ms);
+}
+
+static int64_t last_message_ms(int64_t ms, int64_t period_ms)
+{
+    return ms % period_ms < 10 ? ms : ms - ms % period_ms + 10;
+}
+
+/* One poll at now_ms. The mirror has what was stored by mirrored_ms. */
+static void poll_batches(int64_t now_ms, int64_t mirrored_ms, int64_t period_ms)
+{
+    world_second(&world);
+    for (unsigned server = world.is_alive[0] ? 0 : 3; server <= 3; server += 3) {
+        int64_t ms = server == 0 ? now_ms : mirrored_ms;
+        struct event event = world_stream("APP", server == 0 ? "AGENTESE" : "AGENTESE_MIRROR",
+                                          server, (uint64_t)batched_by(ms, period_ms));
+        event.u.stream.last_ts_ns = last_message_ms(ms, period_ms) * WORLD_MS;
+        world_post(&world, &event);
+    }
+    struct event event =
+        world_mirror("APP", "AGENTESE_MIRROR", "AGENTESE",
+                     (now_ms - last_message_ms(mirrored_ms, period_ms)) * WORLD_MS);
+    world_post(&world, &event);
+}
+
+static void crash_during_batch(int64_t period_ms, int64_t poll_ms, int64_t cut_ms)
+{
+    int64_t died_ms = 100 * period_ms + 10;
+    world_end(&world);
+    world_begin(&world, 7);
+    world.leader = 6;
+    for (int64_t ms = died_ms - poll_ms - 12000; ms <= died_ms - poll_ms; ms += 1000) {
+        poll_batches(ms, ms < died_ms - cut_ms ? ms : died_ms - cut_ms, period_ms);
+    }
+    world_pass(&world, poll_ms * WORLD_MS);
+    set_alive(false);
+    world_conn(&world, "rg1", CONN_LOST);
+    for (int64_t ms = 1000; ms <= 4000; ms += 1000) {
+        poll_batches(died_ms + ms, died_ms - cut_ms, period_ms);
+    }
+    assert_in_range(batched_by(died_ms, period_ms) - batched_by(died_ms - cut_ms, period_ms),
+                    mirror().loss.low, mirror().loss.high);
+}
+
+static void the_range_holds_a_batch_that_the_crash_cut_off(void **state)
+{
+    (void)state;
+    static const int64_t periods_ms[] = {130, 300, 500, 1000, 1700};
+    static const int64_t cuts_ms[] = {2, 9, 50, 400};
+    for (size_t i = 0; i < 20; i++) {
+        for (int64_t poll_ms = 20; poll_ms < 1000; poll_ms += 97) {
+            int64_t period_ms = periods_ms[i / 4];
+            /* If every poll falls within a batch, the writes cannot be told from even ones. */
+            if (1000 % period_ms != 0 || poll_ms % period_ms > 10) {
+                crash_during_batch(period_ms, poll_ms, cuts_ms[i % 4]);
+            }
+        }
+    }
+}
+
 /* ---- the record ---- */
 
 static void a_record_gives_every_process_the_same_figures(void **state)
@@ -362,6 +426,7 @@ int main(void)
         TEST(the_range_holds_what_a_black_hole_before_the_crash_took),
         TEST(one_observation_alone_does_not_date_the_death),
         TEST(publishers_that_pause_may_have_lost_a_whole_burst),
+        TEST(the_range_holds_a_batch_that_the_crash_cut_off),
         TEST(a_record_gives_every_process_the_same_figures),
         TEST(a_later_reply_contradicts_only_a_death_that_a_reset_dated),
         TEST(a_new_process_takes_only_the_record_of_the_present_outage),

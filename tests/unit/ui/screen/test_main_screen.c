@@ -98,7 +98,7 @@ static void an_outage_shows_what_fails_its_cost_and_the_key(void **state)
     assert_true(shows(35, " n failover  F fence  D flip DNS  A arm  ENTER details"));
     assert_false(shows(-1, "EVIDENCE"));
     look(80, 24, "");
-    assert_true(shows(1, "at risk: 0-475 messages"));
+    assert_true(shows(1, "at risk: 0-338 messages"));
     assert_true(shows(2, "[n] fail over to rg2, or [F] fence"));
     assert_true(shows(2, "[A] arms first"));
     assert_true(shows(4, "gateway"));
