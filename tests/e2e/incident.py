@@ -108,6 +108,18 @@ class Incident(unittest.TestCase):
         self.addCleanup(screen.tmux, "kill-server")
         return screen
 
+    def open_next(self, advice, title):
+        """Just after a return, NEXT can change between the look and the key."""
+        console = self.console
+        for _ in range(5):
+            console.wait("NEXT .*" + advice, 60)
+            console.press("n")
+            console.wait("no form for this step|closes in|── RETURN")
+            if title in console.text():
+                return
+            console.press("Escape")
+        self.fail(f"n never opened {title}:\n{console.text()}")
+
     def start(self, verb):
         """Confirm the open form with its phrase."""
         console = self.console

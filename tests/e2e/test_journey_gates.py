@@ -1,4 +1,4 @@
-"""The console reconciles from the files of `gate export`, and explains why replicated streams wait before they fail back."""
+"""The console reconciles from the files of `gate export`, and explains why a stream waits before it fails back."""
 
 import os
 import subprocess
@@ -8,13 +8,15 @@ import incident
 
 
 class Gates(incident.Incident):
-    """The lab's replicated streams, without tail mirrors: only the gates' folders have the last messages."""
+    """Without tail mirrors, only the gates' folders have the last messages. max_msg_size makes EVENTS wait for a compaction."""
 
     def prepare_streams(self):
         client = self.client()
         for name in client.request("$JS.API.STREAM.NAMES", {})["streams"]:
             if name.startswith("FARSHORE_TAIL_"):
                 self.assertNotIn("error", client.request("$JS.API.STREAM.DELETE." + name, {}))
+        config = client.request("$JS.API.STREAM.INFO.EVENTS", {})["config"]
+        self.assertNotIn("error", client.request("$JS.API.STREAM.UPDATE.EVENTS", {**config, "max_msg_size": 65536}))
 
     def export(self):
         """What an operator does on each server; the names of the files."""
@@ -38,7 +40,7 @@ class Gates(incident.Incident):
         self.lab.fault("start", "rg1")
         console.wait(r"NEXT +\[n\] reconcile", 60)
         self.assertGreater(self.audit()["missing"], 0)
-        console.press("n")
+        self.open_next(r"\[n\] reconcile", "RECONCILE rg1")
         console.wait(":reconcile[ │\n]+import")
         console.press("Escape")
         self.command("reconcile import nowhere")
@@ -49,11 +51,9 @@ class Gates(incident.Incident):
         console.wait("TO COPY FROM THE FILES OF AGENTESE")
         self.confirm("reconcile")
         self.expect_nothing_missing()
-        console.wait("NEXT +fail back")
-        console.press("n")
+        self.open_next("fail back", "FAILBACK of rg1")
         console.wait("type the phrase first")
-        console.press("NPage", "NPage")
-        console.wait("waiting for Raft log")
+        console.wait("waiting for Raft")
         self.start("failback")
         console.wait(r"waiting[ │\n]+\d+[ │\n]+s[ │\n]+until")
 

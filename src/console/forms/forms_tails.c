@@ -209,7 +209,7 @@ static void add_details(const struct plan *plan, struct ui_form *form)
     size_t count = form->line_count;
     for (char *rest = text.length > 0 ? text.text : NULL; rest != NULL;) {
         const char *line = strsep(&rest, "\n");
-        if (line[0] != '\0' && line[0] != ' ' && form->line_count + 1 < FORM_LINES) {
+        if (line[0] != '\0' && form->line_count + 1 < FORM_LINES) {
             ui_form_add(form, SEV_INFO, "", "", -1, line);
         }
     }

@@ -364,7 +364,9 @@ static void open_next(struct ui *ui)
     strbuf_init(&words, alloc_heap());
     put_step_words(&step, &words);
     if (action == ACTION_NONE || words.has_failed) {
-        ui_show_message(ui, SEV_INFO, "the next step has no form: see the NEXT line");
+        char text[ADVICE_BYTES + 32];
+        (void)snprintf(text, sizeof(text), "no form for this step: %s", step.text);
+        ui_show_message(ui, SEV_INFO, text);
     } else if (page_of_action(action) != PAGE_MAIN) {
         toggle_page(ui, page_of_action(action));
     } else {

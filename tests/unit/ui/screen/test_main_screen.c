@@ -122,7 +122,7 @@ static void the_next_key_requests_the_advised_form_from_any_page(void **state)
     ui->requests.context = &requested;
     look(80, 24, "n");
     assert_int_equal(requested, ACTION_NONE);
-    assert_true(shows(23, "the next step has no form"));
+    assert_true(shows(23, "no form for this step: nothing to do"));
     assert_false(shows(3, "[failover]"));
     kill_primary();
     look(80, 24, "e");
