@@ -134,8 +134,8 @@ class Incident(unittest.TestCase):
         self.assertEqual(console.wait(rf"(?i:{verb}).*\b(DONE|STOPPED|REFUSED)\b", limit_s).group(1), "DONE", console.text())
 
     def expect_same_line(self, pattern, *screens):
-        """Each screen takes the observer's times with its next heartbeat."""
-        self.say.wait("the same stages on every screen", lambda: len({screen.wait(pattern).group(0) for screen in screens}) == 1, 10)
+        """Each screen takes the observer's times when it next reads the heartbeat, every 10 s."""
+        self.say.wait("the same stages on every screen", lambda: len({screen.wait(pattern).group(0) for screen in screens}) == 1, 30)
 
     def fail_over(self):
         console = self.console

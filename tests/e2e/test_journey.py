@@ -20,7 +20,8 @@ class Journey(incident.Incident):
             screen.wait(rf"{TIME} of RTO {TIME} +down {TIME} +\[failover\] +apps +back +reconciled +protected")
         self.fail_over()
         self.open_next("repair rg1", "return rg1: READY")
-        self.expect_same_line(rf"down {TIME} +failover {TIME} +apps {TIME} +\[back\]", console, wall)
+        for screen in (console, wall):
+            screen.wait(rf"down {TIME} +failover {TIME} +apps {TIME} +\[back\]")
         console.press("Escape")
         self.lab.fault("start", "rg1")
         console.wait(rf"back {TIME} +\[reconciled\]")

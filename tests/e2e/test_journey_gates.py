@@ -56,6 +56,8 @@ class Gates(incident.Incident):
         console.wait("waiting for Raft")
         self.start("failback")
         console.wait(r"waiting[ │\n]+\d+[ │\n]+s[ │\n]+until")
+        console.press("s")  # a run outlives its terminal
+        console.wait("FAILBACK .* STOPPED")
 
 
 if __name__ == "__main__":
