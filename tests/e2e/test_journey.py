@@ -4,6 +4,9 @@ The lab kills the region and starts it again. Stream names are kept, as by defau
 have tail mirrors, so the reconcile needs no files from the servers' hosts.
 """
 
+import glob
+import os
+import subprocess
 import unittest
 
 import incident
@@ -12,6 +15,15 @@ from incident import TIME
 
 class Journey(incident.Incident):
     """Every stage, in order."""
+
+    def expect_same_replay(self):
+        """Every frame of the console, with its incident line, is drawn again from the recording."""
+        self.console.press("q")
+        self.say.wait("the console has ended", lambda: not self.console.text(), 10)
+        (recording,) = glob.glob(os.path.join(self.folder, "console", "farshore", "recordings", "*.frec"))
+        done = subprocess.run([incident.PROGRAM, "verify", "--frames", recording], capture_output=True, text=True, check=False,
+                              timeout=120)
+        self.say.check(done.returncode == 0, "verify --frames: " + done.stdout + done.stderr)
 
     def test_keys_alone(self):
         console, wall = self.console, self.wall
@@ -36,6 +48,7 @@ class Journey(incident.Incident):
         self.expect_same_line(rf"failover {TIME} +apps {TIME} +back {TIME} +reconciled {TIME} +protected {TIME}",
                               console, wall, self.open("late console"))
         self.expect_nothing_missing()
+        self.expect_same_replay()
 
 
 if __name__ == "__main__":
