@@ -59,7 +59,7 @@ bool view_incident(const struct model *model, struct incident_view *out);
 
 #define STAGE_TEXT_BYTES 80
 
-/* "failed over 0:45", "[rg1 back]" for the current stage, "reconciled"; "" if it is not needed. */
+/* "failed over 0:45", "[next: return]" for the current stage, "reconciled"; "" if it is not needed. */
 void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view *incident,
                           enum stage stage, bool is_short);
 

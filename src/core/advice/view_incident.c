@@ -78,13 +78,16 @@ static void add_time(char out[STAGE_TEXT_BYTES], int64_t ns)
 void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view *incident,
                           enum stage stage, bool is_short)
 {
-    static const char *const words[STAGES][2] = {
-        [STAGE_DETECTED] = {"detected", "down"},
-        [STAGE_FAILED_OVER] = {"failed over", "failover"},
-        [STAGE_APPLICATIONS] = {"apps working", "apps"},
-        [STAGE_BACK] = {"region back", "back"},
-        [STAGE_RECONCILED] = {"reconciled", "reconciled"},
-        [STAGE_PROTECTED] = {"protected again", "protected"},
+    /* The current stage has a word that cannot be read as done. */
+    static const struct {
+        const char *full, *brief, *awaited;
+    } words[STAGES] = {
+        [STAGE_DETECTED] = {"detected", "down", "detect"},
+        [STAGE_FAILED_OVER] = {"failed over", "failover", "failover"},
+        [STAGE_APPLICATIONS] = {"apps working", "apps", "apps"},
+        [STAGE_BACK] = {"region back", "back", "return"},
+        [STAGE_RECONCILED] = {"reconciled", "reconciled", "reconcile"},
+        [STAGE_PROTECTED] = {"protected again", "protected", "protect"},
     };
     static const char *const suffixes[] = {
         [STAGE_PENDING] = "",        [STAGE_DONE] = " done",       [STAGE_NOT_NEEDED] = "",
@@ -98,9 +101,13 @@ void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view
         line_add(out, STAGE_TEXT_BYTES, stage == STAGE_FAILED_OVER ? "no failover" : "");
         return;
     }
-    LINE_ADD(out, STAGE_TEXT_BYTES, is_current ? "[" : "",
-             words[stage][is_short || view->state == STAGE_STOPPED ? 1 : 0],
-             view->after_ns >= 0 ? " " : suffixes[view->state]);
+    if (is_current) {
+        LINE_ADD(out, STAGE_TEXT_BYTES, is_short ? "[" : "[next: ", words[stage].awaited);
+    } else {
+        line_add(out, STAGE_TEXT_BYTES,
+                 is_short || view->state == STAGE_STOPPED ? words[stage].brief : words[stage].full);
+    }
+    line_add(out, STAGE_TEXT_BYTES, view->after_ns >= 0 ? " " : suffixes[view->state]);
     if (view->after_ns >= 0) {
         add_time(out, view->after_ns);
     }

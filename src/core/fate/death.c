@@ -6,6 +6,7 @@
 #include "death.h"
 
 #include "core/health/judge.h"
+#include "core/util/versions.h"
 #include "farshore/core/outage_record.h"
 #include "farshore/core/wide.h"
 
@@ -21,13 +22,22 @@ int64_t death_last_sign(const struct model *model, const struct region_row *row)
                       wide_later(unseen_ns, reported_ns));
 }
 
+/* A recording of an earlier release keeps the figures that its operator saw. */
+static bool was_recorded_without_resets(const struct model *model)
+{
+    struct version recorded;
+    return version_parse(model->version, &recorded) &&
+           version_compare(&recorded, &(struct version){0, 3, 0}) < 0;
+}
+
 int64_t death_by_reset(const struct model *model, const struct region_row *row)
 {
     int64_t sign_ns = death_last_sign(model, row);
     if (!judge_is_dying(row) || row->was_apart || !row->is_reset_watched ||
         row->conn_mono_ns == NEVER || row->last_mono_ns == NEVER ||
         row->conn_mono_ns > wide_add(sign_ns, model->interval_ns) ||
-        sign_ns > row->conn_mono_ns + model->interval_ns / 2) {
+        sign_ns > row->conn_mono_ns + model->interval_ns / 2 ||
+        was_recorded_without_resets(model)) {
         return NEVER;
     }
     return wide_later(row->conn_mono_ns, sign_ns);

@@ -92,14 +92,14 @@ static void each_stage_gets_its_time(void **state)
     (void)state;
     fail_over();
     assert_string_equal(incident().region, "rg1");
-    assert_string_equal(line(), "down T,failover T,apps ?,[back],reconciled,protected");
+    assert_string_equal(line(), "down T,failover T,apps ?,[return],reconciled,protected");
     assert_after(STAGE_FAILED_OVER, 92);
     bring_rg1_back();
-    assert_string_equal(line(), "down T,failover T,apps ?,back T,[reconciled],protected");
+    assert_string_equal(line(), "down T,failover T,apps ?,back T,[reconcile],protected");
     pass(1);
     post_run("reconcile", ACT_DONE, no_steps);
     pass(2);
-    assert_string_equal(line(), "down T,failover T,apps ?,back T,reconciled T,[protected]");
+    assert_string_equal(line(), "down T,failover T,apps ?,back T,reconciled T,[protect]");
     demote();
     assert_string_equal(line(), "down T,failover T,apps ?,back T,reconciled T,protected T");
     assert_true(incident().is_over);
@@ -161,7 +161,7 @@ static void a_failed_return_continues_the_incident(void **state)
     fail_over();
     bring_rg1_back();
     kill_rg1();
-    assert_string_equal(line(), "down T,failover T,apps ?,[back],reconciled,protected");
+    assert_string_equal(line(), "down T,failover T,apps ?,[return],reconciled,protected");
     assert_after(STAGE_FAILED_OVER, 92);
 }
 
@@ -174,7 +174,7 @@ static void a_dead_standby_needs_no_failover(void **state)
     world_conn(&world, "rg2", CONN_LOST);
     pass(90);
     assert_string_equal(incident().region, "rg2");
-    assert_string_equal(line(), "down T,no failover,[back]");
+    assert_string_equal(line(), "down T,no failover,[return]");
     assert_int_equal(incident().objective_ns, 0);
 }
 
@@ -185,7 +185,7 @@ static void a_late_process_invents_no_time(void **state)
     bring_rg1_back();
     start_later();
     pass(40);
-    assert_string_equal(line(), "down done,failover done,apps ?,back done,[reconciled],protected");
+    assert_string_equal(line(), "down done,failover done,apps ?,back done,[reconcile],protected");
     assert_int_equal(incident().elapsed_ns, -1);
 }
 

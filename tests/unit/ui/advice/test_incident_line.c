@@ -50,14 +50,15 @@ static const char *drawn(struct incident_view view, int cols)
 static void all_six_stages_fit_a_narrow_screen(void **state)
 {
     (void)state;
-    assert_string_equal(drawn(incident_at(STAGE_FAILED_OVER, 20), 80),
-                        "0:21 of RTO 5:00  down 0:20  [failover]  apps  back  reconciled  protected");
+    assert_string_equal(
+        drawn(incident_at(STAGE_FAILED_OVER, 20), 80),
+        "0:21 of RTO 5:00  down 0:20  [failover]  apps  back  reconciled  protected");
     assert_string_equal(
         drawn(incident_at(STAGE_APPLICATIONS, 20), 80),
         "0:41 of RTO 5:00  down 0:20  failover 0:40  [apps]  back  reconciled  protected");
     assert_string_equal(
         drawn(incident_at(STAGE_RECONCILED, 20), 80),
-        "T+1:21  down 0:20  failover 0:40  apps 1:00  back 1:20  [reconciled]  protected");
+        "T+1:21  down 0:20  failover 0:40  apps 1:00  back 1:20  [reconcile]  protected");
     assert_string_equal(
         drawn(incident_at(STAGES, 20), 80),
         "down 0:20  failover 0:40  apps 1:00  back 1:20  reconciled 1:40  protected 2:00");
@@ -68,7 +69,7 @@ static void a_wide_screen_has_the_full_words(void **state)
     (void)state;
     assert_string_equal(drawn(incident_at(STAGE_RECONCILED, 20), 119),
                         "INCIDENT 1:21  detected 0:20  failed over 0:40  apps working 1:00  "
-                        "region back 1:20  [reconciled]  protected again");
+                        "region back 1:20  [next: reconcile]  protected again");
 }
 
 static void what_is_late_and_what_is_next_stay_longest(void **state)
@@ -76,8 +77,8 @@ static void what_is_late_and_what_is_next_stay_longest(void **state)
     struct incident_view view = incident_at(STAGE_RECONCILED, 1500);
     (void)state;
     view.stages[STAGE_FAILED_OVER].is_late = true;
-    assert_string_equal(drawn(view, 46), "T+1:40:01  failover 50:00 LATE  [reconciled]");
-    assert_string_equal(drawn(view, 14), "[reconciled]");
+    assert_string_equal(drawn(view, 46), "T+1:40:01  failover 50:00 LATE  [reconcile]");
+    assert_string_equal(drawn(view, 14), "[reconcile]");
 }
 
 static void shell_commands_become_keys_and_commands(void **state)
@@ -88,7 +89,8 @@ static void shell_commands_become_keys_and_commands(void **state)
         {"`farshore plan return` shows how", ":return shows how"},
         {"`farshore run fence --from rg-2 --streams A`", ":fence from rg-2 A"},
         {"`farshore plan reconcile --import FILE`", ":reconcile import FILE"},
-        {"`farshore plan failover --stream-config F`", "`farshore plan failover --stream-config F`"},
+        {"`farshore plan failover --stream-config F`",
+         "`farshore plan failover --stream-config F`"},
         {"`farshore plan repair`, `farshore keep`", "`farshore plan repair`, `farshore keep`"},
         {"cut off: `farshore plan nud", "cut off: `farshore plan nud"},
     };
