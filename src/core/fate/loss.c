@@ -20,6 +20,7 @@
 
 #include "core/health/judge.h"
 #include "core/health/origin_break.h"
+#include "core/health/stream_alarms.h"
 #include "death.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
@@ -288,9 +289,13 @@ static bool take_shared(const struct model *model, const struct mirror_row *row,
     return true;
 }
 
-static bool is_down(const struct model *model, const struct stream_row *row)
+/* The record is written while the region is still SUSPECT. A process that can read it has it a moment later. */
+static bool lacks_record(const struct model *model, const struct stream_row *row)
 {
-    return row->region != ROW_NONE && model->regions[row->region].verdict == VERDICT_DOWN;
+    enum verdict verdict =
+        row->region != ROW_NONE ? model->regions[row->region].verdict : VERDICT_UNKNOWN;
+    return verdict == VERDICT_DOWN ||
+           (verdict >= VERDICT_SUSPECT && verdict < VERDICT_DOWN && !alarms_can_see_runs(model));
 }
 
 static void grow_loss(const struct model *model, const struct mirror_row *row, int64_t taken_ns,
@@ -315,7 +320,7 @@ static void estimate(const struct model *model, const struct mirror_row *row,
     const struct stream_row *origin = &model->streams[row->origin];
     enum origin_break broken = origin_break_of(model, row);
     out->is_known = true;
-    out->is_own_estimate = is_down(model, origin);
+    out->is_own_estimate = lacks_record(model, origin);
     int64_t taken_ns = last_probe_success(model, writes, origin);
     int64_t end_ns = end_of_life(model, origin, taken_ns);
     int64_t peak = origin->peak_per_s < 1 ? 1 : origin->peak_per_s;
@@ -400,7 +405,7 @@ void loss_estimate_whole(const struct model *model, const struct stream_row *row
     if (out->is_known) {
         int64_t end_ns = end_of_life(model, row, NEVER);
         out->high = wide_add(row->msgs, unseen_writes(model, row, peak, end_ns));
-        out->is_own_estimate = is_down(model, row);
+        out->is_own_estimate = lacks_record(model, row);
     }
 }
 

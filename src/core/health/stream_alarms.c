@@ -24,6 +24,7 @@
 
 #define RUN_DELAY_NS (5 * NS_PER_S)        /* time for another process's run to become known */
 #define MOVE_SHOWN_NS (60 * NS_PER_MINUTE) /* longer only while the stream is unprotected */
+#define ELECTION_NS (15 * NS_PER_S)        /* for a moved stream to elect a leader and report it */
 #define CONSUMERS_ROUND_NS (10 * NS_PER_S)
 #define LOGGED_MOST 8 /* lines for one kind in one sweep */
 
@@ -46,6 +47,12 @@ static const char *const cause_names[] = {
 const struct name_table names_writers_cause = {cause_names, WRITERS_CAUSES};
 
 /* ---- a move without a run ---- */
+
+bool alarms_can_see_runs(const struct model *model)
+{
+    return model->holder_count == 0 ||
+           (model->holders[0].state != LOCK_UNASKED && model->holders[0].state != LOCK_SILENT);
+}
 
 /* A mirror is moved by the steps of its origin. A step that is not known here may be about any stream. */
 static bool has_step_of(const struct model *model, const struct run_row *run,
@@ -94,6 +101,10 @@ void alarms_note_move(struct model *model, uint32_t stream, uint32_t region)
     if (!is_back && !coverage_is_own(row->stream) && !is_moved_by_run(model, row, sampled_at_ns)) {
         model_set_text(model, &row->moved_from, model->regions[row->region].name);
         row->moved_at_ns = model->at_ns;
+        if (!alarms_can_see_runs(model)) {
+            CHANGE(model, SEV_INFO, "stream ", row->stream, " moved from ", row->moved_from, " to ",
+                   to, "; this process cannot see whether a run moved it");
+        }
     }
 }
 
@@ -123,10 +134,54 @@ static void evaluate_move(struct model *model, struct stream_row *row)
     if (row->gone_mono_ns != NEVER || (age_ns > MOVE_SHOWN_NS && !origin->is_unprotected) ||
         is_moved_by_run(model, row, row->moved_at_ns)) {
         alarms_forget_move(model, row);
-    } else if (!row->is_move_raised && age_ns >= RUN_DELAY_NS) {
+    } else if (!row->is_move_raised && age_ns >= RUN_DELAY_NS && alarms_can_see_runs(model)) {
         row->is_move_raised = true;
         const struct alarm_view alarm = alarm_of(model, row, ALARM_MOVED);
         log_alarm(model, &alarm, 0);
+    }
+}
+
+/* ---- a lost quorum during a run ---- */
+
+static bool is_run_active(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        const struct run_row *run = &model->runs[i];
+        if (run->state == ACT_RUNNING &&
+            (run->is_here || model_age(model, run->received_mono_ns) < RUN_OVERDUE_NS)) {
+            return true;
+        }
+        if (run->state == ACT_DONE && model_age(model, run->since.mono_ns) < RUN_DELAY_NS) {
+            return true; /* the next poll shows that its moves are finished */
+        }
+    }
+    return model->holder_count > 0 && model->holders[0].run != NULL &&
+           model_age(model, model->holders[0].beat_mono_ns) < RUN_OVERDUE_NS;
+}
+
+bool alarms_defer_quorum_loss(struct model *model, const char *account, const char *stream)
+{
+    uint32_t at = account != NULL ? model_find_stream(model, account, stream) : ROW_NONE;
+    struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
+    if (row == NULL || !is_run_active(model) || !is_moved_by_run(model, row, model->at_ns)) {
+        return false;
+    }
+    if (row->quorum_lost_mono_ns == 0) {
+        row->quorum_lost_mono_ns = model->mono_ns;
+    }
+    return true;
+}
+
+static void evaluate_quorum(struct model *model, struct stream_row *row)
+{
+    int64_t wait_ns = wide_later(ELECTION_NS, MISSES * judge_streams_interval(model, row->region));
+    bool has_leader = row->is_from_leader && row->sample_mono_ns > row->quorum_lost_mono_ns;
+    if (has_leader || row->gone_mono_ns != NEVER) {
+        row->quorum_lost_mono_ns = 0;
+    } else if (model_age(model, row->quorum_lost_mono_ns) >= wait_ns) {
+        row->quorum_lost_mono_ns = 0;
+        CHANGE(model, SEV_CRIT, "stream ", row->stream,
+               " lost its quorum while a run moved it, and still has no leader");
     }
 }
 
@@ -193,6 +248,9 @@ static void evaluate_streams(struct model *model)
         }
         if (row->moved_from != NULL) {
             evaluate_move(model, row);
+        }
+        if (row->quorum_lost_mono_ns != 0) {
+            evaluate_quorum(model, row);
         }
     }
     if (raised > 0) {
@@ -263,22 +321,6 @@ static bool is_misplaced(const struct model *model, const struct stream_row *row
     uint32_t former = model_find_region(model, row->former_region);
     return former != ROW_NONE && former != row->region && !judge_answers(model, former) &&
            json_is_text(json_span_text(row->raw_config), "placement.cluster", row->former_region);
-}
-
-static bool is_run_active(const struct model *model)
-{
-    for (uint32_t i = 0; i < model->run_count; i++) {
-        const struct run_row *run = &model->runs[i];
-        if (run->state == ACT_RUNNING &&
-            (run->is_here || model_age(model, run->received_mono_ns) < RUN_OVERDUE_NS)) {
-            return true;
-        }
-        if (run->state == ACT_DONE && model_age(model, run->since.mono_ns) < RUN_DELAY_NS) {
-            return true; /* the next poll shows that its moves are finished */
-        }
-    }
-    return model->holder_count > 0 && model->holders[0].run != NULL &&
-           model_age(model, model->holders[0].beat_mono_ns) < RUN_OVERDUE_NS;
 }
 
 /* A failover that changed nothing before its old region came back has nothing to finish. */

@@ -11,6 +11,13 @@
 void alarms_note_move(struct model *model, uint32_t stream, uint32_t region);
 void alarms_forget_move(struct model *model, struct stream_row *row);
 
+/* The servers report that a stream has lost its quorum. True if a run is moving it: the loss is then logged
+ * as critical only if it lasts. */
+bool alarms_defer_quorum_loss(struct model *model, const char *account, const char *stream);
+
+/* False while the shared buckets cannot be read, so that other processes' runs and records are unknown. */
+bool alarms_can_see_runs(const struct model *model);
+
 /* Once an interval: raise and clear the alarms, and log the changes. */
 void alarms_evaluate(struct model *model);
 

@@ -144,11 +144,12 @@ struct stream_row {
      */
     char *former_region;
     char *replaced_from; /* the same while it is not known whether a failover did it; NULL none */
-    int64_t replaced_mono_ns;   /* since when */
-    int64_t deleted_created_ns; /* creation time of a deleted stream of this name; 0 none known */
-    int64_t alias_created_ns;   /* a second one that its own replicas report; 0 none */
-    char *moved_from;           /* the region that it left without a known run; NULL none */
-    int64_t moved_at_ns;        /* UTC */
+    int64_t replaced_mono_ns;    /* since when */
+    int64_t deleted_created_ns;  /* creation time of a deleted stream of this name; 0 none known */
+    int64_t alias_created_ns;    /* a second one that its own replicas report; 0 none */
+    char *moved_from;            /* the region that it left without a known run; NULL none */
+    int64_t moved_at_ns;         /* UTC */
+    int64_t quorum_lost_mono_ns; /* of an advisory while a run moved it; 0 none is pending */
     bool is_move_raised;
     bool is_unprotected;  /* it and all its mirrors are in one region */
     bool is_interim;      /* a promoted mirror that hands its subjects on to the original name */

@@ -583,7 +583,10 @@ static void apply_advisory(struct model *model, const struct event *any)
 {
     const struct evt_advisory *event = &any->u.advisory;
     const char *stream = event->stream != NULL ? event->stream : "?";
-    if (event->kind == ADVISORY_QUORUM_LOST) {
+    if (event->kind == ADVISORY_QUORUM_LOST &&
+        alarms_defer_quorum_loss(model, event->account, stream)) {
+        NOTE(model, SEV_INFO, "stream ", stream, " is electing a leader while a run moves it");
+    } else if (event->kind == ADVISORY_QUORUM_LOST) {
         NOTE(model, SEV_CRIT, "stream ", stream, " lost its quorum");
     } else {
         NOTE(model, SEV_INFO, "stream ", stream, " elected leader ",
@@ -842,6 +845,7 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("shared_rpo_ns", shared.rpo_ns, STATE_I64),
     COLUMN_ADDED("shared_region", shared.region, STATE_NUMBER),
     COLUMN_ADDED("shared_is_rpo_at_least", shared.is_rpo_at_least, STATE_BOOL),
+    COLUMN_ADDED("quorum_lost_mono_ns", quorum_lost_mono_ns, STATE_TIME),
 };
 #undef ROW
 

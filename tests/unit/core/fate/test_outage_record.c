@@ -330,6 +330,19 @@ static void a_figure_that_is_not_shared_is_marked(void **state)
     assert_false(total.is_own_estimate);
 }
 
+static void a_process_that_cannot_read_the_record_marks_its_figure_before_down(void **state)
+{
+    (void)state;
+    struct total_loss_view total;
+    play(&crash);
+    view_total_loss(world.model, 0, &total);
+    assert_false(total.is_own_estimate);
+    world_post(&world,
+               &(struct event){.type = EVT_LOCK, .u.lock = {.state = LOCK_UNASKED, .age_ns = -1}});
+    view_total_loss(world.model, 0, &total);
+    assert_true(total.is_own_estimate);
+}
+
 static void a_mirror_that_received_more_is_estimated_again(void **state)
 {
     (void)state;
@@ -432,6 +445,7 @@ int main(void)
         TEST(a_new_process_takes_only_the_record_of_the_present_outage),
         TEST(nothing_is_recorded_before_the_evidence_has_settled),
         TEST(a_figure_that_is_not_shared_is_marked),
+        TEST(a_process_that_cannot_read_the_record_marks_its_figure_before_down),
         TEST(a_mirror_that_received_more_is_estimated_again),
         TEST(a_process_that_saw_the_region_live_on_raises_the_figure_of_all),
         TEST(a_second_outage_gets_its_own_record),

@@ -138,6 +138,70 @@ static void a_run_that_becomes_known_late_or_stops_explains_the_move(void **stat
     assert_false(world_has_change(&world, "without a farshore run"));
 }
 
+static void post_lock(enum lock_state lock)
+{
+    world_post(&world, &(struct event){.type = EVT_LOCK, .u.lock = {.state = lock, .age_ns = -1}});
+}
+
+static void a_process_that_cannot_see_runs_does_not_claim_that_there_was_none(void **state)
+{
+    static const enum lock_state locks[] = {LOCK_UNASKED, LOCK_SILENT};
+    for (size_t i = 0; i < 2; i++) {
+        names_end(state);
+        names_begin(state);
+        post_lock(locks[i]);
+        move(ORIGIN, RG2, 4);
+        assert_int_equal(alarms().counts[ALARM_MOVED], 0);
+        assert_int_equal(alarms().worst, ALARM_UNPROTECTED);
+        assert_true(world_has_change(&world, "rg1 to rg2; this process cannot see whether a run"));
+        post_lock(LOCK_FREE);
+        pass(2);
+        assert_int_equal(alarms().worst, ALARM_MOVED);
+    }
+}
+
+/* The most recent critical line after ORDERS has had no leader for so long. */
+static const char *lose_quorum(unsigned seconds)
+{
+    int64_t before_ns = world.at_ns;
+    streams[ORIGIN].leader = -1;
+    pass(1);
+    world_post(&world, &(struct event){.type = EVT_ADVISORY,
+                                       .u.advisory = {ADVISORY_QUORUM_LOST, "APP", "ORDERS"}});
+    pass(seconds);
+    streams[ORIGIN].leader = 0;
+    pass(20);
+    for (size_t i = 0; i < view_changes(world.model); i++) {
+        struct change_view change;
+        view_change(world.model, i, &change);
+        if (change.at_ns > before_ns && change.severity == SEV_CRIT &&
+            strstr(change.text, "quorum") != NULL) {
+            return change.text;
+        }
+    }
+    return "";
+}
+
+static void a_moving_stream_s_lost_quorum_is_critical_only_if_it_lasts(void **state)
+{
+    (void)state;
+    post_run("failback", ACT_RUNNING, moves_orders);
+    assert_string_equal(lose_quorum(3), "");
+    post_run("failback", ACT_RUNNING, moves_orders);
+    assert_string_equal(
+        lose_quorum(20),
+        "stream ORDERS lost its quorum while a run moved it, and still has no leader");
+    post_run("failback", ACT_STOPPED, moves_orders);
+    assert_string_equal(lose_quorum(3), "stream ORDERS lost its quorum");
+}
+
+static void the_lost_quorum_of_a_stream_that_no_run_moves_is_critical(void **state)
+{
+    (void)state;
+    post_run("failback", ACT_RUNNING, moves_other);
+    assert_string_equal(lose_quorum(3), "stream ORDERS lost its quorum");
+}
+
 static void a_move_to_the_dead_region_is_an_alarm_while_it_costs_the_leader(void **state)
 {
     (void)state;
@@ -285,6 +349,13 @@ static void an_unfinished_failover_is_finished_by_what_works_now(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            a_process_that_cannot_see_runs_does_not_claim_that_there_was_none, names_begin,
+            names_end),
+        cmocka_unit_test_setup_teardown(a_moving_stream_s_lost_quorum_is_critical_only_if_it_lasts,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(the_lost_quorum_of_a_stream_that_no_run_moves_is_critical,
+                                        names_begin, names_end),
         cmocka_unit_test_setup_teardown(an_origin_beside_all_its_mirrors_is_unprotected,
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(the_step_of_a_consumer_is_a_step_of_its_stream, names_begin,
