@@ -21,7 +21,7 @@
 #include "login.h"
 
 #define PATH_BYTES 4096
-#define REMEDY "The wallboard needs a view-only user as `view`; \"farshore setup\" prints one"
+#define REMEDY "The wallboard needs a view-only user as `view`; \"farshore setup users\" prints one"
 
 static bool is_same_file(const char *config_path, const char *a, const char *b)
 {

@@ -22,8 +22,9 @@
 #define NO_OBSERVER "no observer has written to bucket FARSHORE_STATE yet"
 #define NEWER "cannot read bucket FARSHORE_STATE: a newer farshore wrote it"
 #define SILENT "bucket FARSHORE_STATE does not respond"
-#define VIEW_DENIED "the view login may not read FARSHORE_STATE; see `farshore setup users`"
-#define VIEW_UNMAPPED "FARSHORE_STATE is missing or not mapped; see `farshore setup users`"
+#define VIEW_DENIED "add the permissions that `farshore setup users` prints, to read FARSHORE_STATE"
+#define VIEW_UNMAPPED                                                                              \
+    "add the subject mapping that `farshore setup users` prints, or create bucket FARSHORE_STATE"
 
 /* Only an observer needs the standby key, and the history, which it extends. */
 static bool is_wanted(const struct state_store *store, enum state_key key)

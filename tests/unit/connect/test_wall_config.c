@@ -177,7 +177,7 @@ static void every_login_of_a_list_and_every_context_is_compared(void **state)
     is_taken("      view: {context: url}\n      observe: [{context: embedded}, {token_env: T}]\n");
     is_refused(
         "      view: {token_env: T}\n      operator: {app: [{token_env: U}, {token_env: T}]}\n",
-        "\"farshore setup\" prints one");
+        "\"farshore setup users\" prints one");
     is_refused("      view: {context: gone}\n      observe: {context: gone}\n", "observe");
     is_refused("      view: {user: op, password_env: P}\n      observe: {context: url}\n",
                "observe");
