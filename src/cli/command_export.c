@@ -270,11 +270,12 @@ static int run_export(const struct options *options)
     if (code != 0) {
         return code;
     }
-    code = recording_choose(options, named, path, sizeof(path));
+    bool is_newest = false;
+    code = recording_choose(options, named, path, sizeof(path), &is_newest);
     if (code != 0) {
         return code == 1 ? EXIT_NO_RECORDING : code; /* 1 means that no recording exists */
     }
-    if (named == NULL || strcmp(named, path) != 0) {
+    if (is_newest) {
         fprintf(stderr, "farshore: the newest recording is %s\n", path);
     }
     return open_and_export(options, path, &job);
@@ -289,7 +290,9 @@ const struct command cmd_export = {
                "json       the same facts as one JSON object\n"
                "csv        time series for spreadsheets: time, subject, field, value, trust\n"
                "asciicast  the console as its operator saw it, with markers, for asciinema\n"
-               "With a folder, or without a FILE, it exports the newest recording. Exit codes:\n"
+               "With a folder, or without a FILE, it exports the newest recording. It prefers a "
+               "console's\n"
+               "or an observer's to a wallboard's or a run's of the same time. Exit codes:\n"
                "  0  the export was written; a truncated last frame does not count as damage\n"
                "  1  it was written, but events are missing or the hash chain is broken\n"
                "  3  the file is not a recording, or cannot be read\n",

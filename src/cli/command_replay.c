@@ -67,11 +67,10 @@ static int run_replay(const struct options *options)
     if (check_assets(options) != 0) {
         return EXIT_USAGE;
     }
-    int code = recording_choose(options, named, path, sizeof(path));
+    int code = recording_choose(options, named, path, sizeof(path), &replay.is_newest);
     if (code != 0) {
         return code;
     }
-    replay.is_newest = named == NULL || strcmp(named, path) != 0;
     bool has_screen = isatty(STDOUT_FILENO) && isatty(STDIN_FILENO);
     if (replay.is_newest && (options->plain || !has_screen)) {
         fprintf(stderr, "farshore: the newest recording is %s\n", path);
@@ -95,7 +94,9 @@ const struct command cmd_replay = {
         "change\n"
         "anything, and needs no configuration. With a folder, or without a FILE, it opens the "
         "newest\n"
-        "recording. Without a terminal, or with --plain, it prints one line for each change.\n",
+        "recording. It prefers a console's or an observer's to a wallboard's or a run's of the "
+        "same time.\n"
+        "Without a terminal, or with --plain, it prints one line for each change.\n",
     .options = {&own_options},
     .run = run_replay,
 };

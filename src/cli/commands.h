@@ -151,11 +151,13 @@ int check_recording(const struct options *options);
 /*
  * Choose the named file, or the newest recording in the named folder. Without a name, use the
  * configuration's folder if there is one, else the user's state folder.
+ * A console's or an observer's recording is preferred to a wallboard's or a run's of the same time,
+ * with a line on standard error. `is_newest` is set if a folder's newest recording was chosen.
  *
  * Returns 0, or the exit code after printing the error.
  */
 int recording_choose(const struct options *options, const char *named, char *path,
-                     size_t path_bytes);
+                     size_t path_bytes, bool *is_newest);
 
 /* ---- command_assets.c ---- */
 

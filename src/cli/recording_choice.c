@@ -1,7 +1,8 @@
 /*
  * recording_choice.c - choose the recording that a command reads or writes.
  *
- * Why:   users usually want the newest recording, and do not know its name.
+ * Why:   users usually want the newest recording, and do not know its name. But a wallboard may
+ *        not see runs, and a run sees only a part of an incident.
  * Rules: no configuration is needed, but one that the command line names must be valid.
  */
 #include <errno.h>
@@ -14,7 +15,11 @@
 #include "commands.h"
 #include "config/config.h"
 #include "config/state_folder.h"
+#include "farshore/base/file.h"
+#include "farshore/base/text.h"
 #include "farshore/record/recording.h"
+
+#define EARLIER_MOST 64 /* recordings that are considered in place of the newest */
 
 /* The configured recording folder, or the default one if there is no configuration. */
 static bool find_folder(const struct options *options, char *folder, size_t bytes, int *code)
@@ -36,13 +41,61 @@ static bool find_folder(const struct options *options, char *folder, size_t byte
     return is_found;
 }
 
-int recording_choose(const struct options *options, const char *named, char *path,
-                     size_t path_bytes)
+/* The mode is taken from the name, 20261124T001910Z-live-3fa2.frec, so that no file is read for it. */
+static bool has_mode(const char *path, const char *mode)
 {
+    const char *dash = strchr(path_name(path), '-');
+    size_t length = strlen(mode);
+    return dash != NULL && strncmp(dash + 1, mode, length) == 0 && dash[1 + length] == '-';
+}
+
+/* The UTC times of a recording's first and last event. */
+static bool read_span(const char *path, int64_t *first_ns, int64_t *last_ns)
+{
+    struct recording *recording = NULL;
+    struct err err = {.status = ST_OK};
+    if (recording_open(path, &recording, &err) != ST_OK) {
+        return false;
+    }
+    *first_ns = recording_frame(recording, 0)->first_at_ns;
+    *last_ns = recording_frame(recording, recording_frame_count(recording) - 1)->last_at_ns;
+    recording_close(recording);
+    return true;
+}
+
+/* The newest console's or observer's recording that overlaps a wallboard's, or lasts to the end of a run's. */
+static bool find_fuller(const char *folder, const char *newest, char *out, size_t out_bytes)
+{
+    char before[256];
+    struct err err = {.status = ST_OK};
+    int64_t first_ns = 0;
+    int64_t last_ns = 0;
+    bool is_run = has_mode(newest, "run");
+    if ((!is_run && !has_mode(newest, "wall")) || !read_span(newest, &first_ns, &last_ns)) {
+        return false;
+    }
+    int64_t needed_ns = is_run ? last_ns : first_ns;
+    text_copy(before, sizeof(before), path_name(newest));
+    for (int i = 0;
+         i < EARLIER_MOST && recording_newest(folder, before, out, out_bytes, &err) == ST_OK; i++) {
+        if ((has_mode(out, "live") || has_mode(out, "lab") || has_mode(out, "observe")) &&
+            read_span(out, &first_ns, &last_ns) && last_ns >= needed_ns) {
+            return true;
+        }
+        text_copy(before, sizeof(before), path_name(out));
+    }
+    return false;
+}
+
+int recording_choose(const struct options *options, const char *named, char *path,
+                     size_t path_bytes, bool *is_newest)
+{
+    char fuller[4096];
     char folder[4096];
     struct stat info;
     struct err err = {.status = ST_OK};
     int code = 0;
+    *is_newest = false;
     if (named != NULL && (stat(named, &info) != 0 || !S_ISDIR(info.st_mode))) {
         int length = snprintf(path, path_bytes, "%s", named);
         return (size_t)length < path_bytes ? 0 : usage_error("the path is too long");
@@ -57,6 +110,13 @@ int recording_choose(const struct options *options, const char *named, char *pat
     if (code == 0 && recording_newest(folder, NULL, path, path_bytes, &err) != ST_OK) {
         code = command_fail(1, "%s", err.text);
     }
+    if (code == 0 && find_fuller(folder, path, fuller, sizeof(fuller))) {
+        fprintf(stderr, "farshore: using %s, which knows more than the newest recording, %s\n",
+                fuller, path_name(path));
+        text_copy(path, path_bytes, fuller);
+        return 0;
+    }
+    *is_newest = code == 0;
     return code;
 }
 

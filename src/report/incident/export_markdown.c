@@ -189,7 +189,11 @@ static void put_summary(const struct export_source *source, const struct review 
     if (incident->failover != NULL) {
         markdown_failover_summary(review, incident, out);
     }
-    if (incident->failover == NULL || !is_set(incident->failover_loss.at)) {
+    if (incident->failover == NULL && review->cannot_see_runs) {
+        strbuf_put(out,
+                   " **This recording could not see farshore runs**, so it does not show whether a "
+                   "failover ran, or what it lost. Export a console's or an observer's recording.");
+    } else if (incident->failover == NULL || !is_set(incident->failover_loss.at)) {
         put_loss_summary(incident, out);
     }
     size_t others = review->incident_tally.count - 1 + (size_t)review->incident_tally.more;
@@ -368,7 +372,9 @@ static void put_losses(const struct review *review, const struct review_incident
         strbuf_put(out, "What the mirrors may have lacked when the failover began, at ");
         markdown_clock(out, incident->failover_loss.at);
     } else {
-        strbuf_put(out, "What a promotion would have lost at ");
+        strbuf_put(out, review->cannot_see_runs
+                            ? "This recording's own estimate of the messages at risk at "
+                            : "What a promotion would have lost at ");
         markdown_clock(out, incident->losses_at);
         strbuf_printf(out, ", when the verdict became %s",
                       name_of(&names_verdict, incident->losses_verdict));

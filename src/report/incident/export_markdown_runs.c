@@ -146,7 +146,11 @@ void markdown_actions(const struct review *review, const struct review_incident 
             shown++;
         }
     }
-    strbuf_put(out, shown == 0 ? "No actions were recorded. " : "");
+    if (review->cannot_see_runs) {
+        strbuf_put(out, "This recording could not see the runs of other farshore processes. ");
+    } else if (shown == 0) {
+        strbuf_put(out, "No actions were recorded. ");
+    }
     strbuf_put(out, OPEN_MARK
                "what was done by other tools, by whom, and what it was checked against.\n\n");
 }

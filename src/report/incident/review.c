@@ -15,6 +15,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/core/incident.h"
+#include "farshore/core/view_run.h"
 #include "farshore/ui/keymap.h"
 #include "review_impl.h"
 
@@ -372,6 +373,16 @@ static void take_session(struct review *review, const struct model *model)
     review->stream_rto_ns = session.stream_rto_ns;
 }
 
+/* Silence says nothing about the login, and a lock that was never polled has no reason. */
+static void take_lock(struct review *review, const struct model *model)
+{
+    struct holder_view holder;
+    view_holder(model, &holder);
+    if (holder.state != LOCK_SILENT) {
+        review->cannot_see_runs = holder.state == LOCK_UNASKED && holder.text != NULL;
+    }
+}
+
 static bool changes_health(const struct review *review, size_t index, enum verdict verdict)
 {
     return review->watch->is_unhealthy[index] ? verdict == VERDICT_OK : verdict_rank(verdict) > 0;
@@ -430,6 +441,9 @@ void review_take(struct review *review, const struct model *model, const struct 
     if (model_lines(model) != watch->lines) {
         take_log(review, model);
     }
+    if (event->type == EVT_LOCK) {
+        take_lock(review, model);
+    }
     if (event->type == EVT_VERDICT) {
         review_take_verdict(review, model, &event->u.verdict, now, false);
     } else if (event->type == EVT_PAST) { /* a verdict that was handed over has no transition */
@@ -487,6 +501,7 @@ void review_end(struct review *review, const struct model *model)
         review->end = review->missing_to; /* the rest could not be read */
     }
     close_incident(review, model, instant_of(model));
+    take_lock(review, model);
     review_assign_actions(review);
     review->kube_end = review_kube_take(model);
     for (size_t i = 0; i < review->watch->service_count; i++) {

@@ -137,6 +137,7 @@ struct review {
     struct review_action *actions; /* of the whole span */
     struct tally action_tally;
     bool has_writes, has_probes;  /* the recording has write probes; region probes */
+    bool cannot_see_runs;         /* its login could not read the runs of other processes */
     struct review_kube *kube_end; /* at the end of the span; NULL without Kubernetes */
     struct watch *watch;          /* state used only while collecting */
 };

@@ -31,6 +31,34 @@ def export(*words, code=0):
     return done.stdout if code == 0 else done.stderr
 
 
+class Choice(unittest.TestCase):
+    """Which recording of a folder is taken."""
+
+    def choose(self, *modes, first=RECORDING, last=RECORDING):
+        """The mode of the exported recording, of one for each mode from oldest to newest; and standard error."""
+        with tempfile.TemporaryDirectory() as folder:
+            for i, mode in enumerate(modes):
+                shutil.copy(last if i == len(modes) - 1 else first, os.path.join(folder, f"20261124T00191{i}Z-{mode}-3fa2.frec"))
+            done = subprocess.run([PROGRAM, "export", folder, "--format", "markdown"], capture_output=True, text=True, timeout=60,
+                                  check=True, stdin=subprocess.DEVNULL)
+        return re.search(r"- Recording: `\w+-(\w+)-", done.stdout)[1], done.stderr
+
+    def test_one_that_knows_more_is_preferred(self):
+        """And named on standard error."""
+        mode, said = self.choose("observe", "live", "run", "wall")
+        self.assertEqual(mode, "live")
+        self.assertRegex(said, r"using \S+-live-3fa2.frec, which knows more than the newest recording, \S+-wall-")
+        self.assertEqual(self.choose("observe", "run")[0], "observe")
+
+    def test_otherwise_the_newest(self):
+        """Also if the console had ended before."""
+        other = os.path.join(os.path.dirname(RECORDING), "version-0.1.0.frec")
+        self.assertEqual(self.choose("live", "observe")[0], "observe")
+        self.assertEqual(self.choose("run", "wall")[0], "wall")
+        self.assertEqual({self.choose("live", "wall", first=other)[0], self.choose("live", "wall", last=other)[0]}, {"live", "wall"})
+        self.assertIn("the newest recording is", self.choose("wall")[1])
+
+
 class Markdown(unittest.TestCase):
     """The post-mortem."""
 

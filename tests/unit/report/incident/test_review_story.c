@@ -102,6 +102,19 @@ static size_t count_lines(const struct review_incident *incident, const char *te
     return count;
 }
 
+static void a_recording_that_could_not_see_runs_says_so(void **state)
+{
+    (void)state;
+    world_put(&story.world,
+              (struct event){.type = EVT_LOCK,
+                             .u.lock = {.state = LOCK_UNASKED, .age_ns = -1, .text = "denied"}});
+    outage(90, false, 20);
+    (void)finish();
+    expect_text("**This recording could not see farshore runs**");
+    assert_null(strstr(page.text, "would have lost"));
+    assert_null(strstr(page.text, "No actions were recorded"));
+}
+
 static void a_healthy_minute_separates_two_outages(void **state)
 {
     (void)state;
@@ -251,6 +264,7 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         TEST(a_healthy_minute_separates_two_outages),
+        TEST(a_recording_that_could_not_see_runs_says_so),
         TEST(a_region_that_fails_again_within_seconds_has_one_outage),
         TEST(later_recovery_runs_belong_to_their_failover),
         TEST(the_loss_is_that_of_the_moment_of_the_failover),
