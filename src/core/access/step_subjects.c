@@ -177,7 +177,7 @@ DECLARE(kick,
         .is_only_across_domains = true);
 #define READS_PULLS                                                                                \
     OWN(SOMETIMES, "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.pulls.*")
-DECLARE(listen, LIST(READS_PULLS, LISTS(SOMETIMES, "*")));
+DECLARE(listen, LIST(READS_PULLS, LISTS(SOMETIMES, "{stream}")));
 DECLARE(wake_clients, LIST(READS_PULLS, LISTS(SOMETIMES, "{stream}"),
                            CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.*")));
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);

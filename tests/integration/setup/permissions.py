@@ -70,10 +70,12 @@ def check_notices_each_missing_subject(scenario):
         print("servers before 2.10 do not report permissions")
         return
     app, system = deploy(scenario)
-    app = [subject for subject in app if not re.search("canary|rehearsal", subject)]  # only the drills need them
+    never_urgent = r"canary|rehearsal|MSG\.DELETE|SERVER\.REMOVE"  # only the drills, repair and retire need them
+    app, system = ([subject for subject in subjects if not re.search(never_urgent, subject)] for subjects in (app, system))
     one_stream = [subject.replace(".*", "." + stream, 1) if re.match(r"\$JS\.(API\.(STREAM|CONSUMER)|SNAPSHOT)", subject) else subject
                   for subject in app for stream in ("ORDERS", "ORDERS_MIRROR", "FARSHORE_TAIL_ORDERS", "KV_FARSHORE_LOCK",
-                                                    "KV_FARSHORE_STATE", "FARSHORE_JOURNAL")]
+                                                    "KV_FARSHORE_STATE", "FARSHORE_JOURNAL", "FARSHORE_TRIAL_ORDERS", "$MQTT_msgs",
+                                                    "$MQTT_out")]
     add_users(scenario, {"all": app, "one": sorted(set(one_stream)), **{f"a{i}": without(app, one) for i, one in enumerate(app)}},
               {"sall": system, **{f"s{i}": without(system, one) for i, one in enumerate(system)}})
     use(scenario, ("all", "one", "all"), "sall")
