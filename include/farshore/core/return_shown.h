@@ -14,8 +14,9 @@
 /* A stream that was replaced in a failover. */
 struct return_stream {
     const char *account, *stream;
-    uint32_t replicas;         /* 0: not known */
-    bool is_deleted;           /* its name was reclaimed, so the server must delete its copy */
+    uint32_t replicas; /* 0: not known */
+    bool is_deleted;   /* its name was reclaimed, so the server must delete its copy */
+    bool is_misplaced; /* deleted, but the placement of its replacement names the old region */
     bool is_listed, is_fenced; /* according to the last server that was read */
 };
 

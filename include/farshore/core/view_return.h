@@ -41,7 +41,9 @@ struct return_view {
     uint32_t deleted;             /* of them: that kept their names, so that servers erase them */
     uint32_t singles;             /* of them: with one replica, so writable on a lone server */
     const char *single;           /* one of those; NULL none */
-    enum tri has_quorum;          /* of the meta group */
+    const char
+        *misplaced; /* a stream that would move back by itself; NULL none, or most servers run */
+    enum tri has_quorum; /* of the meta group */
     bool has_gates;
     bool is_domain; /* no meta group brings it the fence: a watchdog or `run fence` has to */
 };

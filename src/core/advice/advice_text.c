@@ -170,10 +170,18 @@ void step_text_flapping(const struct situation *now, const struct step_region *r
                         struct step_view *out)
 {
     (void)now;
+    out->left_ns = region->clear_left_ns;
+    if (step_region_was_left(region) && !region->is_lost && region->clear_left_ns > 0) {
+        text(out, "wait ");
+        line_count(out->text, sizeof(out->text), (out->left_ns + NS_PER_S - 1) / NS_PER_S);
+        text(out, "s: the stops and starts of a return count as flapping; then ");
+        text(out, region->name);
+        text(out, " will be OK if it stays up");
+        return;
+    }
     text(out, "wait until ");
     text(out, region->name);
     text(out, " is stable: the region keeps failing and recovering");
-    out->left_ns = region->clear_left_ns;
 }
 
 void step_text_suspect(const struct situation *now, const struct step_region *region,

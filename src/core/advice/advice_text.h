@@ -80,6 +80,10 @@ void step_text_served(const struct situation *now, const struct step_region *reg
                       struct step_view *out);
 void step_text_away(const struct situation *now, const struct step_region *region,
                     struct step_view *out);
+void step_text_moving_back(const struct situation *now, const struct step_region *region,
+                           struct step_view *out);
+void step_text_returning(const struct situation *now, const struct step_region *region,
+                         struct step_view *out);
 void step_text_starting(const struct situation *now, const struct step_region *region,
                         struct step_view *out);
 void step_text_split(const struct situation *now, const struct step_region *region,

@@ -105,15 +105,37 @@ void step_text_away(const struct situation *now, const struct step_region *regio
     } else {
         TEXT(out, now->has_dns ? "point clients to " : "point clients and DNS to ");
         TEXT(out, region->successor->name);
-        TEXT(out, ": it serves the streams of ");
+        TEXT(out, "; `farshore plan return` shows how to start ");
         TEXT(out, region->name);
-        TEXT(out, since);
-        COST(out, "then repair ");
-        COST(out, region->name);
-        COST(out, "; `farshore plan return` shows how to start its servers");
+        LINE_ADD(out->cost, ADVICE_BYTES, region->successor->name, " serves the streams", since,
+                 "; repair ", region->name, " next");
     }
     COST(out, region->successor->serves > 0 ? "; until then there is no standby" : "");
     COST(out, ADVICE_STOP_FROZEN);
+}
+
+void step_text_moving_back(const struct situation *now, const struct step_region *region,
+                           struct step_view *out)
+{
+    (void)now;
+    out->plan = "return";
+    LINE_ADD(out->text, ADVICE_BYTES, "cancel the move of ", region->misplaced,
+             " (`farshore plan return` shows how): its placement names ", region->name, " again");
+    LINE_ADD(out->cost, ADVICE_BYTES, "otherwise the stream moves back by itself as soon as ",
+             region->name, " returns");
+}
+
+void step_text_returning(const struct situation *now, const struct step_region *region,
+                         struct step_view *out)
+{
+    (void)now;
+    out->is_returning = true;
+    LINE_ADD(out->text, ADVICE_BYTES, "finish the return of ", region->name, ": ");
+    line_count(out->text, sizeof(out->text), region->servers_up);
+    TEXT(out, " of ");
+    line_count(out->text, sizeof(out->text), region->servers);
+    TEXT(out, " servers are up");
+    COST(out, "`farshore plan return` shows the progress; reconcile once all servers are up");
 }
 
 void step_text_starting(const struct situation *now, const struct step_region *region,

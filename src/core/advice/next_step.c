@@ -32,6 +32,11 @@ bool step_region_is_concerned(const struct step_region *region)
            region->serves > 0;
 }
 
+bool step_region_was_left(const struct step_region *region)
+{
+    return region->moved.displaced > 0 || region->moved.streams > 0;
+}
+
 /* ---- our own link ---- */
 
 static bool fits_blind(const struct situation *now, const struct step_region *region)
@@ -164,6 +169,20 @@ static bool fits_failback(const struct situation *now, const struct step_region 
            is_healthy(region->successor);
 }
 
+static bool fits_moving_back(const struct situation *now, const struct step_region *region)
+{
+    (void)now;
+    return region->misplaced != NULL;
+}
+
+/* Without gates, its servers are started and stopped one by one, which also counts as flapping. */
+static bool fits_returning(const struct situation *now, const struct step_region *region)
+{
+    return step_region_was_left(region) && region->servers_up < region->servers &&
+           (region->verdict == VERDICT_DEGRADED || region->verdict == VERDICT_FLAPPING) &&
+           !now->is_reconciled;
+}
+
 /* ---- what forbids a failover ---- */
 
 static bool fits_partition(const struct situation *now, const struct step_region *region)
@@ -180,8 +199,8 @@ static bool fits_unreachable(const struct situation *now, const struct step_regi
 
 static bool fits_flapping(const struct situation *now, const struct step_region *region)
 {
-    (void)now;
-    return region->verdict == VERDICT_FLAPPING && step_region_is_concerned(region);
+    return region->verdict == VERDICT_FLAPPING && step_region_is_concerned(region) &&
+           !fits_returning(now, region);
 }
 
 /* True if all its mirrored streams were failed over, so its hold-down timer is irrelevant. */
@@ -544,6 +563,8 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_blocked_foreign, step_text_flip_blocked},
     {STEP_FLIP, SEV_WARN, fits_foreign, step_text_foreign},
     {STEP_RECLAIM, SEV_WARN, fits_reclaim, step_text_reclaim},
+    {STEP_WATCH, SEV_WARN, fits_moving_back, step_text_moving_back},
+    {STEP_WATCH, SEV_WARN, fits_returning, step_text_returning},
     {STEP_WAIT, SEV_WARN, fits_spreading, step_text_spreading},
     {STEP_WATCH, SEV_WARN, fits_away, step_text_away},
     {STEP_WATCH, SEV_WARN, fits_retired, step_text_retired},

@@ -34,6 +34,7 @@ struct step_region {
     const char *login_fault; /* connected, but the credentials get no reply; else NULL */
     const char *conn_fault;  /* why it never connected; NULL if it did, or has not failed yet */
     int64_t hold_left_ns, clear_left_ns; /* -1 if not running */
+    bool is_lost;                        /* at this moment; a FLAPPING region may be up or not */
     bool is_starting;                    /* it was lost, and has just returned */
     bool was_apart;                      /* SUSPECT, but other regions lost it while it was alive */
     bool is_domain;                      /* a JetStream domain of its own */
@@ -75,6 +76,7 @@ struct step_region {
     struct stream_count displaced; /* continue elsewhere under their names, unprotected */
     struct stream_count held;      /* whose tail mirrors here wait for reconcile */
     struct stream_count set_aside; /* displaced ones whose files the gates here set aside */
+    const char *misplaced; /* a displaced one whose placement names this region again; NULL none */
     /* Across domains, one of each: failed over and not fenced; promoted by accident and fenced. */
     struct step_stream_name open_loser, fenced_accident;
 };
@@ -128,6 +130,9 @@ struct situation {
 
 /* True if the region would be the source or the target of a failover. */
 bool step_region_is_concerned(const struct step_region *region);
+
+/* True if streams were failed over from the region, and have not come back. */
+bool step_region_was_left(const struct step_region *region);
 
 void situation_read(const struct model *model, struct situation *out);
 void next_step(const struct situation *now, struct step_view *out);

@@ -154,21 +154,39 @@ static void put_query_value(struct strbuf *out, const char *text)
 static void put_erased(const struct command_ctx *ctx, const char *get, const char *account)
 {
     struct return_stream stream;
-    PUT(ctx, " &&\n    list=$(", get, "/jsz?streams=1&acc=");
+    PUT(ctx, " &&\n    why='it has not erased the deleted streams' &&\n    list=$(", get,
+        "/jsz?streams=1&acc=");
     put_query_value(ctx->out, view_account_key(ctx->model, account));
-    PUT(ctx, "\") && ! streams | grep -qFx");
+    PUT(ctx, "\") && ! old=$(streams | grep -Fx");
     for (size_t at = 0; view_return_stream(ctx->model, ctx->region, &at, &stream);) {
         if (stream.is_deleted && text_equal(stream.account, account)) {
             strbuf_put(ctx->out, " -e ");
             strbuf_put_shell(ctx->out, stream.stream);
         }
     }
+    PUT(ctx, ")");
 }
+
+/* `await HOST` reports every 10 s why `fenced` fails, and gives up after two minutes. */
+#define AWAIT_FUNCTION                                                                             \
+    "await() { began=$(date +%s) next=10\n"                                                        \
+    "    until fenced $1; do\n"                                                                    \
+    "        waited=$(($(date +%s) - began))\n"                                                    \
+    "        if [ $waited -ge $next ]; then\n"                                                     \
+    "            echo \"waiting for $1: $why\" $old >&2; next=$((waited + 10))\n"                  \
+    "        fi\n"                                                                                 \
+    "        if [ $waited -ge 120 ]; then\n"                                                       \
+    "            echo \"GAVE UP on $1 after 2 minutes: $why\" $old >&2\n"                          \
+    "            echo 'Run farshore plan return, and follow its advice.' >&2\n"                    \
+    "            return 1\n"                                                                       \
+    "        fi\n"                                                                                 \
+    "        sleep 1\n"                                                                            \
+    "    done; }\n"
 
 /*
  * Define the shell function `fenced HOST`. It succeeds if the server is current with the meta
- * group, lists the fences, and has erased the deleted streams. In /jsz, only stream names are
- * indented by ten spaces.
+ * group, lists the fences, and has erased the deleted streams. Otherwise $why and $old say what is
+ * missing. In /jsz, only stream names are indented by ten spaces.
  *
  * `get` is the start of a command that fetches a path from the server $1; the path is appended.
  */
@@ -180,9 +198,10 @@ static void put_fenced_function(const struct command_ctx *ctx, const char *get)
         PUT(ctx, "streams() { printf '%s\\n' \"$list\" | "
                  "sed -n 's/^ \\{10\\}\"name\": \"\\(.*\\)\",$/\\1/p'; }\n");
     }
-    PUT(ctx, "fenced() { ", get, ctx->health, "\" >/dev/null 2>&1");
+    PUT(ctx, "fenced() { old= why='it does not respond, or is behind the meta group'\n    ", get,
+        ctx->health, "\" >/dev/null 2>&1");
     if (view->deleted < view->streams || view->deleted == 0) {
-        PUT(ctx, " &&\n    test \"$(", get,
+        PUT(ctx, " &&\n    why='it does not show the fence' &&\n    test \"$(", get,
             "/jsz?accounts=1&streams=1&config=1\" | grep -c '\"_FENCED\\.')\" -ge ");
         strbuf_put_u64(ctx->out, view->everywhere);
     }
@@ -191,7 +210,7 @@ static void put_fenced_function(const struct command_ctx *ctx, const char *get)
             put_erased(ctx, get, stream.account);
         }
     }
-    PUT(ctx, "; }\n");
+    PUT(ctx, "; }\n", AWAIT_FUNCTION);
 }
 
 /*
@@ -211,6 +230,7 @@ static void put_fenced_function(const struct command_ctx *ctx, const char *get)
     "END\n}\n"
 #define REPORT_FAILURES                                                                            \
     "[ -z \"$bad\" ] || echo \"NO SERVER STARTED: meta group log not moved on:$bad\"\n"
+#define BREAK_ON_FAILURE "    [ -z \"$bad\" ] || break\n"
 #define IF_NO_FAILURES "[ -n \"$bad\" ] || "
 
 static void put_machines(const struct command_ctx *ctx, const char *start, const char *stop)
@@ -220,17 +240,16 @@ static void put_machines(const struct command_ctx *ctx, const char *start, const
     PUT(ctx, is_single ? "store=/var/lib/nats " : "", "servers=\"");
     put_names(ctx);
     PUT(ctx, "\"\n");
-    put_fenced_function(ctx, "curl -fs \"http://$1:8222");
+    put_fenced_function(ctx, "curl -fsm5 \"http://$1:8222");
     if (is_single) {
         PUT(ctx, MOVE_META_STATE,
             "bad=\nfor s in $servers; do forget $s || bad=\"$bad $s\"; done\n" REPORT_FAILURES);
     } else {
-        PUT(ctx, "for s in $servers; do\n    ", start,
-            "\n    until fenced $s; do sleep 1; done\n    ", stop, "\ndone\n");
+        PUT(ctx, "bad=\nfor s in $servers; do\n    ", start, "\n    await $s || bad=$s\n    ", stop,
+            "\n", BREAK_ON_FAILURE "done\n");
     }
-    const char *unless = is_single ? IF_NO_FAILURES : "";
-    PUT(ctx, unless, "for s in $servers; do ", start, "; done\n", unless,
-        "for s in $servers; do until fenced $s; do sleep 1; done; done\n");
+    PUT(ctx, IF_NO_FAILURES "for s in $servers; do ", start, "; done\n",
+        IF_NO_FAILURES "for s in $servers; do await $s || break; done\n");
 }
 
 /* For each stopped pod, mount its volume in a temporary pod that moves the meta group's log. */
@@ -266,14 +285,12 @@ static void put_kubernetes(const struct command_ctx *ctx)
     if (ctx->view.singles > 0) {
         put_cleanup_pods(ctx);
     } else {
-        PUT(ctx, "for i in $pods; do\n    on 1 \"{\\\"start\\\":$i}\"\n",
-            "    until fenced $sts-$i; do sleep 1; done\n    off\ndone\n");
+        PUT(ctx, "bad=\nfor i in $pods; do\n    on 1 \"{\\\"start\\\":$i}\"\n",
+            "    await $sts-$i || bad=$i\n    off\n" BREAK_ON_FAILURE "done\n");
     }
-    const char *unless = ctx->view.singles > 0 ? IF_NO_FAILURES : "";
-    PUT(ctx, unless, "on ");
+    PUT(ctx, IF_NO_FAILURES "on ");
     strbuf_put_u64(ctx->out, ctx->view.servers);
-    PUT(ctx, " null\n", unless,
-        "for i in $pods; do until fenced $sts-$i; do sleep 1; done; done\n");
+    PUT(ctx, " null\n", IF_NO_FAILURES "for i in $pods; do await $sts-$i || break; done\n");
 }
 
 /* ---- with gates ---- */

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_return.h"
 
 #define NAMES_MOST 4
@@ -142,10 +143,47 @@ static const char *advice_of_domain(enum return_moment moment)
                : NULL;
 }
 
+/* Name each stream that would move back by itself, with the request that cancels the move. */
+static void put_misplaced(const struct model *model, size_t region, const struct return_view *view,
+                          struct strbuf *out)
+{
+    struct return_stream stream;
+    struct strbuf subject;
+    strbuf_init(&subject, alloc_heap());
+    STRBUF_PUT(out,
+               "An application or controller has probably declared the stream again. A server of ",
+               view->region,
+               "\nthen gets a new copy, so the commands below would wait in vain. Remove "
+               "`placement` from that\n"
+               "application, or stop it. Then cancel the move as a system user (there is usually "
+               "no reply):\n");
+    for (size_t at = 0; view_return_stream(model, region, &at, &stream);) {
+        if (stream.is_misplaced) {
+            strbuf_reset(&subject);
+            STRBUF_PUT(&subject, "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.",
+                       view_account_key(model, stream.account), ".", stream.stream);
+            STRBUF_PUT(out, "$ nats request ");
+            strbuf_put_shell(out, subject.has_failed ? "" : subject.text);
+            STRBUF_PUT(out, " ''\n");
+        }
+    }
+    STRBUF_PUT(out, "Before nats-server 2.15, also set the stream's placement to ",
+               view->successor_region != NULL ? view->successor_region : "its new region",
+               " again.\n\n");
+    out->has_failed = out->has_failed || subject.has_failed;
+    strbuf_destroy(&subject);
+}
+
 void return_advice(const struct model *model, size_t region, struct strbuf *out)
 {
     struct return_view view;
     view_return(model, region, &view);
+    if (view.misplaced != NULL) {
+        STRBUF_PUT(out, "start no server yet: the placement of ", view.misplaced, " names ",
+                   view.region,
+                   " again, so the stream would move back by itself. Cancel that move first");
+        return;
+    }
     if (view.is_domain && advice_of_domain(view.moment) != NULL) {
         STRBUF_PUT(out, advice_of_domain(view.moment));
         return;
@@ -183,10 +221,10 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
     }
 }
 
-static void put_cell(struct strbuf *out, const char *text)
+static void put_cell(struct strbuf *out, const char *text, size_t width)
 {
     strbuf_put(out, text);
-    for (size_t length = strlen(text); length < COLUMN; length++) {
+    for (size_t length = strlen(text); length < width; length++) {
         strbuf_put_char(out, ' ');
     }
     strbuf_put_char(out, ' ');
@@ -197,29 +235,43 @@ static const char *tri_text(enum tri value, const char *yes, const char *no)
     return value == TRI_YES ? yes : value == TRI_NO ? no : "?";
 }
 
-static void put_servers(const struct model *model, size_t region, bool is_domain,
+/* A deleted stream leaves no fence, so those are counted by the copies that remain. */
+static void put_progress(const struct return_view *view, const struct return_server_view *server,
+                         struct strbuf *out)
+{
+    if (!server->is_reported) {
+        STRBUF_PUT(out, "?");
+    } else if (view->deleted > 0) {
+        strbuf_put_u64(out, server->open);
+        STRBUF_PUT(out, " left");
+    } else {
+        strbuf_put_u64(out, server->fenced);
+        STRBUF_PUT(out, " of ");
+        strbuf_put_u64(out, (uint64_t)server->fenced + server->open);
+    }
+    STRBUF_PUT(out, server->is_stuck ? ": restart it\n" : "\n");
+}
+
+static void put_servers(const struct model *model, size_t region, const struct return_view *view,
                         struct strbuf *out)
 {
     struct return_server_view server;
-    const char *const heads[] = {"server", "responds", is_domain ? "leaf link" : "gateway", "meta"};
-    for (size_t i = 0; i < ARRAY_COUNT(heads); i++) {
-        put_cell(out, heads[i]);
-    }
-    STRBUF_PUT(out, "fences\n");
+    const char *const heads[] = {"responds", view->is_domain ? "leaf link" : "gateway", "meta"};
+    size_t width = COLUMN;
     for (size_t at = 0; view_return_server(model, region, &at, &server);) {
-        put_cell(out, server.name);
-        put_cell(out, server.is_alive ? "yes" : "no");
-        put_cell(out, tri_text(server.has_gateway, "up", "down"));
-        put_cell(out, tri_text(server.is_current, "current", "behind"));
-        if (server.is_reported) {
-            strbuf_put_u64(out, server.fenced);
-            STRBUF_PUT(out, " of ");
-            strbuf_put_u64(out, (uint64_t)server.fenced + server.open);
-            STRBUF_PUT(out, server.is_stuck ? ": restart it" : "");
-        } else {
-            STRBUF_PUT(out, "?");
-        }
-        STRBUF_PUT(out, "\n");
+        width = strlen(server.name) >= width ? strlen(server.name) + 1 : width;
+    }
+    put_cell(out, "server", width);
+    for (size_t i = 0; i < ARRAY_COUNT(heads); i++) {
+        put_cell(out, heads[i], COLUMN);
+    }
+    STRBUF_PUT(out, view->deleted > 0 ? "old streams\n" : "fences\n");
+    for (size_t at = 0; view_return_server(model, region, &at, &server);) {
+        put_cell(out, server.name, width);
+        put_cell(out, server.is_alive ? "yes" : "no", COLUMN);
+        put_cell(out, tri_text(server.has_gateway, "up", "down"), COLUMN);
+        put_cell(out, tri_text(server.is_current, "current", "behind"), COLUMN);
+        put_progress(view, &server, out);
     }
 }
 
@@ -317,18 +369,23 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
     STRBUF_PUT(out, "return ", view.region, ": ", name_of(&names_return_moment, view.moment), "\n");
     return_advice(model, region, out);
     STRBUF_PUT(out, "\n\n");
+    if (view.misplaced != NULL) {
+        put_misplaced(model, region, &view, out);
+    }
     if (view.streams > 0) {
         put_streams(model, region, &view, out);
         if (view.deleted > 0) {
-            STRBUF_PUT(out, "\n");
+            STRBUF_PUT(out, "\nThe failover deleted ");
             strbuf_put_u64(out, view.deleted);
-            STRBUF_PUT(out, " of them kept the name and ", view.deleted == 1 ? "was" : "were",
-                       " deleted in ", view.region, ": a server shows no fence for those, and ",
-                       view.has_gates ? "its gate sets its copy aside." : "erases its copy.");
+            STRBUF_PUT(out, " of them in ", view.region,
+                       ". Each server there keeps its old copies on disk\nuntil ",
+                       view.has_gates
+                           ? "its gate sets them aside."
+                           : "it has started and learned of the failover. Then it erases them.");
         }
         STRBUF_PUT(out, "\n\n");
     }
-    put_servers(model, region, view.is_domain, out);
+    put_servers(model, region, &view, out);
     if (view.moment == RETURN_READY || view.moment == RETURN_UNDER_WAY) {
         (view.is_domain   ? put_domain_procedure
          : view.has_gates ? put_gated_procedure

@@ -493,6 +493,12 @@ static void read_region(const struct model *model, uint32_t index, struct role_p
                        model_age(model, row->back_mono_ns) < START_NS;
     view_fence(model, index, &out->fence);
     view_moved(model, index, &out->moved);
+    out->is_lost = row->is_lost;
+    if (out->moved.displaced > 0 && row->verdict != VERDICT_OK) {
+        struct return_view back;
+        view_return(model, index, &back);
+        out->misplaced = back.misplaced;
+    }
     out->keeper = subjects_dissenter(model, index, &stream);
     out->kept = out->keeper != NULL ? model->streams[stream].stream : NULL;
 }

@@ -267,10 +267,12 @@ static enum verdict verdict_of(struct model *model, struct region_row *row,
         verdict = verdict_of_life(model, row, now);
         break;
     }
+    bool is_trouble = verdict > VERDICT_DEGRADED;
     if (verdict != VERDICT_DOWN && is_flapping(model, row)) {
         verdict = VERDICT_FLAPPING;
+        is_trouble = is_trouble || row->is_lost; /* the calm that ends it counts as clear time */
     }
-    if (verdict > VERDICT_DEGRADED) {
+    if (is_trouble) {
         row->trouble_mono_ns = model->mono_ns;
     }
     return verdict;
@@ -528,7 +530,9 @@ void apply_past(struct model *model, const struct event *any)
     int64_t flaps = wide_clamp(event->flaps, 0, FLAPS);
     for (int64_t i = 0; i < flaps; i++) {
         row->flaps[i] = then_ns;
-        row->edge_mono_ns = event->verdict == VERDICT_FLAPPING ? then_ns : row->edge_mono_ns;
+    }
+    if (flaps > 0 && event->verdict == VERDICT_FLAPPING) {
+        row->edge_mono_ns = then_ns - wide_clamp(event->trouble_ns, 0, MONO_MAX_NS);
     }
     row->flap_next = (uint32_t)(flaps % FLAPS);
     row->was_apart = event->was_apart;

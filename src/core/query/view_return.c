@@ -142,10 +142,14 @@ bool view_return_stream(const struct model *model, size_t region, size_t *at,
         uint32_t home = stream_home(model, row);
         bool is_deleted = moved_former_region(model, row) == region;
         if (is_deleted || (home == region && has_moved(model, row, home))) {
+            bool is_misplaced = is_deleted && row->region != region && row->raw_config != NULL &&
+                                json_is_text(json_span_text(row->raw_config), "placement.cluster",
+                                             model->regions[region].name);
             *out = (struct return_stream){.account = row->account,
                                           .stream = row->stream,
                                           .replicas = replicas_of(row),
-                                          .is_deleted = is_deleted};
+                                          .is_deleted = is_deleted,
+                                          .is_misplaced = is_misplaced};
             return true;
         }
     }
@@ -190,6 +194,10 @@ static void count_streams(const struct model *model, size_t region, struct retur
         out->successor_region = out->successor_region != NULL
                                     ? out->successor_region
                                     : successor_region_of(model, region, &stream);
+        /* A failback sets that placement too, but only in a region whose streams can have leaders. */
+        if (stream.is_misplaced && out->misplaced == NULL && 2 * out->alive <= out->servers) {
+            out->misplaced = stream.stream;
+        }
         if (stream.replicas == 1) {
             out->single = out->singles++ == 0 ? stream.stream : out->single;
         }

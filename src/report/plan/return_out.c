@@ -141,7 +141,8 @@ static void put_json(const struct model *model, size_t region, int code, struct 
 static int exit_code_of(const struct return_view *view)
 {
     bool is_risky =
-        view->has_gates ? view->has_quorum != TRI_YES : view->singles > 0 || view->is_domain;
+        view->misplaced != NULL ||
+        (view->has_gates ? view->has_quorum != TRI_YES : view->singles > 0 || view->is_domain);
     return view->moment == RETURN_UNKNOWN             ? EXIT_UNKNOWN
            : view->moment == RETURN_LATE              ? 2
            : view->moment == RETURN_READY && is_risky ? 1

@@ -65,7 +65,8 @@ static void no_flip_is_advised_to_a_region_that_is_not_well(void **state)
     assert_int_not_equal(step_of(now).kind, STEP_FLIP);
     RG2.verdict = VERDICT_OK;
     now->dns_home = NULL; /* a part of the streams writes elsewhere */
-    assert_string_equal(step_of(now).text, "point clients to rg2: it serves the streams of rg1");
+    assert_string_equal(step_of(now).text,
+                        "point clients to rg2; `farshore plan return` shows how to start rg1");
 }
 
 static void behind_a_flip_old_answers_are_waited_for(void **state)
@@ -79,7 +80,8 @@ static void behind_a_flip_old_answers_are_waited_for(void **state)
     assert_true(step.left_ns == 41 * NS_PER_S && step.region == NULL);
     assert_string_equal(step.text, "wait 41s: resolvers may still have the old DNS answer cached");
     now->dns_left_ns = 0;
-    assert_string_equal(step_of(now).text, "point clients to rg2: it serves the streams of rg1");
+    assert_string_equal(step_of(now).text,
+                        "point clients to rg2; `farshore plan return` shows how to start rg1");
 }
 
 static void who_is_led_home_need_not_be(void **state)

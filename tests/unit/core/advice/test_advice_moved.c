@@ -121,14 +121,33 @@ static void after_a_failover_clients_are_led_to_the_one_that_took_over(void **st
     RG1.verdict = VERDICT_DOWN;
     RG1.successor = &RG2;
     RG1.successor_at_ns = (13 * 3600 + 5 * 60 + 59) * NS_PER_S;
-    assert_string_equal(step_of(now).text,
-                        "point clients and DNS to rg2: it serves the streams of rg1 since 13:05Z");
-    assert_string_equal(step_of(now).cost,
-                        "then repair rg1; `farshore plan return` shows how to start its servers; "
-                        "stop frozen or cut-off servers before they wake");
+    assert_string_equal(
+        step_of(now).text,
+        "point clients and DNS to rg2; `farshore plan return` shows how to start rg1");
+    assert_string_equal(step_of(now).cost, "rg2 serves the streams since 13:05Z; repair rg1 next; "
+                                           "stop frozen or cut-off servers before they wake");
     RG1.successor_at_ns = 0;
-    assert_string_equal(step_of(now).text,
-                        "point clients and DNS to rg2: it serves the streams of rg1");
+    assert_non_null(strstr(step_of(now).cost, "rg2 serves the streams; repair"));
+}
+
+static void a_return_is_finished_before_anything_is_reconciled(void **state)
+{
+    (void)state;
+    struct situation *now = rg1_is_back(MOVED_NOTHING);
+    RG1.moved = (struct moved_view){.displaced = 2};
+    RG1.held = (struct stream_count){2, "ORDERS"};
+    RG1.servers = 3;
+    RG1.servers_up = 1;
+    RG1.verdict = VERDICT_DEGRADED;
+    assert_string_equal(step_of(now).text, "finish the return of rg1: 1 of 3 servers are up");
+    RG1.verdict = VERDICT_FLAPPING;
+    RG1.clear_left_ns = 95 * NS_PER_S;
+    assert_true(step_of(now).is_returning);
+    RG1.servers_up = 3;
+    assert_string_equal(step_of(now).text, "wait 95s: the stops and starts of a return count as "
+                                           "flapping; then rg1 will be OK if it stays up");
+    RG1.is_lost = true;
+    assert_non_null(strstr(step_of(now).text, "keeps failing and recovering"));
 }
 
 static void a_region_that_comes_back_is_waited_for(void **state)
@@ -144,6 +163,7 @@ static void a_region_that_comes_back_is_waited_for(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_return_is_finished_before_anything_is_reconciled),
         cmocka_unit_test(what_lies_there_alone_is_the_tail_and_the_strays),
         cmocka_unit_test(no_run_hides_a_split_brain),
         cmocka_unit_test(a_split_brain_without_a_known_server_is_a_whole_sentence),

@@ -48,7 +48,7 @@ static void reclaim_is_next_while_streams_lack_their_names(void **state)
     reclaim_name(0);
     pass(3);
     assert_int_equal(step().kind, STEP_WATCH);
-    assert_non_null(strstr(step().text, "point clients and DNS to rg2: it serves the streams of"));
+    assert_non_null(strstr(step().text, "point clients and DNS to rg2; `farshore plan return`"));
     assert_non_null(strstr(step().cost, "until then there is no standby"));
 }
 
@@ -153,7 +153,7 @@ static void the_return_waits_for_deleted_streams_to_be_erased(void **state)
     return_commands(world.model, 0, RETURN_SYSTEMD, &text);
     assert_null(strstr(text.text, "_FENCED"));
     assert_non_null(
-        strstr(text.text, "/jsz?streams=1&acc=APP\") && ! streams | grep -qFx -e ORDERS"));
+        strstr(text.text, "/jsz?streams=1&acc=APP\") && ! old=$(streams | grep -Fx -e ORDERS)"));
     strbuf_destroy(&text);
     start_rg1();
     streams[ORIGIN].subjects = "_FENCED.ORDERS.>"; /* a fence does not make a stale copy safe */
@@ -166,9 +166,32 @@ static void the_return_waits_for_deleted_streams_to_be_erased(void **state)
     assert_int_equal(view.moment, RETURN_SHOWN);
 }
 
+static void a_placement_that_names_the_dead_region_is_a_warning(void **state)
+{
+    struct strbuf text;
+    (void)state;
+    fail_over_keeping_names();
+    assert_null(strstr(step().text, "cancel"));
+    streams[RECLAIMED].more = ",\"placement\":{\"cluster\":\"rg1\"}";
+    pass(12);
+    assert_string_equal(step().text, "cancel the move of ORDERS (`farshore plan return` shows "
+                                     "how): its placement names rg1 again");
+    strbuf_init(&text, alloc_heap());
+    return_text(world.model, 0, &text);
+    assert_non_null(strstr(text.text, "start no server yet: the placement of ORDERS names rg1"));
+    assert_non_null(
+        strstr(text.text, "request '$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.APP.ORDERS' ''\n"));
+    strbuf_destroy(&text);
+    streams[RECLAIMED].more = ",\"placement\":{\"cluster\":\"rg2\"}";
+    pass(12);
+    assert_null(strstr(step().text, "cancel"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_placement_that_names_the_dead_region_is_a_warning,
+                                        names_begin, names_end),
         cmocka_unit_test_setup_teardown(reclaim_is_next_while_streams_lack_their_names, names_begin,
                                         names_end),
         cmocka_unit_test_setup_teardown(reclaim_is_not_offered_on_servers_that_cannot_do_it,

@@ -224,12 +224,12 @@ static const char *paste(const char *folder, const char *store)
     struct strbuf out;
     strbuf_init(&out, alloc_heap());
     return_commands(world.model, 0, RETURN_SYSTEMD, &out);
-    const char *own = strstr(out.text, "store=/var/lib/nats ");
-    assert_true(own == out.text);
+    const char *own = store != NULL ? "store=/var/lib/nats " : "";
+    assert_int_equal(strncmp(out.text, own, strlen(own)), 0);
     snprintf(command, sizeof(command), "PATH=%s:$PATH bash >%s/printed 2>&1", folder, folder);
     FILE *shell = popen(command, "w"); /* NOLINT(cert-env33-c): a person's shell is what is tried */
     assert_non_null(shell);
-    fprintf(shell, "store=%s %s", store, own + strlen("store=/var/lib/nats "));
+    fprintf(shell, "store=%s %s", store != NULL ? store : "", out.text + strlen(own));
     assert_int_equal(pclose(shell), 0);
     strbuf_destroy(&out);
     snprintf(command, sizeof(command), "%s/printed", folder);
@@ -268,6 +268,29 @@ static void nothing_starts_where_one_has_not_forgotten(void **state)
              "s=%s m=jetstream/SYS/_js_/_meta_; test ! -e $s/$m/msgs && test -e $s/$m/peers.idx && "
              "test -e $s/$m/before.*/msgs && test -e $s.before.*/$m/msgs && rm -r %s",
              store, folder);
+    assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c) */
+}
+
+static void the_commands_say_what_they_await_and_give_up(void **state)
+{
+    char folder[] = "/tmp/farshore-return-XXXXXX";
+    char command[64];
+    (void)state;
+    lose_rg1();
+    promote();
+    assert_non_null(mkdtemp(folder));
+    put_tool(folder, "ssh", "echo $4 $1");
+    put_tool(folder, "curl", "true");
+    put_tool(folder, "sleep", "true");
+    put_tool(folder, "date", "echo >>$0.calls; echo $(($(wc -l <$0.calls) * 60))");
+    assert_string_equal(paste(folder, NULL),
+                        "start rg1-n1\n"
+                        "waiting for rg1-n1: it does not show the fence\n"
+                        "waiting for rg1-n1: it does not show the fence\n"
+                        "GAVE UP on rg1-n1 after 2 minutes: it does not show the fence\n"
+                        "Run farshore plan return, and follow its advice.\n"
+                        "stop rg1-n1\n");
+    snprintf(command, sizeof(command), "rm -r %s", folder);
     assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c) */
 }
 
@@ -351,6 +374,8 @@ static void with_gates_the_servers_start_in_any_order(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(the_commands_say_what_they_await_and_give_up, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_region_whose_streams_are_there_starts_as_always, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_silent_one_is_told_how_to_start, setup, teardown),

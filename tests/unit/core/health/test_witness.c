@@ -200,10 +200,16 @@ static void links_that_come_and_go_are_flapping(void **state)
     }
     assert_int_equal(verdict_of("rg1"), VERDICT_FLAPPING);
     assert_non_null(strstr(world_region(&world, "rg1").reason, "lost 4 times"));
-    world_seconds(&world, 9);
+    world_seconds(&world, 4);
     assert_int_not_equal(verdict_of("rg1"), VERDICT_OK); /* calm, but not for the clear time */
-    world_seconds(&world, 12);
-    assert_int_equal(verdict_of("rg1"), VERDICT_OK);
+    struct evt_past past;
+    view_past(world.model, 0, &past);
+    assert_true(past.trouble_ns >= 6 * NS_PER_S); /* another process counts down from here */
+    for (unsigned i = 0; i < 12 && verdict_of("rg1") == VERDICT_FLAPPING; i++) {
+        world_second(&world);
+    }
+    world_second(&world);
+    assert_int_equal(verdict_of("rg1"), VERDICT_OK); /* no second clear time follows */
     world_end(&world);
 }
 

@@ -66,11 +66,31 @@ static void before_a_move_the_page_explains_itself(void **state)
     expect(":applications\r", "Nothing to compare.", true);
 }
 
+static void the_return_page_cuts_no_command_off(void **state)
+{
+    struct strbuf shown;
+    (void)state;
+    kill_rg1();
+    fail_over_to_rg2();
+    draw(44, 200, ":return\r", &shown);
+    assert_non_null(strstr(shown.text, "To copy the commands"));
+    size_t length = 0;
+    for (const char *at = shown.text; *at != '\0'; at++) {
+        shown.text[length] = *at;
+        length += *at != ' ' && *at != '\n' ? 1 : 0;
+    }
+    shown.text[length] = '\0';
+    assert_non_null(strstr(shown.text, "\"http://$1:8222/healthz?js-meta-only=true\">/dev/null"));
+    assert_non_null(strstr(shown.text, "/pods/$1:8222/proxy/jsz?streams=1&acc=APP\")"));
+    strbuf_destroy(&shown);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, applications_begin, names_end)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(the_return_page_cuts_no_command_off),
         TEST(missing_ones_come_first),
         TEST(before_a_move_the_page_explains_itself),
     };
