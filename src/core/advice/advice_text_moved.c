@@ -47,6 +47,7 @@ void step_text_back(const struct situation *now, const struct step_region *regio
     out->is_returning = true;
     TEXT(out, "keep clients away from ");
     TEXT(out, region->name);
+    TEXT(out, region->servers_up < region->servers ? ", and finish its return" : "");
     if (region->moved.streams == 0 && region->moved.displaced > 0) {
         TEXT(out, ": the region is back, but not every server has erased the deleted streams");
         COST(out, "until then reads there may return old data, and writes may be lost");
@@ -119,8 +120,9 @@ void step_text_moving_back(const struct situation *now, const struct step_region
 {
     (void)now;
     out->plan = "return";
-    LINE_ADD(out->text, ADVICE_BYTES, "cancel the move of ", region->misplaced,
-             " (`farshore plan return` shows how): its placement names ", region->name, " again");
+    LINE_ADD(out->text, ADVICE_BYTES, "cancel the move of ", region->misplaced, " back to ",
+             region->name,
+             " (`farshore plan return` shows how): its placement names that region again");
     LINE_ADD(out->cost, ADVICE_BYTES, "otherwise the stream moves back by itself as soon as ",
              region->name, " returns");
 }

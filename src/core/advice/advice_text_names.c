@@ -76,7 +76,8 @@ void step_text_stale(const struct situation *now, const struct step_region *regi
     (void)now;
     const char *server = region->moved.stale_server != NULL ? region->moved.stale_server : "?";
     out->is_returning = true;
-    LINE_ADD(out->text, ADVICE_BYTES, "keep clients away from ", region->name, ": ", server,
+    LINE_ADD(out->text, ADVICE_BYTES, "keep clients away from ", region->name,
+             region->servers_up < region->servers ? ", and finish its return: " : ": ", server,
              " still serves the deleted stream ",
              region->moved.stale_stream != NULL ? region->moved.stale_stream : "?");
     LINE_ADD(out->cost, ADVICE_BYTES, "reads there return old data and writes are lost; restart ",

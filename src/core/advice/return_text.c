@@ -366,7 +366,9 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
 {
     struct return_view view;
     view_return(model, region, &view);
-    STRBUF_PUT(out, "return ", view.region, ": ", name_of(&names_return_moment, view.moment), "\n");
+    bool is_held_back = view.moment == RETURN_READY && view.misplaced != NULL;
+    STRBUF_PUT(out, "return ", view.region, ": ",
+               is_held_back ? "NOT READY" : name_of(&names_return_moment, view.moment), "\n");
     return_advice(model, region, out);
     STRBUF_PUT(out, "\n\n");
     if (view.misplaced != NULL) {

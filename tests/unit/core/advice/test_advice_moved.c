@@ -140,6 +140,9 @@ static void a_return_is_finished_before_anything_is_reconciled(void **state)
     RG1.servers_up = 1;
     RG1.verdict = VERDICT_DEGRADED;
     assert_string_equal(step_of(now).text, "finish the return of rg1: 1 of 3 servers are up");
+    RG1.moved.state = MOVED_UNREPORTED;
+    assert_non_null(strstr(step_of(now).text, "away from rg1, and finish its return: "));
+    RG1.moved.state = MOVED_NOTHING;
     RG1.verdict = VERDICT_FLAPPING;
     RG1.clear_left_ns = 95 * NS_PER_S;
     assert_true(step_of(now).is_returning);
