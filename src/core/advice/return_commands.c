@@ -246,7 +246,7 @@ static void put_machines(const struct command_ctx *ctx, const char *start, const
             "bad=\nfor s in $servers; do forget $s || bad=\"$bad $s\"; done\n" REPORT_FAILURES);
     } else {
         PUT(ctx, "bad=\nfor s in $servers; do\n    ", start, "\n    await $s || bad=$s\n    ", stop,
-            "\n", BREAK_ON_FAILURE "done\n");
+            "\n", BREAK_ON_FAILURE, "done\n");
     }
     PUT(ctx, IF_NO_FAILURES "for s in $servers; do ", start, "; done\n",
         IF_NO_FAILURES "for s in $servers; do await $s || break; done\n");

@@ -149,7 +149,7 @@ static void put_misplaced(const struct model *model, size_t region, const struct
 {
     struct return_stream stream;
     struct strbuf subject;
-    strbuf_init(&subject, alloc_heap());
+    strbuf_init(&subject, out->alloc);
     STRBUF_PUT(out,
                "An application or controller has probably declared the stream again. A server of ",
                view->region,
