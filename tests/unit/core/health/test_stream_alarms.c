@@ -167,7 +167,9 @@ static const char *lose_quorum(unsigned seconds)
     streams[ORIGIN].leader = -1;
     pass(1);
     world_post(&world, &(struct event){.type = EVT_ADVISORY,
-                                       .u.advisory = {ADVISORY_QUORUM_LOST, "APP", "ORDERS"}});
+                                       .u.advisory = {.kind = ADVISORY_QUORUM_LOST,
+                                                      .account = "APP",
+                                                      .stream = "ORDERS"}});
     pass(seconds);
     streams[ORIGIN].leader = 0;
     pass(20);

@@ -107,8 +107,8 @@ static void the_layout_never_takes_more_rows_than_there_are(void **state)
     for (int rows = 1; rows <= 120; rows++) {
         for (int cols = 1; cols <= 320; cols += 7) {
             for (int mirrors = 0; mirrors < 70; mirrors += 23) {
-                struct wall_wants wants = {mirrors / 23, mirrors > 0 ? 1 : 0, mirrors,
-                                           mirrors % 2 > 0, mirrors % 3 > 0, cols % 2 > 0};
+                struct wall_wants wants = {mirrors / 23,    mirrors > 0 ? 1 : 0, mirrors,
+                                           mirrors % 2 > 0, mirrors % 3 > 0,     cols % 2 > 0};
                 struct wall_layout layout;
                 int sum = 0;
                 wall_layout_compute(&layout, cols, rows, &wants);
@@ -310,6 +310,32 @@ static void an_observer_that_cannot_be_read_is_not_seen(void **state)
     world_destroy(&world);
 }
 
+static void a_board_that_cannot_read_the_buckets_marks_its_figure(void **state)
+{
+    static struct world world;
+    struct ui *ui = open_wall(80, 24, NULL);
+
+    (void)state;
+    world_init(&world, 3);
+    world_start(&world);
+    world_put(&world,
+              (struct event){.type = EVT_LOCK, .u.lock = {.state = LOCK_UNASKED, .age_ns = -1}});
+    world_run(&world, 20);
+    (void)ui_draw(ui, world.model);
+    assert_false(holds(ui, "own estimate"));
+    world_kill(&world, 0);
+    world_run(&world, 5);
+    for (int i = 0; i < 4; i++) {
+        ui_resize(ui, i % 2 == 0 ? 80 : 120, i % 2 == 0 ? 24 : 36);
+        (void)ui_draw(ui, world.model);
+        assert_true(holds(ui, " messages (own estimate)"));
+        assert_true(holds(ui, "DOWN in") == (i < 2));
+        world_run(&world, i == 1 ? 70 : 0);
+    }
+    ui_destroy(ui);
+    world_destroy(&world);
+}
+
 static void who_is_on_call_is_asked_for_when_nobody_says(void **state)
 {
     static struct world world;
@@ -423,6 +449,7 @@ int main(void)
         cmocka_unit_test(users_have_a_place_only_while_dns_is_watched),
         cmocka_unit_test(after_a_failover_it_says_where_to_and_that_nothing_protects_it),
         cmocka_unit_test(an_observer_that_cannot_be_read_is_not_seen),
+        cmocka_unit_test(a_board_that_cannot_read_the_buckets_marks_its_figure),
         cmocka_unit_test(who_is_on_call_is_asked_for_when_nobody_says),
         cmocka_unit_test(every_other_key_does_nothing),
         cmocka_unit_test(the_same_model_gives_the_same_board),
