@@ -118,6 +118,10 @@ class Reader:
         apart = at_ns - mono_ns
         mono_ns = line.get("mono_ns", mono_ns + line.get("after_ms", 0) * MS)
         stamps = (line.get("seq", seq + 1), mono_ns, line.get("at_ns", mono_ns + apart))
+        if line["type"] not in KINDS:  # a type that was added later: only its stamps count
+            self.stamps = stamps
+            yield {"type": line["type"], "seq": stamps[0], "mono_ns": stamps[1], "at_ns": stamps[2]}
+            return
         keys, teller, _, _ = KINDS[line["type"]]
         names = {name: line.get(name) for name in f"{keys} {teller}".split()}
         kind = self.kind_of(line["type"], names)

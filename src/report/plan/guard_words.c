@@ -26,7 +26,10 @@ static size_t number_bytes(const char *text, const char *ends)
 static size_t leading_id_bytes(const char *text)
 {
     size_t id = strcspn(text, " ");
-    return number_bytes(text, " :") > 0 && text[id] == ' ' && text[id - 1] != ':' && text[id + 1] >= 'A' && text[id + 1] <= 'Z' ? id : 0;
+    return number_bytes(text, " :") > 0 && text[id] == ' ' && text[id - 1] != ':' &&
+                   text[id + 1] >= 'A' && text[id + 1] <= 'Z'
+               ? id
+               : 0;
 }
 
 void guard_put_number_last(const char *text, struct strbuf *out)
@@ -38,7 +41,8 @@ void guard_put_number_last(const char *text, struct strbuf *out)
         strbuf_put(out, text);
         return;
     }
-    strbuf_printf(out, "%.*s%s (%.*s)", (int)step, text, text + step + id + 1, (int)id, text + step);
+    strbuf_printf(out, "%.*s%s (%.*s)", (int)step, text, text + step + id + 1, (int)id,
+                  text + step);
 }
 
 size_t phrase_waiver_bytes(const char *list)

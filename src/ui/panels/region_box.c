@@ -303,8 +303,8 @@ static enum theme_role link_text(const struct model *model, const char *from, co
         if (has_rtt && link.state == LINK_UP && link.rtt_ns.trust != TRUST_UNKNOWN) {
             (void)value_text(rtt, FORM_RTT, &link.rtt_ns);
         }
-        (void)snprintf(out, out_bytes, "%s%s%s", link_word(link.state), rtt[0] != '\0' ? " rtt " : "",
-                       rtt);
+        (void)snprintf(out, out_bytes, "%s%s%s", link_word(link.state),
+                       rtt[0] != '\0' ? " rtt " : "", rtt);
         return role_of_severity(severity_of_link(link.state));
     }
     text_copy(out, out_bytes, "UNKNOWN");

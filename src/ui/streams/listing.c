@@ -116,7 +116,8 @@ static void identify(const struct listing_entry *entry, struct ui_identity *out)
 {
     char group[2 * UI_NAME_BYTES + 16];
 
-    (void)snprintf(group, sizeof(group), "%s%saccount %s", entry->within, entry->within[0] != '\0' ? ", " : "", entry->account);
+    (void)snprintf(group, sizeof(group), "%s%saccount %s", entry->within,
+                   entry->within[0] != '\0' ? ", " : "", entry->account);
     identity_set(out, group, entry->name);
 }
 

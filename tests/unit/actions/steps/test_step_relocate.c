@@ -328,7 +328,7 @@ static void the_wait_for_compaction_is_served_once_even_if_the_servers_clock_is_
     struct move_space space;
     (void)state;
     (void)snprintf(configured, sizeof(configured), "%lld",
-                   (long long)(clock_wall_ns() + 60 * NS_PER_MINUTE));
+                   (long long)clock_wall_ns() + 60 * NS_PER_MINUTE);
     world.configured = configured;
     move_space_init(world.space = &space, 0);
     for (int i = 0; i < 2; i++) {

@@ -24,10 +24,14 @@ static void a_leading_guard_number_moves_to_the_end(void **state)
 
 static void other_texts_stay_as_they_are(void **state)
 {
-    static const char *const texts[] = {"",           "G",
-                                        "G1",         "G2X has no leader",
-                                        "Gate 1: up", "fence.G1: no response",
-                                        "fence.A: ",  "G20 has its subjects",
+    static const char *const texts[] = {"",
+                                        "G",
+                                        "G1",
+                                        "G2X has no leader",
+                                        "Gate 1: up",
+                                        "fence.G1: no response",
+                                        "fence.A: ",
+                                        "G20 has its subjects",
                                         "G7 is full: 9 messages"};
     (void)state;
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
