@@ -333,7 +333,7 @@ static void json_regions(const struct status_input *in, struct json_out *out)
 
 static void print_regions(const struct model *model, struct strbuf *out)
 {
-    static const char *const heads[] = {"REGION",   "ROLE",     "VERDICT", ">FOR",
+    static const char *const heads[] = {"REGION",   "ROLE",     "VERDICT", ">SEEN FOR",
                                         ">SERVERS", ">CLIENTS", "WHY",     NULL};
     struct table table;
     table_begin(&table, heads);

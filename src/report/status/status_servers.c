@@ -144,8 +144,8 @@ static void json_links(const struct status_input *in, struct json_out *out)
 static void text_links(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
-    static const char *const heads[] = {"LINK", "STATE",   ">FOR",     ">OUTBOUNDS",
-                                        ">RTT", ">MSGS/S", ">PENDING", NULL};
+    static const char *const heads[] = {"LINK", "STATE",   ">SEEN FOR", ">OUTBOUNDS",
+                                        ">RTT", ">MSGS/S", ">PENDING",  NULL};
     struct status_rows rows;
     char text[160];
     rows_begin(&rows, in, heads);
