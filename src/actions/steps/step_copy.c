@@ -15,12 +15,16 @@
 #include "actions/reconcile/copying.h"
 #include "farshore/actions/run.h"
 #include "farshore/actions/tail.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/tail_mirror.h"
 #include "step_snapshot.h"
 #include "step_state.h"
+
+#define PAUSE_FIRST_NS (50 * NS_PER_MS) /* between two comparisons; it doubles */
+#define PAUSE_MOST_NS (4 * NS_PER_S)
 
 static struct step_copy *state_of(const struct step_ctx *ctx)
 {
@@ -311,24 +315,45 @@ static enum fs_status store_record(struct step_ctx *ctx, const struct copying_st
     return status;
 }
 
-/* A tail mirror is purged afterwards: a work queue cannot show later that it got the copies. */
-static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status copy_and_record(struct step_ctx *ctx, struct copying_state *state,
+                                      struct err *err)
 {
-    struct copying_state state = {0};
-    enum fs_status status = copy_missing(ctx, &state, err);
-    if (status == ST_REFUSED && state.is_refused_by_config &&
+    enum fs_status status = copy_missing(ctx, state, err);
+    if (status == ST_REFUSED && state->is_refused_by_config &&
         plan_step_value(ctx->step, PLAN_SAVES_REFUSED) != NULL) {
         status = save_refused(ctx, err);
     }
-    if ((state.is_record_stale || state.is_progress_stale) &&
-        (status == ST_OK || state.copied > 0)) {
+    if ((state->is_record_stale || state->is_progress_stale) &&
+        (status == ST_OK || state->copied > 0)) {
         /* Also after a failure, so that a queue does not get the same jobs again. */
-        enum fs_status stored = store_record(ctx, &state, status == ST_OK ? err : NULL);
+        enum fs_status stored = store_record(ctx, state, status == ST_OK ? err : NULL);
         status = status == ST_OK ? stored : status;
     }
-    bool is_settled = state.counts.missing == 0 || state_of(ctx)->has_saved_refused;
+    return status;
+}
+
+static bool is_settled(const struct step_ctx *ctx, const struct copying_state *state)
+{
+    return state->counts.missing == 0 || state_of(ctx)->has_saved_refused;
+}
+
+/*
+ * A message that expired, or whose key a client wrote, is neither copied nor refused: only a later
+ * comparison shows that. A tail mirror is purged afterwards, because a work queue cannot show later
+ * that it got the copies.
+ */
+static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct copying_state state = {0};
+    enum fs_status status = copy_and_record(ctx, &state, err);
+    for (int64_t pause_ns = PAUSE_FIRST_NS;
+         status == ST_OK && !is_settled(ctx, &state) && pause_ns <= PAUSE_MOST_NS; pause_ns *= 2) {
+        clock_sleep_ns(pause_ns);
+        status = copy_and_record(ctx, &state, err);
+    }
     reply->outcome = status == ST_OK ? OUTCOME_OK : OUTCOME_REFUSED;
-    return status == ST_OK && reads_tail_mirror(ctx) && is_settled && state.held.messages > 0
+    return status == ST_OK && reads_tail_mirror(ctx) && is_settled(ctx, &state) &&
+                   state.held.messages > 0
                ? step_empty_tail(ctx, ctx->step->stream, state.held.last_seq, reply, err)
                : status;
 }

@@ -25,9 +25,12 @@ ODD = [
 ]
 
 
+def command(name, old, new, word, had=HAD):
+    return [sys.argv[1], servers.dir + "/runs", name, f"nats://127.0.0.1:{port}", "app", old, new, str(had), word]
+
+
 def call(name, old, new, word, had=HAD, limit_s=60):
-    done = subprocess.run([sys.argv[1], servers.dir + "/runs", name, f"nats://127.0.0.1:{port}", "app", old, new, str(had),
-                           word], capture_output=True, timeout=limit_s, check=False)
+    done = subprocess.run(command(name, old, new, word, had), capture_output=True, timeout=limit_s, check=False)
     return done.returncode, done.stdout.decode().strip().split("\n")
 
 
@@ -100,6 +103,40 @@ def check_bucket():
     before = last_seq("KV_DR")
     _, lines = call("bucket2", "KV", "KV_DR", "0")
     check("and a second run leaves them", lines[-1].startswith("DONE") and last_seq("KV_DR") == before, lines)
+
+
+def make_tail(stream, messages):
+    """A held tail mirror with `messages`, and the bucket that took its deleted origin's name."""
+    bucket = {"name": stream, "subjects": [stream + ".>"], "storage": "file", "max_msgs_per_subject": 1}
+    tail = {"name": "FARSHORE_TAIL_" + stream, "storage": "file"}
+    ask("STREAM.CREATE." + stream, bucket)
+    ask("STREAM.CREATE." + tail["name"], {**tail, "sources": [{"name": stream}]})
+    Writer(port).put(messages)
+    until = time.monotonic() + 15
+    while last_seq(tail["name"]) < len(messages):
+        if time.monotonic() > until:
+            raise SystemExit("the tail mirror copied nothing")
+        time.sleep(0.05)
+    ask("STREAM.UPDATE." + tail["name"], {**tail, "subjects": [f"_HELD.{tail['name']}.0"]})
+    ask("STREAM.DELETE." + stream)
+    ask("STREAM.CREATE." + stream, bucket)
+    return tail["name"]
+
+
+def check_overtaken():
+    """The last missing message needs no copy any more when it is sent. The tail mirror must still be purged."""
+    changes = {"REWRITTEN": lambda _: Writer(port).put([("REWRITTEN.a", b"", b"new")]),
+               "REMOVED": lambda tail: ask("STREAM.MSG.DELETE." + tail, {"seq": 1})}
+    for stream, change in changes.items():
+        tail = make_tail(stream, [(stream + ".a", b"", b"old"), (stream + ".b", b"", b"old")])
+        Writer(port).put([(stream + ".b", b"", b"new")])
+        with subprocess.Popen(command(stream, tail, stream, "pause", 0), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as run:
+            check("the run has compared the streams", run.stdout.readline() == "paused\n")
+            change(tail)
+            lines = run.communicate("\n", timeout=60)[0].strip().split("\n")
+        left = ask("STREAM.INFO." + tail)["state"]["messages"]
+        check(f"a key that is {stream.lower()} meanwhile stops no run", lines[-1].startswith("DONE") and left == 0, lines, left)
+    check("the client's value stands", message("REWRITTEN", "REWRITTEN.a")["data"] == "bmV3")
 
 
 def check_markers():
@@ -207,6 +244,7 @@ def main():
         sys.exit(1 if failed else 0)
     check_odd()
     check_bucket()
+    check_overtaken()
     check_markers()
     check_schedules()
     check_ids()

@@ -4,7 +4,7 @@
  *   test_copy FOLDER RUN URL USER STREAM HEIR HEIR_SEQ WORD
  *
  * WORD: a number ends the process without a word at that point, 0 never; `resume` goes on; `count` and
- * `export` only look.
+ * `export` only look; `pause` waits for a line of input before the first copy is sent.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,17 +15,24 @@
 #include "farshore/actions/run.h"
 #include "farshore/actions/tail.h"
 #include "farshore/base/assert.h"
+#include "farshore/core/tail_mirror.h"
 #include "farshore/net/nats_lib.h"
 
 struct test {
     struct api *api;
     long stop, points;
+    bool pauses;
 };
 
 static void reached(void *context, const char *point)
 {
     struct test *test = context;
-    (void)point;
+    if (test->pauses && strcmp(point, "intent") == 0) {
+        test->pauses = false;
+        (void)puts("paused");
+        (void)fflush(stdout);
+        (void)getchar();
+    }
     if (++test->points == test->stop) {
         _exit(9);
     }
@@ -127,15 +134,20 @@ int main(int count, char **words)
                                         .url_count = 1,
                                         .login = {.user = "view", .password = "view"}}};
     const struct api_options options = {"o", words[2], logins, 2, false};
-    const struct plan_step step = {.kind = DO_COPY,
-                                   .id = "copy.OLD",
-                                   .title = "t",
-                                   .account = "APP",
-                                   .stream = words[5],
-                                   .region = "rg2",
-                                   .expect = words[6],
-                                   .values = {{"heir_seq", words[7]}, {"home", "\"rg1\""}},
-                                   .value_count = 2};
+    bool is_tail = strncmp(words[5], TAIL_MIRROR_PREFIX, strlen(TAIL_MIRROR_PREFIX)) == 0;
+    char tail[300];
+    (void)snprintf(tail, sizeof(tail), "\"%s\"", words[5]);
+    const struct plan_step step = {
+        .kind = DO_COPY,
+        .id = "copy.OLD",
+        .title = "t",
+        .account = "APP",
+        .stream = words[5],
+        .region = "rg2",
+        .expect = words[6],
+        .values = {{"heir_seq", words[7]}, {"home", "\"rg1\""}, {PLAN_TAIL, tail}},
+        .value_count = is_tail ? 3 : 2};
+    test.pauses = strcmp(words[8], "pause") == 0;
     test.stop = strtol(words[8], NULL, 10);
     if (nats_lib_open(&err) != ST_OK || api_open(&test.api, &options, &err) != ST_OK) {
         (void)printf("ERROR %s\n", err.text);
