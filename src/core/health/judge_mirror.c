@@ -3,7 +3,7 @@
  *
  * Why:   the server's `lag` is the one at the last message received: 0 while the link is cut,
  *        stalled or the origin is dead. The true lag is the origin's last_seq minus the mirror's,
- *        and in time the age of the origin's sequence that the mirror has reached.
+ *        and in time the age of the oldest message that the mirror lacks.
  * Rules: ARCHITECTURE.md, in this order: UNKNOWN never both sampled; LAST KNOWN no origin sample for
  *        three intervals; STALLED contact > 1.5 s; ASLEEP the same while the server's retry backs
  *        off after the origin's return; BEHIND time lag > 1 s; else CAUGHT UP. What is not known
@@ -18,7 +18,8 @@
 #include "farshore/core/wide.h"
 #include "witness_impl.h"
 
-/* Interpolate a stream's sequence between its last two samples. */
+/* Interpolate a mirror's sequence between its last two samples. It is rounded up, or each message
+ * of a slow stream would count as missing for one round. */
 static uint64_t seq_between(const struct stream_row *row, int64_t mono_ns)
 {
     bool is_between = row->prev_mono_ns != NEVER && mono_ns < row->sample_mono_ns &&
@@ -29,9 +30,9 @@ static uint64_t seq_between(const struct stream_row *row, int64_t mono_ns)
     if (mono_ns <= row->prev_mono_ns) {
         return row->prev_seq;
     }
+    uint64_t span = (uint64_t)(row->sample_mono_ns - row->prev_mono_ns);
     return row->prev_seq + wide_mul_div((uint64_t)(mono_ns - row->prev_mono_ns),
-                                        row->last_seq - row->prev_seq,
-                                        (uint64_t)(row->sample_mono_ns - row->prev_mono_ns), 0);
+                                        row->last_seq - row->prev_seq, span, span - 1);
 }
 
 /*
@@ -63,7 +64,7 @@ int64_t judge_lag(const struct model *model, const struct mirror_row *row, int64
     if (!has_history) {
         *is_at_least = true;
     } else {
-        int64_t passed = history_time_of(&origin->history, reached, is_at_least);
+        int64_t passed = history_time_of_next(&origin->history, reached, is_at_least);
         *lag_ns = then > passed ? then - passed : 0;
     }
     if (*is_at_least && origin->last_ts_ns > 0 && mirror->last_ts_ns > 0) {

@@ -123,7 +123,9 @@ uint64_t history_seq_at(const struct history *history, int64_t mono_ns)
     return samples[0].seq;
 }
 
-int64_t history_time_of(const struct history *history, uint64_t seq, bool *is_before_start)
+/* When the sequence was `more` (0 or 1) beyond seq, between the samples in which it passed seq. */
+static int64_t time_beyond(const struct history *history, uint64_t seq, uint64_t more,
+                           bool *is_before_start)
 {
     const struct history_sample *samples = history->samples;
     *is_before_start = false;
@@ -143,12 +145,22 @@ int64_t history_time_of(const struct history *history, uint64_t seq, bool *is_be
             return samples[i + 1].mono_ns;
         }
         uint64_t span = (uint64_t)(samples[i + 1].mono_ns - samples[i].mono_ns);
-        uint64_t part = seq - samples[i].seq;
+        uint64_t part = seq - samples[i].seq + more;
         return samples[i].mono_ns +
                (int64_t)wide_mul_div(part, span, samples[i + 1].seq - samples[i].seq, 0);
     }
     *is_before_start = true;
     return samples[0].mono_ns;
+}
+
+int64_t history_time_of(const struct history *history, uint64_t seq, bool *is_before_start)
+{
+    return time_beyond(history, seq, 0, is_before_start);
+}
+
+int64_t history_time_of_next(const struct history *history, uint64_t seq, bool *is_before_start)
+{
+    return time_beyond(history, seq, 1, is_before_start);
 }
 
 /* Messages over a time: compared without dividing, as ten thousand mirrors are sorted by it. */

@@ -49,6 +49,9 @@ uint64_t history_seq_at(const struct history *history, int64_t mono_ns);
  */
 int64_t history_time_of(const struct history *history, uint64_t seq, bool *is_before_start);
 
+/* The same, but when the message after seq was written: on a slow stream, up to a sample later. */
+int64_t history_time_of_next(const struct history *history, uint64_t seq, bool *is_before_start);
+
 /*
  * Messages a second over the last window_ns of the newest unbroken observation; -1 while that has
  * fewer than two samples.

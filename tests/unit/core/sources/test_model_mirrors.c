@@ -65,7 +65,7 @@ static void lag_is_true_and_not_the_servers_own(void **state)
     }
     struct mirror_view view = mirror();
     assert_int_equal(view.lag_msgs.number, 300);
-    assert_true(view.lag_ns.number == 3 * NS_PER_S);
+    assert_true(view.lag_ns.number == 2990 * WORLD_MS); /* the age of the first of them */
     assert_false(view.is_lag_at_least);
     assert_int_equal(view.server_lag.number, 0);
     assert_int_equal(view.state, MIRROR_BEHIND);
@@ -81,6 +81,9 @@ static void behind_begins_beyond_one_second_of_time_lag(void **state)
     begin(&seq);
     uint64_t stuck = seq;
     world_pass(&world, NS_PER_S);
+    origin_is_at(seq + 10);
+    mirror_is_at(stuck, 100 * WORLD_MS);
+    world_pass(&world, 100 * WORLD_MS);
     origin_is_at(seq + 10);
     mirror_is_at(stuck, 100 * WORLD_MS);
     assert_true(mirror().lag_ns.number == NS_PER_S);
@@ -111,6 +114,44 @@ static void a_fast_stream_is_not_behind_by_the_time_between_two_answers(void **s
             assert_int_equal(mirror().state, MIRROR_CAUGHT_UP);
         }
     }
+    world_end(&world);
+}
+
+/* A write in every third round. The mirror gets it at once, or only just after it was sampled. */
+static void a_slow_stream_is_not_behind_by_one_message(void **state)
+{
+    (void)state;
+    for (int64_t later_ms = 2; later_ms < 1000; later_ms += 300) {
+        for (unsigned is_in_flight = 0; is_in_flight < 2; is_in_flight++) {
+            uint64_t seq = 0;
+            begin(&seq);
+            for (unsigned i = 0; i < 9; i++) {
+                world_pass(&world, (1010 - later_ms) * WORLD_MS);
+                world_round(&world);
+                seq += i % 3 == 2 ? 1 : 0;
+                origin_is_at(seq);
+                world_pass(&world, later_ms * WORLD_MS);
+                mirror_is_at(i % 3 == 2 ? seq - is_in_flight : seq, 0);
+                assert_int_equal(mirror().state, MIRROR_CAUGHT_UP);
+                assert_int_equal(mirror().lag_msgs.number, i % 3 == 2 ? is_in_flight : 0);
+            }
+            world_end(&world);
+        }
+    }
+}
+
+static void one_message_that_stays_missing_is_behind(void **state)
+{
+    (void)state;
+    uint64_t seq = 0;
+    begin(&seq);
+    for (unsigned i = 0; i < 3; i++) {
+        world_second(&world);
+        origin_is_at(seq + 1);
+        mirror_is_at(seq, 0);
+    }
+    assert_int_equal(mirror().state, MIRROR_BEHIND);
+    assert_int_equal(mirror().lag_msgs.number, 1);
     world_end(&world);
 }
 
@@ -248,6 +289,8 @@ int main(void)
         cmocka_unit_test(lag_is_true_and_not_the_servers_own),
         cmocka_unit_test(behind_begins_beyond_one_second_of_time_lag),
         cmocka_unit_test(a_fast_stream_is_not_behind_by_the_time_between_two_answers),
+        cmocka_unit_test(a_slow_stream_is_not_behind_by_one_message),
+        cmocka_unit_test(one_message_that_stays_missing_is_behind),
         cmocka_unit_test(a_mirror_ahead_of_a_late_sample_has_no_lag),
         cmocka_unit_test(a_dead_origin_is_last_known_whatever_the_servers_lag_says),
         cmocka_unit_test(a_mirror_asked_after_its_origin_does_not_look_caught_up),
