@@ -14,6 +14,11 @@
 
 #define OWN_NAME "farshore"
 #define GLOBAL_ACCOUNT "$G" /* servers leave it out */
+/* Kubernetes names a Deployment's pod NAME-HASH-RANDOM, and writes both parts in this alphabet. */
+#define POD_ALPHABET "bcdfghjklmnpqrstvwxz2456789"
+#define POD_HASH_LEAST 6
+#define POD_HASH_MOST 10
+#define POD_RANDOM 5
 
 struct report {
     char account[CONNECTION_NAME_BYTES], name[CONNECTION_NAME_BYTES];
@@ -63,12 +68,28 @@ static struct census_client *take_client(struct client_census *census, const str
     return client;
 }
 
+/* A pod has another name in each region, so the pods of one Deployment count as "NAME-*". */
+static void drop_pod_suffix(char *name)
+{
+    for (char *dash = strchr(name, '-'); dash != NULL; dash = strchr(dash + 1, '-')) {
+        size_t hash = strspn(dash + 1, POD_ALPHABET);
+        const char *rest = dash + 1 + hash;
+        if (hash >= POD_HASH_LEAST && hash <= POD_HASH_MOST && *rest == '-' &&
+            strspn(rest + 1, POD_ALPHABET) == POD_RANDOM && rest[1 + POD_RANDOM] == '\0') {
+            dash[1] = '*';
+            dash[2] = '\0';
+            return;
+        }
+    }
+}
+
 static void count_report(struct client_census *census, struct report *report, int64_t now_ns)
 {
     if (report->name[0] == '\0') {
         LINE_ADD(report->name, sizeof(report->name), "(unnamed",
                  report->language[0] != '\0' ? " " : "", report->language, ")");
     }
+    drop_pod_suffix(report->name);
     struct census_client *client = take_client(census, report);
     if (client != NULL) {
         client->count++;

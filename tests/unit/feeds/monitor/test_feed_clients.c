@@ -120,6 +120,23 @@ static void connections_are_counted_by_account_and_name(void **state)
     assert_int_equal(seconds_to_request(), 9);
 }
 
+static void the_pods_of_a_deployment_are_one_client(void **state)
+{
+    static const char vars[] = "{\"data\":{\"system_account\":\"SYS\"}}";
+    (void)state;
+    feed_clients_take_vars(feed, &(struct nats_message){.data = vars, .length = strlen(vars)});
+    assert_true(tick());
+    reply(3, "{\"name\":\"pay-api-7d9f8b6c54-x2vqp\"," OLD
+             "},{\"name\":\"pay-api-5bc4f7d9-9zkwt\"," OLD "},"
+             "{\"name\":\"mail-smtps\"," OLD "}");
+    reply(3, "{\"name\":\"pay-worker-x2vqp\"," OLD "},{\"name\":\"db-0\"," OLD
+             "},{\"name\":\"7d9f8b6c54-x2vqp\"," OLD "}");
+    assert_false(tick());
+    assert_string_equal(
+        reported.text, "$G/pay-api-* 2 2; $G/mail-smtps 1 1; $G/pay-worker-x2vqp 1 1; $G/db-0 1 1; "
+                       "$G/7d9f8b6c54-x2vqp 1 1; complete");
+}
+
 static void many_connections_cost_one_request_in_ten_seconds(void **state)
 {
     int pages = 0;
@@ -189,6 +206,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(connections_are_counted_by_account_and_name),
+        TEST(the_pods_of_a_deployment_are_one_client),
         TEST(many_connections_cost_one_request_in_ten_seconds),
         TEST(a_run_shortens_the_pause),
         TEST(a_missing_reply_makes_the_list_partial_and_silence_makes_none),
