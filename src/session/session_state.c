@@ -118,7 +118,7 @@ static enum fs_status open_state(const struct feed_env *env, void **out, struct 
                                     .done = login_done,
                                     .context = state};
     enum fs_status status = state_store_open(&state->store, &store, err);
-    if (status == ST_OK && env->options->is_observer) {
+    if (status == ST_OK) {
         status = bus_add_sink(env->bus, (struct event_sink){state, on_event}, err);
     }
     return status == ST_OK ? logins_start(&state->logins, &logins, err) : status;

@@ -66,6 +66,8 @@ class Screen:
 class Incident(unittest.TestCase):
     """One lab, a console and a wallboard."""
 
+    lab_options = ("--keep-names",)
+
     def setUp(self):
         servers = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
         if not servers or shutil.which("tmux") is None:
@@ -74,7 +76,7 @@ class Incident(unittest.TestCase):
         self.say = labs.Say("journey")
         self.folder = tempfile.mkdtemp(prefix="farshore-journey-")
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
-        self.lab = labs.Lab(PROGRAM, servers[-1], self.say, "--keep-names", "--rate", "20", has_observer=True, has_dns=True)
+        self.lab = labs.Lab(PROGRAM, servers[-1], self.say, *self.lab_options, "--rate", "20", has_observer=True, has_dns=True)
         self.addCleanup(self.lab.__exit__, None, None, None)
         self.prepare_streams()
         self.console = self.open("console")

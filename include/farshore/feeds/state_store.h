@@ -54,7 +54,7 @@ enum fs_status state_store_open(struct state_store **out, const struct state_sto
 enum fs_status state_store_connect(struct state_store *store, const struct nats_endpoint *region,
                                    bool is_first, struct err *err);
 
-/* Record a change of verdict in the history. Other events are ignored. */
+/* Every process passes its events: a run's end starts writes or reads, and an observer keeps verdicts. */
 void state_store_note(struct state_store *store, const struct event *event);
 
 /* What the bucket says about this observer. Across domains, it is active if any bucket accepts it. */

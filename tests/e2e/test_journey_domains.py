@@ -1,0 +1,34 @@
+"""The journey of test_journey.py between two JetStream domains, where the watchdog fences the returning region."""
+
+import unittest
+
+import incident
+from incident import TIME
+
+
+class Journey(incident.Incident):
+    """Every stage, in order."""
+
+    lab_options = ("--topology", "domains")
+
+    def test_keys_alone(self):
+        console, wall = self.console, self.wall
+        console.wait("regions are OK for 00:(2|3)")  # the observer has stored the applications
+        self.lab.fault("kill", "rg1")
+        for screen in (console, wall):
+            screen.wait(rf"down {TIME} +\[failover\]", 60)
+        self.fail_over()
+        console.press("Escape")
+        for screen in (console, wall):
+            screen.wait(rf"down {TIME} +failover {TIME} +apps {TIME} +\[return\]", 60)
+        self.lab.fault("start", "rg1")
+        console.wait(rf"back {TIME} +\[reconcile\]", 60)
+        self.open_next(r"\[n\] fail back", "FAILBACK of rg1")  # it reconciles first
+        self.confirm("failback", 200)
+        console.press("Escape")
+        self.expect_same_line(rf"failover {TIME} +apps {TIME} +back {TIME} +reconciled {TIME} +protected {TIME}", console, wall)
+        self.expect_nothing_missing()
+
+
+if __name__ == "__main__":
+    unittest.main()
