@@ -247,6 +247,11 @@ static void add_blank(struct ui_form *out)
     ui_form_add(out, SEV_INFO, "", "", -1, "");
 }
 
+static bool offers_names(const struct plan *plan)
+{
+    return plan_offers_names(plan->verb) && !plan->is_virtual && plan_has_other_names(plan);
+}
+
 static void add_summary_row(void *context, const struct summary_row *row)
 {
     struct summary_form *summary = context;
@@ -273,7 +278,7 @@ static void add_summary_row(void *context, const struct summary_row *row)
         return;
     }
     strbuf_init(&text, alloc_heap());
-    if (row->kind == SUMMARY_NAMES && plan_offers_names(plan->verb)) {
+    if (row->kind == SUMMARY_NAMES && offers_names(plan)) {
         strbuf_printf(&text, "[%c] keep names (^N toggles): ", plan->keeps_names ? 'x' : ' ');
     }
     strbuf_printf(&text, "%s%s", row->text,
@@ -308,7 +313,7 @@ static void add_estimate(const struct plan *plan, struct ui_form *out)
 static void add_page(const struct plan *plan, const struct guard_report *report,
                      enum plan_page page, struct ui_form *out)
 {
-    bool has_names = plan_offers_names(plan->verb) && !plan->is_virtual;
+    bool has_names = offers_names(plan);
 
     (void)snprintf(out->keys, sizeof(out->keys), "%s^G %s  ^R %s",
                    has_names ? "^N keep names  " : "",
