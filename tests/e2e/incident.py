@@ -116,7 +116,8 @@ class Incident(unittest.TestCase):
         for _ in range(5):
             console.wait("NEXT .*" + advice, 60)
             console.press("n")
-            console.wait("no form for this step|closes in|── RETURN")
+            screen = console.wait("no form for this step|closes in|── RETURN").string
+            self.assertFalse("waiting for the servers" in screen and "STOP" in screen, screen)
             if title in console.text():
                 return
             console.press("Escape")

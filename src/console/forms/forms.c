@@ -193,6 +193,10 @@ static void refresh_plan(struct forms *forms)
     make_form(forms, plan, &facts);
     tail_query_start(forms, plan);
     plan_destroy(plan);
+    if (!forms->query.has_responded) { /* without its facts, the plan has false STOPs */
+        forms->shown.line_count = forms->shown.pinned = forms->shown.footer = 0;
+        ui_form_add(&forms->shown, SEV_INFO, "", "", -1, "Reading the servers to make the plan.");
+    }
     if (tail_query_awaits_files(forms)) {
         text_copy(forms->shown.locked, sizeof(forms->shown.locked), "reading the imported files");
     } else if (!forms->query.has_responded) {
