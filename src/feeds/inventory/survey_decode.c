@@ -70,6 +70,7 @@ struct jsz {
     const char *server, *version;
     int64_t at_ns;                /* of the reply, by the server's clock */
     const char *region, *account; /* strings owned by the facts */
+    bool is_from_leaders; /* built from STREAM.LIST, in which each stream's leader answers */
 };
 
 static bool is_left_out(struct ready_facts *facts, const char *stream)
@@ -259,7 +260,8 @@ static void add_replica(const struct jsz *jsz, const struct jsz_stream *stream)
         .scope = ready_scope(facts, jsz->region),
         .server = ready_text(facts, jsz->server),
         .is_second = facts->replicas.is_second,
-        .is_leader = jsz_is_leader(stream, jsz->server),
+        .is_leader = jsz_is_leader(stream, jsz->server) ||
+                     (jsz->is_from_leaders && stream->leader[0] != '\0'),
         .are_peers_current = true,
         .state = {.msgs = stream->state.messages > 0 ? (uint64_t)stream->state.messages : 0,
                   .first_seq = stream->state.first_seq,
@@ -331,7 +333,8 @@ static void take_server(const struct jsz *jsz, const struct jsz_reply *reply,
     (void)json_get_i64(data, "limits.max_ha_assets", &row->ha_assets_limit);
 }
 
-static bool take_reply(const struct jsz_reply *reply, const char *region, struct ready_facts *facts)
+static bool take_reply(const struct jsz_reply *reply, const char *region, bool is_from_leaders,
+                       struct ready_facts *facts)
 {
     if (reply->server.name[0] == '\0') {
         return false;
@@ -340,7 +343,8 @@ static bool take_reply(const struct jsz_reply *reply, const char *region, struct
                       .server = reply->server.name,
                       .version = reply->server.version,
                       .at_ns = reply->server.time_ns,
-                      .region = ready_text(facts, region)};
+                      .region = ready_text(facts, region),
+                      .is_from_leaders = is_from_leaders};
     const struct jsz_visitor visitor = {
         .context = &jsz, .on_account = on_account, .on_stream = on_stream};
     struct jsz_summary summary;
@@ -360,14 +364,15 @@ bool survey_decode_jsz(const char *text, size_t length, const char *region,
         return false;
     }
     const char *own = ready_region_of_server(facts, reply.server.cluster, reply.server.domain);
-    return (region == NULL || strcmp(own, region) == 0) && take_reply(&reply, own, facts);
+    return (region == NULL || strcmp(own, region) == 0) && take_reply(&reply, own, false, facts);
 }
 
 bool survey_decode_jsz_of(const char *text, size_t length, const char *region,
                           struct ready_facts *facts)
 {
     struct jsz_reply reply;
-    return jsz_decode_reply(json_span(text, length), &reply) && take_reply(&reply, region, facts);
+    return jsz_decode_reply(json_span(text, length), &reply) &&
+           take_reply(&reply, region, true, facts);
 }
 
 struct ready_stream *survey_decode_stream(struct json_span info, const char *account,

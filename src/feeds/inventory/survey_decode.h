@@ -25,7 +25,7 @@ struct survey_server {
 /* False if the text is not a reply to PING. */
 bool survey_decode_ping(const char *text, size_t length, struct survey_server *out);
 
-/* As survey_decode_jsz(), for a reply that is known to be from this region, whatever it reports. */
+/* As survey_decode_jsz(), for a reply that account_scan() has built of this region's streams. */
 bool survey_decode_jsz_of(const char *text, size_t length, const char *region,
                           struct ready_facts *facts);
 

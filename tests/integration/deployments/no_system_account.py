@@ -154,8 +154,10 @@ def from_init_to_check(scenario):
     report = scenario.json("check")
     check("check passes", report["exit_code"] == 0, [one for one in report["checks"] if one["result"] != "GO"])
     unchecked = {one["id"] for one in report["checks"] if one["check"] == "NOT_CHECKED"}
-    check("it names what it could not check", unchecked == {"quorum", "versions", "reclaim", "clock", "limits", "rehearsal", "rehearsed"},
-          unchecked)
+    check("it names what it could not check",
+          unchecked == {"quorum", "versions", "gate", "reclaim", "clock", "limits", "rehearsal", "rehearsed"}, unchecked)
+    east.call("STREAM.PURGE.ORDERS")
+    check("it finds a purge that the mirror missed", (copies := scenario.checks()["copies"])["result"] == "WARN", copies)
     east.add("BARE", "east", subjects=["bare.>"])
     east.publish("bare.a", 1)
     coverage = scenario.checks()["coverage"]
@@ -167,7 +169,8 @@ def the_printed_users_are_enough(scenario):
     result = scenario.farshore("setup", "users")
     printed = result.stdout
     check("the users are printed", result.returncode == 0 and "farshore-operator-app" in printed, printed)
-    check("no user of the system account is printed", "operator-sys" not in printed and "$SYS.REQ.SERVER" not in printed, printed)
+    others = printed.replace("$SYS.REQ.SERVER.PING.CONNZ", "")  # every account may list its own connections
+    check("no user of the system account is printed", "operator-sys" not in others and "$SYS.REQ.SERVER" not in others, printed)
     logins = {}
     for role in ("view", "observe", "operator"):
         variable = f"FARSHORE_{role.upper()}_APP_PASSWORD"
