@@ -283,10 +283,10 @@ class Deployment(SuperCluster):
         return ["run", verb, *options, *(word for guard in waived if guard not in options for word in ("--waive", guard)),
                 "--confirm", plan["confirm"], "--reason", "a test"]
 
-    def act(self, verb, *options, env=None):
+    def act(self, verb, *options, env=None, run_options=()):
         """Plans and runs, again if the run is refused because a guard changed in between."""
         def attempt():
-            result = self.json(*self.run_words(verb, self.plan(verb, *options), *options), env=env)
+            result = self.json(*self.run_words(verb, self.plan(verb, *options), *options), *run_options, env=env)
             if result.get("result") == "REFUSED":
                 raise ApiError(result)
             return result

@@ -47,7 +47,7 @@ def kills(farshore):
         site.lose("east")
         for number, (step, line) in enumerate(KILLS):
             env = stopping(site, step, line)
-            result = resume(site, *IN_ORDER, env=env) if number else site.act("failover", env=env)
+            result = resume(site, *IN_ORDER, env=env) if number else site.act("failover", env=env, run_options=IN_ORDER)
             check(f"the run is killed at the {line} of {step}", result["returncode"] == -9, result)
             if step == "drain.ORDERS_MIRROR":
                 aborted = resume(site, "--abort")
@@ -74,6 +74,8 @@ def parallel_kills(farshore):
         env = {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": '"kind":', "FS_STOP_WHERE": "behind", "FS_STOP_SKIP": "12"}
         result, count = site.act("failover", env=env), 0
         while result["returncode"] == -9 and count < 60:
+            # A trial has more lines than that, and begins anew. A process that finished no step is followed by a longer one.
+            env["FS_STOP_SKIP"] = "12" if result["lines"] else str(int(env["FS_STOP_SKIP"]) * 2)
             result, count = resume(site, env=env), count + 1
         check(f"it is done after {count} kills", count > 8 and site.has_ended_done(result), result)
         check_names(site, configs, "west")

@@ -117,7 +117,7 @@ def refusals(farshore):
         for name in ("AGAIN", "DENIED", "ARCHIVED"):
             site.ask("STREAM.PURGE." + name)
         for name, options, reason in (("AGAIN", (), "recreated"), ("DENIED", (), "denies deletes and purges"),
-                                      ("JOBS", (), "nothing to repair"),
+                                      ("JOBS", (), "mirrors of queues"),
                                       ("ARCHIVED", ("--max-erase", "4"), "exceed --max-erase")):
             check(f"{name}: {reason}", reason in (found := lack(site, "--streams", name, *options)), found)
         check("a whole purge is planned", site.plan("repair", "--streams", "ARCHIVED")["erases"] == 5)

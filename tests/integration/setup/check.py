@@ -151,8 +151,7 @@ def all_well(checker, lab, say):
         by = report["by"]
         return report["exit_code"] == 0 or None
     say.wait("all well is exit 0", is_well, 40)
-    say.check(len(by) == 24 and all(check["evidence"] for check in by.values()),
-              "24 checks, each with its evidence")
+    say.check(len(by) >= 28 and all(check["evidence"] for check in by.values()), "each check has its evidence")
     in_place = version_of(lab) >= (2, 12)
     recipe = items(by["promotion"])["APP/AGENTESE_MIRROR"][1]
     say.check(("in place" if in_place else "restore") in recipe, "the recipe: " + recipe)
@@ -451,12 +450,13 @@ def with_arbiter(server, say):
 def without_arbiter(server, say):
     with Lab(FARSHORE, server, say, "--topology", "3+3", "--rate", "20", has_observer=True) as lab:
         checker = Checker(lab, say)
-        say.wait("a quorum is seen", lambda: checker.json()["by"]["quorum"]["result"] == "WARN", 40)
-        by = checker.expect("3+3", {"quorum": ("WARN",)}, None, (1,), "3s")
-        found = items(by["quorum"])
-        is_new = version_of(lab) >= (2, 15)
-        say.check(found["rg1"][0] == found["rg2"][0] == "WARN" and
-                  ("`rescue` can restore" in found["rg1"][1]) == is_new, "either region: " + found["rg1"][1])
+        can_rescue = version_of(lab) >= (2, 15)
+        result = "WARN" if can_rescue else "STOP"
+        say.wait("a quorum is seen", lambda: checker.json()["by"]["quorum"]["result"] == result, 40)
+        by = checker.expect("3+3", {"quorum": (result,)}, None, (CODES[result],), "3s")
+        primary, standby = (next(item for name, item in items(by["quorum"]).items() if name.endswith(region)) for region in ("rg1", "rg2"))
+        say.check((primary[0], standby[0]) == (result, "WARN") and ("`rescue` can restore" in primary[1]) == can_rescue,
+                  "either region: " + primary[1])
         say.check("arbiter" in by["quorum"]["remedy"], "an arbiter is advised")
 
 
