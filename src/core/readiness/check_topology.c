@@ -154,9 +154,9 @@ static void check_sources(struct ready_ctx *ctx, bool is_lag)
 
 static bool is_about_mirrors(const struct ready_check_def *check)
 {
-    static const char *const ids[] = {"complete",  "versions",  "subjects", "promotion",
-                                      "retention", "consumers", "fit",      "names",
-                                      "tails",     "reclaim",   "limits",   "gate"};
+    static const char *const ids[] = {"complete",  "copies",    "versions", "subjects", "promotion",
+                                      "retention", "consumers", "fit",      "names",    "tails",
+                                      "reclaim",   "limits",    "gate"};
     for (size_t i = 0; i < ARRAY_COUNT(ids); i++) {
         if (has_id(check, ids[i])) {
             return true;
