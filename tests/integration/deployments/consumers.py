@@ -191,10 +191,11 @@ def kept_names_keep_the_deliver_policy(lab):
     acknowledge(east, "ORDERS", "worker", 7)
     acknowledge(east, "ORDERS", "weekly", 5)
     plan = lose_east(lab)
-    check("G25 names the one policy that changes", "fresh" in evidence(plan) and "worker" not in evidence(plan), evidence(plan))
+    check("no policy changes", "by_start_sequence" not in evidence(plan), evidence(plan))
     run = lab.execute(plan)
     check("the failover is done", run.returncode == 0, run.stdout)
     check("worker's own declaration is accepted", add_consumer(west, "ORDERS", "worker")["num_pending"] == 23)
+    check("so is that of fresh", add_consumer(west, "ORDERS", "fresh", deliver_policy="new")["num_pending"] == 0)
     check("weekly continues too", (consumer(west, "ORDERS", "weekly") or {}).get("num_pending") == 25)
 
 

@@ -156,7 +156,7 @@ def from_init_to_check(scenario):
     unchecked = {one["id"] for one in report["checks"] if one["check"] == "NOT_CHECKED"}
     check("it names what it could not check",
           unchecked == {"quorum", "versions", "gate", "reclaim", "clock", "limits", "rehearsal", "rehearsed"}, unchecked)
-    east.call("STREAM.PURGE.ORDERS")
+    east.must("$JS.API.STREAM.PURGE.ORDERS")
     check("it finds a purge that the mirror missed", (copies := scenario.checks()["copies"])["result"] == "WARN", copies)
     east.add("BARE", "east", subjects=["bare.>"])
     east.publish("bare.a", 1)

@@ -160,7 +160,7 @@ def all_well(checker, lab, say):
     say.check(("works as app in account APP" if version_of(lab) >= (2, 10) else "in account APP; its permissions are unchecked") in named,
               "the login: " + named)
     text = checker.settled(code=0).stdout
-    say.check(len(re.findall(r"(?m)^GO +\w+ +\d+s ", text)) == 22, "text: 22 lines of GO")
+    say.check(re.findall(r"(?m)^(?:GO|NOT CHECKED) +(\w+) +(?:\d+s|-) ", text) == list(by), "text: a line for each check")
     say.check(re.search(r"(?m)^NOT CHECKED +rehearsal .*never rehearsed", text) is not None, "text: never rehearsed")
     say.check("farshore_check_status 0" in checker.settled("--prometheus", code=0).stdout, "prometheus: status 0")
 
