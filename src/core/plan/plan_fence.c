@@ -15,6 +15,7 @@
 
 #include "core/util/versions.h"
 #include "farshore/base/number.h"
+#include "farshore/core/view_account_api.h"
 #include "farshore/core/wide.h"
 #include "plan_impl.h"
 #include "plan_unseen.h"
@@ -35,7 +36,9 @@ static struct peers count_peers(const struct plan_ctx *ctx)
             continue;
         }
         peers.all++;
-        bool is_lost = row->state == SERVER_DOWN || row->state == SERVER_GONE;
+        /* A server that died before this process began stays UNKNOWN while the others of its region respond. */
+        bool is_lost = row->state == SERVER_DOWN || row->state == SERVER_GONE ||
+                       (row->state == SERVER_UNKNOWN && view_region_responds(model, row->region));
         peers.elsewhere += row->region != ctx->from && !is_lost ? 1 : 0;
         peers.answering += row->region != ctx->from && row->state == SERVER_UP ? 1 : 0;
     }

@@ -10,6 +10,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
+#include "farshore/core/view_topology.h"
 #include "readiness_impl.h"
 
 static bool is_in_place(const struct version *version)
@@ -49,7 +50,8 @@ int64_t ready_snapshot_bytes(const struct ready_ctx *ctx, bool *is_certain)
     const char *text = NULL;
     int64_t bytes = 0;
     *is_certain = ready_lowest_version(ctx, &lowest, &text);
-    if (ctx->is_across_domains || (*is_certain && is_in_place(&lowest))) {
+    if (ctx->is_across_domains || view_topology_refusal(ctx->model) != NULL ||
+        (*is_certain && is_in_place(&lowest))) {
         *is_certain = true;
         return 0;
     }

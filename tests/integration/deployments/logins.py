@@ -101,4 +101,4 @@ def an_auth_callout_gets_the_password_or_token(scenario):
         check(title, ('"connection":"up"' in output) == state and '"connection":' in output, output[:900])
 
 
-run(streams_in_the_default_account, the_system_account_needs_no_login, an_auth_callout_gets_the_password_or_token)
+run(streams_in_the_default_account, the_system_account_needs_no_login, since_2_10=(an_auth_callout_gets_the_password_or_token,))

@@ -62,7 +62,8 @@ def check_healthy(scenario, kind):
     status = status_once(scenario, "a healthy deployment", lambda status: status["exit_code"] == 0, "--for", "5s")
     check(f"status names the topology {kind}", status["topology"]["kind"] == kind, status["topology"])
     check("every region is OK", set(verdicts(status).values()) == {"OK"}, status["regions"])
-    check("every link is UP", all(link["state"] == "UP" for link in status["links"]), status["links"])
+    wanted = "UNKNOWN" if kind == "leaf_nodes" and "nats-server-2.9." in scenario.servers.path else "UP"  # 2.9 names no remote server
+    check(f"every link is {wanted}", all(link["state"] == wanted for link in status["links"]), status["links"])
     check("nothing is advised", status["next"]["step"] == "nothing", status["next"])
     return status
 

@@ -5,6 +5,7 @@ usage: rescues.py FARSHORE
 
 rescue: two regions without an arbiter, where JetStream's meta group loses its quorum with region 1. Servers from 2.15 on
 take a smaller one for five minutes; before that the plan says STOP, and why.
+standby_short: the same with an arbiter, while a server of the standby is down.
 reopen: region 1 says goodbye, so that servers refuse its fence at once. One of its servers is announced for the fence, and
 that is taken back: by the run that was killed in between, too, and first of all.
 lapse (full cut): a run is stopped behind its rescue until that is over, and goes on.
@@ -57,6 +58,19 @@ def rescue(server, say):
         say.check(code == 0, "failover: %s" % steps[-1])
         say.check("a quorum until" in outcome(steps, "rescue"), "rescue: %s" % outcome(steps, "rescue"))
         check_return(lab, say, watch, steps[-1:])
+
+
+def standby_short(server, say):
+    """The arbiter is not enough if a server of the standby is down too, which a process that starts later has never seen."""
+    with Lab(FARSHORE, server, say, "--no-gate", "--rate", "60", has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
+        if version(lab) < (2, 15):
+            return
+        lab.fault("kill", "rg2/rg2-n3")
+        time.sleep(12)  # its streams elect other leaders
+        lose(lab, say, watch)
+        code, steps = act(lab, say, "failover")
+        say.check(code == 0, "failover: %s" % steps[-1])
+        say.check("a quorum until" in outcome(steps, "rescue"), "rescue: %s" % outcome(steps, "rescue"))
 
 
 def journal(lab):
@@ -139,7 +153,7 @@ def one(job):
 def main():
     servers = nats_servers()
     times = 10 if CUT == "full" else 1
-    jobs = [(function, servers[-1]) for function in (rescue, reopen) for _ in range(times)]
+    jobs = [(function, servers[-1]) for function in (rescue, standby_short, reopen) for _ in range(times)]
     jobs += [(rescue, servers[0])] if len(servers) > 1 else []
     jobs += [(lapse, servers[-1])] if CUT == "full" else []
     jobs = [(reopen, servers[-1])] if CUT == "sanitizer" else jobs
