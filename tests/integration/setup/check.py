@@ -345,13 +345,14 @@ def servers(checker, lab, say):
     # Its version the observer remembers, and so whether a promotion needs room here, unless the
     # bucket's leader died with it and the answer comes too late for this look.
     wanted = {"places": GO + UNKNOWN, "regions": WARN, "complete": UNKNOWN, "subjects": UNKNOWN, "promotion": UNKNOWN,
-              "retention": UNKNOWN, "clock": UNKNOWN, "limits": UNKNOWN}
+              "copies": UNKNOWN, "retention": UNKNOWN, "clock": UNKNOWN, "limits": UNKNOWN}
 
     def is_settled():
         by = checker.json("--for", "4s")["by"]
         return by["quorum"]["result"] != "UNKNOWN" and by["fresh"]["result"] == "GO"
     say.wait("leaders of the meta group and of the mirrors are elected", is_settled, 60)
-    by = checker.expect("a dead server", {**wanted, "quorum": GO + WARN}, None, (3,), "4s")
+    needs_rescue = WARN if version_of(lab) >= (2, 15) else STOP
+    by = checker.expect("a dead server", {**wanted, "quorum": GO + needs_rescue}, None, (2, 3), "4s")
     say.check(items(by["limits"])["rg2-n3"][0] == "UNKNOWN" and
               "no response from rg2-n3" in by["limits"]["evidence"], by["limits"]["evidence"])
     lab.fault("start", "rg2/rg2-n3")
@@ -422,7 +423,7 @@ def broken(checker, lab, say):
     by = checker.expect("a dead primary", {
         **buckets_stop, "regions": WARN + STOP + UNKNOWN, "quorum": WARN + UNKNOWN,
         "coverage": UNKNOWN, "complete": UNKNOWN, "fresh": UNKNOWN, "lag": UNKNOWN,
-        "subjects": UNKNOWN, "retention": UNKNOWN, "names": UNKNOWN,
+        "subjects": UNKNOWN, "retention": UNKNOWN, "names": UNKNOWN, "copies": UNKNOWN, "gate": UNKNOWN,
         "consumers": UNKNOWN, "fit": UNKNOWN, "logins": UNKNOWN, "clock": UNKNOWN, "limits": GO + UNKNOWN},
         None, (2,))
     stores = {name: result for name, (result, _) in items(by["limits"]).items() if name in lab.nodes}
