@@ -13,6 +13,8 @@
 #include "farshore/base/text.h"
 #include "step.h"
 
+#define CODE_MOVING 10124 /* err_code: stream move already in progress */
+
 struct step_fence {
     bool was_checked; /* check_subjects() has run before */
     bool was_absent;  /* for step_check_parked() */
@@ -143,6 +145,15 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
     status = status == ST_OK ? step_send_renewed(ctx, plan_renew_subjects, config, reply, err)
                              : step_send(ctx, reply, err);
     api_reply_end(&info);
+    if (status == ST_OK &&
+        reply->code == CODE_MOVING) { /* the plan misses a move that had only just begun */
+        (void)snprintf(reply->text, sizeof(reply->text),
+                       "the stream is being moved. If its region is dead, cancel the move as a "
+                       "system user with "
+                       "`nats request '" PLAN_CANCEL_MOVE
+                       "%.64s.%.200s' ''`; otherwise wait until it ends",
+                       plan_step_key(ctx->step), ctx->step->stream);
+    }
     if (status == ST_OK && reply->outcome == OUTCOME_OK &&
         plan_step_value(ctx->step, PLAN_INTERIM) != NULL &&
         step_evaluate_info(ctx, json_span_buf(&reply->body)) == STEP_CHECK_YES) {

@@ -250,7 +250,12 @@ def source_dies_after_the_run(farshore):
             return streams and [stream["lack"] for stream in streams]
         if lack := retry("a failover plan with ORDERS", lacks)[0]:
             cancel_as_advised(site, "west", lack)
-        site.finish("failover")
+        result = site.act("failover")
+        if result["result"] == "STOPPED":  # no server of west had reported the move
+            cancel_as_advised(site, "west", result["text"])
+            result = retry("the resumed run", lambda: (again := site.json("run", "--resume", result["run"], "--reason", "a test"))
+                           .get("result") == "DONE" and again)
+        check("failover is DONE", result["result"] == "DONE", result)
         check("west takes the writes, and has every message", site.publish("orders.new", [{}])["seq"] == last + 1)
 
 
