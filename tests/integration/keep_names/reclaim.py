@@ -249,7 +249,7 @@ def kinds(farshore):
             wanted = {"a": range(0, 10, 2), "b": range(1, 10, 2), "odd": range(1, 10, 2)}.get(name, range(10))
             policy = site.ask(f"CONSUMER.INFO.{stream}.{name}")["config"]["deliver_policy"]
             check(f"{stream}'s consumer {name} has the deliver policy that it can keep",
-                  policy == ("by_start_sequence" if name in ("recent", "reader") else "all"), policy)
+                  policy == {"recent": "new", "reader": "by_start_sequence"}.get(name, "all"), policy)
             got = fetch(site, stream, name, 10)
             check(f"{stream}'s consumer {name} gets exactly the rest", had + got == list(wanted), (had, got))
         retry("empty queues", lambda: site.info("TASKS")["state"]["messages"] == site.info("EVENTS")["state"]["messages"] == 0)
