@@ -30,6 +30,7 @@
 #include "setup_tail.h"
 
 #define READ_BACK_NS (20 * NS_PER_S)
+#define HEARTBEAT_NS NS_PER_S /* of a mirror's consumer */
 #define CONTACT_NS (12 * NS_PER_S)
 #define SKIP_NS (2 * NS_PER_S)
 #define PAUSE_NS (100 * NS_PER_MS)
@@ -175,6 +176,7 @@ static bool is_cut_off(struct mirror_ctx *ctx, char *why, size_t why_bytes)
     char subject[SUBJECT_MOST_BYTES];
     struct api_reply reply = {0};
     bool has_contact = false, is_silent = false;
+    int64_t before_ns = 0;
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", ctx->mirror->name);
     const struct api_request request = {.region = ctx->mirror->region, .subject = subject};
     for (int64_t until_ns = clock_mono_ns() + CONTACT_NS;
@@ -185,7 +187,12 @@ static bool is_cut_off(struct mirror_ctx *ctx, char *why, size_t why_bytes)
         struct json_span info = json_span_buf(&reply.body);
         (void)json_get_i64(info, "mirror.active", &active_ns);
         (void)json_get_text(info, "mirror.error.description", why, why_bytes);
-        has_contact = is_read && (active_ns >= 0 || json_u64(info, "state.messages") > 0);
+        /* Each new consumer is a contact too, so only one a heartbeat later proves that messages arrive. */
+        int64_t last_ns = is_read && active_ns >= 0 ? clock_mono_ns() - active_ns : before_ns;
+        bool is_heartbeat =
+            last_ns - before_ns > HEARTBEAT_NS / 2 && last_ns - before_ns < 3 * HEARTBEAT_NS;
+        before_ns = last_ns;
+        has_contact = is_read && (is_heartbeat || json_u64(info, "state.messages") > 0);
         is_silent = is_read && !has_contact;
         clock_sleep_ns(has_contact ? 0 : PAUSE_NS);
     }
