@@ -57,7 +57,13 @@ static void record_stream(struct plan_ctx *ctx, struct plan_stream *stream)
     if (stream->naming.is_copied) {
         json_uint(&out, "first_seq", plan_first_copied(ctx, stream, config));
         json_int(&out, "replicas", stream->naming.replicas);
-        json_bool(&out, "has_readers", mirror != ROW_NONE && model->streams[mirror].consumers > 0);
+        /* The copy that an interrupted run has left reads the mirror too. */
+        int64_t copies =
+            plan_find_row(model, stream->mirror_region, stream->account, stream->origin) != ROW_NONE
+                ? 1
+                : 0;
+        json_bool(&out, "has_readers",
+                  mirror != ROW_NONE && model->streams[mirror].consumers > copies);
     }
     plan_put_consumers(ctx, stream, &out);
     plan_end_record(ctx->plan, stream, &out);
