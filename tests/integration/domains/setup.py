@@ -119,7 +119,7 @@ def nudge():
         site.stall_link()
         site.publish("orders.x", [2], "east")
         plan = site.plan("nudge")
-        check("the nudge goes to the standby's stream", {step["region"] for step in plan["steps"]} == {"west"}, plan["steps"])
+        check("the nudge goes to the standby's stream", plan["to"] == "west", plan)
         result = site.json(*site.run_words("nudge", plan))
         check("a mirror that cannot reach its origin is not taken for connected", result.get("result") not in (None, "DONE"), result)
         check("the origin keeps its leader", site.info("ORDERS", "east")["cluster"]["leader"] == leader)

@@ -112,7 +112,8 @@ def refused():
             is_waiting = plan.poll() is None
             plan.terminate()
         check("without the permission, the plan says so and waits", is_waiting and "may not publish to $SYS.SERVER" in line, line)
-        check("G38 stops offline", guard(nats.plan("offline"), "G38")["state"] == "STOP")
+        plan = retry("a plan", lambda: (found := nats.plan("offline"))["guards"] and found)
+        check("G38 stops offline", guard(plan, "G38")["state"] == "STOP")
 
 
 def console():
