@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 
+#include "farshore/base/strbuf.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/plan_names.h"
 #include "farshore/core/stream_ref.h"
@@ -85,5 +86,8 @@ enum move_stage move_stage_of(const struct move_side *target, const struct move_
  * a target that has stopped mirroring and has no subjects yet. */
 enum move_stage move_stage_across(const struct move_side *target, const struct move_side *source,
                                   const char *source_name);
+
+/* Append the shell command with which a system user cancels the servers' move of a stream. */
+void move_put_cancel(const char *account_key, const char *stream, struct strbuf *out);
 
 #endif

@@ -6,7 +6,7 @@
  *
  * A process ignores a record that its own evidence contradicts: a later sign of life, a partition, a
  * mirror that has received more, or an origin that had more. If it can write, it replaces the record.
- * A record of a region that is alive is withdrawn, which tells others until when the region lived.
+ * A record of a region that is alive is withdrawn, so that other processes know until when the region lived.
  *
  * The record also has the newest samples of work queues and their consumers, because those decide how
  * many messages a failover delivers again. Any process that has newer ones replaces them.

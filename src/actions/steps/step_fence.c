@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/move.h"
 #include "step.h"
 
 #define CODE_MOVING 10124 /* err_code: stream move already in progress */
@@ -129,6 +130,21 @@ static enum step_check check_subjects(struct step_ctx *ctx)
     return checked == STEP_CHECK_NO ? STEP_CHECK_NO : STEP_CHECK_YES;
 }
 
+/* A plan misses a move that had only just begun when the region died. */
+static void advise_cancel(const struct plan_step *step, struct api_reply *reply)
+{
+    struct strbuf command;
+    strbuf_init(&command, alloc_heap());
+    move_put_cancel(plan_step_key(step), step->stream, &command);
+    (void)snprintf(
+        reply->text, sizeof(reply->text),
+        "the servers are moving this stream. If both regions are up, wait and resume. Otherwise "
+        "cancel "
+        "the move, at the risk of its newest writes, and resume. Send as a system user: %.220s",
+        command.text);
+    strbuf_destroy(&command);
+}
+
 /* Apply the new subjects to the origin's current config if that is read, else to the plan's. */
 static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
@@ -145,14 +161,8 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
     status = status == ST_OK ? step_send_renewed(ctx, plan_renew_subjects, config, reply, err)
                              : step_send(ctx, reply, err);
     api_reply_end(&info);
-    if (status == ST_OK &&
-        reply->code == CODE_MOVING) { /* the plan misses a move that had only just begun */
-        (void)snprintf(reply->text, sizeof(reply->text),
-                       "the stream is being moved. If its region is dead, cancel the move as a "
-                       "system user with "
-                       "`nats request '" PLAN_CANCEL_MOVE
-                       "%.64s.%.200s' ''`; otherwise wait until it ends",
-                       plan_step_key(ctx->step), ctx->step->stream);
+    if (status == ST_OK && reply->code == CODE_MOVING) {
+        advise_cancel(ctx->step, reply);
     }
     if (status == ST_OK && reply->outcome == OUTCOME_OK &&
         plan_step_value(ctx->step, PLAN_INTERIM) != NULL &&

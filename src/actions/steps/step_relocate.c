@@ -22,6 +22,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/move.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
@@ -399,11 +400,17 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
                        "resume this run when both regions are up",
                        step->stream, source);
     }
-    return err_set(err, ST_REFUSED,
-                   "%.60s lost its leader while it moved, and needs both regions to continue. To "
-                   "keep it in %.40s%s, send as a system user: nats request '%.200s' ''",
-                   step->stream, source,
-                   watch->is_led_from_source ? "" : ", at the risk of its newest writes", subject);
+    struct strbuf command;
+    strbuf_init(&command, alloc_heap());
+    move_put_cancel(plan_step_key(step), step->stream, &command);
+    (void)err_set(err, ST_REFUSED,
+                  "%.60s lost its leader while it moved, and needs both regions to continue. To "
+                  "keep it in %.40s%s, send as a system user: %.220s",
+                  step->stream, source,
+                  watch->is_led_from_source ? "" : ", at the risk of its newest writes",
+                  command.text);
+    strbuf_destroy(&command);
+    return ST_REFUSED;
 }
 
 /* Step down an old replica that still leads after the copy: once re-elected, it never hands over a

@@ -6,6 +6,7 @@
  * See:   include/farshore/core/return_text.h; tests/unit/core/advice/test_return.c
  */
 #include "farshore/core/return_text.h"
+#include "farshore/core/move.h"
 
 #include <string.h>
 
@@ -148,8 +149,6 @@ static void put_misplaced(const struct model *model, size_t region, const struct
                           struct strbuf *out)
 {
     struct return_stream stream;
-    struct strbuf subject;
-    strbuf_init(&subject, out->alloc);
     STRBUF_PUT(out,
                "An application or controller has probably declared the stream again. A server of ",
                view->region,
@@ -159,19 +158,14 @@ static void put_misplaced(const struct model *model, size_t region, const struct
                "no reply):\n");
     for (size_t at = 0; view_return_stream(model, region, &at, &stream);) {
         if (stream.is_misplaced) {
-            strbuf_reset(&subject);
-            STRBUF_PUT(&subject, "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.",
-                       view_account_key(model, stream.account), ".", stream.stream);
-            STRBUF_PUT(out, "$ nats request ");
-            strbuf_put_shell(out, subject.has_failed ? "" : subject.text);
-            STRBUF_PUT(out, " ''\n");
+            strbuf_put(out, "$ ");
+            move_put_cancel(view_account_key(model, stream.account), stream.stream, out);
+            strbuf_put(out, "\n");
         }
     }
     STRBUF_PUT(out, "Before nats-server 2.15, also set the stream's placement to ",
                view->successor_region != NULL ? view->successor_region : "its new region",
                " again.\n\n");
-    out->has_failed = out->has_failed || subject.has_failed;
-    strbuf_destroy(&subject);
 }
 
 void return_advice(const struct model *model, size_t region, struct strbuf *out)

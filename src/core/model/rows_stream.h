@@ -192,7 +192,7 @@ struct mirror_row {
     uint64_t held_seq;        /* its sequence when it was last reported as a mirror */
     int64_t lags[STEPS];      /* highest of each step; -1 unknown */
     int64_t lag_step;
-    /* The longest active_ns after which the origin was heard again, in this and the previous period. */
+    /* The longest active_ns after which the mirror had contact again, in this and the previous period. */
     int64_t pause_ns, earlier_pause_ns;
     int64_t pauses; /* how many were sampled */
     bool is_gone;

@@ -139,3 +139,15 @@ enum move_stage move_stage_across(const struct move_side *target, const struct m
     }
     return has_messages ? MOVE_SWAPPED : is_lost(target) ? MOVE_FOREIGN : MOVE_REMOVED;
 }
+
+void move_put_cancel(const char *account_key, const char *stream, struct strbuf *out)
+{
+    struct strbuf subject;
+    strbuf_init(&subject, out->alloc);
+    STRBUF_PUT(&subject, PLAN_CANCEL_MOVE, account_key, ".", stream);
+    strbuf_put(out, "nats request ");
+    strbuf_put_shell(out, subject.has_failed ? "" : subject.text);
+    strbuf_put(out, " ''");
+    out->has_failed = out->has_failed || subject.has_failed;
+    strbuf_destroy(&subject);
+}

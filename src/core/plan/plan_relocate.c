@@ -17,6 +17,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
+#include "farshore/core/move.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/wide.h"
 #include "plan_accounts.h"
@@ -378,9 +379,13 @@ bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     if (verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
         text_equal(pair_of(ctx, stream).origin.region, plan->to)) {
         stream->successor = stream->mirror;
-        stream->lack = JOIN(plan, "an unfinished move left it without a leader. ",
-                            "As a system user, send `nats request '", PLAN_CANCEL_MOVE,
-                            stream->account_key, ".", stream->origin, "' ''`");
+        struct strbuf command;
+        strbuf_init(&command, plan->alloc);
+        move_put_cancel(stream->account_key, stream->origin, &command);
+        stream->lack =
+            JOIN(plan, "an unfinished move left it without a leader. As a system user, send `",
+                 command.text, "`");
+        strbuf_destroy(&command);
         return true;
     }
     if (stream->is_promoted || !(verb_has(plan->verb, VERB_AFTER_FAILOVER) ||

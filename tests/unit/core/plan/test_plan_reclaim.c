@@ -808,9 +808,21 @@ static void the_new_mirror_allows_the_roll_ups_of_its_origin(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static void the_cancel_command_quotes_the_name_for_a_shell(void **state)
+{
+    struct strbuf command;
+    (void)state;
+    strbuf_init(&command, alloc_heap());
+    move_put_cancel("APP", "A';B", &command);
+    assert_string_equal(command.text,
+                        "nats request '$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.APP.A'\\'';B' ''");
+    strbuf_destroy(&command);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_cancel_command_quotes_the_name_for_a_shell),
         TEST(publishers_come_first_and_the_origin_gets_its_own_config),
         TEST(dns_does_not_wait_for_a_copy),
         TEST(the_new_mirror_allows_the_roll_ups_of_its_origin),
