@@ -2,6 +2,7 @@
 import collections
 import itertools
 import statistics
+import time
 
 from failover_loss import FLOW_OF, RATE, Load
 from failover_scene import Run
@@ -65,9 +66,16 @@ def check_delivered(scene, name, consumer):
     """From its first message to the stream's end: nothing left out, and what came twice is counted."""
     last = scene.ask("STREAM.INFO." + FLOW_OF[name].origin, user=FLOW_OF[name].user)["state"]["last_seq"]
     scene.say.wait("%s has read all" % name, lambda: max(row[1] for row in list(consumer.deliveries)) >= last, 60)
+    until = time.monotonic() + 45  # what went to a connection that the client has left returns after ack_wait
+    while True:
+        found = {row[1] for row in list(consumer.deliveries)}
+        missing = sorted(set(range(min(found), last + 1)) - found)
+        if not missing or time.monotonic() > until:
+            break
+        scene.say("--", "%s: waiting for %d messages from %d" % (name, len(missing), missing[0]))
+        time.sleep(5)
     consumer.end()
-    found = {row[1] for row in consumer.deliveries}
-    scene.say.check(found == set(range(min(found), last + 1)), "%s: nothing is left out" % name)
+    scene.say.check(not missing, "%s: nothing is left out %s" % (name, missing[:5]))
     again = len(consumer.deliveries) - len(found)
     scene.say.check(again <= MOST_WAITING * len(consumer.deliveries), "%s: %d of %d were delivered again" % (
         name, again, len(found)))
