@@ -14,11 +14,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/placement.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/wide.h"
 
@@ -211,25 +211,6 @@ int64_t setup_room_in_account(const struct setup_room *room, const struct setup_
 
 /* ---- servers ---- */
 
-static bool has_tags(const struct setup_store *store, struct json_span wanted)
-{
-    char tag[SETUP_NAME_BYTES], own[SETUP_NAME_BYTES];
-    for (struct json_list tags = json_list(wanted, ""); json_list_string(&tags);) {
-        bool is_there = false;
-        (void)json_get_text(tags.item, "", tag, sizeof(tag));
-        bool is_excluded = tag[0] == '!';
-        for (struct json_list list = json_list(json_span_text(store->tags), "");
-             json_list_string(&list);) {
-            is_there = is_there || (json_get_text(list.item, "", own, sizeof(own)) &&
-                                    strcasecmp(own, tag + (is_excluded ? 1 : 0)) == 0);
-        }
-        if (is_there == is_excluded) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static int64_t left_on(const struct setup_room *room, size_t server, bool kind, bool after_kept)
 {
     const struct server_share *share = &room->shares[server];
@@ -241,7 +222,8 @@ static int64_t left_on(const struct setup_room *room, size_t server, bool kind, 
 static bool can_host(const struct setup_room *room, size_t server, const struct setup_claim *claim)
 {
     const struct setup_store *store = &room->facts->stores[server];
-    return text_equal(store->region, claim->region) && has_tags(store, claim->tags);
+    return text_equal(store->region, claim->region) &&
+           placement_matches_tags(json_span_text(store->tags), claim->tags);
 }
 
 /* The servers that would get the replicas, the emptiest first. Returns how many there are. */

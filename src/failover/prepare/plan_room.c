@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
@@ -14,7 +15,22 @@
 #define GATHER_NS (150 * NS_PER_MS) /* doubled until enough servers have answered */
 #define GATHER_MOST_NS (3 * NS_PER_S)
 
-/* Append the "data" of the region's replies as a JSON array. Returns their number. */
+/* A server's storage, with the cluster and the tags that a placement selects it by. */
+static void put_server(struct json_out *list, struct json_span answer)
+{
+    static const char *const members[] = {
+        "server.cluster", "server.tags",          "data.config",          "data.storage",
+        "data.memory",    "data.reserved_memory", "data.reserved_storage"};
+    json_open(list, NULL, '{');
+    for (size_t i = 0; i < ARRAY_COUNT(members); i++) {
+        if (json_has(answer, members[i])) {
+            json_raw_span(list, strchr(members[i], '.') + 1, json_get(answer, members[i]));
+        }
+    }
+    json_close(list, '}');
+}
+
+/* Append the region's servers as a JSON array. Returns their number. */
 static int64_t gather(struct api *api, const char *region, int64_t wait_ns, struct strbuf *out)
 {
     struct api_reply reply = {0};
@@ -37,7 +53,7 @@ static int64_t gather(struct api *api, const char *region, int64_t wait_ns, stru
         struct json_span answer = json_span(line, strcspn(line, "\n"));
         if ((api_has_domains(api) || json_is_text(answer, "server.cluster", region)) &&
             json_has(answer, "data.config")) {
-            json_raw_span(&list, NULL, json_get(answer, "data"));
+            put_server(&list, answer);
             count++;
         }
         line += answer.length + (line[answer.length] == '\n' ? 1 : 0);

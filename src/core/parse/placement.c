@@ -1,0 +1,73 @@
+/*
+ * placement.c - decide whether a region can host a stream under its owner's placement.
+ *
+ * See: include/farshore/core/placement.h; tests/unit/core/parse/test_placement.c
+ */
+#include "farshore/core/placement.h"
+
+#define NAME_BYTES 256
+#define NO_PLACEMENT_TAG "!jetstream" /* a server with this tag gets no new streams */
+
+static int lower(char letter)
+{
+    return letter >= 'A' && letter <= 'Z' ? letter - 'A' + 'a' : letter;
+}
+
+static bool is_same_tag(const char *left, const char *right)
+{
+    while (*left != '\0' && lower(*left) == lower(*right)) {
+        left++;
+        right++;
+    }
+    return *left == '\0' && *right == '\0';
+}
+
+static bool has_tag(struct json_span tags, const char *wanted)
+{
+    char tag[NAME_BYTES];
+    for (struct json_list list = json_list(tags, ""); json_list_string(&list);) {
+        if (json_get_text(list.item, "", tag, sizeof(tag)) && is_same_tag(tag, wanted)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool placement_matches_tags(struct json_span own, struct json_span wanted)
+{
+    char tag[NAME_BYTES];
+    for (struct json_list list = json_list(wanted, ""); json_list_string(&list);) {
+        (void)json_get_text(list.item, "", tag, sizeof(tag));
+        bool is_excluded = tag[0] == '!';
+        if (has_tag(own, tag + (is_excluded ? 1 : 0)) == is_excluded) {
+            return false;
+        }
+    }
+    return true;
+}
+
+enum placement_fit placement_fit_in(struct json_span config, const char *region,
+                                    const char *servers, int64_t replicas)
+{
+    struct json_span placement = json_get(config, "placement");
+    struct json_list tags = json_list(placement, "tags");
+    char cluster[NAME_BYTES] = "";
+    (void)json_get_text(placement, "cluster", cluster, sizeof(cluster));
+    bool is_here = cluster[0] == '\0' || json_is_text(placement, "cluster", region);
+    int64_t count = 0, matching = 0;
+    for (struct json_list list = json_list(json_span_text(servers), ""); json_list_object(&list);) {
+        struct json_span own = json_get(list.item, "tags");
+        bool is_match = placement_matches_tags(own, json_get(placement, "tags")) &&
+                        !has_tag(own, NO_PLACEMENT_TAG);
+        is_here = is_here || json_is_text(list.item, "cluster", cluster);
+        matching += is_match ? 1 : 0;
+        count++;
+    }
+    if (!is_here) {
+        return PLACEMENT_OTHER_CLUSTER;
+    }
+    if (!json_list_string(&tags) || (matching > 0 && matching >= replicas)) {
+        return PLACEMENT_KEPT;
+    }
+    return count > 0 ? PLACEMENT_LACKS_TAGS : PLACEMENT_TAGS_UNKNOWN;
+}
