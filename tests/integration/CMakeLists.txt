@@ -130,7 +130,7 @@ fs_lab_test(switchover failback/switchover.py 100 RUNS farshore stop_at PARTS DE
 
 fs_lab_test(keep_names keep_names/reclaim.py 150 RUNS farshore PARTS DEFAULT release:applications release:tail TIMEOUT 3600)
 fs_lab_test(keep_names_matrix keep_names/matrix.py 200 RUNS farshore PARTS DEFAULT release:quick HEAVY seed-* TIMEOUT 9000)
-fs_lab_test(keep_names_second_faults keep_names/second_faults.py 150 RUNS farshore stop_at PARTS DEFAULT release:quick TIMEOUT 9000)
+fs_lab_test(incident incident/incident.py 150 RUNS farshore stop_at PARTS TIMEOUT 9000)
 fs_lab_test(keep_names_takeover keep_names/takeover.py 250 RUNS farshore stop_at PARTS TIMEOUT 9000)
 fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore stop_at PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_fan_in keep_names/fan_in.py 180 RUNS farshore PARTS TIMEOUT 1800)
@@ -215,6 +215,9 @@ if(NOT FS_SANITIZE)
              ${CMAKE_CURRENT_SOURCE_DIR}/install/installed_files.py ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR})
     set_tests_properties(installed_files PROPERTIES LABELS unit TIMEOUT 120)
 endif()
+
+add_test(NAME incident_auditor COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${CMAKE_CURRENT_SOURCE_DIR}/incident/audit_test.py)
+set_tests_properties(incident_auditor PROPERTIES LABELS unit TIMEOUT 120)
 
 # The recorded situations need no servers, and do not depend on this machine's speed: the time limits of the full cut apply.
 add_test(NAME recorded_situations COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run

@@ -246,9 +246,9 @@ class Hold:
 class Incident(Deployment):
     """By default a plain stream, a work queue and a KV bucket, with three replicas each."""
 
-    def __init__(self, farshore, stop_at, servers=3, origins=None):
+    def __init__(self, farshore, stop_at, servers=3, origins=None, **options):
         self.commands, self.machines, self.timers, self.all_apps, self.numbers = [], [], [], [], itertools.count()
-        super().__init__(farshore, servers=servers, origins=origins or STREAMS)
+        super().__init__(farshore, servers=servers, origins=origins or STREAMS, **options)
         self.stop_at, self.bin, self.link = os.path.abspath(stop_at), os.path.join(self.dir, "bin"), None
         os.mkdir(self.bin)
         os.symlink(os.path.abspath(farshore), os.path.join(self.bin, "farshore"))

@@ -1,0 +1,410 @@
+// The applications of the incident harness. They use nats.go as any application would, and print a ledger: one JSON
+// object on each line, for everything that they were promised or given. audit.py describes the events.
+//
+//	app -servers URLS [-creds FILE] [-ca FILE] -streams FILE -name NAME [-seed N] MODE [ARGUMENT]...
+//
+//	service                  declares once, and then publishes, consumes, watches and competes for the lock
+//	pod                      restarts for ever; each start declares everything in a retry loop, and writes once
+//	deploy                   creates or updates everything, and exits
+//	verify                   repeats each plain create, and reports those that are refused
+//	read STREAM...           reports the id of each stored message
+//	fill STREAM COUNT BYTES  publishes, and exits
+//
+// SIGUSR1 ends a service's writes; its consumers and watchers go on.
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"math/rand/v2"
+	"os"
+	"os/signal"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+const (
+	requestTimeout = 3 * time.Second
+	lease          = 3 * time.Second // how long a renewal lets its sender hold the lock
+	takeover       = 5 * time.Second // how long a rival must see no renewal
+)
+
+// One entry of the -streams file. It has either Config or Bucket.
+type stream struct {
+	Name      string
+	Config    *jetstream.StreamConfig
+	Bucket    *jetstream.KeyValueConfig
+	Consumers []string
+	Declare   string // "create", "update" (create or update), or "both" for either at random
+	IsLock    bool   `json:"is_lock"`
+}
+
+type fields map[string]any
+
+var (
+	servers     = flag.String("servers", "", "URLs, separated by commas")
+	creds       = flag.String("creds", "", "a credentials file")
+	ca          = flag.String("ca", "", "the servers' CA certificate")
+	streamsPath = flag.String("streams", "", "a JSON file with the streams")
+	name        = flag.String("name", "app", "unique in the ledger")
+	seed        = flag.Uint64("seed", 0, "picks the pauses")
+
+	mutex sync.Mutex // guards the output and dice
+	dice  *rand.Rand
+)
+
+func seconds(at time.Time) float64 { return float64(at.UnixMicro()) / 1e6 }
+
+func record(event, stream string, line fields) {
+	line["at"], line["by"], line["event"], line["stream"] = seconds(time.Now()), *name, event, stream
+	mutex.Lock()
+	defer mutex.Unlock()
+	check(json.NewEncoder(os.Stdout).Encode(line))
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func pick(low, high int) int {
+	mutex.Lock()
+	defer mutex.Unlock()
+	return low + dice.IntN(high-low+1)
+}
+
+// pause returns false if the context ended first.
+func pause(ctx context.Context, lowMs, highMs int) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(time.Duration(pick(lowMs, highMs)) * time.Millisecond):
+		return true
+	}
+}
+
+func once(ctx context.Context, request func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	return request(ctx)
+}
+
+// retry returns nil, or the last error once the context has ended.
+func retry(ctx context.Context, request func(context.Context) error) error {
+	for {
+		if err := once(ctx, request); err == nil || !pause(ctx, 100, 400) {
+			return err
+		}
+	}
+}
+
+func connect(role string) jetstream.JetStream {
+	options := []nats.Option{nats.Name(role), nats.MaxReconnects(-1), nats.RetryOnFailedConnect(true),
+		nats.ReconnectWait(250 * time.Millisecond), nats.ReconnectJitter(100*time.Millisecond, 100*time.Millisecond),
+		nats.ReconnectBufSize(-1), nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { log.Print(err) })}
+	if *creds != "" {
+		options = append(options, nats.UserCredentials(*creds))
+	}
+	if *ca != "" {
+		options = append(options, nats.RootCAs(*ca))
+	}
+	conn, err := nats.Connect(*servers, options...)
+	check(err)
+	js, err := jetstream.New(conn)
+	check(err)
+	return js
+}
+
+// client has the handles that an application gets when it declares a stream.
+type client struct {
+	stream
+	js      jetstream.JetStream
+	kv      jetstream.KeyValue
+	durable map[string]jetstream.Consumer
+}
+
+// forEach runs work for all streams at once, and waits for it.
+func forEach(js jetstream.JetStream, work func(*client)) {
+	var streams []stream
+	var group sync.WaitGroup
+	text, err := os.ReadFile(*streamsPath)
+	check(err)
+	check(json.Unmarshal(text, &streams))
+	for _, s := range streams {
+		group.Go(func() { work(&client{stream: s, js: js, durable: map[string]jetstream.Consumer{}}) })
+	}
+	group.Wait()
+}
+
+func (c *client) declare(ctx context.Context) (err error) {
+	mayUpdate := c.Declare == "update" || c.Declare == "both" && pick(0, 1) == 1
+	switch {
+	case c.Bucket != nil && mayUpdate:
+		c.kv, err = c.js.CreateOrUpdateKeyValue(ctx, *c.Bucket)
+	case c.Bucket != nil:
+		c.kv, err = c.js.CreateKeyValue(ctx, *c.Bucket)
+	case mayUpdate:
+		_, err = c.js.CreateOrUpdateStream(ctx, *c.Config)
+	default:
+		_, err = c.js.CreateStream(ctx, *c.Config)
+	}
+	for _, durable := range c.Consumers {
+		if err == nil {
+			c.durable[durable], err = c.js.CreateOrUpdateConsumer(ctx, c.Name,
+				jetstream.ConsumerConfig{Durable: durable, AckPolicy: jetstream.AckExplicitPolicy, AckWait: 5 * time.Second})
+		}
+	}
+	return err
+}
+
+// write sends one message, or puts one new key, until it is acknowledged.
+func (c *client) write(ctx context.Context, id string, padding int) error {
+	return retry(ctx, func(ctx context.Context) (err error) {
+		var seq uint64
+		var ack *jetstream.PubAck
+		var refusal *jetstream.APIError
+		sent := seconds(time.Now())
+		if c.Bucket != nil {
+			seq, err = c.kv.PutString(ctx, id, id)
+		} else {
+			pattern := c.Config.Subjects[pick(0, len(c.Config.Subjects)-1)]
+			body := append([]byte(id), bytes.Repeat([]byte(" "), padding)...)
+			ack, err = c.js.Publish(ctx, pattern[:len(pattern)-1]+"new", body, jetstream.WithMsgID(id), jetstream.WithRetryAttempts(0))
+			if err == nil {
+				seq = ack.Sequence
+			}
+		}
+		if err == nil {
+			record("written", c.Name, fields{"id": id, "seq": seq, "sent": sent})
+		} else if !errors.Is(err, jetstream.ErrNoStreamResponse) && !errors.As(err, &refusal) &&
+			!errors.Is(err, nats.ErrReconnectBufExceeded) {
+			record("unanswered", c.Name, fields{"id": id, "sent": sent})
+		}
+		return err
+	})
+}
+
+func idOf(body []byte) string { return string(bytes.TrimRight(body, " ")) }
+
+// consume calls Consume once, as most applications do. A loop that ends stays ended.
+func (c *client) consume(durable string) {
+	loop, err := c.durable[durable].Consume(func(message jetstream.Msg) {
+		meta, err := message.Metadata()
+		check(err)
+		id := idOf(message.Data())
+		record("delivered", c.Name, fields{"consumer": durable, "id": id, "seq": meta.Sequence.Stream})
+		go func() {
+			if once(context.Background(), message.DoubleAck) == nil {
+				record("acked", c.Name, fields{"consumer": durable, "id": id, "seq": meta.Sequence.Stream})
+			}
+		}()
+	}, jetstream.PullMaxMessages(50), jetstream.PullExpiry(5*time.Second),
+		jetstream.ConsumeErrHandler(func(_ jetstream.ConsumeContext, err error) { log.Print(c.Name, " ", durable, ": ", err) }))
+	if err == nil {
+		<-loop.Closed()
+	}
+	record("ended", c.Name, fields{"loop": "the Consume of " + durable})
+}
+
+func (c *client) watch() {
+	var watcher jetstream.KeyWatcher
+	check(retry(context.Background(), func(context.Context) (err error) {
+		watcher, err = c.kv.WatchAll(context.Background()) // its context is the watcher's lifetime
+		return err
+	}))
+	for entry := range watcher.Updates() {
+		if entry != nil {
+			record("watched", c.Name, fields{"id": entry.Key()})
+		}
+	}
+	record("ended", c.Name, fields{"loop": "the watcher"})
+}
+
+// compete is a leader election. The holder renews the key by its revision, and a rival replaces a revision that stays.
+func (c *client) compete(ctx context.Context) {
+	var held, seen uint64
+	var seenAt time.Time
+	for pause(ctx, 400, 600) {
+		_ = once(ctx, func(ctx context.Context) error { // after an error, the next round starts as a rival
+			expected := held
+			held = 0
+			if expected == 0 {
+				entry, err := c.kv.Get(ctx, "leader")
+				if err == nil {
+					if expected = entry.Revision(); expected != seen {
+						seen, seenAt = expected, time.Now()
+					}
+					if time.Since(seenAt) < takeover {
+						return nil
+					}
+				} else if !errors.Is(err, jetstream.ErrKeyNotFound) {
+					return err
+				}
+			}
+			sent := time.Now()
+			revision, err := c.kv.Update(ctx, "leader", []byte(*name), expected)
+			if err == nil {
+				held = revision
+				record("locked", c.Name, fields{"until": seconds(sent.Add(lease)), "seq": revision})
+			}
+			return err
+		})
+	}
+}
+
+func runService() {
+	writing, stop := signal.NotifyContext(context.Background(), syscall.SIGUSR1)
+	defer stop()
+	forEach(connect("service"), func(c *client) {
+		check(retry(context.Background(), c.declare))
+		record("started", c.Name, fields{})
+		for _, durable := range c.Consumers {
+			go c.consume(durable)
+		}
+		if c.IsLock {
+			c.compete(writing)
+			return
+		}
+		if c.Bucket != nil {
+			go c.watch()
+		}
+		for n := 0; pause(writing, 150, 500); n++ {
+			_ = c.write(writing, fmt.Sprint(*name, "-", n), 0) // it fails only when the writes end
+		}
+	})
+	select {}
+}
+
+func runPod() {
+	for n := 0; ; n++ {
+		js := connect("pod")
+		life, cancel := context.WithTimeout(context.Background(), time.Duration(pick(1000, 3000))*time.Millisecond)
+		forEach(js, func(c *client) {
+			if !pause(life, 0, 500) {
+				return
+			}
+			if err := retry(life, c.declare); err != nil {
+				record("undeclared", c.Name, fields{"error": err.Error()})
+				return
+			}
+			record("declared", c.Name, fields{})
+			if !c.IsLock {
+				_ = c.write(life, fmt.Sprint(*name, "-", n), 0) // it fails only when the pod ends
+			}
+		})
+		<-life.Done()
+		cancel()
+		js.Conn().Close()
+	}
+}
+
+// verify does not repeat a refusal: the servers' answer to a config that differs does not change.
+func (c *client) verify(ctx context.Context) {
+	var refusal error
+	c.Declare = "create"
+	err := retry(ctx, func(ctx context.Context) (err error) {
+		var answer *jetstream.APIError
+		if _, err = c.js.Stream(ctx, c.Name); err == nil { // or the create would hide that the stream is missing
+			err = c.declare(ctx)
+		}
+		if errors.As(err, &answer) && answer.Code != 503 {
+			refusal, err = err, nil
+		}
+		return err
+	})
+	if err = errors.Join(err, refusal); err != nil {
+		record("refused", c.Name, fields{"error": err.Error()})
+	}
+}
+
+// read asks the stream's leader, because a direct get may be stale, and a consumer would change a queue.
+func read(ctx context.Context, js jetstream.JetStream, stream string) {
+	var last uint64
+	check(retry(ctx, func(ctx context.Context) error {
+		handle, err := js.Stream(ctx, stream)
+		if err != nil {
+			return fmt.Errorf("%s: %w", stream, err)
+		}
+		last = handle.CachedInfo().State.LastSeq
+		return nil
+	}))
+	for seq := uint64(1); seq <= last; seq++ {
+		check(retry(ctx, func(ctx context.Context) error {
+			var reply struct {
+				Error   *jetstream.APIError
+				Message struct {
+					Seq  uint64
+					Data []byte
+				}
+			}
+			message, err := js.Conn().RequestWithContext(ctx, "$JS.API.STREAM.MSG.GET."+stream,
+				fmt.Appendf(nil, `{"seq":%d,"next_by_subj":">"}`, seq))
+			if err != nil {
+				return fmt.Errorf("%s: %w", stream, err)
+			}
+			check(json.Unmarshal(message.Data, &reply))
+			if reply.Error == nil {
+				seq = reply.Message.Seq
+				record("stored", stream, fields{"id": idOf(reply.Message.Data), "seq": seq})
+			} else if reply.Error.ErrorCode == jetstream.JSErrCodeMessageNotFound {
+				seq = last
+			} else {
+				return fmt.Errorf("%s: %w", stream, reply.Error)
+			}
+			return nil
+		}))
+	}
+}
+
+func number(text string) int {
+	value, err := strconv.Atoi(text)
+	check(err)
+	return value
+}
+
+func main() {
+	flag.Parse()
+	log.SetFlags(log.Ltime | log.Lmicroseconds)
+	dice = rand.New(rand.NewPCG(*seed, 0))
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute) // for the modes that exit
+	defer cancel()
+	switch mode := flag.Arg(0); mode {
+	case "service":
+		runService()
+	case "pod":
+		runPod()
+	case "deploy":
+		forEach(connect(mode), func(c *client) {
+			c.Declare = "update"
+			check(retry(ctx, c.declare))
+		})
+	case "verify":
+		forEach(connect(mode), func(c *client) { c.verify(ctx) })
+	case "read":
+		var group sync.WaitGroup
+		js := connect(mode)
+		for _, stream := range flag.Args()[1:] {
+			group.Go(func() { read(ctx, js, stream) })
+		}
+		group.Wait()
+	case "fill":
+		forEach(connect(mode), func(c *client) {
+			for n := 0; c.Name == flag.Arg(1) && n < number(flag.Arg(2)); n++ {
+				check(c.write(ctx, fmt.Sprint(*name, "-", n), number(flag.Arg(3))))
+			}
+		})
+	default:
+		log.Fatalf("unknown mode %q", mode)
+	}
+}

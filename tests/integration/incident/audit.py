@@ -1,0 +1,181 @@
+"""The auditor: compares what the applications were promised with what the streams have, and with what the plans stated.
+
+It sends nothing, so that audit_test.py can give it any ledger. Each event of a ledger has `at`, `by`, `event` and `stream`:
+
+    written     id, seq, sent      a publish or a KV put was acknowledged
+    unanswered  id, sent           an attempt had no response, so it may have been stored
+    delivered   consumer, id, seq  a Consume loop got the message
+    acked       consumer, id, seq  the server confirmed its acknowledgement
+    locked      until              the process holds the lock from `at` until then
+    ended       loop               a Consume loop or a KV watcher has ended
+    refused     error              a plain create with the owner's config failed
+"""
+import collections
+import dataclasses
+import math
+
+IN_FLIGHT_S = 1  # a delivery and an acknowledgement may cross
+UNSAVED_S = 2  # a server writes a consumer's state in the background, so a killed one forgets the last acknowledgements
+
+Finding = collections.namedtuple("Finding", "check stream text")
+
+
+@dataclasses.dataclass
+class Outage:
+    """The death of the primary, and what the plans stated about it. The dictionaries are by stream."""
+    at: float
+    failed_over_at: float = math.inf
+    is_reconciled: bool = False
+    replicated: dict = dataclasses.field(default_factory=dict)  # the ids that the mirrors had
+    loss: dict = dataclasses.field(default_factory=dict)  # at most so many are missing after the failover
+    unrecoverable: dict = dataclasses.field(default_factory=dict)  # and so many after the reconcile
+    floors: dict = dataclasses.field(default_factory=dict)  # by stream and consumer: it continues after this sequence
+    redelivery: dict = dataclasses.field(default_factory=dict)  # for a queue, also a number of messages
+    copied: dict = dataclasses.field(default_factory=dict)  # the reconcile appends so many, which consumers get as new ones
+
+
+@dataclasses.dataclass
+class Evidence:
+    streams: list  # as in workload.py
+    events: list  # in order of time; read after `stored`
+    stored: dict  # the ids in each stream
+    read_at: float  # when the reading of `stored` began
+    is_drained: bool  # the writes have ended, and the consumers have had their time
+    outage: Outage | None = None
+    kills: list = dataclasses.field(default_factory=list)  # when single servers were killed
+    handovers: list = dataclasses.field(default_factory=list)  # from when to when a run moved writes to another domain
+
+
+def sample(ids):
+    return f"{len(ids)} ({', '.join(sorted(ids)[:5])}{', ...' if len(ids) > 5 else ''})"
+
+
+class Books:
+    """The evidence about one stream."""
+
+    def __init__(self, evidence, entry):
+        self.evidence, self.outage, self.name, self.consumers = evidence, evidence.outage, entry["name"], entry["consumers"]
+        self.events = collections.defaultdict(list)
+        for event in evidence.events:
+            if event["stream"] == self.name:
+                self.events[event["event"]].append(event)
+        self.is_lock = entry.get("is_lock", False)
+        self.stored = [] if self.is_lock else evidence.stored.get(self.name, [])
+        self.written = {event["id"]: event for event in self.events["written"] if event["at"] < evidence.read_at}
+        is_queue = entry.get("config", {}).get("retention", "limits") != "limits"  # it deletes what was delivered
+        self.present = {*self.stored, *(event["id"] for event in self.events["delivered"] if is_queue)}
+        self.replicated = set(self.outage.replicated.get(self.name, ())) if self.outage and not self.is_lock else set()
+        self.missing = set(self.written) - self.present
+        # A promotion forgets the message ids (docs/OPERATIONS.md), so it cannot detect the repeat of an unanswered publish.
+        promotions = [*evidence.handovers, *([(self.outage.at, self.outage.failed_over_at)] if self.outage else [])]
+        answered = {event["id"]: event["at"] for event in self.events["written"]}
+        self.resent = {event["id"] for event in self.events["unanswered"]
+                       if any(event["sent"] < end and answered.get(event["id"], math.inf) > start for start, end in promotions)}
+
+    def is_unreplicated(self, name):
+        return bool(self.outage) and name not in self.replicated and self.written[name]["sent"] < self.outage.at
+
+
+def check_used(books):
+    if not books.events["locked" if books.is_lock else "written"]:
+        yield "the ledger has no write, so it proves nothing"
+
+
+def check_replicated(books):
+    if lost := books.replicated - books.present:
+        yield f"messages that the mirror had are lost: {sample(lost)}"
+
+
+def check_loss(books):
+    tail = set(filter(books.is_unreplicated, books.missing))
+    if lost := books.missing - tail - books.replicated:
+        yield f"messages that no outage explains are lost: {sample(lost)}"
+    if tail:
+        stated = (books.outage.unrecoverable if books.outage.is_reconciled else books.outage.loss).get(books.name) or 0
+        if len(tail) > stated:
+            yield f"unreplicated messages are lost: {sample(tail)}; the plan stated at most {stated}"
+
+
+def check_twice(books):
+    if twice := {name for name, count in collections.Counter(books.stored).items() if count > 1 + (name in books.resent)}:
+        yield f"messages are stored twice: {sample(twice)}"
+
+
+def check_skipped(books):
+    for consumer in books.consumers if books.evidence.is_drained else ():
+        if skipped := books.present - {event["id"] for event in books.events["delivered"] if event["consumer"] == consumer}:
+            yield f"{consumer} never got: {sample(skipped)}"
+
+
+def find_repeats(books, consumer):
+    """Each delivery of a message whose acknowledgement was confirmed before, with the latest such acknowledgement."""
+    acks = collections.defaultdict(list)
+    for event in books.events["acked"]:
+        if event["consumer"] == consumer:
+            acks[event["id"]].append(event)
+    for event in books.events["delivered"]:
+        if event["consumer"] == consumer and (earlier := [ack for ack in acks[event["id"]] if ack["at"] < event["at"] - IN_FLIGHT_S]):
+            yield event, earlier[-1]
+
+
+def check_redelivery(books):
+    outage, name = books.outage, books.name
+    for consumer in books.consumers:
+        replayed, copied, unstated = set(), set(), set()
+        for delivery, ack in find_repeats(books, consumer):
+            is_from_old_region = outage and ack["at"] < outage.at + IN_FLIGHT_S
+            is_tail = is_from_old_region and delivery["id"] not in books.replicated  # its sequence may be used again
+            is_second_copy = delivery["id"] in books.resent and (is_tail or delivery["seq"] != ack["seq"])
+            if is_second_copy or any(kill - UNSAVED_S < ack["at"] < kill + IN_FLIGHT_S for kill in books.evidence.kills):
+                continue
+            if not is_from_old_region:
+                unstated.add(delivery["id"])
+            elif is_tail:
+                copied.add(delivery["id"])
+            else:
+                (replayed if ack["seq"] > outage.floors.get((name, consumer), math.inf) else unstated).add(delivery["id"])
+        if unstated:
+            yield f"{consumer} got messages again that no plan stated: {sample(unstated)}"
+        if replayed and len(replayed) > outage.redelivery.get(name, math.inf):
+            yield f"{consumer} got messages again: {sample(replayed)}; the plan stated at most {outage.redelivery[name]}"
+        if copied and len(copied) > outage.copied.get(name, 0):
+            yield f"{consumer} got unreplicated messages again: {sample(copied)}; the reconcile stated {outage.copied.get(name, 0)}"
+
+
+def check_ended(books):
+    for event in books.events["ended"]:
+        yield f"{event['loop']} in {event['by']} has ended"
+
+
+def check_lock(books):
+    until = {}
+    for event in books.events["locked"]:
+        if rivals := [name for name, end in until.items() if name != event["by"] and end > event["at"] and event["until"] > event["at"]]:
+            yield f"{event['by']} got the lock while {rivals[0]} held it"
+            return
+        until[event["by"]] = event["until"]
+
+
+def check_config(books):
+    for event in books.events["refused"]:
+        yield f"the owner's plain create fails in {event['by']}: {event['error']}"
+
+
+CHECKS = {"used": check_used, "replicated": check_replicated, "loss": check_loss, "twice": check_twice, "skipped": check_skipped,
+          "redelivery": check_redelivery, "ended": check_ended, "lock": check_lock, "config": check_config}
+
+
+def audit(evidence):
+    """The findings; none if the audit passes."""
+    all_books = [Books(evidence, entry) for entry in evidence.streams]
+    return [Finding(name, books.name, text) for books in all_books for name, check in CHECKS.items() for text in check(books)]
+
+
+def summarize(evidence):
+    """A line of figures for each stream."""
+    for entry in evidence.streams:
+        books = Books(evidence, entry)
+        repeats = sum(1 for consumer in books.consumers for _ in find_repeats(books, consumer))
+        yield (f"{books.name} ({entry['declare']}): {len(books.written) or len(books.events['locked'])} written, "
+               f"{len(books.missing)} missing, {len(books.stored) - len(set(books.stored))} stored twice, {repeats} delivered again, "
+               f"{len(books.events['declared'])} pod starts")

@@ -1,0 +1,143 @@
+#!/usr/bin/env python3
+"""The auditor passes the ledger of a good incident, and each of its checks fails on a doctored one."""
+import unittest
+
+from audit import CHECKS, Evidence, Outage, audit
+from workload import bucket, stream
+
+CRASH, FAILED_OVER = 100, 120
+
+
+class Doctored(unittest.TestCase):
+    """Each stream got m1 to m3 before the crash and m4 after it. m3 was not replicated, and m2 is delivered again."""
+
+    def setUp(self):
+        names = ("ORDERS", "NEWS")
+        self.outage = Outage(CRASH, FAILED_OVER, replicated={name: ["m1", "m2"] for name in names}, loss=dict.fromkeys(names, 1),
+                             floors={("ORDERS", "a"): 1, ("NEWS", "a"): 1, ("NEWS", "b"): 1}, redelivery={"NEWS": 1})
+        streams = [stream("ORDERS", 3, "limits", "a"), stream("NEWS", 3, "interest", "a", "b"), bucket("LOCKS", 3, is_lock=True)]
+        self.evidence = Evidence(streams, [], {"ORDERS": ["m1", "m2", "m4"]}, 200, True, self.outage)
+        for name in names:
+            for seq, at in ((1, 10), (2, 20), (3, 99), (4, 130)):
+                self.add(at, "written", name, id=f"m{seq}", seq=seq, sent=at)
+        for name, consumer in self.outage.floors:
+            for seq, at in ((1, 10), (2, 20), (2, 125), (4, 130)):
+                self.deliver(at, name, consumer, seq)
+        self.add(90, "locked", "KV_LOCKS", until=93, by="east")
+        self.add(125, "locked", "KV_LOCKS", until=128)
+
+    def add(self, at, event, name, **fields):
+        self.evidence.events.append({"at": at, "by": "west", "event": event, "stream": name, **fields})
+        self.evidence.events.sort(key=lambda event: event["at"])
+
+    def deliver(self, at, name, consumer, seq, message=None):
+        for event in ("delivered", "acked"):
+            self.add(at, event, name, consumer=consumer, id=message or f"m{seq}", seq=seq)
+
+    def drop(self, **fields):
+        self.evidence.events = [event for event in self.evidence.events if not fields.items() <= event.items()]
+
+    def expect(self, *wanted):
+        findings = audit(self.evidence)
+        self.assertEqual([f"{finding.check} {finding.stream}" for finding in findings], list(wanted), findings)
+
+    def test_a_good_incident_passes(self):
+        self.expect()
+
+    def test_every_check_has_a_test_here(self):
+        self.assertEqual([name for name in CHECKS if not any(test.startswith(f"test_{name}_") for test in dir(self))], [])
+
+    def test_used_fails_without_writes(self):
+        self.drop(event="written", stream="ORDERS")
+        self.drop(event="locked")
+        self.expect("used ORDERS", "used KV_LOCKS")
+
+    def test_replicated_messages_are_not_covered_by_the_stated_loss(self):
+        self.outage.loss = {"ORDERS": 99, "NEWS": 99}
+        self.evidence.stored["ORDERS"].remove("m1")
+        self.drop(event="delivered", stream="NEWS", id="m1")
+        self.expect("replicated ORDERS", "replicated NEWS")
+
+    def test_loss_beyond_the_stated_one_fails(self):
+        self.outage.loss = {"ORDERS": 0, "NEWS": None}
+        self.expect("loss ORDERS", "loss NEWS")
+
+    def test_loss_after_the_crash_is_not_covered_by_the_stated_one(self):
+        self.outage.loss["ORDERS"] = 99
+        self.evidence.stored["ORDERS"].remove("m4")
+        self.expect("loss ORDERS")
+
+    def test_loss_after_the_reconcile_must_have_been_called_unrecoverable(self):
+        self.outage.is_reconciled, self.outage.unrecoverable = True, {"NEWS": 1}
+        self.expect("loss ORDERS")
+
+    def test_loss_without_an_outage_fails(self):
+        self.evidence.outage = None
+        self.drop(at=125)
+        self.expect("loss ORDERS", "loss NEWS")
+
+    def test_twice_is_excused_once_for_an_unanswered_publish_across_the_promotion(self):
+        self.evidence.stored["ORDERS"].append("m4")
+        self.expect("twice ORDERS")
+        self.add(125, "unanswered", "ORDERS", id="m4", sent=FAILED_OVER + 1)
+        self.expect("twice ORDERS")
+        self.add(102, "unanswered", "ORDERS", id="m4", sent=CRASH - 1)
+        self.expect()
+        self.evidence.stored["ORDERS"].append("m4")
+        self.expect("twice ORDERS")
+
+    def test_skipped_messages_fail_once_the_consumers_had_their_time(self):
+        self.drop(stream="ORDERS", consumer="a", id="m4")
+        self.drop(stream="NEWS", consumer="b", id="m4")
+        self.expect("skipped ORDERS", "skipped NEWS")
+        self.evidence.is_drained = False
+        self.expect()
+
+    def test_redelivery_below_the_stated_floor_fails(self):
+        self.deliver(125, "ORDERS", "a", 1)
+        self.expect("redelivery ORDERS")
+
+    def test_redelivery_without_a_stated_floor_fails(self):
+        del self.outage.floors["ORDERS", "a"]
+        self.expect("redelivery ORDERS")
+
+    def test_redelivery_beyond_the_stated_number_fails(self):
+        self.outage.redelivery["NEWS"] = 0
+        self.expect("redelivery NEWS", "redelivery NEWS")
+
+    def test_redelivery_after_the_failover_needs_a_server_that_was_killed_just_then(self):
+        self.deliver(150, "ORDERS", "a", 4)
+        self.evidence.kills = [140]
+        self.expect("redelivery ORDERS")
+        self.evidence.kills = [131]
+        self.expect()
+
+    def test_redelivery_of_an_unconfirmed_message_passes(self):
+        self.drop(event="acked", stream="ORDERS", id="m4")
+        self.deliver(150, "ORDERS", "a", 4)
+        self.expect()
+
+    def test_redelivery_by_the_reconcile_must_be_stated(self):
+        self.deliver(99, "ORDERS", "a", 3)
+        self.deliver(160, "ORDERS", "a", 5, "m3")
+        self.expect("redelivery ORDERS")
+        self.outage.copied["ORDERS"] = 1
+        self.expect()
+
+    def test_ended_loops_fail(self):
+        self.add(140, "ended", "ORDERS", loop="the Consume of a")
+        self.expect("ended ORDERS")
+
+    def test_lock_with_two_holders_fails(self):
+        self.add(126, "locked", "KV_LOCKS", until=129)
+        self.expect()
+        self.add(127, "locked", "KV_LOCKS", until=130, by="east")
+        self.expect("lock KV_LOCKS")
+
+    def test_config_that_refuses_the_owners_create_fails(self):
+        self.add(190, "refused", "NEWS", error="stream name already in use with a different configuration")
+        self.expect("config NEWS")
+
+
+if __name__ == "__main__":
+    unittest.main()

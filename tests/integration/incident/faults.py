@@ -1,0 +1,120 @@
+"""What can go wrong in an incident besides the death of the primary, and how a seed chooses."""
+import dataclasses
+import random
+import signal
+import sys
+import time
+
+from deployment import check
+from on_call import REFUSED
+from workload import stream
+
+# ---- during a run: each gets the responder, and the run, which is held at a step ----
+
+
+def killed_run(_responder, run):
+    run.process.kill()
+
+
+def lost_machine(responder, run):
+    run.process.kill()
+    run.wait()
+    responder.machine.lose()
+    responder.machine = responder.site.machine()
+
+
+def frozen_run(responder, run):
+    """For longer than its lock lasts, so the run may wake up beside the one that took over."""
+    def thaw():
+        responder.site.note("the run is thawed")
+        run.process.send_signal(signal.SIGCONT)
+    run.process.send_signal(signal.SIGSTOP)
+    responder.site.later(20, thaw)
+    responder.machine = responder.site.machine()
+
+
+def standby_server(responder, _run):
+    """The leader of the lock."""
+    responder.site.bounce(responder.site.info("KV_FARSHORE_LOCK")["cluster"]["leader"], 6)
+
+
+def meta_leader(responder, _run):
+    responder.site.bounce(responder.site.wait_for_meta_leader(), 6)
+
+
+def arbiter(responder, _run):
+    """With east dead, this costs the meta quorum for longer than a run waits."""
+    responder.site.bounce("arbiter-n1", 25)
+
+
+def second_operator(responder, run):
+    rival = responder.site.machine().paste(run.title.partition("$ ")[2]).wait()
+    check("the same command is refused on a second machine", rival.code == REFUSED, rival.text)
+
+
+def region_returns(responder, _run):
+    responder.site.return_primary()
+    responder.site.later(8, lambda: None)  # until its servers have joined
+
+
+def observer_dies(responder, _run):
+    responder.site.kill_observer()
+
+
+RUN_FAULTS = {fault.__name__: fault for fault in (killed_run, lost_machine, frozen_run, standby_server, meta_leader, arbiter,
+                                                  second_operator, region_returns, observer_dies)}
+SEEDED = ("none", "killed_run", "lost_machine", "frozen_run", "standby_server", "second_operator")  # the others have parts of their own
+
+# ---- before the outage ----
+
+OLD_LIMIT = 1000
+OBSERVER_DEAD_S = 35
+
+
+def change_configs_unobserved(site):
+    """While the observer is dead, ORDERS gets a higher limit and more messages than the old one, a subject, and a consumer."""
+    workload, orders, died = site.workload, site.streams[0], time.monotonic()
+    site.kill_observer()
+    workload.kill()  # a pod of the old version would undo the change
+    if site.info("ORDERS")["state"]["last_seq"] >= OLD_LIMIT:
+        sys.exit("ORDERS has reached its limit before the limit was raised")
+    orders.update(stream("ORDERS", 3, "limits", "worker", "auditor"), declare=orders["declare"],
+                  config={**orders["config"], "max_msgs": 100 * OLD_LIMIT, "subjects": ["orders.>", "refunds.>"]})
+    workload.deploy("east")
+    site.ask("STREAM.UPDATE.ORDERS_MIRROR", {**site.info("ORDERS_MIRROR")["config"], "max_msgs": 100 * OLD_LIMIT})
+    site.start_applications()
+    workload.run("east", "fill", "ORDERS", str(OLD_LIMIT), "0")
+    site.pause(max(0, died + OBSERVER_DEAD_S - time.monotonic()))
+
+
+# ---- the choice ----
+
+
+@dataclasses.dataclass
+class Schedule:
+    """Each field can be set on the command line."""
+    seed: int
+    topology: str  # gateways or domains
+    story: str  # outage: fail over, return, reconcile and fail back; switchover: there and back
+    meta_leader: str  # its region at the start
+    tail_mirrors: bool
+    tail_s: float  # for so long before the crash, nothing is replicated
+    dead_observer: bool
+    fault: str  # one of RUN_FAULTS, or none
+    verb: str  # the fault hits the first run of this verb
+    step: str  # at this step; a number from 0 to 1 is a position in the plan
+    delay_s: float  # the run goes on for so long first, so that the fault hits it between two lines of its journal
+    early_clients: bool  # across domains, the applications reach the standby while it is failed over, and not by the run's step
+    pods: bool = True  # without the restarting pods, the incident is a control
+
+
+def pick_schedule(seed, topology="gateways", story="outage", **given):
+    dice, is_gateways = random.Random(f"schedule {seed}"), topology == "gateways"
+    picked = Schedule(
+        seed, topology, story, meta_leader=dice.choice(("east", "west", "arbiter")), tail_mirrors=dice.random() < 0.3,
+        tail_s=dice.choice((0, 1, 2)), dead_observer=dice.random() < 0.25 and is_gateways, fault=dice.choice(SEEDED),
+        verb=dice.choice(("failover", "failover", "failback")), step=str(round(dice.uniform(0.05, 0.95), 2)),
+        delay_s=dice.choice((0, 0, 0.1, 0.5)), early_clients=dice.random() < 0.5 and not is_gateways)
+    if story == "switchover":
+        picked = dataclasses.replace(picked, verb="switchover", tail_s=0, dead_observer=False, early_clients=False)
+    return dataclasses.replace(picked, **given)

@@ -1,0 +1,222 @@
+#!/usr/bin/env python3
+"""A whole incident under real nats.go applications whose pods keep restarting, handled by NEXT alone, and audited from a ledger.
+
+Usage: incident.py FARSHORE STOP_AT [SEED [FIELD=VALUE]...]
+
+A seed picks the faults, the applications' pauses, and how each stream is declared. It does not fix the timing of the servers.
+FIELD is one of faults.Schedule, such as topology=domains, story=switchover or fault=none. Without a seed, the parts run.
+FS_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
+
+    workload.py, app/  the applications and their ledger     responder.py  the operator
+    sites.py           the topologies                        audit.py      the auditor, which audit_test.py tests
+    faults.py          the faults, and the seed's choice     this file     the stories
+"""
+import dataclasses
+import os
+import pathlib
+import random
+import re
+import sys
+import time
+
+sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("keep_names", "domains")]
+
+import parts  # noqa: E402
+from audit import Evidence, Outage, audit, summarize  # noqa: E402
+from faults import OLD_LIMIT, RUN_FAULTS, Schedule, change_configs_unobserved, pick_schedule  # noqa: E402
+from mid_move import play_mid_move  # noqa: E402
+from on_call import FAILED_OVER, HOME, SWITCHED, skip_old_servers  # noqa: E402
+from responder import Responder  # noqa: E402
+from sites import DomainSite, GatewaySite  # noqa: E402
+from workload import pick_streams  # noqa: E402
+
+PATIENCE_S = 75  # a client that lost its pull request or its watcher's consumer notices after some missed heartbeats
+
+
+class Story:
+    """Plays an incident on a site, and collects the evidence."""
+
+    def __init__(self, site, schedule):
+        self.site, self.schedule, self.workload, self.outage, self.handovers = site, schedule, site.workload, None, []
+        self.responder = Responder(site, self.note_plan, ["G25"] * schedule.dead_observer)
+        if schedule.fault != "none":
+            self.responder.trap = (schedule.verb, self.pick_step, self.strike)
+
+    def pick_step(self, ids):
+        step = self.schedule.step
+        return ids[int(float(step) * (len(ids) - 1))] if step[0].isdigit() else step
+
+    def strike(self, run, hold):
+        fault = self.schedule.fault
+        delay_s = 0 if fault == "second_operator" else self.schedule.delay_s
+        if delay_s:
+            hold.release()
+            self.site.pause(delay_s)
+        self.site.note(f"the fault {fault} fires")
+        RUN_FAULTS[fault](self.responder, run)
+        if not delay_s:
+            hold.release()
+
+    def note_plan(self, plan):
+        """Records what a plan states. A later plan for the same outage cannot raise a bound."""
+        outage = self.outage
+        if not outage:
+            return
+        for tail in plan.get("tails", ()):
+            outage.copied[tail["stream"]] = max(outage.copied.get(tail["stream"], 0), tail["missing"] or 0)
+        if not plan["verb"].startswith("failover"):
+            return
+        for row in plan["streams"]:
+            outage.loss.setdefault(row["stream"], row["loss"]["high"])
+            outage.unrecoverable.setdefault(row["stream"], row.get("unrecoverable"))
+        for step in plan["steps"]:
+            if (match := re.fullmatch(r"consumer\.(\w+)\.(\w+)", step["id"])) and "ack_seq" in step["values"]:
+                outage.floors.setdefault(match.groups(), step["values"]["ack_seq"])
+        for guard in plan["guards"]:
+            match = re.match(r"(\w+) keeps its retention \w+: (?:up to (\d+)|.* has no message)", guard["text"])
+            if guard["id"] == "G23" and match:
+                outage.redelivery.setdefault(match[1], int(match[2] or 0))
+        if self.schedule.early_clients:
+            self.site.later(2, lambda: self.site.point_clients("west"))
+
+    def wait_until_working(self):
+        """Returns what still does not work at the end of the wait."""
+        since = time.time()
+        while (idle := self.workload.idle(since)) and time.time() < since + PATIENCE_S:
+            if any(event["event"] == "ended" for event in self.workload.events()):
+                break
+            self.site.pause(0.5)
+        return idle
+
+    def gather(self, place, is_drained):
+        refusals = [event for region in self.site.declaring(place) for event in self.workload.run(region, "verify")]
+        read_at = time.time()
+        stored = self.workload.read(place)
+        return Evidence(self.workload.streams, self.workload.events() + refusals, stored, read_at, is_drained, self.outage,
+                        self.site.kills, self.handovers)
+
+    def check(self, stage, place, is_last=False):
+        """The applications must work, and the audit must pass."""
+        problems = self.wait_until_working()
+        if is_last:
+            self.workload.end_writes()
+            self.site.pause(1)
+        evidence, until = self.gather(place, is_last), time.time() + PATIENCE_S
+        while (findings := audit(evidence)) and {finding.check for finding in findings} == {"skipped"} and time.time() < until:
+            self.site.pause(0.5)  # the consumers may still be working off their backlog
+            evidence.events = self.workload.events()
+        problems += [f"{finding.check}: {finding.stream}: {finding.text}" for finding in findings]
+        self.site.note("\n".join([f"the audit {stage}:", *summarize(evidence)]).replace("\n", "\n" + " " * 16))
+        if problems:
+            sys.exit("\n".join([f"AUDIT FAILED {stage}:", *problems]))
+
+    def begin(self):
+        site = self.site
+        site.start_applications()
+        if self.schedule.topology == "gateways":
+            site.move_meta_leader(self.schedule.meta_leader)
+        if idle := self.wait_until_working():
+            sys.exit(f"the applications do not work before the incident: {idle}")
+        site.wait_until_observed(*(name for entry in site.streams for name in entry["consumers"]))
+        site.wait_for_ack_floors()
+        site.note("the applications work")
+
+    def fail_over(self):
+        site, schedule = self.site, self.schedule
+        if schedule.dead_observer:
+            change_configs_unobserved(site)
+        if schedule.tail_s:
+            site.cut_replication()
+            site.pause(schedule.tail_s)
+        site.crash()
+        self.outage = Outage(time.time())
+        site.note("east has crashed")
+        self.outage.replicated = self.workload.read("west", site.suffix)
+        # Without an observer, each `status` starts the hold anew, so NEXT never gets beyond "wait".
+        first = f"farshore --config {site.config} plan failover" if schedule.dead_observer else None
+        self.responder.follow(FAILED_OVER, *[HOME] * (schedule.fault == "region_returns"), first=first)
+        self.outage.failed_over_at = time.time()
+        if site.observer.poll() is not None:
+            site.start_observer()
+        self.check("after the failover", "west")
+
+    def fail_back(self):
+        self.site.return_primary()
+        self.move(HOME)
+        self.outage.is_reconciled = True
+
+    def move(self, goal, first=None):
+        began = time.time()
+        self.responder.follow(goal, first=first)
+        if self.schedule.topology == "domains":
+            self.handovers.append((began, time.time()))
+
+    def play(self):
+        self.begin()
+        if self.schedule.story == "outage":
+            self.fail_over()
+            self.fail_back()
+        else:
+            self.move(SWITCHED, f"farshore --config {self.site.config} plan switchover --to west")
+            self.check("after the switchover", "west")
+            self.move(HOME, f"farshore --config {self.site.config} plan switchover --to east")
+        self.check("at the end", "east", is_last=True)
+        self.site.wait_until_mirrored()
+        if self.responder.trap:
+            sys.exit(f"the fault never fired, because no plan of {self.schedule.verb} was run")
+
+
+def play(farshore, stop_at, schedule):
+    print(" ".join(f"{key}={value}" for key, value in dataclasses.asdict(schedule).items()), flush=True)
+    began, streams = time.monotonic(), pick_streams(random.Random(f"streams {schedule.seed}"))
+    if schedule.dead_observer:
+        streams[0]["config"]["max_msgs"] = OLD_LIMIT
+    options = {"has_pods": schedule.pods, "keep": os.environ.get("FARSHORE_TEST_KEEP")}
+    kind, more = (DomainSite, {}) if schedule.topology == "domains" else (GatewaySite, {"has_tails": schedule.tail_mirrors})
+    with kind(farshore, stop_at, streams, schedule.seed, **options, **more) as site:
+        story = Story(site, schedule)
+        story.play()
+    print(f"seed {schedule.seed} passed in {time.monotonic() - began:.0f} s; refusals: {dict(story.responder.refusals)}")
+
+
+def parse_field(word):
+    key, _, text = word.partition("=")
+    kind = {field.name: field.type for field in dataclasses.fields(Schedule)}.get(key)
+    if not kind:
+        sys.exit(f"{key} is not a field of a schedule\n{Schedule.__doc__}")
+    return key, text.lower() in ("1", "true", "yes") if kind is bool else kind(text)
+
+
+PLAIN = {"dead_observer": False, "delay_s": 0}
+PARTS = {
+    "quick": pick_schedule(1, fault="lost_machine", verb="failover", step="erase.JOBS", tail_s=1, tail_mirrors=False, meta_leader="west",
+                           **PLAIN),
+    "switchover": pick_schedule(1, story="switchover", fault="none", tail_mirrors=True),
+    **{f"seed-{seed}": pick_schedule(seed) for seed in range(1, 9)},
+    **{f"domains-{seed}": pick_schedule(seed, "domains") for seed in range(1, 4)},
+    "domains-switchover": pick_schedule(1, "domains", "switchover", fault="none"),
+    **{f"switchover-{fault}": pick_schedule(seed, story="switchover", fault=fault)
+       for seed, fault in enumerate(("lost_machine", "frozen_run", "standby_server"))},
+    **{fault: pick_schedule(seed, fault=fault, verb="failover", dead_observer=False)
+       for seed, fault in enumerate(("meta_leader", "arbiter", "observer_dies"))},
+    "region_returns": pick_schedule(1, fault="region_returns", verb="failover", step="0.9", tail_mirrors=True, **PLAIN),
+}
+
+
+def main():
+    farshore, stop_at, *words = sys.argv[1:]
+    farshore = os.path.abspath(farshore)
+    if words:
+        skip_old_servers()
+        play(farshore, stop_at, pick_schedule(int(words[0]), **dict(map(parse_field, words[1:]))))
+        return
+    for part in parts.select([*PARTS, *(f"mid_move-{seed}" for seed in range(1, 7))]):
+        skip_old_servers()
+        if part in PARTS:
+            play(farshore, stop_at, PARTS[part])
+        else:
+            play_mid_move(farshore, stop_at, int(part.rpartition("-")[2]))
+
+
+if __name__ == "__main__":
+    main()

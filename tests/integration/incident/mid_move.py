@@ -1,0 +1,91 @@
+"""A region dies while a switchover moves many streams: east, which they leave, if the seed is odd, and else west.
+
+These parts of incident.py run without applications, and only compare each stream with what was written to it.
+"""
+import collections
+import json
+import random
+import signal
+import sys
+import time
+
+from deployment import check
+from on_call import HOME, STREAMS, SWITCHED, Hold, Incident, check_resume_hint
+from operator_mode import ApiError, retry
+
+MANY = {**{f"S{number}": {"subjects": [f"s{number}.>"]} for number in range(10)}, "KV_PREFS": STREAMS["KV_PREFS"]}
+
+
+def write_to_all(site, written, region):
+    for name, config in MANY.items():
+        bodies = [len(written[name]) + number for number in range(3)]
+        for body in bodies:
+            site.publish(config["subjects"][0].replace(">", f"key{body}"), [{"n": body}], region)
+        written[name].update(json.dumps({"n": body}) for body in bodies)
+
+
+def check_complete(site, written):
+    def is_complete(name):
+        if lost := written[name] - set(site.payloads(name)):
+            sys.exit(f"{name} has lost {sorted(lost)}")
+        return True
+    for name in MANY:
+        retry(f"the messages of {name}", lambda name=name: is_complete(name))
+    site.note("every stream has all of its messages")
+
+
+def away_from_west(site):
+    """The streams that have no leader in west, or still are mirrors."""
+    def is_there(name):
+        try:
+            info = site.read("STREAM.INFO." + name)
+        except ApiError:
+            return False
+        return info["cluster"].get("name") == "west" and info["cluster"].get("leader") and "mirror" not in info["config"]
+    return [name for name in MANY if not is_there(name)]
+
+
+def fail_over_the_rest(site, machine):
+    """Follows NEXT until west has every stream."""
+    until = time.monotonic() + 150
+    while away := away_from_west(site):
+        step = machine.status()["next"]
+        if time.monotonic() > until:
+            sys.exit(f"NEXT does not bring {away} to west: {step}")
+        if step.get("command"):
+            machine.take_step(step["command"])
+        site.pause(2)
+
+
+def play_mid_move(farshore, stop_at, seed):
+    pick, region = random.Random(seed), "east" if seed % 2 else "west"
+    step, delay = pick.choice((("mark.S5", 0.5), ("mark.S5", 1), ("mark.S5", 2), ("move.S5", 0), ("move.S5", 0.5)))
+    print(f"{region} dies in the switchover, {delay} s after {step}", flush=True)
+    with Incident(farshore, stop_at, origins=MANY) as site:
+        written, machine, hold = collections.defaultdict(set), site.machine(), Hold(site, step)
+        write_to_all(site, written, "east")
+        site.wait_until_mirrored()
+        site.wait_until_observed()
+        run = machine.begin("switchover", "--to", "west", hold=hold)
+        check(f"the run reaches {step}", run.code is None, run.text)
+        hold.release()
+        site.pause(delay)
+        site.note(f"{region} is killed")
+        site.lose(region)
+        until = time.monotonic() + 60  # a stream that keeps its leader keeps the run waiting
+        while run.code is None and time.monotonic() < until:
+            site.pause(0.5)
+        if run.code is None:
+            run.process.send_signal(signal.SIGINT)
+        check_resume_hint(run.wait())
+        check("several streams were unfinished", sum(name in run.text.partition("STOPPED")[2] for name in MANY) > 1, run.text)
+        if region == "east":
+            fail_over_the_rest(site, machine)
+            write_to_all(site, written, "west")
+            check_complete(site, written)
+        site.note(f"{region} starts")
+        site.start(region)
+        machine.follow_next(SWITCHED, HOME)
+        write_to_all(site, written, "west")
+        site.wait_until_mirrored()
+        check_complete(site, written)

@@ -1,0 +1,137 @@
+"""The operator of an incident, who pastes the command that NEXT names, and then the one that its plan prints.
+
+The responder waives only what WAIVERS lists, tries again only after the refusals in REFUSALS, and accepts a stopped run only
+after a fault. To teach the responder something that NEXT asks for in words, add a function to CHORES.
+"""
+import collections
+import re
+import shlex
+import sys
+import time
+
+from on_call import DONE, REFUSED, Hold, check_resume_hint, status_problems
+
+WAIVERS = {
+    "G13": "the streams were moved within the last hour",
+    "G23": "a queue delivers messages again; the auditor checks the number",
+    "G37": "a queue has no mirror while it moves",
+}
+REFUSALS = {
+}
+REFUSALS_AFTER_FAULT = {
+}
+
+
+def import_exports(responder, step, line):
+    if "gate export" in f"{step['text']} {step['cost']}" and line:
+        line += "".join(" --import " + shlex.quote(path) for path in responder.site.export(step["region"]))
+    return line
+
+
+def restart_server(responder, step, line):
+    """As in "restart east-n1 if this lasts over a minute"."""
+    site = responder.site
+    if not line and time.monotonic() > responder.progressed + (20 if step["step"] == "restart" else 55):
+        for name in set(re.findall(r"restart (\w+-n\d)", f"{step['text']} {step['cost']}")) & set(site.servers.running):
+            site.bounce(name, 0)
+            responder.progressed = time.monotonic()
+    return line
+
+
+CHORES = (import_exports, restart_server)  # each gets NEXT and its command, and returns the command to paste
+
+
+class Responder:
+    """on_plan(plan) gets the JSON of each plan that is run. waivers adds to WAIVERS."""
+
+    def __init__(self, site, on_plan, waivers=()):
+        self.site, self.on_plan, self.waivers = site, on_plan, {*WAIVERS, *waivers}
+        self.machine, self.progressed, self.refusals = site.machine(), time.monotonic(), collections.Counter()
+        self.trap = None  # (verb, a function that picks a step from their ids, the fault)
+        self.struck = None  # the run that the fault hit, until its goal is reached
+
+    def refuse(self, command):
+        """Ends the incident, unless each reason is a listed one."""
+        lines = [line.strip() for line in command.text.splitlines() if re.match(r"\s*(STOP|REFUSED|farshore: (?!waived))", line)]
+        self.site.note(f"refused: {command.title}: {lines or command.text}")
+        listed = {**REFUSALS, **(REFUSALS_AFTER_FAULT if self.struck else {})}
+        reasons = [next((pattern for pattern in listed if re.search(pattern, line)), None) for line in lines or [command.text]]
+        if None in reasons:
+            sys.exit(f"a refusal whose reason is not listed: {command.title}\n{command.text}")
+        self.refusals.update(reasons)
+
+    def paste(self, line):
+        """A command of NEXT or of the runbook. Returns whether it led to a run that was not refused."""
+        plan = {}
+        if "plan" in shlex.split(line):
+            text, data = self.machine.paste(line), self.machine.paste(line + " --json")
+            plan, data.summary = data.wait().json(), "(the same plan)"
+            if not (line := self.machine.printed_run(text.wait())):
+                self.refuse(text)
+                return False
+        words = shlex.split(line)
+        for waived in (words[at + 1] for at, word in enumerate(words) if word == "--waive"):
+            if unlisted := {guard.partition(":")[0] for guard in waived.split(",")} - self.waivers:
+                sys.exit(f"the plan asks for waivers that are not listed, {sorted(unlisted)}: {line}")
+        run = self.start(line, plan).wait()
+        if run.code == REFUSED:
+            self.refuse(run)
+            return False
+        self.site.note(f"run {words[words.index('run') + 1]} exits with {run.code}" if "run" in words else line)
+        check_resume_hint(run)
+        if run.code != DONE and not self.struck:
+            sys.exit(f"a run has stopped without a fault: {run.title}\n{run.text}")
+        return True
+
+    def start(self, line, plan):
+        """Starts the run. If the trap is for its verb, holds it at a step for the fault."""
+        if plan.get("steps"):
+            self.on_plan(plan)
+        if not self.trap or not plan.get("verb", "").startswith(self.trap[0]):
+            return self.machine.paste(line)
+        _, pick_step, fault = self.trap
+        step = pick_step([step["id"] for step in plan["steps"]])
+        hold = Hold(self.site, step)
+        run = self.machine.paste(line, hold.env)
+        if hold.catches(run):
+            self.trap, self.struck = None, run
+            self.site.note(f"the run is held at {step}")
+            fault(run, hold)
+            raise Interrupted
+        if run.code == DONE:
+            sys.exit(f"the run never reached {step}: {run.text}")
+        return run
+
+    def follow(self, *goals, first=None, seconds=420):
+        """Does what NEXT says until one of the goals is reached. first is a command that NEXT never names, such as a switchover's."""
+        site, until, tries = self.site, time.monotonic() + seconds, collections.Counter()
+        self.progressed = time.monotonic()
+        while True:
+            is_disturbed = site.timers or (self.struck and self.struck.code is None)
+            status = self.machine.status()
+            step = status["next"]
+            found = min((site.problems(goal) + status_problems(status, goal) for goal in goals), key=len)
+            if not found and not is_disturbed and not first:
+                self.struck = None
+                return
+            line = first or step.get("command")
+            if line and " plan return" in line:  # the harness plays the region's return
+                line = None
+            for chore in CHORES:
+                line = chore(self, step, line)
+            if is_disturbed or step["step"] == "wait":
+                self.progressed = time.monotonic()
+            if time.monotonic() > min(until, self.progressed + 60) or tries[line] >= 4:
+                sys.exit(f"NEXT does not lead to {goals[0]}: {step}; what is wrong: {found}")
+            try:
+                if line and self.paste(line):
+                    first, self.progressed = None, time.monotonic()
+                    tries[line] += not is_disturbed
+                    continue
+            except Interrupted:
+                first = None
+            site.pause(1)
+
+
+class Interrupted(Exception):
+    """A fault has hit the run, so the responder no longer waits for it."""

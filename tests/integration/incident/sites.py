@@ -1,0 +1,232 @@
+"""The deployments of an incident: three servers in each of east and west, in operator mode over TLS, with the workload on them.
+
+A site knows its topology: where applications connect, how replication is cut, and how a region returns.
+"""
+import contextlib
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import time
+
+from deployment import ACCOUNT
+from leaf_deployment import Domains, other_of
+from on_call import FAILED_OVER, OWN_STREAMS, TAIL, Incident
+from operator_mode import ApiError, retry, write_private
+from relay import Relay
+from servers import die_with_parent, wait_for_port
+from workload import Workload
+
+
+class Site(Incident):
+    """keep is a folder that gets the logs and ledgers of a failed incident."""
+
+    def __init__(self, farshore, stop_at, streams, seed, has_pods=True, keep=None, **options):
+        self.modes = ("service", "pod") if has_pods else ("service",)
+        self.streams, self.seed, self.keep, self.workload, self.kills = streams, seed, keep, None, []
+        origins = {entry["name"]: entry.get("config") or {"subjects": [f"$KV.{entry['bucket']['bucket']}.>"]} for entry in streams}
+        super().__init__(farshore, stop_at, origins=origins, **options)
+
+    def __exit__(self, kind, value, trace):
+        self.workload.kill()
+        if kind and self.keep:
+            shutil.copytree(self.dir, self.keep, ignore=shutil.ignore_patterns("jetstream", "set-aside", "app", "bin", "hold-*", "*.frec"),
+                            dirs_exist_ok=True)
+        super().__exit__(kind, value, trace)
+
+    def add_pair(self, _name, _config, _consumers):
+        """The applications own the streams, and `setup` creates the mirrors: all at the first call."""
+        if not self.workload:
+            self.workload = Workload(self.dir, self.streams, self.urls, ["-creds", self.accounts[ACCOUNT].creds, "-ca", self.ca], self.seed)
+            self.workload.deploy("east")
+            retry("the mirrors", lambda: self.farshore("setup", "--mirrors", "--yes").returncode == 0)
+
+    def start_observer(self):
+        with open(os.path.join(self.dir, "observer.log"), "a", encoding="utf-8") as log:
+            self.observer = subprocess.Popen([self.program, "--config", self.config, "observe"], env=self.env, stdout=log, stderr=log,
+                                             preexec_fn=die_with_parent)
+        self.children.append(self.observer)
+
+    def bounce(self, name, seconds):
+        self.kills.append(time.time())
+        super().bounce(name, seconds)
+
+    def export(self, region):
+        """What an operator does on each server. Returns the files."""
+        paths = [os.path.join(self.dir, f"{name}-{next(self.numbers)}.jsonl") for name in self.regions[region]]
+        for name, path in zip(self.regions[region], paths, strict=True):
+            with open(path, "w", encoding="utf-8") as file:
+                done = subprocess.run([self.program, "gate", "export", "--store", os.path.join(self.dir, name)], env=self.env, stdout=file,
+                                      stderr=subprocess.PIPE, text=True, check=False)
+            self.note(f"gate export on {name} exits with {done.returncode} {done.stderr.strip()}")
+            if done.returncode not in (0, 1):  # 1: this server has set nothing aside
+                sys.exit(f"gate export fails on {name}: {done.stderr}")
+            if done.returncode:
+                os.unlink(path)
+        return list(filter(os.path.exists, paths))
+
+    def find_stream(self, name, _region):
+        return self.read("STREAM.INFO." + name)
+
+    def role_problems(self, name, region, origin=None):
+        """Unless it is led from the region with all its replicas, and takes writes, or with an origin copies that."""
+        info = self.find_stream(name, region)
+        config, cluster = info["config"], info["cluster"]
+        if cluster.get("name") != region or not cluster.get("leader") or len(cluster.get("replicas", ())) + 1 != config["num_replicas"]:
+            yield f"{name} is not settled in {region}: {cluster}"
+        copied = [source["name"] for source in [config.get("mirror"), *config.get("sources", ())] if source]
+        if copied != ([origin] if origin else []) or bool(config.get("subjects")) == bool(origin):
+            yield f"{name} in {region} has the subjects {config.get('subjects')}, and copies {copied}"
+
+
+class GatewayRelay(Relay):
+    """Discards what the clusters in the set `muted` send."""
+
+    def __init__(self, port, muted):
+        self.muted = muted
+        super().__init__(lambda: port)
+
+    def forward(self, source, target):
+        cluster = None
+        with contextlib.suppress(OSError):
+            while data := source.recv(1 << 16):
+                cluster = cluster or (match := re.search(rb'"gateway":"(\w+)"', data)) and match[1].decode()
+                if cluster not in self.muted:
+                    target.sendall(data)
+        with contextlib.suppress(OSError):
+            target.shutdown(socket.SHUT_RDWR)
+        source.close()
+
+
+class GatewaySite(Site):
+    """A super-cluster with an arbiter, gates, and names kept. Each region has applications, which know only its servers."""
+
+    places = ("east", "west")
+
+    def __init__(self, *arguments, has_tails, **options):
+        self.relays, self.muted, self.has_tails = {}, set(), has_tails
+        super().__init__(*arguments, has_tails=has_tails, **options)
+
+    def urls(self, region, kind="client"):
+        if (region, kind) != ("west", "gateway"):
+            return super().urls(region, kind)
+        for name in set(self.regions[region]) - set(self.relays):
+            self.relays[name] = GatewayRelay(self.ports[name]["gateway"], self.muted)
+        return [f"nats://127.0.0.1:{self.relays[name].port}" for name in self.regions[region]]
+
+    def server_config(self, region, name):
+        config = super().server_config(region, name)
+        if region == "west":
+            config = config.replace("gateway {\n", f'gateway {{\n  advertise: "127.0.0.1:{self.relays[name].port}"\n')
+        return config if region == "arbiter" else config.replace("server_tags: [", 'server_tags: ["farshore:gate", ')
+
+    def start_applications(self, *places):
+        for place in places or self.places:
+            for mode in self.modes:
+                self.workload.spawn(place, mode)
+
+    def declaring(self, _region):
+        """The places from which applications declare the streams of that region."""
+        return [place for place in self.places if self.regions[place][0] in self.servers.running]
+
+    def move_meta_leader(self, region):
+        def is_there():
+            if self.wait_for_meta_leader() in self.regions[region]:
+                return True
+            with contextlib.closing(self.client("SYS", region)) as client:
+                client.request("$JS.API.META.LEADER.STEPDOWN", {"placement": {"cluster": region}})
+            time.sleep(1)
+            return False
+        retry(f"a meta leader in {region}", is_there)
+
+    def cut_replication(self):
+        self.muted.add("east")
+
+    def crash(self):
+        self.workload.kill("service-east", "pod-east")
+        self.kill("east")
+
+    def return_primary(self):
+        """Each server starts as soon as its gate has ended."""
+        self.muted.clear()
+        host = self.machine()
+        gates = {name: host.paste(f"farshore --config {self.config} gate --store {self.dir}/{name} --region east --name {name}")
+                 for name in self.regions["east"] if name not in self.servers.running}
+        for name, gate in gates.items():
+            if gate.wait().code != 0:
+                sys.exit(f"the gate of {name} exits with {gate.code}: {gate.text}")
+            self.servers.start(name)
+            wait_for_port(self.ports[name]["client"])
+        if gates:
+            self.note("east has started through its gates")
+            self.start_applications("east")
+
+    def problems(self, goal, _names=None):
+        """What keeps the streams from the goal, by the JetStream API alone."""
+        found = []
+        try:
+            if changed := set(self.read("STREAM.NAMES")["streams"]) ^ self.all_names:
+                found.append(f"these streams are missing or left over: {sorted(changed)}")
+            for name in self.origins:
+                found += self.role_problems(name, goal.origins)
+                found += self.role_problems(name + self.suffix, goal.mirrors, name)
+                if goal != FAILED_OVER and TAIL + name in self.all_names:
+                    found += self.role_problems(TAIL + name, goal.origins, name)
+            found += [f"{name} is not in {goal.mirrors}" for name in OWN_STREAMS
+                      if self.read("STREAM.INFO." + name)["cluster"].get("name") != goal.mirrors]
+        except ApiError as error:
+            found.append(str(error))
+        return found
+
+
+class DomainSite(Site, Domains):
+    """Two JetStream domains. Applications connect through a front door that stands for DNS, and that a custom step turns.
+
+    By day no application may reach the standby, where one update would promote a mirror for good.
+    """
+
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        command = ["sh", "-c", 'printf %s "$1" > "$0.step" && mv "$0.step" "$0"', self.front_file, "{to}"]
+        steps = {"steps": [{"name": "front", "undo": "point the clients back", "command": command}]}
+        write_private(self.config, json.dumps({**self.settings, "failover": {**self.settings["failover"], **steps}, "switchover": steps,
+                                               "failback": steps}))
+
+    def start_applications(self):
+        for mode in 2 * self.modes:
+            self.workload.spawn("front", mode)
+
+    def declaring(self, region):
+        return [region]
+
+    def cut_replication(self):
+        self.stall_link()
+
+    def crash(self):
+        self.kill("east")
+
+    def return_primary(self):
+        self.heal_link()  # the relays now deliver what they held, to streams that are no longer mirrors
+        self.bring_back("east")
+        self.note("east has started")
+
+    def find_stream(self, name, region):
+        with contextlib.closing(self.client(ACCOUNT, region)) as client:
+            reply = client.request("$JS.API.STREAM.INFO." + name, {})
+        if not reply or "error" in reply:
+            raise ApiError(f"{name} in {region}: {reply}")
+        return reply
+
+    def problems(self, goal, _names=None):
+        found = []
+        try:
+            for name in self.origins:
+                found += self.role_problems(name, goal.origins)
+                if goal != FAILED_OVER:
+                    found += self.role_problems(name, other_of(goal.origins), name)
+        except (ApiError, OSError) as error:
+            found.append(str(error))
+        return found

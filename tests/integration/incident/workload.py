@@ -1,0 +1,131 @@
+"""The applications of an incident: their streams, their processes (app/main.go), and the ledger that those write."""
+import collections
+import itertools
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+
+from servers import die_with_parent
+
+DECLARE = ("create", "update", "both")  # see app/main.go
+
+
+def stream(name, replicas, retention, *consumers, **config):
+    return {"name": name, "consumers": list(consumers), "declare": "both",
+            "config": {"name": name, "subjects": [name.lower() + ".>"], "num_replicas": replicas, "retention": retention, **config}}
+
+
+def bucket(name, replicas, history=1, is_lock=False):
+    return {"name": "KV_" + name, "consumers": [], "declare": "both", "is_lock": is_lock,
+            "bucket": {"bucket": name, "num_replicas": replicas, "history": history}}
+
+
+def pick_streams(dice):
+    """No config has a placement, or a setting that makes a failback wait 185 s for the compaction of a Raft log.
+
+    An update by a pod repairs a config that a run left changed, so some streams are only ever created.
+    """
+    streams = [stream("ORDERS", 3, "limits", "worker", metadata={"team": "shop"}), stream("LOGS", 1, "limits", "shipper"),
+               stream("JOBS", 3, "workqueue", "runner"), stream("MAIL", 1, "workqueue", "sender"),
+               stream("NEWS", 3, "interest", "reader", "indexer"), stream("ALERTS", 1, "interest", "pager"),
+               bucket("PREFS", 1), bucket("LOCKS", 3, history=10, is_lock=True)]
+    for entry, declare in zip(dice.sample(streams, len(streams)), itertools.cycle(DECLARE)):
+        entry["declare"] = declare
+    return streams
+
+
+def build_app(path):
+    if not shutil.which("go"):
+        print("no go to build the nats.go applications: skipped")
+        sys.exit(77)
+    subprocess.run(["go", "build", "-buildvcs=false", "-o", path, "."], cwd=os.path.join(os.path.dirname(os.path.abspath(__file__)), "app"),
+                   env={**os.environ, "CGO_ENABLED": "0"}, check=True)
+
+
+def read_lines(path):
+    """Without a last line that is still being written."""
+    with open(path, encoding="utf-8") as file:
+        return [json.loads(line) for line in file if line.endswith("\n")]
+
+
+class Workload:
+    """urls(place) gives the servers that the processes of a place connect to. login has their options, such as -creds."""
+
+    def __init__(self, folder, streams, urls, login, seed):
+        self.folder, self.streams, self.urls, self.login, self.seed = os.path.join(folder, "ledger"), streams, urls, login, seed
+        self.program, self.streams_path = os.path.join(self.folder, "app"), os.path.join(self.folder, "streams.json")
+        self.running, self.ledgers, self.numbers = {}, [], itertools.count(1)
+        os.mkdir(self.folder)
+        build_app(self.program)
+
+    def spawn(self, place, mode, *words):
+        number = next(self.numbers)
+        name = f"{mode}-{place}-{number}"
+        path = os.path.join(self.folder, name)
+        with open(path + ".jsonl", "w", encoding="utf-8") as ledger, open(path + ".log", "w", encoding="utf-8") as log:
+            self.running[name] = subprocess.Popen(
+                [self.program, "-servers", ",".join(self.urls(place)), *self.login, "-streams", self.streams_path, "-name", name,
+                 "-seed", str(self.seed * 1000 + number), mode, *words], stdout=ledger, stderr=log, preexec_fn=die_with_parent)
+        if mode in ("service", "pod", "fill"):
+            self.ledgers.append(path + ".jsonl")
+        return name
+
+    def run(self, place, mode, *words):
+        """A mode that exits. Returns its events."""
+        name = self.spawn(place, mode, *words)
+        if self.running.pop(name).wait() != 0:
+            with open(os.path.join(self.folder, name + ".log"), encoding="utf-8") as log:
+                sys.exit(f"{name} failed: {log.read()}")
+        return read_lines(os.path.join(self.folder, name + ".jsonl"))
+
+    def deploy(self, place):
+        """Gives the servers, and every process that starts from now on, the present self.streams."""
+        with open(self.streams_path, "w", encoding="utf-8") as file:
+            json.dump(self.streams, file)
+        self.run(place, "deploy")
+
+    def names(self, prefix):
+        """Of the running processes. A name is MODE-PLACE-NUMBER."""
+        return [name for name in self.running if name.startswith(prefix)]
+
+    def kill(self, *prefixes):
+        for name in self.names(prefixes or ""):
+            process = self.running.pop(name)
+            if process.poll() is not None:
+                print(f"{name} had exited with {process.returncode}")
+            process.kill()
+            process.wait()
+
+    def end_writes(self):
+        self.kill("pod")
+        for process in self.running.values():
+            process.send_signal(signal.SIGUSR1)
+
+    def events(self):
+        return sorted((event for path in self.ledgers for event in read_lines(path)), key=lambda event: event["at"])
+
+    def read(self, place, suffix=""):
+        """The ids that each stream stores, in order. With a suffix, those of the streams' mirrors."""
+        stored = collections.defaultdict(list)
+        for event in self.run(place, "read", *(entry["name"] + suffix for entry in self.streams)):
+            stored[event["stream"].removesuffix(suffix)].append(event["id"])
+        return stored
+
+    def idle(self, since):
+        """What has not worked since that time: each service's writes and watchers, each consumer, the lock, and the pods."""
+        seen = set()
+        for event in self.events():
+            if event.get("sent", event["at"]) > since:
+                seen.update((event["event"], event["stream"], who) for who in (event["by"], event.get("consumer"), None))
+        wanted = []
+        for entry in self.streams:
+            name = entry["name"]
+            kinds = () if entry.get("is_lock") else ("written", "watched") if "bucket" in entry else ("written",)
+            wanted += [(kind, name, service) for kind in kinds for service in self.names("service")]
+            wanted += [("acked", name, consumer) for consumer in entry["consumers"]]
+            wanted += [("locked", name, None)] if entry.get("is_lock") else []
+            wanted += [("declared", name, pod) for pod in self.names("pod")]
+        return [f"{name}: nothing was {kind} by {who or 'any service'}" for kind, name, who in wanted if (kind, name, who) not in seen]
