@@ -266,6 +266,11 @@ bool session_keeps_record(struct session *session, char *why, size_t why_bytes)
     return session_recorder_is_sound(session->recorder, why, why_bytes);
 }
 
+bool session_is_recording_starting(struct session *session)
+{
+    return session_recorder_is_starting(session->recorder);
+}
+
 bool session_record_path(struct session *session, char *out, size_t out_bytes)
 {
     return session_recorder_path(session->recorder, out, out_bytes);

@@ -56,6 +56,9 @@ struct bus *session_bus(struct session *session);
 /* True if events are being recorded now. Otherwise `why` receives the reason; else it is "". */
 bool session_keeps_record(struct session *session, char *why, size_t why_bytes);
 
+/* True until the recorder's thread has created the first file, or has failed to. */
+bool session_is_recording_starting(struct session *session);
+
 /* True once the observer's saved state has been loaded, or if the session does not wait for it. */
 bool session_is_ready(const struct session *session);
 

@@ -29,13 +29,25 @@ void first_look_stop(struct first_look *look)
     }
 }
 
+/* A thread creates the recording, and a run's guard G15 must not be evaluated before it has. */
+static bool awaits_recording(const struct first_look *look)
+{
+    return session_is_recording_starting(look->options.session) &&
+           clock_mono_ns() - look->begun_ns < look->options.most_ns + EXTENDED_NS;
+}
+
+static bool awaits_feeds(const struct first_look *look)
+{
+    return !look->options.is_fixed && look->options.use == AGREE_FOR_STATUS &&
+           session_needs_time(look->options.session) &&
+           clock_mono_ns() - look->begun_ns < EXTENDED_NS;
+}
+
 static void on_end(struct ev_loop *loop, ev_timer *timer, int events)
 {
     struct first_look *look = timer->data;
     (void)events;
-    if (!look->options.is_fixed && look->options.use == AGREE_FOR_STATUS &&
-        session_needs_time(look->options.session) &&
-        clock_mono_ns() - look->begun_ns < EXTENDED_NS) {
+    if (awaits_feeds(look) || awaits_recording(look)) {
         ev_timer_set(timer, EXTENSION_S, 0.);
         ev_timer_start(loop, timer);
         return;
@@ -82,7 +94,7 @@ static void on_check(struct ev_loop *loop, ev_timer *timer, int events)
     (void)loop;
     (void)events;
     look->gap = find_gap(look);
-    if (look->gap == AGREE_GAP_NONE) {
+    if (look->gap == AGREE_GAP_NONE && !awaits_recording(look)) {
         log_write(LOG_LEVEL_INFO, "session", "going ahead after %lld ms: %s",
                   (long long)((clock_mono_ns() - look->begun_ns) / NS_PER_MS),
                   agreement_gap_text(look->gap));

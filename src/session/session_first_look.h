@@ -32,7 +32,8 @@ struct first_look {
 
 /*
  * Call before session_start(). The initial observation ends when the observer and the first replies
- * agree (core/agreement.h), or after most_ns; the log says which, and why.
+ * agree (core/agreement.h), or after most_ns; the log says which, and why. A recorded session
+ * also waits until its recording has been created, or has failed.
  *
  * `look` is a sink of the session's bus, so it must outlive the session. Returns ST_OK, or the
  * error of bus_add_sink().

@@ -231,6 +231,16 @@ bool session_recorder_path(struct session_recorder *recorder, char *out, size_t 
     return out[0] != '\0';
 }
 
+bool session_recorder_is_starting(struct session_recorder *recorder)
+{
+    struct recorder_state now;
+    if (recorder == NULL) {
+        return false;
+    }
+    read_state(recorder, &now);
+    return now.health == RECORDER_STARTING;
+}
+
 bool session_recorder_is_sound(struct session_recorder *recorder, char *why, size_t why_bytes)
 {
     struct recorder_state now;

@@ -38,6 +38,9 @@ void session_recorder_watch(struct session_recorder *recorder);
 /* The path of the current recording; false if there is none. Accepts NULL. */
 bool session_recorder_path(struct session_recorder *recorder, char *out, size_t out_bytes);
 
+/* True until the first file has been created, or has failed. Accepts NULL. */
+bool session_recorder_is_starting(struct session_recorder *recorder);
+
 /* True if events are being recorded; else `why` has the reason. NULL means --no-record. */
 bool session_recorder_is_sound(struct session_recorder *recorder, char *why, size_t why_bytes);
 

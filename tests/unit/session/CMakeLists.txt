@@ -1,6 +1,7 @@
 fs_test(run_history)
 fs_test(run_history_successors SUPPORT core/unseen_world core/plan_world core/world)
 fs_test(session_dns LIBS EV::EV)
+fs_test(session_first_look LIBS EV::EV WRAP outfile_open)
 fs_test(session_remote_runs)
 fs_test(feeds)
 fs_test(user_name WRAP getpwuid_r)
