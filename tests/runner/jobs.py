@@ -21,6 +21,9 @@ SECOND_LOOK_S = 0.02
 
 SANITIZER_REPORT = re.compile(r"ERROR: [A-Z][a-z]+Sanitizer|WARNING: ThreadSanitizer|runtime error: ")
 RETRIED_BY_ITSELF = re.compile(r"^FLAKY (.*)", re.M)  # printed by in_time() in labs.py
+LAB_STARTED = re.compile(r"^LAB STARTED", re.M)  # both are printed by starting_lab() in servers.py
+LAB_NOT_STARTED = re.compile(r"^LAB NOT STARTED: (.*)", re.M)
+FAILED_CHECK = re.compile(r"^([\d:]+ )?FAIL", re.M)
 SANITIZER_OPTIONS = ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")
 
 
@@ -48,7 +51,7 @@ class Result:
     reason: str = ""
     seconds: float = 0
     log: pathlib.Path | None = None
-    is_certain: bool = False  # a failure that a busy machine cannot explain
+    is_untested: bool = False  # it failed before it had a lab, which says nothing about the product
 
 
 def marked(prefix):
@@ -117,15 +120,24 @@ def execute(job, env, log):
         return None
 
 
+def why_untested(output):
+    """Why the job's first lab did not start. None if any lab has started, or a check had failed before."""
+    found = LAB_NOT_STARTED.search(output)
+    is_untested = found and not LAB_STARTED.search(output) and not FAILED_CHECK.search(output, 0, found.start())
+    return found.group(1)[:200] if is_untested else None
+
+
 def judge(job, code, output, left):
     if SANITIZER_REPORT.search(output):
-        return Result(FAIL, "a sanitizer reported an error", is_certain=True)
+        return Result(FAIL, "a sanitizer reported an error")
     if code is None:
         return Result(FAIL, f"timed out after {job.timeout_s:g} s")
     if code not in (0, job.skip_code):
+        if not left and (why := why_untested(output)) is not None:
+            return Result(FAIL, f"its lab did not start: {why}", is_untested=True)
         return Result(FAIL, f"exit code {code}")
     if left:
-        return Result(FAIL, "left running: " + "; ".join(left), is_certain=True)
+        return Result(FAIL, "left running: " + "; ".join(left))
     if code == job.skip_code or (job.skip_pattern and re.search(job.skip_pattern, output, re.M)):
         return Result(SKIP, output.strip().rpartition("\n")[2])
     if retried := RETRIED_BY_ITSELF.search(output):

@@ -7,9 +7,9 @@
   --full      also: every row of every matrix with every server, with its time limits enforced; every test with servers
               under both sanitizers; and 60 s of fuzzing for each target. Takes hours.
 
-A test with servers that fails is tried once more at the end, alone. If it passes then, it counts as passed and is listed
-as FLAKY. A sanitizer report and a process left running are failures at once. A server that cannot be
-installed is a SKIP, or with CI=true a failure. Logs and results.tsv are in build/test-logs/TIER.
+A failure is final. Only a test whose first lab did not start is tried once more, at the end and alone. A test that
+fails, and passes with --resume on the same source, is FLAKY. A server that cannot be installed is a SKIP. With CI=true,
+both are failures. Logs and results.tsv are in build/test-logs/TIER.
 """
 import argparse
 import hashlib

@@ -1,5 +1,6 @@
 """The verdicts of a run: printed as they come, saved for --resume, and summed up at the end."""
 import dataclasses
+import os
 import re
 
 from jobs import FAIL, FLAKY, PASS, SKIP
@@ -26,6 +27,7 @@ class Results:
         self.path, self.source = folder / "results.tsv", source
         self.verdicts = {}  # name: (verdict, reason), of this run
         self.earlier = self.read() if is_resumed and self.path.exists() else {}
+        self.untested = set()  # the jobs whose only failure was a lab that did not start
         self.reused = self.outdated = 0
 
     def read(self):
@@ -46,7 +48,10 @@ class Results:
     def add(self, name, result, is_quiet=False):
         verdict, source, reason = self.earlier.get(name, (PASS, "", ""))
         if result.verdict == PASS and (verdict, source) == (FAIL, self.source):
-            result = dataclasses.replace(result, verdict=FLAKY, reason=f"passed on its second try; the first: {reason}")
+            result = dataclasses.replace(result, verdict=PASS if name in self.untested else FLAKY,
+                                         reason=f"passed on its second try; the first: {reason}")
+        if result.is_untested and (verdict, source) != (FAIL, self.source):
+            self.untested.add(name)
         reason = " ".join(result.reason.split())
         self.verdicts[name] = result.verdict, reason
         self.earlier[name] = result.verdict, self.source, reason
@@ -61,13 +66,14 @@ class Results:
         return sum(verdict in verdicts for verdict, _ in self.verdicts.values())
 
     def summarize(self):
-        """Print the summary, with the counts as its last line. True if the run succeeded."""
+        """Print the summary, with the counts as its last line. True if the run succeeded. In CI, FLAKY is a failure."""
         if self.reused:
             print(f"{self.reused} results are from the resumed run, {self.outdated} of them from before the source changed")
         for wanted in (SKIP, FLAKY, FAIL):
             for name, (verdict, reason) in sorted(self.verdicts.items()):
                 if verdict == wanted:
                     print(f"{verdict:5} {name}: {reason}")
-        passed, failed = self.count(PASS, FLAKY), self.count(FAIL)
+        passed = self.count(PASS) if os.environ.get("CI") == "true" else self.count(PASS, FLAKY)
+        failed = self.count(PASS, FLAKY, FAIL) - passed
         print(f"{passed} passed, {failed} failed, {self.count(SKIP)} skipped", flush=True)
         return passed > 0 and failed == 0

@@ -56,13 +56,13 @@ class Scheduler:
         try:
             result = jobs.run(job, f"{self.mark}{number}.", self.folder / f"{name}.log")
         except Exception as error:  # run() waits for an answer from every thread
-            result = Result(FAIL, f"the test runner failed: {error!r}", is_certain=True)
+            result = Result(FAIL, f"the test runner failed: {error!r}")
         self.ended.put((job, result))
 
     def finish(self, job, result):
         self.running.remove(job)
         self.results.add(job.name, result, job.is_quiet)
-        if result.verdict == FAIL and job.may_retry and not result.is_certain:
+        if result.is_untested and job.may_retry:
             print("      will be tried once more at the end, alone", flush=True)
             self.add([dataclasses.replace(job, may_retry=False, phase=RETRY_PHASE, slots=WHOLE_POOL)])
         elif result.verdict in (PASS, FLAKY) and job.then:

@@ -16,10 +16,16 @@ from tiers import DEFAULT, EXTENDED, FULL, LABELS, ROOT, Tier, part_patterns, ru
 
 FAILS_ONCE = "test -e tried || { touch tried; exit 1; }"
 LEAVES_A_PROCESS = "setsid -f sh -c 'touch left; sleep 600; exit'; until test -e left; do sleep 0.05; done"
+NO_LAB = "echo LAB NOT STARTED: a port is taken"
+
+
+def fails_once_after(script):
+    return f"test -e tried || {{ touch tried; {script}; exit 1; }}"
 
 
 class Case(unittest.TestCase):
     def setUp(self):
+        self.enterContext(mock.patch.dict(os.environ, CI=""))
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="farshore-runner-")))
 
     def job(self, name, script="true", **more):
@@ -82,22 +88,49 @@ class Verdicts(Case):
         self.assertEqual(self.started(), ["good", "bad", "test"])
 
 
-class Flaky(Case):
-    def test_a_pass_on_the_second_try_is_flaky(self):
-        lines = self.summary(self.job("lab", FAILS_ONCE, may_retry=True), self.job("other"))
-        self.assertEqual(lines, ["FLAKY lab: passed on its second try; the first: exit code 1", "2 passed, 0 failed, 0 skipped"])
+class Retries(Case):
+    def check_is_final(self, script):
+        (self.folder / "tried").unlink(missing_ok=True)
+        lines = self.summary(self.job("lab", fails_once_after(script), may_retry=True))
+        self.assertEqual(lines[-1], "0 passed, 1 failed, 0 skipped")
+        self.assertEqual(self.started(), ["lab"])
+
+    def test_a_failure_is_final(self):
+        self.check_is_final("echo LAB STARTED; echo FAIL 3 messages are missing")
+        self.check_is_final("true")
+
+    def test_a_timeout_is_final(self):
+        self.summary(self.job("lab", NO_LAB + "; sleep 600", may_retry=True, timeout_s=0.3))
+        self.assertEqual(self.started(), ["lab"])
+
+    def test_a_lab_that_did_not_start_is_tried_again_at_the_end_also_in_ci(self):
+        os.environ["CI"] = "true"
+        lines = self.summary(self.job("lab", fails_once_after(NO_LAB), may_retry=True), self.job("other"))
+        self.assertEqual(lines, ["2 passed, 0 failed, 0 skipped"])
         self.assertEqual(self.started(), ["lab", "other", "lab"])
-        self.assertTrue(self.succeeded)
+
+    def test_a_lab_that_did_not_start_hides_no_other_failure(self):
+        self.check_is_final("echo LAB STARTED; " + NO_LAB)
+        self.check_is_final(NO_LAB + "; echo LAB STARTED")
+        self.check_is_final("echo 12:00:00 FAIL the lock has two holders; " + NO_LAB)
+
+    def test_the_harness_reports_its_labs_as_the_runner_expects(self):
+        def first_try(body):
+            script = f"from servers import starting_lab\nwith starting_lab():\n    {body}\nraise SystemExit('an audit failed')"
+            job = Job("lab", [sys.executable, "-B", "-c", script], env={"PYTHONPATH": f"{ROOT}/tests/integration/support"})
+            return jobs.run(job, f"{os.getpid()}-harness.", self.folder / "log")
+        self.assertEqual(first_try("raise SystemExit('no port')").reason, "its lab did not start: no port")
+        self.assertFalse(first_try("pass").is_untested)
 
     def test_there_is_no_third_try(self):
-        self.assertEqual(self.summary(self.job("lab", "false", may_retry=True))[-1], "0 passed, 1 failed, 0 skipped")
+        self.assertEqual(self.summary(self.job("lab", NO_LAB + "; false", may_retry=True))[-1], "0 passed, 1 failed, 0 skipped")
         self.assertEqual(self.started(), ["lab", "lab"])
 
-    def test_a_unit_test_has_one_try(self):
-        self.assertEqual(self.summary(self.job("unit", FAILS_ONCE))[-1], "0 passed, 1 failed, 0 skipped")
-
-    def test_a_retry_within_a_test_is_flaky(self):
-        self.assertEqual(self.summary(self.job("lab", "echo FLAKY row kill"))[0], "FLAKY lab: row kill")
+    def test_a_retry_within_a_test_is_flaky_and_fails_in_ci(self):
+        for ci, last in (("", "1 passed, 0 failed, 0 skipped"), ("true", "0 passed, 1 failed, 0 skipped")):
+            os.environ["CI"] = ci
+            self.assertEqual(self.summary(self.job("lab", "echo FLAKY row kill")), ["FLAKY lab: row kill", last])
+            self.assertEqual(self.succeeded, not ci)
 
 
 class Resume(Case):

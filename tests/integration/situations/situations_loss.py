@@ -5,11 +5,10 @@ The truth is the lab's: the workload counts each message that the origin acknowl
 leader says on its own port what it holds. What was acknowledged and is not in the mirror would be lost by
 a promotion now; from three seconds after the kill on, once rg1 is gone, every line's low..high must contain it.
 """
-import functools
 import os
 import time
 
-from labs import ORIGINS, Failure, Lab, Say, in_time, mirrors
+from labs import ORIGINS, Failure, Lab, Say, mirrors
 from situations_region import is_dead
 from situations_row import Row, Scene, Stage, settle, write_log
 
@@ -57,12 +56,11 @@ def compare(scene, true):
     return count, wrong, widths
 
 
-def kill_once(scene, lab, say, kind, pulse):
+def kill_once(scene, lab, say, kind):
     fault, cut_s = kind
     settle(scene, 3)
     if fault == "kill" and not cut_s:
         scene.look(11)  # the range narrows once ten polls have seen no long pause, and settle() causes one
-    pulse.pid = scene.watch.process.pid
     if cut_s is not None:
         lab.run("fault", "stall", "rg1-rg2")
         scene.look(cut_s)
@@ -79,18 +77,17 @@ def kill_once(scene, lab, say, kind, pulse):
     return [] if count and not wrong else ["%d of %d ranges do not hold %s: %s" % (len(wrong), count, true, wrong[:2])]
 
 
-def run_once(whole, server, rate, number, say, pulse):
+def run_once(whole, server, rate, number, say):
     """In a lab of its own: then what the origin acknowledged is what it holds, from its first message on."""
     log = "%s-loss-%d-%d.jsonl" % (os.path.basename(server).replace("nats-server-", ""), rate, number)
     with Lab(whole.options.farshore, server, say, "--no-gate", "--rate", str(rate)) as lab:
         scene = Scene(whole.options.farshore, lab, say, whole.options.hold)
         try:
-            failed = kill_once(scene, lab, say, KINDS[number % len(KINDS)], pulse)
+            failed = kill_once(scene, lab, say, KINDS[number % len(KINDS)])
             return failed, {} if failed else {"contained": 0.0}
         except Failure as failure:
             return [str(failure)], {}
         finally:
-            pulse.pid = None
             scene.watch.end()
             write_log(os.path.join(whole.logs, log), scene)
 
@@ -99,7 +96,7 @@ def run(whole, server, rate, times):
     say = Say("loss %d/s %s" % (rate, os.path.basename(server).replace("nats-server-", "")))
     row = Row("loss-%d" % rate, "loss range holds the truth, %d/s" % rate, None, None, [Stage("contained", None, 0)], set())
     for number in range(times):
-        failed, took = in_time(say, functools.partial(run_once, whole, server, rate, number, say))
+        failed, took = run_once(whole, server, rate, number, say)
         whole.results.add(server, row, failed, took)
 
 

@@ -20,6 +20,8 @@ import time
 import urllib.error
 import urllib.request
 
+from servers import starting_lab
+
 CUT = os.environ.get("FARSHORE_TEST_CUT", "fast")
 SLOWER = int(os.environ.get("FARSHORE_TEST_SLOWER", "3" if CUT == "sanitizer" else "1"))  # on a busy machine
 IS_TIMED = CUT == "full"  # the machine is the test's own: only there seconds are held to what is promised
@@ -175,7 +177,8 @@ class Lab:
         words += [] if has_dns else ["--no-dns"]
         start = time.monotonic()
         try:
-            self.run(*words)
+            with starting_lab():
+                self.run(*words)
             took = time.monotonic() - start
             limit_s = 90 if KUBERNETES_OPTIONS & set(options) else 20
             say.check(took <= limit_s * SLOWER or not IS_TIMED, "lab up %s after %.1f s" % (" ".join(options), took))

@@ -31,7 +31,7 @@ import time
 import urllib.request
 
 from nkeys import Key, creds, openssl
-from servers import KILL, Client, Servers, free_ports, wait_for_port
+from servers import KILL, Client, Servers, free_ports, starting_lab, wait_for_port
 
 NO_LIMITS = {"subs": -1, "data": -1, "payload": -1}
 ACCOUNT_LIMITS = {**NO_LIMITS, "imports": -1, "exports": -1, "wildcards": True, "conn": -1, "leaf": -1}
@@ -159,10 +159,11 @@ class SuperCluster:
                           ("XDG_DATA_HOME", "data"), ("XDG_CACHE_HOME", "cache"), ("XDG_RUNTIME_DIR", "run")):
             self.env[key] = os.path.join(self.dir, "home", name)
             os.makedirs(self.env[key], mode=0o700)
-        for region, names in self.regions.items():
-            for name in names:
-                self.servers.start(name, self.server_config(region, name) + more_config)
-        self.wait_for_meta_leader()
+        with starting_lab():
+            for region, names in self.regions.items():
+                for name in names:
+                    self.servers.start(name, self.server_config(region, name) + more_config)
+            self.wait_for_meta_leader()
 
     def __enter__(self):
         return self

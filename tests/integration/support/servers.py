@@ -1,5 +1,6 @@
 """Real nats-servers on loopback for tests: found, started, waited for, and always ended."""
 import atexit
+import contextlib
 import ctypes
 import fcntl
 import json
@@ -56,6 +57,17 @@ def free_ports(count):
         if claim(port):
             found.append(port)
     return found
+
+
+@contextlib.contextmanager
+def starting_lab():
+    """Encloses the start of a test's servers, and no check. The runner retries a test only if its first lab did not start."""
+    try:
+        yield
+    except (Exception, SystemExit) as error:
+        print(f"\nLAB NOT STARTED: {error}", file=sys.stderr, flush=True)
+        raise
+    print("\nLAB STARTED", file=sys.stderr, flush=True)
 
 
 def die_with_parent():
