@@ -20,6 +20,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "integration", folder) for folder in ("support", "failover")]
 from failover_loss import come_back  # noqa: E402 # pylint: disable=wrong-import-position
 from failover_scene import Run, Scene, version_of  # noqa: E402 # pylint: disable=wrong-import-position
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE  # noqa: E402
 from labs import Lab, Say, nats_servers  # noqa: E402 # pylint: disable=wrong-import-position
 from ledger import Roamer  # noqa: E402 # pylint: disable=wrong-import-position
 from writer import Writer  # noqa: E402 # pylint: disable=wrong-import-position
@@ -102,7 +103,7 @@ class Bench:
         self.scene.say("--", "%s: %s" % (title, dict(zip(COLUMNS, (round(value, 1) for value in row)))))
 
     def run(self, title, *words):
-        plan = self.scene.wait_plan(*words, limit_s=300)
+        plan = self.scene.wait_plan(*words, limit_s=300, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
 
         def act():
             run = Run(self.scene, *words, "--confirm", plan["confirm"], *self.scene.waivers(plan))
@@ -142,7 +143,7 @@ class Bench:
         self.lose(tail)
         self.run("failover", "failover", "--assert-death", "the bench killed it")
         self.measure("the region returns", lambda: come_back(self.scene))
-        plan = self.scene.wait_plan("reconcile", limit_s=300)
+        plan = self.scene.wait_plan("reconcile", limit_s=300, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
         missing = sum(row["missing"] for row in plan["tails"])
         self.scene.say.check(missing >= tail, "%d messages are only in the old region" % missing)
         self.run("reconcile", "reconcile")

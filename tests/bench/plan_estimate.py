@@ -19,13 +19,14 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, *(os.path.join(HERE, "..", "integration", folder) for folder in ("support", "keep_names"))]
 from deployment import Deployment, check  # noqa: E402
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE  # noqa: E402
 from reclaim_size import fill  # noqa: E402
 
 
 def run(site, verb):
     """Returns the plan's estimate, and the run's steps, each with the seconds from the first step's start to its end."""
-    plan, steps = site.plan(verb), []
-    command = [site.program, "--config", site.config, *site.run_words(verb, plan), "--json"]
+    plan, steps = site.plan(verb, retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE), []
+    command = [site.program, "--config", site.config, *site.run_words(verb, plan, waive=["G13", "G33:*"]), "--json"]
     with subprocess.Popen(command, env=site.env, stdout=subprocess.PIPE, text=True) as process:
         steps += ({**line, "end": time.time()} for line in map(json.loads, process.stdout) if "ms" in line and "step" in line)
     check(f"{verb} is DONE", process.returncode == 0, steps)

@@ -11,6 +11,7 @@ import os
 import sys
 import time
 
+from guards import BEFORE_MOVE
 from measuring import judge, proc_status
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration")
@@ -56,7 +57,7 @@ def measure(args, verb, count):
         if verb == "failover":
             test.fail_over(site, loops)
         else:
-            site.finish(verb)
+            site.finish(verb, retry_on=BEFORE_MOVE)
         outcomes = test.read_outcomes(site)
         ready = outcomes["move.ORDERS" if verb == "switchover" else "consumers.ORDERS"].ended
         figure = slowest_s(apps, loops, ready)

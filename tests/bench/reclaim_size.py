@@ -16,6 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "integration", folder) for folder in ("support", "keep_names")]
 from deployment import Deployment, check, server_version  # noqa: E402
+from guards import AFTER_LOSS  # noqa: E402
 
 MESSAGE_BYTES = 16 * 1024
 PUBLISHERS = 64
@@ -34,7 +35,7 @@ def fill(site, megabytes):
 
 def fail_over(site):
     """Returns when its first step began, and its steps by id."""
-    words = site.run_words("failover", site.plan("failover"))
+    words = site.run_words("failover", site.plan("failover", retry_on=AFTER_LOSS), waive=["G23:*", "G33:*"])
     began, steps = None, {}
     command = [site.program, "--config", site.config, *words, "--json"]
     with subprocess.Popen(command, env=site.env, stdout=subprocess.PIPE, text=True) as run:

@@ -17,6 +17,7 @@ from typing import Any
 import plays
 from failover_loss import come_back
 from failover_scene import Run, Scene
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 
 Json = dict[str, Any]
 SECRET = "s3cret pass!"
@@ -103,7 +104,7 @@ def calls(scene: Scene) -> list[str]:
 
 
 def start(scene: Scene, *words: str) -> Run:
-    plan = scene.wait_plan(*words, limit_s=90)
+    plan = scene.wait_plan(*words, limit_s=90, waive=["G13", "G47"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
     return Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan))
 
 

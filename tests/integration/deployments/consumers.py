@@ -90,7 +90,7 @@ def misfits_are_adapted_or_left_out(lab):
         check(f"check and G25 name {name}", name in items(by_day) and name in evidence(plan), items(by_day), evidence(plan))
     check("both warn", by_day["result"] == "WARN" and state_of(plan, "G25") == "WARN", by_day, evidence(plan))
     check("the plan leaves out what the servers would refuse", planned(plan) == {"wide", "first", "slow"}, planned(plan))
-    run = lab.execute(plan)
+    run = lab.execute(plan, waive=["G4", "G13", "G23:*", "G25", "G33:*"])
     check("the failover is done", run.returncode == 0, run.stdout)
     wide = consumer(west, "ORDERS_MIRROR", "wide")
     check("wide continues after its ack floor", wide and wide["num_pending"] == 23 and wide["config"]["max_ack_pending"] == 50, wide)
@@ -113,7 +113,7 @@ def filters_that_mean_something_else_are_named(lab):
     for name in ("outside", "literal"):
         check(f"check and G25 name {name}", name in by_day and name in evidence(plan), by_day, evidence(plan))
     check("neither names the one that the mirror covers", "inside" not in by_day + evidence(plan), by_day, evidence(plan))
-    run = lab.execute(plan)
+    run = lab.execute(plan, waive=["G4", "G13", "G23:*", "G25", "G33:*"])
     check("the failover is done", run.returncode == 0, run.stdout)
     pending = {name: (consumer(west, stream + "_MIRROR", name) or {}).get("num_pending")
                for stream, name in (("PART", "inside"), ("PART", "outside"), ("MAPPED", "literal"))}
@@ -130,7 +130,7 @@ def a_refused_consumer_stops_nothing(lab):
     lab.move_meta_leader("east")
     add_consumer(east, "ORDERS", "a", max_ack_pending=500)
     add_consumer(east, "ORDERS", "b", max_ack_pending=10)
-    run = lab.execute(lose_east(lab))
+    run = lab.execute(lose_east(lab), waive=["G4", "G13", "G23:*", "G25", "G33:*"])
     last = run.stdout[run.stdout.rfind("STOPPED"):]
     check("the run stops, and names the consumer", run.returncode != 0 and "consumer.ORDERS.a" in last, run.stdout)
     check("but only after the later steps", consumer(west, "ORDERS_MIRROR", "b") and "verify.ORDERS" in run.stdout, run.stdout)
@@ -145,7 +145,7 @@ def named_consumers_move_with_their_stream(lab):
     add_named(east, "ORDERS", "weekly", 7 * 86400)
     add_named(east, "ORDERS", "brief", 300)
     acknowledge(east, "ORDERS", "weekly", 7)
-    run = lab.execute(lab.json("plan", "switchover"))
+    run = lab.execute(lab.json("plan", "switchover"), waive=["G4", "G13", "G23:*", "G25", "G33:*"])
     moved = consumer(west, "ORDERS_MIRROR", "weekly")
     check("a switchover moves it", run.returncode == 0 and moved and moved["num_pending"] == 23, run.stdout, moved)
     check("it is still not durable", moved and "durable_name" not in moved["config"], moved)
@@ -157,7 +157,7 @@ def named_consumers_are_failed_over(lab):
     lab.mirrored("ORDERS")
     add_named(east, "ORDERS", "weekly", 7 * 86400)
     acknowledge(east, "ORDERS", "weekly", 7)
-    run = lab.execute(lose_east(lab))
+    run = lab.execute(lose_east(lab), waive=["G4", "G13", "G23:*", "G25", "G33:*"])
     moved = consumer(west, "ORDERS_MIRROR", "weekly")
     check("a failover creates it", run.returncode == 0 and moved and moved["num_pending"] == 23, run.stdout, moved)
 
@@ -173,7 +173,7 @@ def a_changed_deliver_policy_is_announced(lab):
     for verb in ("failover", "switchover"):
         text = lab.farshore("plan", verb, "--verbose").stdout
         check(f"the plan of a {verb} says so", "by_start_sequence" in text and "create or update" in " ".join(text.split()), text)
-    run = lab.execute(lab.json("plan", "switchover"))
+    run = lab.execute(lab.json("plan", "switchover"), waive=["G4", "G13", "G23:*", "G25", "G33:*"])
     check("the switchover is done", run.returncode == 0, run.stdout)
     response = west.request("$JS.API.CONSUMER.CREATE.ORDERS_MIRROR.worker",
                             {"stream_name": "ORDERS_MIRROR", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
@@ -192,7 +192,7 @@ def kept_names_keep_the_deliver_policy(lab):
     acknowledge(east, "ORDERS", "weekly", 5)
     plan = lose_east(lab)
     check("no policy changes", "by_start_sequence" not in evidence(plan), evidence(plan))
-    run = lab.execute(plan)
+    run = lab.execute(plan, waive=["G4", "G13", "G23:*", "G25", "G33:*"])
     check("the failover is done", run.returncode == 0, run.stdout)
     check("worker's own declaration is accepted", add_consumer(west, "ORDERS", "worker")["num_pending"] == 23)
     check("so is that of fresh", add_consumer(west, "ORDERS", "fresh", deliver_policy="new")["num_pending"] == 0)
@@ -226,13 +226,13 @@ def the_reader_fits_the_limits(lab):
     west = lab.client("west")
     west.info("ORDERS_MIRROR")
     dead = ("--assert-death", "a test")  # west's restart leaves the verdict on east SUSPECT
-    run = lab.execute(lab.plan_once_dead(*dead), *dead)
+    run = lab.execute(lab.plan_once_dead(*dead), *dead, waive=["G4", "G13", "G23:*", "G25", "G33:*"])
     if run.returncode != 0:
         raise SystemExit(run.stdout)
     lab.restart("east")
     for name in ("ORDERS", "PLAIN"):
         plan = retry("a plan", lambda name=name: (one := lab.json("plan", "reconcile", "--streams", name))["steps"] and one)
-        run = lab.execute(plan, "--streams", name)
+        run = lab.execute(plan, "--streams", name, waive=["G4", "G13", "G23:*", "G25", "G33:*"])
         check(f"the tail of {name} is copied", west.info(name + "_MIRROR")["state"]["messages"] == 70, run.stdout)
 
 
@@ -242,7 +242,7 @@ def a_switchover_counts_under_consumer_limits(lab):
     limits = {"consumer_limits": {"inactive_threshold": 15 * SECOND}}
     lab.mirrored("ORDERS", mirror=limits, **limits)
     east.must("$JS.API.STREAM.PURGE.ORDERS", {"keep": 20})
-    run = lab.execute(lab.json("plan", "switchover"))
+    run = lab.execute(lab.json("plan", "switchover"), waive=["G4", "G13", "G23:*", "G25", "G33:*"])
     check("the switchover is done", run.returncode == 0 and "mirror" in west.info("ORDERS")["config"], run.stdout)
 
 

@@ -64,7 +64,7 @@ def every_kind_of_stream(site):
     check("--mirror overrides, at its cost", says(named, "G4", "WARN", "SALES_CACHE lacks 25"), findings(named, "G4"))
 
     observer.kill()  # so that only the journal knows which streams were promoted
-    done = site.execute(plan)
+    done = site.execute(plan, waive=["G4", "G7"])
     status = site.json("status")
     check("the run ends DONE", done.returncode == 0, done.stdout)
     lost = [row["stream"] for row in status["inventory"] if row["action"] == "lose"]

@@ -77,7 +77,7 @@ def a_killed_region_is_failed_over(scenario):
     plan = scenario.plan_once_dead()
     check("the guards about servers say NOT CHECKED", all(findings(plan, name)[0]["check"] == "NOT_CHECKED" for name in ("G21", "G22")),
           findings(plan, "G21"), findings(plan, "G22"))
-    done = scenario.execute(plan)
+    done = scenario.execute(plan, waive=["G4", "G13", "G25", "G33:*"])
     check("the failover is done", done.returncode == 0, done.stdout)
     check("the promoted mirror takes the next write", west.must("orders.a", "x") == {"stream": "ORDERS_MIRROR", "seq": 31})
     check("the consumer exists again", west.must("$JS.API.CONSUMER.INFO.ORDERS_MIRROR.billing")["num_pending"] == 31)
@@ -86,7 +86,7 @@ def a_killed_region_is_failed_over(scenario):
                   lambda: [one for one in scenario.json("status")["moved"] if one["state"] == "FENCED"])
     check("the returned region shows the fence", moved[0]["region"] == "east", moved)
     status_when(scenario, "east", "OK")
-    done = scenario.execute(scenario.json("plan", "failback"))
+    done = scenario.execute(scenario.json("plan", "failback"), waive=["G4", "G13", "G25", "G33:*"])
     check("the failback is done", done.returncode == 0, done.stdout)
     check("ORDERS takes the next write", west.must("orders.a", "x") == {"stream": "ORDERS", "seq": 32})
 
@@ -97,7 +97,7 @@ def fence_and_promote_run_by_themselves(scenario):
     scenario.kill("east")
     scenario.plan_once_dead()
     for verb, owners in (("fence", None), ("promote", ["ORDERS_MIRROR"])):
-        done = scenario.execute(scenario.json("plan", verb))
+        done = scenario.execute(scenario.json("plan", verb), waive=["G4", "G13", "G25", "G33:*"])
         check(f"the {verb} is done", done.returncode == 0, done.stdout)
         found = west.must("$JS.API.STREAM.NAMES", {"subject": "orders.a"})["streams"] or None
         check(f"after the {verb}, orders.a belongs to {owners}", found == owners, found)
@@ -108,7 +108,7 @@ def a_failover_keeps_names(scenario):
     _, west = deploy(scenario, failover={"keep_names": True})
     scenario.observe()
     scenario.kill("east")
-    done = scenario.execute(scenario.plan_once_dead())
+    done = scenario.execute(scenario.plan_once_dead(), waive=["G4", "G13", "G25", "G33:*"])
     check("the failover is done", done.returncode == 0, done.stdout)
     check("ORDERS takes the next write in west", west.must("orders.a", "x") == {"stream": "ORDERS", "seq": 31} and
           west.info("ORDERS")["cluster"]["name"] == "west")
@@ -124,7 +124,7 @@ def a_region_that_was_never_seen(scenario):
     check("it is DOWN without an observer", verdicts(status)["east"] == "DOWN", status["regions"])
     check("its stream is named", "ORDERS" in status["account_api"]["problem"], status["account_api"])
     words = ("--stream-config", saved)
-    done = scenario.execute(scenario.plan_once_dead(*words), *words)
+    done = scenario.execute(scenario.plan_once_dead(*words), *words, waive=["G4", "G13", "G25", "G33:*"])
     check("a saved config lets the failover finish", done.returncode == 0, done.stdout)
 
 
@@ -189,13 +189,13 @@ def the_printed_users_are_enough(scenario):
     for title, keys in (("view", {"view": logins["view"], "observe": None}), ("observe", {"observe": logins["observe"]})):
         scenario.configure(nats={"view": None, "operator": {"app": logins["operator"]}, **keys}, no_system_account=True)
         retry(f"a healthy status with the {title} user", lambda: scenario.json("status")["exit_code"] == 0, 120)
-    done = scenario.execute(scenario.json("plan", "switchover"))
+    done = scenario.execute(scenario.json("plan", "switchover"), waive=["G4", "G13", "G25", "G33:*"])
     check("a switchover is done with them", done.returncode == 0, done.stdout)
 
 
 def switch_over(scenario, heir, **settings):
     _, west = deploy(scenario, {"east": 2, "west": 2, "arbiter": 1}, 2, **settings)
-    done = scenario.execute(scenario.json("plan", "switchover"))
+    done = scenario.execute(scenario.json("plan", "switchover"), waive=["G4", "G13", "G25", "G33:*"])
     check("the switchover is done", done.returncode == 0, done.stdout)
     check(f"{heir} takes the next write in west", west.must("orders.a", "x") == {"stream": heir, "seq": 31} and
           west.info(heir)["cluster"]["name"] == "west")

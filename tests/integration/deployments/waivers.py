@@ -32,13 +32,13 @@ def lose_a_standby_server(site):
     retry("a WARN of G22", lambda: (plan := site.json("plan", "failover"))["exit_code"] == 1 and scenario.state_of(plan, "G22") == "WARN")
 
 
-def interrupt(site, plan):
+def interrupt(site, plan, *words):
     """Runs the plan until the fence is done. Returns the process and the first line of its journal."""
     before = site.env
     site.env = {**before, "LD_PRELOAD": os.path.abspath(sys.argv[2]), "FS_STOP_TEXT": '"outcome","step":"fence.ORDERS"',
                 "FS_STOP_WHERE": "behind",
                 "ASAN_OPTIONS": before.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
-    process = site.execute(plan)
+    process = site.execute(plan, *words, waive=["G22"])
     site.env = before
     paths = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "runs", "*.jsonl"))
     check("the run was killed after the fence", process.returncode == -KILL and len(paths) == 1, process.stdout)
@@ -67,7 +67,7 @@ def shown_reason_stays_waived(site):
 
 def new_reason_stops_the_run(site):
     prepare(site)
-    _, head = interrupt(site, site.plan_once_dead() | {"confirm": "failover west 1 waive G22"})
+    _, head = interrupt(site, site.plan_once_dead() | {"confirm": "failover west 1 waive G22"}, "--waive", "G22")
     check("nothing was accepted", head["accepted"] == "", head["accepted"])
     lose_a_standby_server(site)
     process = resume(site, head["run"])

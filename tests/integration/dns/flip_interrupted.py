@@ -16,6 +16,7 @@ from typing import Any
 import dns_servers
 import plays
 from failover_scene import Run, Scene
+from guards import AFTER_KILLED_RUN
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "doubles"))
 import cloudflare
@@ -75,7 +76,7 @@ def play(scene: Scene) -> None:
                    "records": [{"name": NAME, "type": "A", "provider": "cloud", "targets": {"rg1": [HOME], "rg2": [AWAY]}}]}
             scene.config = scene.lab.config + ".dns"
             pathlib.Path(scene.config).write_text(f"{pathlib.Path(scene.lab.config).read_text()}\ndns: {json.dumps(dns)}\n")
-            plan = scene.wait_plan("flip", "--to", "rg1")
+            plan = scene.wait_plan("flip", "--to", "rg1", waive=["G13"], retry_on=AFTER_KILLED_RUN)
             words = ["flip", "--to", "rg1", "--confirm", plan["confirm"], *scene.waivers(plan)]
             while_planning(scene, cloud, words)
             while_changing(scene, cloud, words)

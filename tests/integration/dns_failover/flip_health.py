@@ -20,6 +20,7 @@ import dns_servers
 import plays
 from failover_loss import come_back
 from failover_scene import Run, Scene
+from guards import AFTER_LOSS, AFTER_RESTART
 from labs import Failure, Watch, verdict
 from servers import die_with_parent
 
@@ -105,7 +106,7 @@ class Drill:
                 process.terminate()
 
     def run(self, verb: str) -> Json:
-        plan = self.scene.wait_plan(verb)
+        plan = self.scene.wait_plan(verb, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART)
         warnings = [row for row in plan["guards"] if row["id"] in ("G18", "G30") and row["state"] != "GO"]
         self.check(not warnings, f"the {verb} needs no waiver for DNS: {warnings}")
         code, last = Run(self.scene, verb, "--confirm", plan["confirm"], *self.scene.waivers(plan)).end(240)
@@ -163,7 +164,8 @@ class Drill:
 
     def fail_back(self) -> None:
         self.aws.check("rg1", content=0)
-        warnings = [row["text"] for row in self.scene.wait_plan("failback")["guards"] if (row["id"], row["state"]) == ("G18", "WARN")]
+        plan = self.scene.wait_plan("failback", waive=["G13", "G18"], retry_on=AFTER_RESTART)
+        warnings = [row["text"] for row in plan["guards"] if (row["id"], row["state"]) == ("G18", "WARN")]
         self.check(any("reports unhealthy" in text for text in warnings), f"G18 warns of a failback while the check fails: {warnings}")
         self.aws.check("rg1")
         self.run("failback")

@@ -13,6 +13,7 @@ import time
 
 import parts
 from failover import CONSUMERS, QUEUES, check_queues, config_of, is_fenced, prepare_queues, set_subjects, state_folder, take
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 from leaf_deployment import ORIGINS, Domains, check, other_of, require_domains
 from operator_mode import retry, write_private
 
@@ -76,7 +77,7 @@ def fail_over_with_tail(site, write_tail):
     site.stall_link()
     write_tail()
     site.lose("east")
-    site.finish("failover")
+    site.finish("failover", waive=["G23:*", "G60"], retry_on=AFTER_LOSS)
     site.heal_link()  # not earlier, or the relay would still deliver what it holds
     site.point_clients("west")
 
@@ -108,12 +109,12 @@ def round_trip(farshore, _stop_at, verbs=("reconcile", "demote", "switchover"), 
         check(f"{len(lost)} acknowledged orders are only in east", lost)
         bring_back_east(site)
         for verb in verbs[:-1]:
-            site.finish(verb)
+            site.finish(verb, retry_on=AFTER_RESTART)
             check(f"after {verb}, west has those orders", lost <= set(site.payloads("ORDERS")))
         if "demote" in verbs:
             check_roles(site, "west")
         since = time.time()
-        site.finish(verbs[-1])
+        site.finish(verbs[-1], waive=["G13", "G37:JOBS"], retry_on=AFTER_RESTART + BEFORE_MOVE)
         check("the applications work in east", apps.wait_until_working())
         check_roles(site, "east")
         audit(site, "east", apps)
@@ -131,7 +132,7 @@ def switch_over(farshore, _stop_at, **layout):
         apps.wait_until_working()
         site.wait_until_observed()
         for region in ("west", "east"):
-            site.finish("switchover")
+            site.finish("switchover", waive=["G13", "G37:JOBS"], retry_on=BEFORE_MOVE)
             check(f"the applications work in {region}", apps.wait_until_working())
             check_roles(site, region)
             audit(site, region, apps)
@@ -148,10 +149,10 @@ def lose_new_origin(farshore, _stop_at, **layout):
         take(site, "ORDERS", "worker", 1, "east")
         site.wait_until_mirrored()
         site.wait_until_observed('"ack_seq":1')
-        site.finish("switchover")
+        site.finish("switchover", retry_on=BEFORE_MOVE)
         retry("the observer's copy of west's config", lambda: "farshore.promoted" in last_value(site, "KV_FARSHORE_STATE", STATE_STREAMS))
         site.lose("west")
-        site.finish("failover", "--from", "west")
+        site.finish("failover", "--from", "west", waive=["G13", "G60"], retry_on=AFTER_LOSS)
         check("the consumer is where it was", take(site, "ORDERS", "worker", 1, "east") == [2])
 
 
@@ -166,10 +167,10 @@ def open_queues(farshore, **layout):
 def switch_queues(farshore, _stop_at, **layout):
     with open_queues(farshore, **layout) as site:
         prepare_queues(site)
-        site.finish("switchover")
+        site.finish("switchover", waive=["G13", "G37:*", "G63"], retry_on=BEFORE_MOVE)
         check_roles(site, "west")
         check_queues(site)
-        site.finish("switchover")
+        site.finish("switchover", waive=["G13", "G37:*", "G63"], retry_on=BEFORE_MOVE)
         check_roles(site, "east")
         jobs = site.payloads("MAIL", "east")
         check("the work queue has only its open jobs again", jobs == ["7", "3", "5", "9"], jobs)
@@ -207,14 +208,14 @@ def rename(farshore, _stop_at, **layout):
         refusal = site.farshore("plan", "switchover")
         check("a switchover does not rename a stream unasked", refusal.returncode == 2 and "--no-keep-names" in refusal.stdout, refusal)
         for region in ("west", "east"):
-            site.finish("switchover", "--no-keep-names")
+            site.finish("switchover", "--no-keep-names", waive=["G13"], retry_on=BEFORE_MOVE)
             check_roles(site, region)
         take(site, "ORDERS", "worker", 1, "east")
         site.wait_until_observed('"ack_seq":2')  # of the new consumer
         fail_over_with_tail(site, lambda: site.publish("orders.x", [3], "east"))
         site.publish("orders.x", [4])
         bring_back_east(site)
-        site.finish("failback")
+        site.finish("failback", waive=["G13"], retry_on=AFTER_RESTART)
         check_roles(site, "east")
         check("each message is stored once", site.payloads("ORDERS", "east") == ["1", "2", "4", "3"], site.payloads("ORDERS", "east"))
         check("the consumer is where it was", take(site, "ORDERS", "worker", 1, "east") == [4])
@@ -230,7 +231,7 @@ def kill_failbacks(farshore, stop_at, steps, is_resumed=False, **layout):
         for step in steps:
             env = state_folder(site, step)
             killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}"', "FS_STOP_WHERE": "before"}
-            result = site.act("failback", env={**env, **killer})
+            result = site.act("failback", env={**env, **killer}, waive=["G13", "G37:*", "G63"], retry_on=AFTER_RESTART)
             check(f"a run is killed at {step}", result["returncode"] == -9, result)
             for region in ("east", "west"):
                 site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"}, region)
@@ -238,7 +239,7 @@ def kill_failbacks(farshore, stop_at, steps, is_resumed=False, **layout):
             (journal,) = pathlib.Path(env["XDG_STATE_HOME"], "farshore", "runs").glob("*.jsonl")
             result = site.json("run", "--resume", journal.stem, "--reason", "a test", env=env)
         else:
-            result = site.act("failback", env=state_folder(site, "last"))
+            result = site.act("failback", env=state_folder(site, "last"), waive=["G13", "G37:*", "G63"], retry_on=AFTER_RESTART)
         check("the failback is finished", result.get("result") == "DONE", result)
         check_roles(site, "east")
         stored = {name: site.payloads(name, "east") for name in ("ORDERS", "MAIL")}

@@ -9,6 +9,7 @@ import sys
 import time
 
 import parts
+from guards import AFTER_LOSS
 from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, require_domains
 from operator_mode import retry, write_private
 
@@ -69,11 +70,11 @@ def fail_over_applications(farshore, _stop_at, **layout):
         site.wait_until_mirrored()
         boundary = site.info("ORDERS", "east")["state"]["last_seq"]
         site.lose("east")
-        plan = site.plan("failover")
+        plan = site.plan("failover", retry_on=AFTER_LOSS)
         kinds = {step["id"].partition(".")[0] for step in plan["steps"]}
         check("the plan fences and deletes no origin",
               not kinds & {"fence", "erase", "remove"} and "delete-origins" not in plan["confirm"], plan)
-        site.finish("failover")
+        site.finish("failover", waive=["G23:JOBS", "G60"], retry_on=AFTER_LOSS)
         site.point_clients("west")
         later = site.start_apps("b")
         check("unchanged applications work", later.wait_until_working())
@@ -131,7 +132,7 @@ def kill_runs(farshore, stop_at, **layout):
         for step in steps:
             env = state_folder(site, step)
             killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}"', "FS_STOP_WHERE": "before"}
-            result = site.act("failover", env={**env, **killer})
+            result = site.act("failover", env={**env, **killer}, waive=["G13", "G23:*", "G60"], retry_on=AFTER_LOSS)
             check(f"a run is killed at {step}", result["returncode"] == -9, result)
             site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
         (journal,) = os.listdir(os.path.join(env["XDG_STATE_HOME"], "farshore", "runs"))
@@ -158,7 +159,7 @@ def fit_settings(farshore, _stop_at):
         take(site, "TASKS", "worker", 2, "east")
         site.wait_until_observed('"first_seq":3')
         site.lose("east")
-        site.finish("failover")
+        site.finish("failover", waive=["G23:TASKS", "G60"], retry_on=AFTER_LOSS)
         limits = {name: [config_of(site, name)[key] for key in ("max_bytes", "discard")] for name in origins}
         check("the streams have their origins' limits", limits == {"TASKS": [-1, "new"], "FULL": [-1, "old"], "HUGE": [4 << 20, "old"]},
               limits)
@@ -175,7 +176,7 @@ def promote_by_hand(farshore, _stop_at):
         for verb in ("rescue", "reopen", "reclaim", "retire", "leader"):
             check(f"{verb} is refused", "across JetStream domains" in site.json("plan", verb)["lack"])
         check("a dead region cannot be fenced", site.json("plan", "fence")["returncode"] == 2)
-        site.finish("promote", "--streams", "ORDERS,MAIL", "--waive", "G23:MAIL")
+        site.finish("promote", "--streams", "ORDERS,MAIL", "--waive", "G23:MAIL", waive=["G60"], retry_on=AFTER_LOSS)
         site.finish("consumers", "--streams", "ORDERS,MAIL")
         check("the work queue has only its open jobs", site.payloads("MAIL_M") == ["7", "3", "5"], site.payloads("MAIL_M"))
         stop_watchdogs(site)
@@ -221,7 +222,7 @@ def fail_over_unobserved(farshore, _stop_at):
         saved = write_private(os.path.join(site.dir, "orders.json"), json.dumps(site.info("ORDERS", "east")))
         site.lose("east")
         check("without its config, the stream stops the plan", "G7" in stops_of(site, "failover"))
-        site.finish("failover", "--stream-config", saved)
+        site.finish("failover", "--stream-config", saved, waive=["G4", "G25", "G60"], retry_on=AFTER_LOSS)
         check("the stream continues", site.publish("orders.x", [3])["seq"] == 3)
 
 
@@ -232,7 +233,7 @@ def create_empty(farshore, _stop_at):
         site.publish("bare.x", [1, 2], "east")
         site.wait_until_observed("bare.", "bare_reader")
         site.lose("east")
-        site.finish("failover", "--create-empty", "BARE")
+        site.finish("failover", "--create-empty", "BARE", waive=["G60"], retry_on=AFTER_LOSS)
         site.publish("bare.x", [3])
         check("the empty stream has its consumer, and accepts writes", take(site, "BARE", "bare_reader", 1, "west") == [3])
         site.bring_back("east")

@@ -13,6 +13,7 @@ import sys
 import threading
 
 import parts
+from guards import AFTER_LOSS, AFTER_RESTART
 from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, other_of, require_domains
 from operator_mode import retry, write_private
 from relay import Relay
@@ -91,7 +92,7 @@ def killed(farshore, stop_at):
         site.wait_until_observed()
         site.lose("east")
         killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": '"kind":"outcome","step":"promote.ORDERS"', "FS_STOP_WHERE": "before"}
-        result = site.act("failover", env={**state_folder(site, "first"), **killer})
+        result = site.act("failover", env={**state_folder(site, "first"), **killer}, waive=["G60"], retry_on=AFTER_LOSS)
         check("the run is killed", result["returncode"] == -9, result)
         run, env = read_lock(site, "west")["run"], state_folder(site, "second")
         status = site.json("status", env=env)
@@ -105,8 +106,8 @@ def killed(farshore, stop_at):
         for pid in site.keepers():
             os.kill(pid, 9)
         site.bring_back("east")
-        check("runs on one side only need no waiver", finding(site.plan("fence"))["state"] == "GO")
-        run = site.finish("fence")["run"]
+        check("runs on one side only need no waiver", finding(site.plan("fence", retry_on=AFTER_RESTART))["state"] == "GO")
+        run = site.finish("fence", retry_on=AFTER_RESTART)["run"]
         locks = [read_lock(site, region) for region in REGIONS]
         check("the next run takes both locks, and erases the mark",
               all(lock["run"] == run and not lock["is_held"] and "alone" not in lock for lock in locks), locks)
@@ -120,14 +121,15 @@ def partition(farshore, _stop_at):
         east = ("--from", "east", "--streams", "ORDERS")
         site.stall_link()
         with only_reaching(site, "west"):
-            result = site.act("failover", "--assert-death", "a mistake", env=state_folder(site, "west"))
+            result = site.act("failover", "--assert-death", "a mistake", env=state_folder(site, "west"), waive=["G4", "G60"],
+                              retry_on=AFTER_LOSS)
             check("one operator fails over, and is told of the other lock",
                   result.get("result") == "DONE" and "did not hold the lock in east" in result["text"], result)
         with only_reaching(site, "east"):
             env = state_folder(site, "east")
             plan = site.json("plan", "consumers", "--streams", "ORDERS", env=env)
             check("the other operator cannot change a region without its lock", finding(plan)["state"] == "STOP", plan)
-            other = site.act("unfence", *east, env=env)
+            other = site.act("unfence", *east, env=env, waive=["G61"])
             check("the run on that side is told of the other lock too",
                   other.get("result") == "DONE" and "did not hold the lock in west" in other["text"], other)
         site.heal_link()
@@ -138,10 +140,10 @@ def partition(farshore, _stop_at):
         warning = finding(site.json("plan", "fence", *east, env=env))
         check("the next plan names both runs",
               warning["state"] == "WARN" and result["run"] in warning["text"] and other["run"] in warning["text"], warning)
-        plan = site.plan("fence", *east)
+        plan = site.plan("fence", *east, retry_on=AFTER_RESTART)
         refused = site.json("run", "fence", *east, "--confirm", plan["confirm"].partition(" waive ")[0], "--reason", "a test")
         check("no run starts without the waiver", refused["returncode"] != 0 and "G65" in json.dumps(refused), refused)
-        site.finish("fence", *east)
+        site.finish("fence", *east, waive=["G65"], retry_on=AFTER_RESTART)
         check("the waiver acknowledges them", finding(site.json("plan", "unfence", *east))["state"] == "GO")
 
 

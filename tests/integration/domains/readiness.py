@@ -9,6 +9,7 @@ import subprocess
 import sys
 
 import parts
+from guards import AFTER_LOSS
 from leaf_deployment import ACCOUNT, DOMAINS, ORIGINS, REPLICATION, Domains, check, server_version
 from operator_mode import ApiError, retry, write_private
 from servers import Client, die_with_parent
@@ -118,8 +119,8 @@ def play_unseen(farshore):
         site.lose("east")
         guard = read_g60(site)
         check("a link that was never tested is a risk", guard["state"] == "WARN" and "no test of the link" in guard["text"], guard)
-        check("the phrase names it", "G60" in site.plan("failover")["confirm"])
-        site.finish("failover")
+        check("the phrase names it", "G60" in site.plan("failover", retry_on=AFTER_LOSS)["confirm"])
+        site.finish("failover", waive=["G23:*", "G60"], retry_on=AFTER_LOSS)
 
 
 def play_old(farshore):

@@ -238,7 +238,7 @@ def leftovers_are_not_failed_over(site: Scenario) -> None:
     plan = site.plan_once_dead()
     check("a failover neither lists the leftovers nor waits for the rehearsal",
           STREAM not in json.dumps(plan) and state_of(plan, "G13") == "GO", plan)
-    done = site.execute(plan)
+    done = site.execute(plan, waive=["G4", "G33:*"])
     check("the failover succeeds", done.returncode == 0, done.stdout)
 
 
@@ -251,7 +251,7 @@ def gives_way_when_the_primary_dies(site: Scenario) -> None:
     began, output = time.monotonic(), child.communicate()[0]
     print(f"the rehearsal ended {time.monotonic() - began:.0f} s after the primary died")
     check("the rehearsal fails", child.returncode == 2, output)
-    done = site.execute(site.plan_once_dead())
+    done = site.execute(site.plan_once_dead(), waive=["G4", "G33:*"])
     check("a failover then succeeds", done.returncode == 0, done.stdout)
 
 

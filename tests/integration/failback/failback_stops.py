@@ -7,6 +7,7 @@ from failover_fields import CHANGED, compare, config_of
 from failover_loss import come_back
 from failover_scene import Run
 from failover_stops import Streams, killed
+from guards import AFTER_LOSS, AFTER_RESTART
 from ledger import read_stream
 from switchover_stops import kill_each
 from writer import Writer
@@ -73,7 +74,7 @@ def begin(scene, kind, count):
     for way in WAYS:
         scene.lab.fault("heal", way)
     words = ["failover", "--assert-death", "the test killed it"]  # cut off before, it may be called FLAPPING for minutes
-    plan = scene.wait_plan(*words)
+    plan = scene.wait_plan(*words, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART)
     code, last = Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan)).end(900)
     scene.say.check(code == 0, "run failover: %s" % last)
     put(scene, "rg2", names, "after")

@@ -26,6 +26,7 @@ import parts
 import released
 from failover_loss import come_back
 from failover_scene import Run, Scene
+from guards import AFTER_LOSS, AFTER_RESTART
 from labs import CUT, PRODUCTION, SLOWER, Failure, Lab, Say, nats_servers
 from ledger import read_stream
 from plays import version
@@ -126,7 +127,7 @@ def finish(scene, run):
 
 def fail_over(scene):
     words = ["failover", "--assert-death", "the test killed it"]  # cut off before, it may be called FLAPPING for minutes
-    plan = scene.wait_plan(*words)
+    plan = scene.wait_plan(*words, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART)
     code, last = finish(scene, Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan)))
     scene.say.check(code == 0, "run failover: %s" % last)
     writer = Writer(scene.port())
@@ -151,7 +152,7 @@ def stray(scene):
 def check_counts(scene):
     """The dry run counts, and changes nothing."""
     before = scene.ask("STREAM.INFO." + HEIR)["state"]
-    plan = scene.wait_plan("reconcile")
+    plan = scene.wait_plan("reconcile", waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART)
     released.check_output("plan", plan)
     tails = {(row["account"], row["stream"]): row for row in plan["tails"]}
     events = {account: tails.get((account, "EVENTS"), {"missing": 0})["missing"] for account in scene.lab.accounts}

@@ -26,6 +26,7 @@ import time
 import parts
 import released
 from failover_scene import Run, Scene
+from guards import AFTER_LOSS, AFTER_RESTART
 from labs import CUT, PRODUCTION, Failure, Lab, Say, Watch, moment, nats_servers
 from returns import FARSHORE, act, app, check_acked, count_since, farshore, is_kept, lose
 
@@ -49,7 +50,7 @@ def busy(count):
 def fail_over(lab, say, streams):
     """One that was refused, because a busy machine had not heard enough, has sent nothing: it begins again."""
     for _ in range(4):
-        code, steps = act(lab, say, "failover", "--streams", ",".join("%s/%s" % stream for stream in streams))
+        code, steps = act(lab, say, "failover", "--streams", ",".join("%s/%s" % stream for stream in streams), retry_on=AFTER_LOSS)
         if code != 3:
             break
     say.check(code == 0, "failover: %s" % steps[-1])
@@ -161,7 +162,7 @@ def shapes(audit):
 def fail_back(lab, say, before):
     """The streams of every account come home as they were, with every acknowledged message."""
     with Scene(FARSHORE, None, None, lab, say) as scene:
-        plan = scene.wait_plan("failback")
+        plan = scene.wait_plan("failback", retry_on=AFTER_RESTART)
         run = Run(scene, "failback", "--confirm", plan["confirm"], *scene.waivers(plan))
         code, last = run.end(300)
     say.check(code == 0 and last["result"] == "DONE", "failback: %s" % last)

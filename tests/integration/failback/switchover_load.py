@@ -6,6 +6,7 @@ import time
 
 from failover_loss import FLOW_OF, RATE, Load
 from failover_scene import Run
+from guards import AFTER_KILLED_RUN, BEFORE_MOVE
 from ledger import MOST_WAITING, read_stream
 
 THERE, BACK = ("switchover",), ("switchover", "--from", "rg2", "--to", "rg1")
@@ -15,8 +16,8 @@ RESTORED_ROUNDS = 3
 
 
 def move(scene, way, *words):
-    """One run, with each waiver that its plan asks for."""
-    plan = scene.wait_plan(*way, *words)
+    """One run, which may reverse the one before it."""
+    plan = scene.wait_plan(*way, *words, waive=["G13"], retry_on=BEFORE_MOVE + AFTER_KILLED_RUN)
     run = Run(scene, *way, *words, "--confirm", plan["confirm"], *scene.waivers(plan))
     code, last = run.end(600)  # below 2.12 all that the stream holds is restored
     scene.say("--", "steps in ms: %s" % {line["step"]: line["ms"] for line in run.lines if "step" in line})

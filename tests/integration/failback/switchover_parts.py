@@ -1,6 +1,7 @@
 """A mirror that has other messages than its origin: that one is not fenced for it."""
 from failover_fields import create_pair
 from failover_scene import Failure, Run
+from guards import BEFORE_MOVE
 from ledger import Wire
 from switchover_same import FOLLOWED
 
@@ -23,7 +24,7 @@ def deleted_by_hand(scene):
     put(scene, ["rich.a.x"] * 5)
     scene.say.wait("the mirror has all", lambda: messages(scene, "RICH_MIRROR") == 5, 20)
     scene.ask("STREAM.MSG.DELETE.RICH", {"seq": 3})
-    plan = scene.wait_plan("switchover", "--streams", "RICH")
+    plan = scene.wait_plan("switchover", "--streams", "RICH", waive=["G25"], retry_on=BEFORE_MOVE)
     run = Run(scene, "switchover", "--streams", "RICH", "--confirm", plan["confirm"], *scene.waivers(plan))
     code, last = run.end()
     scene.say.check(code != 0 and "1 more message than" in last["text"], "it is told: %s" % last)

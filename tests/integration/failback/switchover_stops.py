@@ -4,6 +4,7 @@ import time
 
 from failover_scene import Run
 from failover_stops import Streams, go_on, killed, points
+from guards import AFTER_RESTART, BEFORE_MOVE
 from labs import Watch, verdict
 
 MANY = 60  # streams in the lab
@@ -61,7 +62,7 @@ def aborted(scene, streams, text, where):
         return True
     streams.check_back(name, title)
     if scene.owner(name.lower() + ".a") == name:  # old servers start a mirror anew behind any update, and take their time
-        scene.wait_plan("switchover", "--streams", name, limit_s=90)
+        scene.wait_plan("switchover", "--streams", name, limit_s=90, waive=["G13"], retry_on=BEFORE_MOVE + AFTER_RESTART)
     go_on(scene, streams, name, title)
     return True
 
@@ -93,7 +94,8 @@ def give_back(scene, streams, title, hinder, mend):
     let_go()
     check_given_back(scene, run, name, title)
     mend()
-    scene.wait_plan("switchover", "--streams", name, limit_s=90)  # a mirror that was cut off sleeps for a while
+    scene.wait_plan("switchover", "--streams", name, limit_s=90, waive=["G13"],
+                    retry_on=BEFORE_MOVE + AFTER_RESTART)  # a mirror that was cut off sleeps for a while
     go_on(scene, streams, name, title)
 
 

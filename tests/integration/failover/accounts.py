@@ -13,6 +13,7 @@ import signal
 import subprocess
 import sys
 
+from guards import waivers
 from operator_mode import SuperCluster, retry, write_private
 
 USER_INFO, CONNZ = "$SYS.REQ.USER.INFO", "$SYS.REQ.SERVER.PING.CONNZ"
@@ -70,10 +71,8 @@ class Deployment(SuperCluster):
                               capture_output=True, text=True, timeout=300, check=False)
         return {"stderr": done.stderr, **json.loads((done.stdout.splitlines() or ["{}"])[-1])}
 
-    def run(self, config, plan):
-        waived = plan["confirm"].partition(" waive ")[2].replace(",", " ").split()
-        return self.farshore(config, "run", "failover", *(word for guard in waived for word in ("--waive", guard)),
-                             "--confirm", plan["confirm"], "--reason", "a test")
+    def run(self, config, plan, waive=()):
+        return self.farshore(config, "run", "failover", *waivers(plan, waive), "--confirm", plan["confirm"], "--reason", "a test")
 
 
 def guards(plan, name):

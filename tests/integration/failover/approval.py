@@ -13,6 +13,7 @@ import subprocess
 import sys
 from typing import Any
 
+from guards import waivers
 from operator_mode import retry
 from scenario import ACCOUNTS, Scenario, run
 from servers import check
@@ -36,9 +37,8 @@ def as_person(scenario: Scenario, name: str) -> Scenario:
 
 
 def start(scenario: Scenario, verb: str, plan: dict[str, Any], *words: str) -> Any:
-    waivers = plan["confirm"].partition(" waive ")[2].replace(",", " ").split()
-    return as_person(scenario, "ana").spawn("run", verb, *words, *(f"--waive={waiver}" for waiver in waivers),
-                                            "--confirm", plan["confirm"], "--reason", "INC-7")
+    return as_person(scenario, "ana").spawn("run", verb, *words, *waivers(plan, ["G4", "G25"]), "--confirm", plan["confirm"], "--reason",
+                                            "INC-7")
 
 
 def resume(scenario: Scenario, run_id: str) -> Any:

@@ -4,6 +4,7 @@ What servers refuse to a mirror its stream has from the origin: clients depend o
 """
 from failover_loss import wait_down
 from failover_scene import Failure, Run
+from guards import AFTER_LOSS
 
 MOST = 2 ** 63 - 1
 YEAR_NS = 31536000000000000
@@ -73,7 +74,7 @@ def play(scene):
     scene.wait_observed()
     scene.lab.fault("kill", "rg1")
     wait_down(scene)
-    plan = scene.wait_plan("failover", "--streams", "RICH")
+    plan = scene.wait_plan("failover", "--streams", "RICH", waive=["G4", "G25"], retry_on=AFTER_LOSS)
     code, last = Run(scene, "failover", "--streams", "RICH", "--confirm", plan["confirm"], *scene.waivers(plan)).end()
     scene.say.check(code == 0, "run failover: %s" % last)
     optional = {name: before["RICH"][name] for name in OPTIONAL if name in before["RICH"]}

@@ -4,6 +4,7 @@ import json
 import time
 
 from failover_scene import Run
+from guards import AFTER_LOSS, AFTER_RESTART
 from labs import LATE, Watch, moment, verdict
 from ledger import MOST_WAITING, Consumer, Publisher, read_stream
 
@@ -76,7 +77,7 @@ def wait_down(scene, region="rg1"):
 
 def fail_over(scene, load):
     """The run, from a new process; its journal."""
-    plan = scene.wait_plan("failover")
+    plan = scene.wait_plan("failover", retry_on=AFTER_LOSS)
     run = Run(scene, "failover", "--confirm", plan["confirm"], *scene.waivers(plan), "--hash", plan["hash"])
     code, last = run.end()
     scene.say.check(code == 0 and last["result"] == "DONE", "run failover: %s %s" % (code, last))
@@ -120,7 +121,7 @@ def come_back(scene, more=()):
     scene.say.wait("each server of rg1 is back with its streams", subjects, 90)
     if scene.version < KEEPS_FENCES and not scene.comes(are_fenced, 10):
         scene.say("--", "servers so old lose a fence as they return: %s" % seen)
-        plan = scene.wait_plan("fence")
+        plan = scene.wait_plan("fence", retry_on=AFTER_LOSS + AFTER_RESTART)
         code, last = Run(scene, "fence", "--confirm", plan["confirm"], *scene.waivers(plan)).end()
         scene.say.check(code == 0, "they are fenced again: %s" % last)
     scene.say.wait("each server of rg1 shows the fence", are_fenced, 90)

@@ -5,6 +5,7 @@ import signal
 
 from failover_scene import Run
 from failover_stops import dead_streams
+from guards import AFTER_KILLED_RUN, AFTER_LOSS
 from labs import LATE
 
 GROUP = 3  # streams of one run
@@ -15,7 +16,7 @@ def start(scene, streams, names, *words, **stop):
     """One run for all of them."""
     selection = ["--streams", ",".join(names)]
     if getattr(streams, "group_plan", None) is None:
-        streams.group_plan = scene.wait_plan("failover", *selection)
+        streams.group_plan = scene.wait_plan("failover", *selection, waive=["G13"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
     plan = streams.group_plan  # the phrase depends only on the number of streams
     return Run(scene, "failover", *selection, "--confirm", plan["confirm"], *scene.waivers(plan), *words, **stop)
 

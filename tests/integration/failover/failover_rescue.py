@@ -1,6 +1,7 @@
 """Two regions without an arbiter: what is left has a quorum for five minutes at a time, and a run may take longer."""
 from failover_scene import Run
 from failover_stops import dead_streams, killed
+from guards import AFTER_KILLED_RUN, AFTER_LOSS
 
 HAS_RESCUE = (2, 15)
 POINTS = [('"kind":"intent"', "behind"), ('"kind":"answer"', "before"), ('"kind":"outcome"', "before")]
@@ -16,7 +17,7 @@ class Rescue:
         return None
 
     def words(self, _):
-        plan = self.scene.wait_plan("rescue")
+        plan = self.scene.wait_plan("rescue", retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
         return ["rescue", "--confirm", plan["confirm"], *self.scene.waivers(plan)]
 
     def check(self, _, title):

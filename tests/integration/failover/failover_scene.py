@@ -1,4 +1,5 @@
 """What the rows of failover.py share: a lab with clients of its own, `farshore run`, and the servers' audit."""
+import itertools
 import json
 import os
 import subprocess
@@ -6,7 +7,8 @@ import tempfile
 import threading
 import time
 
-from labs import LATE, SLOWER, Failure, Lab
+import guards
+from labs import LATE, SLOWER, Failure, Lab, patience
 from ledger import Wire
 
 MUTATES = ("STREAM.CREATE", "STREAM.UPDATE", "STREAM.DELETE", "STREAM.PURGE", "STREAM.RESTORE", "STREAM.SNAPSHOT",
@@ -50,8 +52,6 @@ class Audit(threading.Thread):
 
 
 LOOK = [] if SLOWER == 1 else ["--for", "%ds" % (1 + 2 * SLOWER)]  # a busy machine hears the observer late
-UNHEARD = ("SUSPECT", "UNKNOWN", "BLIND", "not answer", "no stream", "not told", "only by followers", "was heard",  # why it then refuses
-           "not respond", "not report", "cannot read the", "returned no", "no state was reported", "received no STATSZ")
 
 
 class Run:
@@ -61,6 +61,7 @@ class Run:
         self.environment = dict(scene.environment)
         self.words = [scene.farshore, "--config", scene.config, "run", *LOOK, *words, "--reason", "test", "--json"]
         self.tries = 4 if may_repeat and LATE > 1 else 1
+        self.retry_on = set(scene.retry_on) - {"G6"}  # the plan has waited for the lock, so another run has taken it
         self.fifo, self.lines, self.errors = None, [], ""
         self.processes = scene.processes
         if stop:
@@ -111,12 +112,12 @@ class Run:
         return self.lines[-1] if self.lines else {"result": None, "text": self.errors}
 
     def is_repeated(self):
-        """It has ended. Was it refused only because a busy machine had not heard enough? Then it begins again."""
+        """Of a run that has ended. Starts it again if a guard that the test lists has refused it."""
         self.errors = self.process.communicate()[1]
         self.lines = [json.loads(line) for line in self.told().splitlines()]
-        last = self.last()
-        is_unheard = last.get("result") == "REFUSED" and any(word in last["text"] for word in UNHEARD)
-        if is_unheard and self.tries > 0:
+        reasons = guards.refusal(self.last())
+        if reasons and self.retry_on.issuperset(reasons) and self.tries > 0:
+            print(f"retry a refused run: {reasons}", flush=True)
             self.start()
             return True
         return False
@@ -131,6 +132,7 @@ class Scene:
     def __init__(self, farshore, stop_at, version, lab, say):
         self.farshore, self.stop_at, self.lab, self.say, self.config = farshore, stop_at, lab, say, lab.config
         self.version = version  # of its servers: (2, 15, 3)
+        self.waive = self.retry_on = ()
         self.processes = []  # of runs: one that is held would outlive its lab, and find the next one
         self.environment = dict(os.environ, XDG_STATE_HOME=os.path.join(lab.dir, "state"))
 
@@ -187,27 +189,16 @@ class Scene:
             raise Failure("no plan: %s" % done.stderr)
         return json.loads(done.stdout)
 
-    def wait_plan(self, *words, limit_s=60):
-        """The plan, once nothing stands in its way but what may be waived."""
-        found = {}
-
-        def may_run():
-            found["plan"] = plan = self.plan(*(LOOK if found else []), *words)
-            found["stops"] = [(row["id"], row["text"]) for row in plan["guards"] if row["state"] == "STOP"]
-            found["stops"] += [("lack", plan["lack"])] if plan.get("lack") else []
-            if found["stops"]:
-                self.say("--", "not yet: %s" % found["stops"])
-            return plan["exit_code"] in (0, 1)
-        try:
-            self.say.wait("`plan %s` finds nothing in its way" % " ".join(words), may_run, limit_s)
-        except Failure as failure:
-            raise Failure("%s: %s" % (failure, found.get("stops"))) from failure
-        return found["plan"]
+    def wait_plan(self, *words, waive=(), retry_on=(), limit_s=60):
+        """The plan, once it can run with the stated waivers (support/guards.py). Its runs are retried for the same reasons."""
+        self.waive, self.retry_on = waive, retry_on
+        looks = itertools.chain([[]], itertools.repeat(LOOK))
+        retries = guards.Retries(f"`plan {' '.join(words)}`", retry_on, patience(limit_s))
+        return retries.plan(lambda: self.plan(*next(looks), *words), waive)
 
     def waivers(self, plan):
-        """What a person would waive who has read it, as words of `run`."""
-        rows = {row["id"] for row in plan["guards"] if row["state"] == "WARN" and row["waivable"]}
-        return [word for row in sorted(rows) for word in ("--waive", row)]
+        """The words of `run` for the waivers that the last wait_plan() has stated."""
+        return guards.waivers(plan, self.waive)
 
     def journal(self, run):
         path = os.path.join(self.lab.dir, "state", "farshore", "runs", run + ".jsonl")

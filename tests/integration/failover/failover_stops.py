@@ -4,9 +4,11 @@ The lab's extra streams X0001, X0002 … are all dead at once; a row takes the n
 is promoted, fenced and has its consumer, whatever came between.
 """
 import collections
+import re
 import signal
 
-from failover_scene import UNHEARD, Failure, Run
+from failover_scene import Failure, Run
+from guards import AFTER_KILLED_RUN, AFTER_LOSS
 from labs import LATE, Watch, verdict
 from ledger import Wire
 
@@ -44,7 +46,7 @@ class Streams:
         """Of `run` for one of them; the sentence is the same for each."""
         name = "APP/EVENTS" if name == "EVENTS" else name  # every account has one
         if self.sentence is None:
-            plan = self.scene.wait_plan(self.verb, "--streams", name)
+            plan = self.scene.wait_plan(self.verb, "--streams", name, waive=["G13"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
             self.sentence, self.waivers = plan["confirm"], self.scene.waivers(plan)
         return [self.verb, "--streams", name, "--confirm", self.sentence, *self.waivers]
 
@@ -66,7 +68,7 @@ def go_on(scene, streams, name, title):
     code, last = Run(scene, "--resume", run, may_repeat=False).end()
     if last["result"] == "REFUSED":  # it had sent nothing: that is its end
         code, last = Run(scene, *streams.words(name)).end()
-    elif LATE > 1 and last["result"] == "STOPPED" and any(word in last["text"] for word in UNHEARD):
+    elif LATE > 1 and last["result"] == "STOPPED" and re.search(rf"\b({'|'.join(AFTER_LOSS)})\b", last["text"]):
         # A busy machine was blind for longer than the run waits.
         scene.say("--", "%s: once more, as %s" % (title, last["text"]))
         code, last = Run(scene, "--resume", run, may_repeat=False).end()
@@ -241,7 +243,7 @@ def in_two(scene, streams):
     """Fenced early, promoted when that was decided: each with the sentence that its plan tells."""
     name = streams.take()
     for verb in ("fence", "promote"):
-        plan = scene.wait_plan(verb, "--streams", name)
+        plan = scene.wait_plan(verb, "--streams", name, waive=["G13"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
         code, last = Run(scene, verb, "--streams", name, "--confirm", plan["confirm"], *scene.waivers(plan)).end()
         scene.say.check(code == 0, "`%s` alone: %s" % (verb, last))
     scene.say.check(scene.owner(name.lower() + ".a") == name + "_MIRROR", "and its mirror takes the writes")

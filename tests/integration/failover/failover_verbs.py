@@ -2,6 +2,7 @@
 from failover_loss import is_flagged
 from failover_scene import Run
 from failover_stops import Streams, dead_streams, killed, points
+from guards import AFTER_KILLED_RUN, AFTER_LOSS
 from labs import Watch, verdict
 
 CLOSES = (2, 11, 4)  # from here on servers refuse to change a stream whose servers they have flagged as offline
@@ -47,7 +48,7 @@ def play(scene):
         scene.say.wait("the meta leader calls all of rg1 offline", lambda: is_flagged(scene), 300)
     reopened = kill_each(scene, "reopen", LATE)
     rest = ",".join("X%04d" % number for number in range(LATE + reopened, MANY + 1))
-    plan = scene.wait_plan("reopen", "--streams", rest)
+    plan = scene.wait_plan("reopen", "--streams", rest, retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
     code, last = Run(scene, "reopen", "--streams", rest, "--confirm", plan["confirm"], *scene.waivers(plan)).end()
     scene.say.check(code == 0, "the others are fenced at once: %s" % last)
     promoted = kill_each(scene, "promote", LATE)

@@ -15,12 +15,13 @@ import concurrent.futures
 import glob
 import json
 import os
+import re
 import subprocess
 import sys
 import time
 
 import parts
-from failover_scene import UNHEARD
+from guards import AFTER_LOSS
 from labs import CUT, SLOWER, Failure, Lab, Say, Watch, nats_servers
 from returns import REASON, act, app, check_return, farshore, is_kept, lose
 
@@ -54,7 +55,7 @@ def rescue(server, say):
         if version(lab) < (2, 15):
             check_refusal(lab, say)
             return
-        code, steps = act(lab, say, "failover")
+        code, steps = act(lab, say, "failover", waive=["G4", "G22", "G25"], retry_on=AFTER_LOSS)
         say.check(code == 0, "failover: %s" % steps[-1])
         say.check("a quorum until" in outcome(steps, "rescue"), "rescue: %s" % outcome(steps, "rescue"))
         check_return(lab, say, watch, steps[-1:])
@@ -68,7 +69,7 @@ def standby_short(server, say):
         lab.fault("kill", "rg2/rg2-n3")
         time.sleep(12)  # its streams elect other leaders
         lose(lab, say, watch)
-        code, steps = act(lab, say, "failover")
+        code, steps = act(lab, say, "failover", waive=["G4", "G22", "G25"], retry_on=AFTER_LOSS)
         say.check(code == 0, "failover: %s" % steps[-1])
         say.check("a quorum until" in outcome(steps, "rescue"), "rescue: %s" % outcome(steps, "rescue"))
 
@@ -99,7 +100,7 @@ def interrupt(lab, say, is_it, how):
             getattr(process, how)()
             said = process.stdout.read()
         lines = journal(lab)
-        if is_it(lines) or steps_sent(lines) or not any(word in said for word in UNHEARD):
+        if is_it(lines) or steps_sent(lines) or not re.search(rf"REFUSED .*\b({'|'.join(AFTER_LOSS)})\b", said):
             break
         say("--", "again, as %s" % said.strip()[-300:])
     say.check(is_it(lines), "interrupted behind %s %s" % (steps_sent(lines), said[-300:]))

@@ -26,8 +26,8 @@ import sys
 import time
 
 import parts
-from failover_scene import UNHEARD
-from labs import CUT, IS_TIMED, PRODUCTION, SLOWER, Failure, Lab, Say, Watch, nats_servers
+from guards import AFTER_LOSS, AFTER_RESTART, Retries
+from labs import CUT, PRODUCTION, SLOWER, Failure, Lab, Say, Watch, nats_servers
 from labs import is_alive as is_running
 from servers import Client
 
@@ -49,19 +49,16 @@ def farshore(lab, *words):
     return done.returncode, lines or [{"text": done.stderr.strip()[-300:]}]
 
 
-def act(lab, say, verb, *words):
-    """Plan and run it, as an operator would: again when it was refused only because a busy machine had not heard enough."""
-    for left in reversed(range(1 if IS_TIMED else 4)):
-        code, plan = farshore(lab, "plan", verb, *words)
-        if left > 0 and any(word in (plan[0].get("lack") or "") for word in UNHEARD):
-            continue
-        say.check(plan[0].get("confirm"), "%s has a plan (%d): %s" % (verb, code, plan[0].get("lack") or plan[0].get("confirm")))
-        waived = [guard["id"] for guard in plan[0]["guards"] if guard["state"] == "WARN" and guard["waivable"]]
-        waivers = [word for guard in waived for word in ("--waive", guard)]
-        code, steps = farshore(lab, "run", verb, *words, "--confirm", plan[0]["confirm"], "--reason", REASON, *waivers)
-        if steps[-1].get("result") != "REFUSED" or not any(word in steps[-1]["text"] for word in UNHEARD):
-            break
-    return code, steps
+def act(lab, say, verb, *words, waive=(), retry_on=()):
+    """Plans and runs. Returns the exit code and the lines. support/guards.py explains waive and retry_on."""
+    runs = []
+
+    def run(plan, waivers):
+        say("--", "%s has a plan: %s" % (verb, plan["confirm"]))
+        runs.append(farshore(lab, "run", verb, *words, "--confirm", plan["confirm"], "--reason", REASON, *waivers))
+        return runs[-1][1][-1]
+    Retries("the " + verb, retry_on, 90 * SLOWER).run(lambda: farshore(lab, "plan", verb, *words)[1][0], run, waive)
+    return runs[-1]
 
 
 def is_alive(lab, region):
@@ -246,7 +243,7 @@ def check_unfence(lab, say, watch):
     since = time.monotonic()
     line = watch.wait("fenced, and nobody takes the writes", lambda line: moved(line).get("state") == "UNSERVED", 60, since)
     say.check(line["next"]["step"] == "unfence", "next: %s" % line["next"]["text"])
-    code, steps = act(lab, say, "unfence")
+    code, steps = act(lab, say, "unfence", waive=["G13"], retry_on=AFTER_RESTART)
     say.check(code == 0, "unfence: %s" % steps[-1])
     watch.wait("rg1 has its subjects", lambda line: not moved(line), 30)
     say.check(all(stream in owners(lab, account) for account, stream in lab.origins()), "in every account")
@@ -259,7 +256,7 @@ def failover(server):
         lose(lab, say, watch)
         ends = []
         for stream, is_last in (("AGENTESE,APP2/EVENTS", False), ("APP/EVENTS", True)):
-            code, steps = act(lab, say, "failover", "--streams", stream)
+            code, steps = act(lab, say, "failover", "--streams", stream, waive=["G4", "G25"], retry_on=AFTER_LOSS)
             say.check(code == 0, "failover of %s: %s" % (stream, steps[-1]))
             ends.append(steps[-1])
             promoted = {account: "EVENTS_MIRROR" in owners(lab, account) for account in lab.accounts}
@@ -276,7 +273,7 @@ def strays(server):
 def fenced_anew(server):
     """The same, until an operator does what SPLIT BRAIN advises."""
     def fence_anew(lab, say, _):
-        code, steps = act(lab, say, "fence")
+        code, steps = act(lab, say, "fence", retry_on=AFTER_LOSS + AFTER_RESTART)
         say.check(code == 0, "fence: %s" % steps[-1])
         return steps[-1]
     take_strays(server, "fenced anew", fence_anew)
@@ -287,7 +284,7 @@ def take_strays(server, name, end_them):
     with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "200", has_observer=True) as lab, \
             Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
-        code, steps = act(lab, say, "failover")
+        code, steps = act(lab, say, "failover", waive=["G4", "G25"], retry_on=AFTER_LOSS)
         say.check(code == 0, "failover: %s" % steps[-1])
         end_keeper(say, steps[-1])
         watch.wait("the console knows that the streams moved", lambda line: moved(line).get("state") == "AWAY", 15)
@@ -306,7 +303,7 @@ def fence(server):
     with Lab(FARSHORE, server, say, "--no-gate", *PRODUCTION, "--rate", "50", has_observer=True) as lab, \
             Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
-        code, steps = act(lab, say, "fence")
+        code, steps = act(lab, say, "fence", retry_on=AFTER_LOSS + AFTER_RESTART)
         say.check(code == 0, "fence: %s" % steps[-1])
         check_latecomer(lab, say, steps[-1])
         check_unfence(lab, say, watch)

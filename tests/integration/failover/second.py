@@ -14,6 +14,7 @@ import traceback
 import parts
 from failover_loss import Load, account, wait_down
 from failover_scene import Lab, Run, Scene
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 from labs import CUT, Say, nats_servers
 from ledger import read_stream
 
@@ -28,7 +29,7 @@ def act(scene, *words):
     """Plan and run it, each by a process of its own; the plan."""
     last = {"text": "G12"}  # a moment later all consumers are known, and it is another plan
     while any(word in last["text"] for word in ("G12", "BEHIND")):
-        plan = scene.wait_plan(*words)
+        plan = scene.wait_plan(*words, waive=["G13"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
         run = Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan), "--hash", plan["hash"])
         code, last = run.end()
     scene.say("--", "steps in ms: %s" % {line["step"]: line["ms"] for line in run.lines if "step" in line})

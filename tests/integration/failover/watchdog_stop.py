@@ -12,6 +12,7 @@ import subprocess
 
 import plays
 from failover_scene import Run, Scene
+from guards import AFTER_LOSS
 from labs import is_alive
 
 # A watchdog hides its descriptors from its own user, but not from root, unless root gives up its capabilities.
@@ -44,7 +45,7 @@ def list_and_stop(scene: Scene, program: list[str], run: str, pid: int) -> None:
 def play(scene: Scene) -> None:
     scene.wait_observed()
     scene.lab.run("fault", "kill", "rg1")
-    plan = scene.wait_plan("fence", limit_s=120)
+    plan = scene.wait_plan("fence", limit_s=120, retry_on=AFTER_LOSS)
     code, last = Run(scene, "fence", "--confirm", plan["confirm"], *scene.waivers(plan)).end()
     scene.say.check(code == 0, f"fence: {last['text']}")
     run = last["run"]

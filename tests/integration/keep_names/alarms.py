@@ -15,6 +15,7 @@ import time
 
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 from operator_mode import ApiError, retry
 from servers import TERM, die_with_parent, free_ports
 
@@ -89,7 +90,7 @@ def a_move_without_a_run(farshore):
         watcher.wait("moving it back ends the alarms", lambda line: not alarms(line))
 
         before = len(watcher.lines())
-        site.finish("switchover")
+        site.finish("switchover", waive=["G37:JOBS"], retry_on=BEFORE_MOVE)
         count = len(watcher.lines())
         watcher.wait("after a switchover all is well", lambda line: len(watcher.lines()) > count + 8 and not alarms(line))
         raised = [line for line in watcher.lines()[before:] if line["exit_code"] == 2 or any(row[0] == "MOVED" for row in alarms(line))]
@@ -101,7 +102,7 @@ def clients_of_a_fenced_stream(farshore):
         site.add_consumer("ORDERS", "pusher", deliver_subject="deliver.pusher")
         site.wait_until_observed("pusher")
         site.lose("east")
-        site.finish("failover")
+        site.finish("failover", retry_on=AFTER_LOSS)
         line = wait_anew(site, "NEXT offers reclaim", lambda line: line["next"]["step"] == "reclaim")
         check("it names the bucket that was left alone", "restores KV_PREFS" in line["next"]["cost"], line["next"])
         site.start("east")
@@ -148,7 +149,7 @@ def a_failover_that_keeps_names(farshore):
         site.wait_until_observed()
         watcher = Watcher(site)
         site.lose("east")
-        site.finish("failover")
+        site.finish("failover", retry_on=AFTER_LOSS)
         site.publish("orders.new", range(20, 30))
         watcher.wait("the watcher shows the stream as unprotected", is_reclaimed)
         wrong = [line for line in watcher.lines() if "west" in states(line) or any(row["origin_break"] for row in line["mirrors"])]
@@ -179,9 +180,9 @@ def a_failover_that_keeps_names(farshore):
         site.servers.start("east-n1", site.server_config("east", "east-n1"))
         retry("the commands of plan return", lambda: is_ready_by_commands(site, plan["commands"]["systemd"]))
         watcher.wait("after the return NEXT is reconcile", lambda line: not states(line) and line["next"]["step"] == "reconcile")
-        site.finish("reconcile")
+        site.finish("reconcile", retry_on=AFTER_RESTART)
         watcher.wait("and then failback", lambda line: line["next"]["step"] == "failback")
-        site.finish("failback")
+        site.finish("failback", retry_on=AFTER_RESTART)
         watcher.wait("after which no alarm is left",
                      lambda line: not alarms(line) and not states(line) and line["mirrors"][0]["origin_region"] == "east")
         check("the failback did not raise MOVED", not any(row[0] == "MOVED" for line in watcher.lines() for row in alarms(line)))
@@ -231,7 +232,7 @@ def a_return_without_a_gate(farshore):
         site.wait_until_mirrored()
         site.wait_until_observed()
         site.lose("east")
-        site.finish("failover")
+        site.finish("failover", retry_on=AFTER_LOSS)
         watcher = Watcher(site)
         apps = site.start_apps("a", ["consume:ORDERS:worker"])
         retry("the observer's sample of a pull request", lambda: '"has_pull_request":true' in base64.b64decode(site.ask(

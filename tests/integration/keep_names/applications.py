@@ -13,6 +13,7 @@ import time
 
 import parts
 from deployment import ORIGINS, Apps, Deployment, build_apps, check, server_version
+from guards import AFTER_LOSS, BEFORE_MOVE
 from operator_mode import ApiError, retry
 from servers import die_with_parent
 
@@ -76,7 +77,7 @@ def failover(site):
     site.wait_until_mirrored()
     site.lose("east")
     restart_observer(site)  # the new one never saw east
-    site.finish("failover")
+    site.finish("failover", retry_on=AFTER_LOSS)
     shop.wait_until_working()
     found = wait_for_states(site, shop="BACK", worker="BACK", mailer="BACK", billing="MISSING", invoices="MISSING")
     check("the applications do not count as working", found["state"] == "MISSING" and found["working_at"] is None, found)
@@ -91,7 +92,7 @@ def failover(site):
 
 def switchover(site):
     start_both(site)
-    site.finish("switchover")
+    site.finish("switchover", retry_on=BEFORE_MOVE)
     found = wait_for_states(site, shop="STAYED", billing="STAYED", worker="BACK", mailer="BACK", invoices="BACK")
     check("clients that work through the gateways are not missing", found["state"] == "WORKING", found)
 

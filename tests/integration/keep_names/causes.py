@@ -9,6 +9,7 @@ import time
 
 import parts
 from deployment import ACCOUNT, Deployment, check, server_version
+from guards import AFTER_LOSS
 from operator_mode import ApiError, retry
 from servers import connect
 
@@ -51,7 +52,7 @@ def subscribers(farshore):
                         lambda status: takers(status) == {("orders", "ORDERS", False), ("log", "LOG", True)})
         check("the subscriber got nothing", count_messages(*subscriber) == 0)
         site.lose("east")
-        site.finish("failover")
+        site.finish("failover", retry_on=AFTER_LOSS)
         wait_for_status(site, "the leader's response follows the subject to the promoted stream",
                         lambda status: ("orders", "ORDERS_MIRROR", False) in takers(status))
         check("the subscriber got only the run's one probe", count_messages(*subscriber) == 1)

@@ -15,6 +15,7 @@ import time
 
 from deployment import ORIGINS, Apps, Deployment, build_apps, check, server_version
 from gate import start_after_gates
+from guards import AFTER_LOSS, AFTER_RESTART
 from operator_mode import ApiError, retry
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -101,7 +102,7 @@ def wait_until_all_work(all_apps, when):
 
 def finish(site, all_apps, verb, began):
     """Runs the verb, and prints how the clients recover. Returns the time of DONE."""
-    site.finish(verb)
+    site.finish(verb, retry_on=AFTER_LOSS if verb == "failover" else AFTER_RESTART)
     done = time.time()
     wait_until_all_work(all_apps, f"after the {verb}")
     print(f"    DONE came after {done - began:.0f} s. Seconds from DONE until each client worked (and of its longest pause):")

@@ -10,6 +10,7 @@ import sys
 import time
 
 from deployment import ACCOUNT, Deployment, check, server_version
+from guards import AFTER_LOSS
 from matrix_client import Connection
 from operator_mode import retry
 
@@ -128,9 +129,9 @@ def main():
         retry("the observer's copy of the positions", is_sampled)
         site.wait_until_observed()
         site.lose("east")
-        guards = site.plan("failover")["guards"]
+        guards = site.plan("failover", retry_on=AFTER_LOSS)["guards"]
         warnings = [guard["text"] for guard in guards if guard["id"] == "G25" and guard["state"] == "WARN"]
-        site.finish("failover")
+        site.finish("failover", waive=["G23:*", "G25"], retry_on=AFTER_LOSS)
         for stream, rows in tables.items():
             verify(site, stream, rows, before[stream], warnings)
 

@@ -4,7 +4,7 @@
         apps = site.start_apps("a")
         site.wait_until_observed()
         site.lose("east")
-        done = site.act("failover")                     # plans until the plan can run, then runs it
+        done = site.act("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS)
         apps.wait_until_working()
         site.audit(apps)
 """
@@ -19,6 +19,7 @@ import subprocess
 import sys
 import time
 
+import guards
 from operator_mode import ApiError, SuperCluster, retry, write_private
 from servers import die_with_parent, server_path
 
@@ -268,29 +269,19 @@ class Deployment(SuperCluster):
         lines = [json.loads(line) for line in done.stdout.splitlines()]
         return {**(lines[-1] if lines else {}), "lines": lines[:-1], "stderr": done.stderr, "returncode": done.returncode}
 
-    def plan(self, verb, *options):
-        """Plans until nothing but waivers is in the way."""
-        def attempt():
-            plan = self.json("plan", verb, *options)
-            if plan["returncode"] in (0, 1) and plan.get("steps"):
-                return plan
-            raise ApiError([plan.get("lack"), plan["stderr"], *(guard for guard in plan.get("guards", ()) if guard["state"] == "STOP")])
-        return retry(f"a plan for {verb}", attempt)
+    def plan(self, verb, *options, retry_on=()):
+        """Plans until nothing but waivers is in the way. support/guards.py explains retry_on and waive."""
+        return guards.Retries(f"the {verb}", retry_on).plan(lambda: self.json("plan", verb, *options))
 
     @staticmethod
-    def run_words(verb, plan, *options):
-        waived = plan["confirm"].partition(" waive ")[2].replace(",", " ").split()
-        return ["run", verb, *options, *(word for guard in waived if guard not in options for word in ("--waive", guard)),
-                "--confirm", plan["confirm"], "--reason", "a test"]
+    def run_words(verb, plan, *options, waive=()):
+        return ["run", verb, *options, *guards.waivers(plan, waive), "--confirm", plan["confirm"], "--reason", "a test"]
 
-    def act(self, verb, *options, env=None, run_options=()):
-        """Plans and runs, again if the run is refused because a guard changed in between."""
-        def attempt():
-            result = self.json(*self.run_words(verb, self.plan(verb, *options), *options), *run_options, env=env)
-            if result.get("result") == "REFUSED":
-                raise ApiError(result)
-            return result
-        return retry(verb, attempt, 240)
+    def act(self, verb, *options, waive=(), retry_on=(), env=None, run_options=()):
+        """Plans and runs. Returns the result, which is no refusal."""
+        return guards.Retries(f"the {verb}", retry_on).run(
+            lambda: self.json("plan", verb, *options),
+            lambda plan, _waivers: self.json(*self.run_words(verb, plan, *options, waive=waive), *run_options, env=env), waive)
 
     @staticmethod
     def has_ended_done(result):
@@ -301,8 +292,8 @@ class Deployment(SuperCluster):
                 result = json.loads(file.readlines()[-1])
         return result.get("result") == "DONE"
 
-    def finish(self, verb, *options):
-        result = self.act(verb, *options)
+    def finish(self, verb, *options, waive=(), retry_on=()):
+        result = self.act(verb, *options, waive=waive, retry_on=retry_on)
         check(f"{verb} is DONE", result.get("result") == "DONE", result)
         return result
 

@@ -10,6 +10,7 @@ import time
 import gate
 import parts
 from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment, check, server_version
+from guards import AFTER_LOSS, AFTER_RESTART
 from mqtt import Mqtt
 from nkeys import Key
 from operator_mode import NO_LIMITS, ApiError, retry, write_private
@@ -72,7 +73,7 @@ class Site(Deployment):
 
     def fail_back(self, *options):
         retry("a healthy east", lambda: all(row["verdict"] == "OK" for row in self.json("status")["regions"]))
-        self.finish("failback", *options)
+        self.finish("failback", *options, waive=["G37:*", "G48"], retry_on=AFTER_RESTART)
         check("no home marker is left", not [name for name in self.names() if name.startswith("FARSHORE_HOME_")], self.names())
 
 
@@ -99,11 +100,11 @@ def applications(farshore, _stop_at):
         last_seq = site.info("KV_PREFS")["state"]["last_seq"]
         site.lose("east")
         options = [word for name in at_night for word in ("--create-empty", name)]
-        plan = site.plan("failover", *options)
+        plan = site.plan("failover", *options, retry_on=AFTER_LOSS)
         check("no emptied stream needs a waiver", plan["confirm"] == f"failover west {len(definitions) + 1} delete-origins", plan["guards"])
         refused = site.farshore("plan", "failover", "--create-empty", "ORDERS")
         check("a stream with a mirror is refused", refused.returncode > 1 and "a copy in the standby" in refused.stdout, refused)
-        site.finish("failover", *options)
+        site.finish("failover", *options, retry_on=AFTER_LOSS)
         site.check_in("west", definitions)
         check("the bucket's revisions continue", site.info("KV_PREFS")["state"]["first_seq"] > last_seq)
         print("seconds until each client worked:", apps.wait_until_working())
@@ -126,13 +127,13 @@ def killed(farshore, stop_at):
         for step in ("fence", "empty-erase", "empty", "empty-open"):
             stop = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}.JOBS"', "FS_STOP_WHERE": "before",
                     "XDG_STATE_HOME": f"{site.dir}/state-{step}"}
-            result = site.act("failover", *options, env=stop)
+            result = site.act("failover", *options, env=stop, waive=["G13"], retry_on=AFTER_LOSS)
             check(f"the run is killed after {step}", result["returncode"] == -KILL, result)
             site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
             options = options[:2]
             if step == "empty-erase":
                 site.observer.kill()
-        site.finish("failover", *options)
+        site.finish("failover", *options, waive=["G13"], retry_on=AFTER_LOSS)
         site.check_in("west", definitions)
         check("JOBS accepts writes, and has its marker", site.publish("jobs.a", [1]) and "FARSHORE_HOME_JOBS" in site.names())
 
@@ -147,9 +148,9 @@ def gated(farshore, _stop_at):
         site.accept_empty(JOBS=1)
         check("coverage warns over the limit", (found := site.coverage())["result"] == "WARN", found)
         site.lose("east")
-        plan = site.plan("failover")
+        plan = site.plan("failover", retry_on=AFTER_LOSS)
         check("the plan needs a waiver over the limit", "G54:JOBS" in plan["confirm"], plan["confirm"])
-        site.finish("failover")
+        site.finish("failover", waive=["G54:JOBS"], retry_on=AFTER_LOSS)
         site.publish("jobs.a", ["new"])
         gate.pass_gates(site)
         site.start("east")
@@ -163,7 +164,7 @@ def retired(farshore, _stop_at):
     with Site(farshore, servers=1) as site:
         definitions = add_unmirrored(site, ["JOBS"])
         site.lose("east")
-        site.finish("failover", "--create-empty", "JOBS")
+        site.finish("failover", "--create-empty", "JOBS", retry_on=AFTER_LOSS)
         site.finish("retire", "--from", "east")
         site.check_in("west", definitions)
         home = site.info("FARSHORE_HOME_JOBS")["config"]["metadata"]["farshore.home"]
@@ -211,7 +212,7 @@ def mqtt(farshore, _stop_at):
         last = site.info("$MQTT_sess")["state"]["last_seq"]
         retry("the mirror of the sessions", lambda: site.info("$MQTT_sess_MIRROR")["state"]["last_seq"] >= last)
         site.lose("east")
-        site.finish("failover")
+        site.finish("failover", waive=["G23:*", "G25", "G33:*"], retry_on=AFTER_LOSS)
         for server in site.regions["west"]:
             check_devices(site, server, "failover-" + server)
         site.start("east")

@@ -12,6 +12,7 @@ import time
 
 import parts
 from deployment import ACCOUNT, Deployment, check, server_version
+from guards import AFTER_LOSS, AFTER_RESTART
 from operator_mode import ApiError, retry
 from servers import TERM
 
@@ -115,9 +116,9 @@ def ledger(farshore):
         site.wait_for_meta_leader()
         check("the fan-in's mirror is ahead of its source's", len(retry("the mirror", lambda: site.payloads("ORDERS_MIRROR"))) == 3)
 
-        plan = site.plan("failover", *CHOICE)
+        plan = site.plan("failover", *CHOICE, retry_on=AFTER_LOSS + AFTER_RESTART)
         check("no waiver is about names or copies", "G35" not in plan["confirm"] and "G36" not in plan["confirm"], plan["confirm"])
-        result = site.finish("failover", *CHOICE)
+        result = site.finish("failover", *CHOICE, waive=["G4"], retry_on=AFTER_LOSS + AFTER_RESTART)
         steps = {line.get("step"): line for line in result["lines"]}
         fills = [steps["fill.ORDERS"], steps["fill.BILLS"]]
         check("fill has read every copy without waiting", [(fill["text"], fill["ms"] < 5000) for fill in fills] == [
@@ -134,9 +135,9 @@ def ledger(farshore):
         retry("east's verdict", lambda: all(region["verdict"] == "OK" for region in site.json("status")["regions"]))
         if has_dead_copy:
             book.audit("in the copy that has returned", holds={"EAST_COPY": ("logs.",)})
-        site.finish("reconcile")
+        site.finish("reconcile", retry_on=AFTER_RESTART)
         book.audit("after reconcile")
-        site.finish("failback")
+        site.finish("failback", retry_on=AFTER_RESTART)
         check("the streams are home", all(site.region_of(name) == "east" for name in FAN_INS))
         book.publish_everywhere("east")
         book.audit("after the failback")

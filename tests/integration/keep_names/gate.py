@@ -13,6 +13,7 @@ import time
 
 import parts
 from deployment import ORIGINS, Deployment, check, server_version
+from guards import AFTER_LOSS, AFTER_RESTART
 from operator_mode import retry
 from servers import TERM, die_with_parent, wait_for_port
 
@@ -119,10 +120,10 @@ def kept_names(farshore):
         site.start("west")
         site.wait_for_meta_leader()
         strand(site)
-        site.finish("failover")
+        site.finish("failover", waive=["G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
         pass_gates(site)
         start_cut_off(site)
-        site.finish("reconcile", *export(site))
+        site.finish("reconcile", *export(site), retry_on=AFTER_RESTART)
         check_tail(site)
 
 
@@ -131,25 +132,25 @@ def encrypted(farshore):
     with Deployment(farshore, origins=ORDERS, has_tails=False, servers=2, jetstream='cipher: chachapoly, key: "a test key"') as site:
         site.env["JS_KEY"] = "a test key"
         strand(site)
-        site.finish("failover")
+        site.finish("failover", waive=["G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
         for name, options, warnings in (("east-n1", ("--key-env", "JS_KEY"), 0), ("east-n2", (), 2)):
             done = gate(site, name, *options)
             groups = glob.glob(os.path.join(site.dir, name, "set-aside/streams/*/ORDERS/*/raft/*"))
             check(f"the gate of {name} sets ORDERS aside, and its Raft groups if it has the key",
                   "ORDERS was replaced" in done.stdout and done.stdout.count("WARNING") == warnings and len(groups) == 2 - warnings, done)
         start_cut_off(site)
-        site.finish("reconcile", *export(site, "--key-env", "JS_KEY"))
+        site.finish("reconcile", *export(site, "--key-env", "JS_KEY"), retry_on=AFTER_RESTART)
         check_tail(site)
 
 
 def fenced(farshore):
     with Deployment(farshore, origins=ORDERS, has_tails=False, keeps_names=False) as site:
         strand(site)
-        site.finish("failover")
+        site.finish("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
         pass_gates(site)
         start_cut_off(site)
         retry("the fenced origin", lambda: local_subjects(site, "east-n1").get("ORDERS") == ["_FENCED.ORDERS.>"])
-        site.finish("reconcile")
+        site.finish("reconcile", retry_on=AFTER_RESTART)
         check("the origin kept its messages for reconcile", len(site.payloads("ORDERS_MIRROR")) == 21)
 
 
@@ -157,7 +158,7 @@ def in_memory(farshore):
     """Only the meta state knows of the stream."""
     with Deployment(farshore, origins={"ORDERS": {"subjects": ["orders.>"], "storage": "memory"}}) as site:
         strand(site)
-        site.finish("failover")
+        site.finish("failover", waive=["G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
         pass_gates(site)
         start_cut_off(site)
 
@@ -169,7 +170,7 @@ def frozen(farshore):
         site.children.append(process)
         process.send_signal(signal.SIGSTOP)
         site.wait_for_meta_leader()
-        site.finish("failover")
+        site.finish("failover", retry_on=AFTER_LOSS)
         before = files(site, "east-n1")
         done = gate(site, "east-n1")
         check("the gate refuses the store of a frozen server",
@@ -210,7 +211,7 @@ def cold_start(farshore):
         check_tail(site)
 
         site.lose("east")
-        site.finish("failover")
+        site.finish("failover", waive=["G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
         site.kill("arbiter")
         retry("the loss of the quorum", lambda: not site.monitor("west-n1", "jsz")["meta_cluster"].get("leader"))
         before = files(site, "east-n1/jetstream")

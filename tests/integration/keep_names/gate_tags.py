@@ -12,6 +12,7 @@ import subprocess
 import sys
 
 from deployment import ORIGINS, Deployment, check
+from guards import AFTER_LOSS
 from operator_mode import retry, write_private
 
 
@@ -78,12 +79,11 @@ def main():
         site.wait_until_observed()
         site.lose("east")
 
-        plan = site.plan("failover")
+        plan = site.plan("failover", retry_on=AFTER_LOSS)
         check("a new process has the tags from the observer", plan["streams"][0]["tail_mirror"] == "gate", plan["streams"])
         check("G33 needs no waiver", "G33" not in plan["confirm"], plan["confirm"])
         check("the plan names the gates", "through its gates" in (text := site.farshore("plan", "failover").stdout), text)
-        done = retry("a failover that is not refused",
-                     lambda: (run := site.farshore(*site.run_words("failover", site.plan("failover")))).returncode != 3 and run)
+        done = site.farshore(*site.run_words("failover", plan))
         check("the failover ends with the gates", done.returncode == 0 and "through their gates" in done.stdout, done)
         back = site.json("plan", "return")
         check("plan return is short", (back["way"], back["returncode"]) == ("gate", 0), back)

@@ -11,6 +11,7 @@ import sys
 
 import parts
 from deployment import Deployment, check, server_version
+from guards import AFTER_LOSS, AFTER_RESTART
 from operator_mode import retry
 from reclaim import check_names, check_recovered, check_working, start, strand, wait_for_return
 
@@ -47,7 +48,8 @@ def kills(farshore):
         site.lose("east")
         for number, (step, line) in enumerate(KILLS):
             env = stopping(site, step, line)
-            result = resume(site, *IN_ORDER, env=env) if number else site.act("failover", env=env, run_options=IN_ORDER)
+            result = (resume(site, *IN_ORDER, env=env) if number
+                      else site.act("failover", env=env, run_options=IN_ORDER, waive=["G23:JOBS"], retry_on=AFTER_LOSS))
             check(f"the run is killed at the {line} of {step}", result["returncode"] == -9, result)
             if step == "drain.ORDERS_MIRROR":
                 aborted = resume(site, "--abort")
@@ -62,7 +64,7 @@ def kills(farshore):
         check_working(apps, "afterwards")
         site.forget_meta_state("east")
         wait_for_return(site)
-        site.finish("reconcile")
+        site.finish("reconcile", retry_on=AFTER_RESTART)
         site.audit(apps)
 
 
@@ -72,7 +74,7 @@ def parallel_kills(farshore):
         apps, configs = start(site)
         site.lose("east")
         env = {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": '"kind":', "FS_STOP_WHERE": "behind", "FS_STOP_SKIP": "12"}
-        result, count = site.act("failover", env=env), 0
+        result, count = site.act("failover", env=env, waive=["G23:JOBS"], retry_on=AFTER_LOSS), 0
         while result["returncode"] == -9 and count < 60:
             # A trial has more lines than that, and begins anew. A process that finished no step is followed by a longer one.
             env["FS_STOP_SKIP"] = "12" if result["lines"] else str(int(env["FS_STOP_SKIP"]) * 2)
@@ -82,7 +84,7 @@ def parallel_kills(farshore):
         check_working(apps, "afterwards")
         site.forget_meta_state("east")
         wait_for_return(site)
-        site.finish("reconcile")
+        site.finish("reconcile", retry_on=AFTER_RESTART)
         site.audit(apps)
 
 
@@ -93,7 +95,7 @@ def stranger(farshore):
         site.wait_until_mirrored()
         site.wait_until_observed()
         site.lose("east")
-        site.act("failover", env=stopping(site, "erase.ORDERS", "outcome"))
+        site.act("failover", env=stopping(site, "erase.ORDERS", "outcome"), retry_on=AFTER_LOSS)
         site.add_stream("SHOP", "west", "ORDERS", subjects=["other.>"])
         result = resume(site)
         check("the run stops, and deletes neither stream", result["result"] == "STOPPED" and "is not fenced" in result["text"]
@@ -108,10 +110,11 @@ def comes_back(farshore, step):
         strand(site, 50)
         fifo = os.path.join(site.dir, "hold")
         os.mkfifo(fifo)
-        plan = site.plan("failover")
+        plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
         before = plan["steps"][[one["id"] for one in plan["steps"]].index(step) - 1]["id"]
         env = {**site.env, **stopping(site, before, "outcome"), "FS_STOP_HOLD": fifo}
-        with subprocess.Popen([farshore, "--config", site.config, *site.run_words("failover", plan), "--parallel", "1", "--json"], env=env,
+        words = site.run_words("failover", plan, waive=["G23:JOBS"])
+        with subprocess.Popen([farshore, "--config", site.config, *words, "--parallel", "1", "--json"], env=env,
                               stdout=subprocess.PIPE, text=True) as run:
             site.children.append(run)
             def hold():
@@ -126,7 +129,7 @@ def comes_back(farshore, step):
             result = json.loads(run.stdout.readlines()[-1])
         if result["result"] != "DONE":
             result = retry("a resumed run", lambda: (again := resume(site))["result"] == "DONE" and again)
-        site.finish("failback")
+        site.finish("failback", waive=["G37:JOBS"], retry_on=AFTER_RESTART)
         check_recovered(site, 50)
         check("the streams are home", all(site.region_of(name) == "east" for name in site.origins))
 

@@ -10,6 +10,7 @@ import time
 
 import parts
 from deployment import ORIGINS, Deployment, check, server_version
+from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 from operator_mode import ApiError, retry
 from servers import die_with_parent
 
@@ -50,7 +51,7 @@ def start(site, *words):
 
 
 def start_verb(site, verb):
-    return start(site, *site.run_words(verb, site.plan(verb)))
+    return start(site, *site.run_words(verb, site.plan(verb, retry_on=BEFORE_MOVE + AFTER_KILLED_RUN), waive=["G13", "G37:JOBS"]))
 
 
 def wait_for(process, what, is_true):
@@ -82,7 +83,7 @@ def there_and_back(farshore):
         configs, apps = configs_of(site), site.start_apps("a")
         apps.wait_until_working()
         for region in ("west", "east"):
-            result = site.finish("switchover")
+            result = site.finish("switchover", waive=["G13", "G37:JOBS"], retry_on=BEFORE_MOVE)
             print({line["step"]: line["ms"] for line in result["lines"] if line.get("step", "").startswith("move")})
             print("seconds until each client worked:", apps.wait_until_working())
             check_end(site, region, configs)
@@ -103,7 +104,7 @@ def work_queues(farshore):
         apps = site.start_apps("a", [client for name in queues for client in (f"publish:{name.lower()}", f"consume:{name}:w")])
         apps.wait_until_working()
         for _ in range(2):
-            site.finish("switchover")
+            site.finish("switchover", waive=["G13", "G37:*"], retry_on=BEFORE_MOVE)
 
         def is_delivered(name, jobs):
             if missing := jobs - set(apps.ids(f"consume:{name}:w")):
@@ -160,8 +161,8 @@ def killed(farshore):
         process.kill()
         retry("the origin's arrival", lambda: site.region_of("ORDERS") == "east")
         check("both copies are in east", site.region_of("ORDERS_MIRROR") == "east")
-        check("a new plan goes the same way", site.plan("switchover")["to"] == "east")
-        site.finish("switchover")
+        check("a new plan goes the same way", site.plan("switchover", retry_on=BEFORE_MOVE + AFTER_KILLED_RUN)["to"] == "east")
+        site.finish("switchover", waive=["G13", "G37:JOBS"], retry_on=BEFORE_MOVE + AFTER_KILLED_RUN)
         check_end(site, "east", configs)
         site.audit(apps)
 
@@ -178,11 +179,11 @@ def after_failover(farshore, verb, primary):
         site.wait_until_mirrored()
         before = results_of_check(site)
         site.lose("east")
-        site.finish("failover")
+        site.finish("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS)
         stored = site.payloads("ORDERS")
         site.start("east")
         site.observer.kill()  # the servers alone must show what is to be done
-        result = site.finish(verb, "--no-keep-names")
+        result = site.finish(verb, "--no-keep-names", waive=["G37:JOBS"], retry_on=AFTER_RESTART)
         print(*(f"{line['step']}: {line['text']}" for line in result["lines"] if line.get("step", "").startswith("copy")), sep="\n")
         check(f"the {len(stored)} messages from before the move are unchanged", site.payloads("ORDERS")[:len(stored)] == stored)
         print("seconds until each client worked:", apps.wait_until_working())
@@ -228,7 +229,7 @@ def source_dies(farshore):
     with Deployment(farshore, servers=3, origins=ORDERS) as site:
         process, last = die_in_mid_move(site, "east")
         check("the move was cancelled", "was cancelled" in result_of(process)["text"])
-        site.finish("failover")
+        site.finish("failover", waive=["G4", "G13"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
         check("west takes the writes, and has every message", site.publish("orders.new", [{}])["seq"] == last + 1)
 
 
@@ -250,7 +251,7 @@ def source_dies_after_the_run(farshore):
             return streams and [stream["lack"] for stream in streams]
         if lack := retry("a failover plan with ORDERS", lacks)[0]:
             cancel_as_advised(site, "west", lack)
-        result = site.act("failover")
+        result = site.act("failover", waive=["G4", "G13"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
         if result["result"] == "STOPPED":  # no server of west had reported the move
             cancel_as_advised(site, "west", result["text"])
             result = retry("the resumed run", lambda: (again := site.json("run", "--resume", result["run"], "--reason", "a test"))
@@ -271,7 +272,7 @@ def target_dies(farshore):
         check("east takes the writes, and has every message", site.publish("orders.new", [{}], "east")["seq"] == last + 1)
         process.kill()
         site.start("west")
-        site.finish("switchover")
+        site.finish("switchover", waive=["G13"], retry_on=AFTER_RESTART + BEFORE_MOVE)
         check_end(site, "west", configs)
 
 

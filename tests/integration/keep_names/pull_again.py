@@ -16,6 +16,7 @@ import time
 
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from guards import AFTER_LOSS, BEFORE_MOVE
 from operator_mode import retry, write_private
 
 PUBLISHER = "publish:orders.new"
@@ -57,7 +58,7 @@ def fail_over(site, loops):
     lost_ms = time.time() * 1000
     site.lose("east")
     wait_until_inboxes_are_stored(site, len(loops), lost_ms)
-    site.finish("failover")
+    site.finish("failover", retry_on=AFTER_LOSS)
 
 
 def first_results(apps, loops, since):
@@ -91,7 +92,7 @@ def wait_until_not_listening(site):
 
 def move(site):
     apps = start(site, LOOPS)
-    site.finish("switchover")
+    site.finish("switchover", retry_on=BEFORE_MOVE)
     check_woken(site, apps)
     wait_until_not_listening(site)
 
@@ -112,7 +113,7 @@ def denied(site):
     limited = site.accounts[ACCOUNT].user("limited", deny_publish=["$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.pulls.*"])
     config["nats"]["operator"]["app"] = {"creds_file": limited}
     write_private(site.config, json.dumps(config))
-    site.finish("switchover")
+    site.finish("switchover", retry_on=BEFORE_MOVE)
     outcomes = read_outcomes(site)
     check("both steps warn", all(outcomes[step].text.startswith("WARN") for step in ("listen", "wake-clients.ORDERS")), outcomes)
     apps.wait_until_working()

@@ -11,6 +11,7 @@ import time
 
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from guards import AFTER_LOSS, AFTER_RESTART
 from operator_mode import retry
 from servers import TERM
 
@@ -39,7 +40,7 @@ def check_working(apps, when, move=(0, 0)):
 def fail_back(site):
     """Returns when it began and ended."""
     began = time.time()
-    site.finish("failback")
+    site.finish("failback", waive=["G37:JOBS"], retry_on=AFTER_RESTART)
     return began, time.time()
 
 
@@ -69,10 +70,10 @@ def applications(farshore):
     with Deployment(farshore, servers=3) as site:
         apps, configs = start(site)
         site.lose("east")
-        plan = site.plan("failover")
+        plan = site.plan("failover", retry_on=AFTER_LOSS)
         check("the phrase says what is destroyed", plan["confirm"].startswith("failover west 4 delete-origins"), plan["confirm"])
         check("every tail is recoverable", all(stream["unrecoverable"] == 0 for stream in plan["streams"]), plan["streams"])
-        site.finish("failover")
+        site.finish("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS)
         check_names(site, configs, "west")
         check_working(apps, "after the failover")
         fresh = check_fresh_apps(site, "b")
@@ -121,15 +122,16 @@ def check_recovered(site, count):
 def tail(farshore):
     with Deployment(farshore, servers=3) as site:
         strand(site, 1000)
-        stream = next(stream for stream in site.plan("failover")["streams"] if stream["stream"] == "ORDERS")
+        plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
+        stream = next(stream for stream in plan["streams"] if stream["stream"] == "ORDERS")
         check("the plan counts the tail as recoverable", stream["recoverable"] >= 1000 and stream["unrecoverable"] == 0, stream)
-        site.finish("failover")
+        site.finish("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS + AFTER_RESTART)
         site.publish("orders.new", [f"west-{n}" for n in range(1100)])  # past the old origin's end, so its tail mirror could follow
         site.publish("$KV.PREFS.both", ["newer"])
         wait_for_return(site)
-        site.finish("reconcile")
+        site.finish("reconcile", retry_on=AFTER_RESTART)
         check_recovered(site, 1000)
-        site.finish("demote")
+        site.finish("demote", retry_on=AFTER_RESTART)
         check_recovered(site, 1000)
         check("the mirrors are in east", all(site.region_of(name + "_MIRROR") == "east" for name in ORIGINS))
 
@@ -146,12 +148,12 @@ def refused(farshore):
         site.kill("east")
         site.start("west")
         site.wait_for_meta_leader()
-        site.finish("failover")
+        site.finish("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
         site.publish("log.west", [f"west-{n}" for n in range(4)])
         wait_for_return(site)
-        result = site.act("reconcile")
+        result = site.act("reconcile", retry_on=AFTER_RESTART)
         check("reconcile stops at the limit", result["result"] == "STOPPED" and "maximum messages" in result["text"], result)
-        result = site.finish("failback")
+        result = site.finish("failback", waive=["G13"], retry_on=AFTER_RESTART)
         check("the result mentions the refusal", "1 STREAM REFUSED" in result["text"], result)
         with open(re.search(r"3 are saved in ([^\"]+)", json.dumps(result))[1], encoding="utf-8") as file:
             saved = [json.loads(base64.b64decode(json.loads(line)["data"])) for line in file]
@@ -163,13 +165,13 @@ def returned(farshore):
     """Without tail mirrors, a failover under the mirrors' names and a reclaim after the return lose nothing."""
     with Deployment(farshore, has_tails=False, keeps_names=False) as site:
         strand(site, 50)
-        plan = site.plan("failover", "--keep-names", "--waive", "G23:JOBS")
+        plan = site.plan("failover", "--keep-names", "--waive", "G23:JOBS", retry_on=AFTER_LOSS + AFTER_RESTART)
         check("each stream without a tail mirror needs its own waiver",
               all(f"G33:{name}" in plan["confirm"] for name in ORIGINS), plan["confirm"])
-        site.finish("failover", "--waive", "G23:JOBS", "--streams", "ORDERS,JOBS,KV_PREFS")
+        site.finish("failover", "--waive", "G23:JOBS", "--streams", "ORDERS,JOBS,KV_PREFS", retry_on=AFTER_LOSS + AFTER_RESTART)
         site.publish("$KV.PREFS.both", ["newer"])
         wait_for_return(site)
-        site.finish("reclaim")
+        site.finish("reclaim", waive=["G23:JOBS"], retry_on=AFTER_RESTART)
         check_recovered(site, 50)
         check("the streams have their names in west", all(site.region_of(name) == "west" for name in ("ORDERS", "JOBS", "KV_PREFS")))
 
@@ -179,17 +181,17 @@ def later(farshore):
     with Deployment(farshore, servers=3, keeps_names=False) as site:
         apps, configs = start(site)
         site.lose("east")
-        plan = site.plan("failover", "--waive", "G23:JOBS")
+        plan = site.plan("failover", "--waive", "G23:JOBS", retry_on=AFTER_LOSS)
         streams = {stream["stream"]: stream for stream in plan["streams"]}
         check("the phrase is the usual one", plan["confirm"] == "failover west 4 waive G23:JOBS", plan["confirm"])
         check("the plan says what stays down and what differs", "worker" in streams["ORDERS"]["stays_down"]
               and "max_age" in streams["ORDERS"]["differences"] and streams["KV_PREFS"]["left_alone"], streams)
-        site.finish("failover", "--waive", "G23:JOBS")
+        site.finish("failover", "--waive", "G23:JOBS", retry_on=AFTER_LOSS)
         check("the bucket's mirror is still one", "mirror" in site.info("KV_PREFS_MIRROR")["config"])
         interim = site.start_apps("c", ["consume:ORDERS_MIRROR:extra"])
         interim.wait_until_working()
         check("its keeper runs", site.keepers())
-        site.finish("reclaim")
+        site.finish("reclaim", waive=["G23:JOBS"])
         interim.stop()
         extra = site.ask("CONSUMER.INFO.ORDERS.extra")
         check("a consumer of the interim stream has kept its ack floor", extra["ack_floor"]["stream_seq"] > 0 or
@@ -243,7 +245,7 @@ def kinds(farshore):
         site.wait_until_observed('sealed\\":true')
         site.kill("east", TERM)  # after a shutdown, servers refuse to update its streams
         site.wait_for_meta_leader()
-        site.finish("failover")
+        site.finish("failover", waive=["G23:*", "G25", "G33:OLD"], retry_on=AFTER_LOSS)
         check_names(site, configs, "west")
         for (stream, name), had in taken.items():
             wanted = {"a": range(0, 10, 2), "b": range(1, 10, 2), "odd": range(1, 10, 2)}.get(name, range(10))

@@ -10,6 +10,7 @@ import sys
 import time
 
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from guards import AFTER_KILLED_RUN, AFTER_LOSS
 
 PREFIX = "FARSHORE_REHEARSAL_"
 STREAMS = {
@@ -132,7 +133,7 @@ def main():
         yields_to_a_run(site)
         kill(site)
         site.lose("east")
-        site.finish("failover")
+        site.finish("failover", waive=["G23:*", "G25"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
         apps.wait_until_working()
         check("the leftovers did not stop the failover", temporary(site))
 

@@ -13,6 +13,7 @@ import threading
 
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check
+from guards import AFTER_LOSS
 from operator_mode import retry, write_private
 from servers import die_with_parent
 
@@ -99,7 +100,7 @@ def erased_data_stays_erased(farshore):
         site.wait_until_observed('max_msgs_per_subject\\":2')
         site.lose("east")
         check("a dead origin's mirror is left alone", site.json("plan", "repair")["returncode"] in (2, 3))
-        site.finish("failover")
+        site.finish("failover", retry_on=AFTER_LOSS)
         check("the failover brings nothing back", texts(site, "ORDERS") == ["kept"] * 4 + ["later"], texts(site, "ORDERS"))
 
 

@@ -12,6 +12,7 @@ import time
 
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from guards import AFTER_LOSS, AFTER_RESTART
 from operator_mode import retry, write_private
 from reclaim import wait_for_return
 
@@ -58,7 +59,7 @@ def fail_over(site):
     site.kill("east")
     site.start("west")
     site.wait_for_meta_leader()
-    site.finish("failover")
+    site.finish("failover", waive=["G23:JOBS", "G33:*"], retry_on=AFTER_LOSS + AFTER_RESTART)
     return created, had
 
 
@@ -90,19 +91,19 @@ def mirrored(farshore):
     with Deployment(farshore, origins=streams()) as site:
         created, had = fail_over(site)
         wait_for_return(site)
-        site.finish("reconcile", "--streams", "SHARDS,JOBS,KV_PREFS,ECHO")
+        site.finish("reconcile", "--streams", "SHARDS,JOBS,KV_PREFS,ECHO", retry_on=AFTER_RESTART)
         for name in ("SHARDS", "NESTED", "JOBS", "KV_PREFS"):  # the last moment, which the tail mirrors missed
             had[name].append({**had[name][-1], "seq": len(had[name]) + 1, "data": base64.b64encode(b'"last"').decode()})
         short, whole = write_folders(site, "short", created, had, 1), write_folders(site, "whole", created, had)
         older = write_folders(site, "older", dict.fromkeys(had, "2020-01-01T00:00:00Z"), {"JOBS": [{**had["JOBS"][0], "seq": 9}]})
-        plan = site.plan("reconcile", "--import", short, "--import", older)
+        plan = site.plan("reconcile", "--import", short, "--import", older, retry_on=AFTER_RESTART)
         check("the plan names the missing replica and the other incarnation",
               "only 1 of its 2 replicas" in plan["import_notes"] and "an earlier stream" in plan["import_notes"], plan["import_notes"])
         check("the plan counts what has expired", any(tail["expired"] == 1 for tail in plan["tails"]), plan["tails"])
-        site.finish("reconcile", "--import", short, "--import", older)
-        site.finish("reconcile", "--import", short, "--import", whole)
+        site.finish("reconcile", "--import", short, "--import", older, retry_on=AFTER_RESTART)
+        site.finish("reconcile", "--import", short, "--import", whole, retry_on=AFTER_RESTART)
         check_restored(site, had)
-        site.finish("demote", "--import", whole, "--import", short)
+        site.finish("demote", "--import", whole, "--import", short, retry_on=AFTER_RESTART)
         check_restored(site, had)
         check("the record is gone", "farshore.tail" not in site.info("JOBS_MIRROR")["config"].get("metadata", {}))
 
@@ -116,15 +117,15 @@ def gated(farshore):
         text = " ".join(site.farshore("plan", "reconcile").stdout.split())
         check("the plan says where the messages are", "or more messages are only in the gates' folders" in text
               and "You lose no" not in text, text)
-        check("a demote needs a waiver", "G48" in site.plan("demote")["confirm"])
+        check("a demote needs a waiver", "G48" in site.plan("demote", retry_on=AFTER_RESTART)["confirm"])
         exported = site.farshore("gate", "export", "--store", store).stdout
         cut = site.farshore("plan", "reconcile", "--import", write_private(os.path.join(site.dir, "cut"), exported[:-30]))
         check("a cut file is refused", cut.returncode > 1 and re.search(r"line \d+", cut.stderr), cut.stderr)
         path = write_private(os.path.join(site.dir, "folders"), exported)
         for _ in range(2):
-            site.finish("reconcile", "--import", path)
+            site.finish("reconcile", "--import", path, retry_on=AFTER_RESTART)
             check_restored(site, had)
-        check("a demote needs no waiver after the import", "G48" not in site.plan("demote")["confirm"])
+        check("a demote needs no waiver after the import", "G48" not in site.plan("demote", retry_on=AFTER_RESTART)["confirm"])
 
 
 def main():

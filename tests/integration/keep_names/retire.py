@@ -14,6 +14,7 @@ import time
 
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 from operator_mode import retry, write_private
 from servers import die_with_parent, free_ports
 
@@ -50,7 +51,7 @@ def fail_over(site):
     site.lose("east")
     plan = retry("the verdict DOWN", lambda: "G1" not in stops(plan := site.json("plan", "retire")) and plan)
     check("nor one that was not failed over", plan["returncode"] == 2 and "G50" in stops(plan), plan)
-    site.finish("failover", "--waive", "G4")
+    site.finish("failover", "--waive", "G4", waive=["G33:*"], retry_on=AFTER_LOSS)
 
 
 def stops(plan):
@@ -59,7 +60,7 @@ def stops(plan):
 
 def kill_run(site, plan, is_due):
     """Returns the id of a run that was killed as soon as is_due()."""
-    run = subprocess.Popen([site.program, "--config", site.config, *site.run_words("retire", plan)], env=site.env,
+    run = subprocess.Popen([site.program, "--config", site.config, *site.run_words("retire", plan, waive=["G52"])], env=site.env,
                            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, preexec_fn=die_with_parent)
     while run.poll() is None and not is_due():
         time.sleep(0.01)
@@ -74,7 +75,7 @@ def resume_after_kill(site, plan):
     retry("the resumed run", lambda: site.json("run", "--resume", run, "--reason", "a test").get("result") == "DONE")
 
 
-def retire(site, names, run=lambda site, _plan: site.finish("retire")):
+def retire(site, names, run=lambda site, _plan: site.finish("retire", waive=["G52"])):
     plan = site.plan("retire")
     check("the phrase accepts the loss, and waives the stream without a mirror",
           plan["confirm"] == f"retire east {len(site.origins)} accept-data-loss waive G52", plan["confirm"])
@@ -142,14 +143,14 @@ def same_names(farshore):
         build(site, "east", "east-n")
         time.sleep(5)
         if meta_size(site) < len(site.ports):  # before 2.15, a server can slip in while it catches up
-            plan = site.plan("demote")
+            plan = site.plan("demote", retry_on=AFTER_RESTART)
             check("the plan says which servers the meta leader still ignores", "G53" in plan["confirm"], plan)
             site.servers.signal("arbiter-n1", signal.SIGTERM)
             site.servers.start("arbiter-n1")
             if site.wait_for_meta_leader() != "arbiter-n1":
-                site.finish("leader", "--to", "arbiter")
+                site.finish("leader", "--to", "arbiter", retry_on=AFTER_RESTART)
         check("a meta leader that started after the removal accepts the old names", await_peers(site) < 30)
-        site.finish("demote")
+        site.finish("demote", waive=["G13"], retry_on=AFTER_RESTART)
         check_protected(site, "ORDERS", "ORDERS_MIRROR", "west", "east")
 
 
@@ -159,7 +160,7 @@ def new_names(farshore):
         retire(site, kept_names(site))
         build(site, "east", "east-new")
         check("new names are peers at once", await_peers(site) < 30)
-        site.finish("failback")
+        site.finish("failback", retry_on=AFTER_RESTART)
         check_protected(site, "ORDERS", "ORDERS_MIRROR", "east", "west")
 
 
@@ -170,9 +171,9 @@ def new_region(farshore):
         build(site, "north", "north-n")
         replace_in_config(site, "north", "standby", "primary")
         check("a new region's servers are peers at once", await_peers(site) < 30)
-        site.finish("demote")
+        site.finish("demote", waive=["G13"], retry_on=AFTER_RESTART)
         check_protected(site, "ORDERS", "ORDERS_MIRROR", "west", "north")
-        site.finish("switchover")
+        site.finish("switchover", waive=["G13"], retry_on=AFTER_RESTART + BEFORE_MOVE)
         check("the new region can take the writes", site.region_of("ORDERS") == "north")
 
 
@@ -184,9 +185,9 @@ def renamed(farshore):
         retire(site, kept_names(site), resume_after_kill)
         build(site, "east", "east-new")
         await_peers(site)
-        site.finish("demote")
+        site.finish("demote", waive=["G13"], retry_on=AFTER_RESTART)
         check_protected(site, "ORDERS_MIRROR", "ORDERS", "west", "east")
-        site.finish("switchover")
+        site.finish("switchover", waive=["G13"], retry_on=AFTER_RESTART + BEFORE_MOVE)
         check("a switchover gives the writes back to the old name",
               site.publish("orders.new", ["home"])["stream"] == "ORDERS" and site.region_of("ORDERS") == "east")
 
@@ -196,12 +197,12 @@ def unobserved(farshore):
     with Deployment(farshore, servers=2, origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False, keeps_names=False) as site:
         fail_over(site)
         site.observer.kill()
-        site.finish("retire")
+        site.finish("retire", waive=["G52"])
         retry("the end of the watchdog", lambda: not site.keepers())
         build(site, "north", "north-n")
         replace_in_config(site, "north", "primary", "standby")
         await_peers(site)
-        site.finish("failback")
+        site.finish("failback", retry_on=AFTER_RESTART)
         check_protected(site, "ORDERS_MIRROR", "ORDERS", "north", "west")
 
 

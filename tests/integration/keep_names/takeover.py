@@ -11,6 +11,7 @@ import sys
 import parts
 import released_runs
 from deployment import ACCOUNT, check
+from guards import AFTER_LOSS, BEFORE_MOVE
 from on_call import DONE, FAILED_OVER, HOME, KILLED, STOPPED, STREAMS, SWITCHED, Hold, Incident, skip_old_servers, unfinished
 from operator_mode import ApiError, retry, write_private
 
@@ -61,7 +62,7 @@ def after_kill(site, machine, command, stop):
 def by_resume(site, verb, _goal):
     """One run, which a new machine resumes after each kill. Returns the kinds of steps that it was killed at."""
     options, killed, run = DIRECTION.get(verb, ()), set(), None
-    plan = site.plan(verb, *options)
+    plan = site.plan(verb, *options, retry_on=AFTER_LOSS + BEFORE_MOVE)
     while stop := next_stop(plan, killed):
         machine, env = site.machine(), site.killed_at(*stop)
         command = machine.resume(run, *IN_ORDER, stop=env) if run else machine.begin(verb, *options, more=shlex.join(IN_ORDER), stop=env)

@@ -10,6 +10,7 @@ import kube
 import plays
 from failover_loss import come_back
 from failover_scene import Run, Scene
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 
 Json = dict[str, Any]
 PLANNED = {"api": 3, "web": 2, "worker": 4, "cache": 2}
@@ -40,7 +41,7 @@ def dns_regions(scene: Scene) -> set[str]:
 
 
 def start(scene: Scene, *words: str, **stop: Any) -> Run:
-    plan = scene.wait_plan(*words, limit_s=90)
+    plan = scene.wait_plan(*words, limit_s=90, waive=["G13", "G39"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
     return Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan), **stop)
 
 

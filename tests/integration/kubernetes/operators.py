@@ -18,6 +18,7 @@ from typing import Any
 import kube
 import parts
 from failover_scene import Run, Scene, version_of
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 from labs import Failure, Lab, Say, Watch, is_alive, nats_servers, verdict
 
 Json = dict[str, Any]
@@ -63,7 +64,7 @@ def versions(scene: Scene, *words: str) -> list[tuple[int | None, int | None]]:
 
 def run(scene: Scene, *words: str) -> Json:
     """Plan and run a verb; the last line of the run."""
-    plan = scene.wait_plan(*words)
+    plan = scene.wait_plan(*words, waive=["G13", "G39", "G42", "G43"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
     attempt = Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan))
     code, last = attempt.end(300)
     scene.say.check(code == 0 and last["result"] == "DONE", f"run {' '.join(words)}: {last} {attempt.steps()}")

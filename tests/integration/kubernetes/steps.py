@@ -14,6 +14,7 @@ from typing import Any
 import kube
 import parts
 from failover_scene import Run, Scene
+from guards import AFTER_KILLED_RUN
 from labs import Say, moment, nats_servers
 from scenario import Scenario
 
@@ -52,7 +53,7 @@ class Site(Scene):
 
     def start(self, verb: str, **stop: Any) -> Run:
         if verb not in self.plans:
-            self.plans[verb] = self.wait_plan(verb, "--to", "west")
+            self.plans[verb] = self.wait_plan(verb, "--to", "west", retry_on=AFTER_KILLED_RUN)
         plan = self.plans[verb]
         return Run(self, verb, "--to", "west", "--confirm", plan["confirm"], *self.waivers(plan), **stop)
 
@@ -180,7 +181,7 @@ def not_ready(site: Site) -> None:
     site.configure(ready_timeout="10s")
     site.west.put("Pod", "shop", "web-1", metadata={"labels": {"app": "web"}}, spec={"containers": [{"name": "main", "image": "app:1"}]},
                   status={"conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "no node"}]})
-    plan = site.wait_plan("scale", "--to", "west")
+    plan = site.wait_plan("scale", "--to", "west", retry_on=AFTER_KILLED_RUN)
     child = site.scenario.spawn("run", "scale", "--to", "west", "--confirm", plan["confirm"], *site.waivers(plan), "--reason", "test")
     site.say.wait("the workload is scaled", lambda: site.web()["spec"]["replicas"] == 3, 60)
     site.west.set_ready("shop", "web", 1)

@@ -16,6 +16,7 @@ import kube
 import labs
 import parts
 import returns
+from guards import AFTER_LOSS
 from labs import Lab, Say
 
 FARSHORE = os.path.abspath(sys.argv[1])
@@ -156,7 +157,7 @@ def returning(say: Say) -> None:
             lab.fault("stop", "rg1")
             lab.fault("kill", "rg1-etcd")
             watch.wait("rg1 is down", lambda line: labs.verdict(line, "rg1") == "DOWN" and line["meta"]["has_quorum"], 90)
-        code, steps = returns.act(lab, say, "failover")
+        code, steps = returns.act(lab, say, "failover", retry_on=AFTER_LOSS)
         say.check(code == 0, f"the failover is done: {steps[-1]}")
         watchdog = steps[-1]["keeper"]
         code, steps = returns.farshore(lab, "run", "return", "--region", "rg1")

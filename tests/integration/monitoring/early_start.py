@@ -115,8 +115,7 @@ def check_run(lab: Lab) -> None:
     say.check(plan["priority_unmatched"] == "APP/TYPO", "the entry without a stream is named")
     refused = until(lab, EARLY, "run", "failover", "--reason", "test", "--confirm", "wrong", config=config)
     say.check(refused.last["result"] == "REFUSED", "an early run still needs its phrase")
-    waivers = [word for guard in re.findall(r"G\d+\S*", plan["confirm"]) for word in ("--waive", guard)]
-    run = farshore(lab, "run", "failover", "--reason", "test", "--confirm", plan["confirm"], *waivers, config=config)
+    run = farshore(lab, "run", "failover", "--reason", "test", "--confirm", plan["confirm"], config=config)
     say.check(run.last["result"] == "DONE", f"the failover is done ({run.why}): {run.last['text']}")
     after = farshore(lab, "status").last
     say.check(not after["mirrors"] and len(after["moved"]) == 1, "a status right after it shows the failover")

@@ -10,6 +10,7 @@ import pathlib
 import subprocess
 import sys
 
+from guards import AFTER_LOSS, AFTER_RESTART, Retries
 from labs import Lab, Say, nats_servers
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "doubles"))
@@ -66,10 +67,8 @@ class Scene(contextlib.ExitStack):
         return json.loads((done.stdout.splitlines() or [done.stderr])[-1])
 
     def run_words(self, verb: str) -> list[str]:
-        plans: list[Json] = []
-        self.say.wait(f"{verb} has a plan", lambda: plans.append(self.command("plan", verb)) or plans[-1]["exit_code"] < 2, 60)
-        waivers = plans[-1]["confirm"].partition(" waive ")[2].replace(",", " ").split()
-        return ["run", verb, "--confirm", plans[-1]["confirm"], "--reason", REASON, *(f"--waive={one}" for one in waivers)]
+        plan = Retries(f"the {verb}", AFTER_LOSS + AFTER_RESTART).plan(lambda: self.command("plan", verb), waive=())
+        return ["run", verb, "--confirm", plan["confirm"], "--reason", REASON]
 
 
 def outage(scene: Scene, say: Say) -> subprocess.Popen:

@@ -21,6 +21,7 @@ import sys
 import time
 
 import parts
+from guards import AFTER_LOSS, Retries
 from labs import CUT, IS_TIMED, SLOWER, Failure, Lab, Say, Watch, nats_servers
 from servers import Client
 
@@ -47,19 +48,8 @@ def farshore(lab, *words):
 
 def run_words(lab, say, verb):
     """What an operator types after reading the plan."""
-    plans = []
-    try:
-        say.wait("%s has a plan that nothing stops" % verb,
-                 lambda: plans.append(farshore(lab, "plan", verb)) or plans[-1][0] < 2, 40)
-    except Failure:
-        for code, (plan, *_) in plans[-1:]:
-            print("the last plan exited with", code, plan.get("lack") or plan.get("text"),
-                  [(guard["id"], guard["text"]) for guard in plan.get("guards", []) if guard["state"] == "STOP"], flush=True)
-        raise
-    plan = plans[-1][1][0]
-    waived = [guard["id"] for guard in plan["guards"] if guard["state"] == "WARN" and guard["waivable"]]
-    return ["run", verb, "--confirm", plan["confirm"], "--reason", "told.py",
-            *[word for guard in waived for word in ("--waive", guard)]]
+    plan = Retries("the " + verb, AFTER_LOSS).plan(lambda: farshore(lab, "plan", verb)[1][0], waive=())
+    return ["run", verb, "--confirm", plan["confirm"], "--reason", "told.py"]
 
 
 def run_of(line):

@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 import parts
+from guards import AFTER_LOSS, Retries
 from labs import PRODUCTION, Failure, Lab, Say, Watch, nats_servers, verdict
 from servers import Client
 from wall import MAY_ASK, Board, halves
@@ -39,14 +40,10 @@ def fail_over(lab, say):
         return subprocess.run([FARSHORE, "--config", lab.config, *words, "--json"], text=True, capture_output=True,
                               check=False, timeout=240, env={**os.environ, "XDG_STATE_HOME": lab.dir + "/state"})
 
-    def run():
-        plan = json.loads(farshore("plan", "failover").stdout)
-        waived = [word for guard in plan["guards"] if guard["state"] == "WARN" and guard["waivable"]
-                  for word in ("--waive", guard["id"])]
-        done = farshore("run", "failover", "--confirm", plan["confirm"], "--reason", "wall_story.py", *waived)
-        say("--", (done.stdout + done.stderr)[-300:])
-        return done.returncode == 0
-    say.wait("the failover is done", run, 120)
+    def run(plan, _waivers):
+        return json.loads(farshore("run", "failover", "--confirm", plan["confirm"], "--reason", "wall_story.py").stdout.splitlines()[-1])
+    result = Retries("the failover", AFTER_LOSS).run(lambda: json.loads(farshore("plan", "failover").stdout), run)
+    say.check(result["result"] == "DONE", "the failover is done: %s" % result["text"])
 
 
 def check_mapping(lab, say):

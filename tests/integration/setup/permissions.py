@@ -102,7 +102,7 @@ def run_verb(scenario, verb, *words):
         return plan
     plan = retry("a plan for " + verb, attempt, 60)
     check(f"G38 accepts {verb}", state_of(plan, "G38") == "GO", findings(plan, "G38"))
-    result = scenario.execute(plan, *words)
+    result = scenario.execute(plan, *words, waive=["G4", "G13", "G33:*"])
     check(f"{verb} {' '.join(words)} ends DONE", result.returncode == 0, result.stdout)
 
 
@@ -140,7 +140,7 @@ def narrow_logins_change_nothing(scenario):
     def fail_over(user):
         use(scenario, user, "sall")
         plan = scenario.plan_once_dead("--recipe", "restore")
-        return plan, scenario.execute(plan, "--recipe", "restore")
+        return plan, scenario.execute(plan, "--recipe", "restore", waive=["G4", "G13", "G33:*"])
 
     def is_untouched():
         owners = west.must("$JS.API.STREAM.NAMES", {"subject": "orders.a"})["streams"]

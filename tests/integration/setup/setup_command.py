@@ -15,6 +15,7 @@ import subprocess
 import sys
 import time
 
+from guards import AFTER_LOSS, AFTER_RESTART, Retries
 from operator_mode import SuperCluster, retry, write_private
 from servers import KILL, Client, check, die_with_parent, failed
 
@@ -271,21 +272,15 @@ class Configured(SuperCluster):
         return Client(self.ports[self.regions[region][0]]["client"], ACCOUNTS[account], headers=True)
 
 
-def run(nats, verb):
-    """Runs a verb once its plan is free of STOPs."""
-    def plan():
-        made = json.loads(next(line for line in farshore(nats, "plan", verb, "--json")[1].splitlines() if line.startswith("{")))
-        print(f"     plan {verb}:", made.get("lack") or [guard["id"] for guard in made["guards"] if guard["state"] != "GO"], flush=True)
-        return made if made["exit_code"] <= 1 else None
-    def attempt():
-        confirm = retry(f"a plan for {verb}", plan, 240)["confirm"]
-        waivers = [word for guard in confirm.partition(" waive ")[2].replace(",", " ").split() for word in ("--waive", guard)]
-        code, out = farshore(nats, "run", verb, *waivers, "--confirm", confirm, "--reason", "a test")
-        # On a busy machine the run's own verdict may not be DOWN yet, or its loss no longer unknown; it has then sent nothing.
-        return None if code == 3 and ("REFUSED  Region verdict" in out or "REFUSED  Confirmation phrase" in out) else (code, out)
-    code, out = retry(f"a run of {verb}", attempt, 240)
-    check(f"{verb} ends DONE", code == 0, code, out)
-    if code != 0:
+def run(nats, verb, waive=(), retry_on=()):
+    def ask(*words):
+        return json.loads([line for line in farshore(nats, *words, "--json")[1].splitlines() if line.startswith("{")][-1])
+
+    result = Retries(f"the {verb}", retry_on).run(
+        lambda: ask("plan", verb), lambda plan, waivers: ask("run", verb, *waivers, "--confirm", plan["confirm"], "--reason", "a test"),
+        waive)
+    check(f"{verb} ends DONE", result["result"] == "DONE", result)
+    if result["result"] != "DONE":
         sys.exit(1)
 
 
@@ -373,7 +368,7 @@ def users(keeps_names=False):
                     publish(nats, account, "east", subject)
                 nats.kill("east")
                 nats.start("west")
-                run(nats, "failover")
+                run(nats, "failover", waive=["G4"], retry_on=(*AFTER_LOSS, "G11"))
                 if keeps_names:
                     worker = nats.api("SHOP", "west", "CONSUMER.INFO.ORDERS.worker")
                     check("the consumer has its deliver policy and its ack floor",
@@ -384,7 +379,7 @@ def users(keeps_names=False):
                 check("its user can read the run and the lock", all("-failover" in value for value in values), values)
                 check("its user can read the observer's state", '"past_stream"' in read_as_view(nats, "state.streams"))
                 nats.start("east")
-                run(nats, "failback")
+                run(nats, "failback", retry_on=AFTER_RESTART)
                 for account, stream, subject in streams:
                     ack = nats.client(account, "east").request(subject, {})
                     check(f"{stream} has both messages, and takes a third", ack == {"stream": stream, "seq": 3}, ack)

@@ -19,6 +19,7 @@ import kube
 import parts
 from failover_loss import come_back
 from failover_scene import Run, Scene, version_of
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 from labs import Failure, Lab, Sampler, Say, nats_servers
 from servers import die_with_parent
 
@@ -189,7 +190,8 @@ class Site(Scene):
         return next(row for row in json.loads(self.output("check", "--json"))["checks"] if row["id"] == name)
 
     def start(self, *words: str, **stop: Any) -> Run:
-        plan = self.wait_plan(*words, limit_s=90)
+        plan = self.wait_plan(*words, limit_s=90, waive=["G13", "G39", "G42", "G44", "G45"],
+                              retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
         self.say("--", f"`run {words[0]}` waives: {' '.join(self.waivers(plan)[1::2]) or 'nothing'}")
         return Run(self, *words, "--confirm", plan["confirm"], *self.waivers(plan), **stop)
 

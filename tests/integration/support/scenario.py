@@ -10,10 +10,11 @@ import subprocess
 import sys
 import time
 
+import guards
 import parts
 from labs import nats_servers
 from operator_mode import ApiError, retry
-from servers import KILL, Client, Servers, check, die_with_parent, failed, free_ports, wait_for_port
+from servers import KILL, Client, Servers, check, die_with_parent, failed, free_ports, starting_lab, wait_for_port
 
 USERS = ("view", "sys", "app", "observe", "other")  # each one's password is its name
 ACCOUNTS = """accounts {
@@ -107,11 +108,12 @@ class Scenario:
         sizes = sizes or {"east": 1, "west": 1, "arbiter": 1}
         routes, gateways = ({region: free_ports(count) for region, count in sizes.items()} for _ in range(2))
         remotes = ", ".join(f'{{name: "{region}", urls: {urls(ports)}}}' for region, ports in gateways.items())
-        for region in sizes:
-            for route, gateway in zip(routes[region], gateways[region], strict=True):
-                self.server(region, f'cluster {{name: "{region}", listen: "127.0.0.1:{route}", routes: {urls(routes[region])}}}\n'
-                                    f'gateway {{name: "{region}", listen: "127.0.0.1:{gateway}", gateways: [{remotes}]}}\n{more}',
-                            **options)
+        with starting_lab():
+            for region in sizes:
+                for route, gateway in zip(routes[region], gateways[region], strict=True):
+                    self.server(region, f'cluster {{name: "{region}", listen: "127.0.0.1:{route}", routes: {urls(routes[region])}}}\n'
+                                        f'gateway {{name: "{region}", listen: "127.0.0.1:{gateway}", gateways: [{remotes}]}}\n{more}',
+                                **options)
 
     def client(self, region, user="app"):
         return retry("a connection", lambda: JetStream(self.ports[self.regions[region][0]], user))
@@ -210,13 +212,11 @@ class Scenario:
             return plan if plan["exit_code"] == 3 or all(state_of(plan, name) == "GO" for name in ("G1", "G2", "G3")) else None
         return retry("a plan for a dead region", attempt)
 
-    def execute(self, plan, *words):
-        """Runs a plan with the waivers of its confirmation phrase."""
+    def execute(self, plan, *words, waive=()):
+        """Runs a plan once, with the waivers that it needs. They must be stated (guards.py)."""
         if plan["confirm"] is None:
             raise SystemExit(f"there is no plan: {plan['lack']}")
-        waivers = plan["confirm"].partition(" waive ")[2].replace(",", " ").split()
-        return self.farshore("run", plan["verb"], *words, *(f"--waive={waiver}" for waiver in waivers),
-                             "--confirm", plan["confirm"], "--reason", "a test")
+        return self.farshore("run", plan["verb"], *words, *guards.waivers(plan, waive), "--confirm", plan["confirm"], "--reason", "a test")
 
 
 def findings(plan, guard):
