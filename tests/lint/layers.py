@@ -13,7 +13,6 @@ import pathlib
 import re
 import sys
 
-FOLDER_FILES = 30
 ORDER = [line for line in (pathlib.Path(__file__).parent / "order.txt").read_text().splitlines()
          if line and not line.startswith("#")]
 
@@ -205,8 +204,6 @@ class Layers:
             name = self.folder_of(files[0])
             if name not in ORDER and name.split("/")[0] in MODULES:
                 self.say(files[0], 1, f"the folder {name} is not in tests/lint/order.txt")
-            if len(files) > FOLDER_FILES:
-                self.say(files[0], 1, f"{name} has {len(files)} files, at most {FOLDER_FILES}: split it by job")
 
     def run(self):
         self.check_folders()

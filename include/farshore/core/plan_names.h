@@ -106,7 +106,8 @@
     STEP_KIND(DO_KICK, kick, "KICK")                                                               \
     STEP_KIND(DO_OFFLINE, offline, "OFFLINE")                                                      \
     STEP_KIND(DO_LISTEN, listen, "LISTEN")                                                         \
-    STEP_KIND(DO_WAKE_CLIENTS, wake_clients, "WAKE_CLIENTS")
+    STEP_KIND(DO_WAKE_CLIENTS, wake_clients, "WAKE_CLIENTS")                                       \
+    STEP_KIND(DO_UNRESERVE, unreserve, "UNRESERVE")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -37,12 +37,13 @@
  *   CLONE      STREAM.INFO: `stream` mirrors `expect` on all replicas, caught up if PLAN_CATCH_UP
  *   PRUNE      the chunks of replaced and deleted objects were purged from `stream`
  *   ALIGN      `expect` has the last sequence of `stream`, although that message has expired
+ *   UNRESERVE  `expect` has every message of `stream`, which has no reserving subject any more
  *   FILL       `stream` has every sequence that another copy of `expect` has, or may have
  *   RELINK     STREAM.INFO: `expect` no longer has the source `from` of `body`
  *   ATTACH     STREAM.INFO: `stream` has sources
- *   ADOPT      CONSUMER.INFO: the consumer exists with the config in `body`. If `consumer` is NULL,
- *              this applies to every consumer of the interim stream
- *   CONFIGURE  STREAM.INFO: `stream` has the limits, retention, seal and first_seq in `body`
+ *   ADOPT      the consumer exists, is open to its clients, and has reached its ack floor. If
+ *              `consumer` is NULL, this applies to every consumer of the interim stream
+ *   CONFIGURE  STREAM.INFO: `stream` has the config in `body`, or a newer one from its owner
  *   CREATE     STREAM.INFO: `stream` exists, and is not fenced. ACTIVATE has the goal of PROMOTE
  *   SESSIONS   each consumer exists that a recently stored MQTT session names
  *   DISCARD    STREAM.NAMES: `stream` is gone. Sent only while no running server has the stream
@@ -81,7 +82,7 @@ struct plan_value {
     const char *json; /* one JSON value: "12762" */
 };
 
-#define PLAN_VALUES_MOST 8
+#define PLAN_VALUES_MOST 10
 #define PLAN_READER "reader" /* marks a CONSUMER step that recreates a consumer lost in REMOVE */
 #define PLAN_READERS_OF "readers"     /* REMOVE: the names of those consumers */
 #define PLAN_SUCCESSOR_SEQ "heir_seq" /* COPY, REMOVE: the successor's last sequence */
@@ -125,6 +126,10 @@ struct plan_value {
 #define PLAN_CAN_RESET "can_reset"   /* ADOPT: the servers support CONSUMER.RESET */
 #define PLAN_SAMPLED_NS "sampled_ns" /* SESSIONS: read the sessions stored since this UTC time */
 #define PLAN_PRESETS "presets" /* CLONE: the recorded consumers that are created with the stream */
+#define PLAN_SERVES "serves"   /* CLONE: "true" if their clients may read the copy while it grows */
+/* A metadata key of a reclaimed stream until its CONFIGURE, and a value of that step. An update by
+ * the stream's owner removes the key, which shows that the step has nothing left to do. */
+#define PLAN_PROVISIONAL "farshore.provisional"
 #define PLAN_START "start" /* ADOPT: the clues to where a consumer with an ack floor of 0 started */
 
 /* Across domains. */

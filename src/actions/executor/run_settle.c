@@ -94,7 +94,10 @@ static void settle_reclaim(struct settle_ctx *ctx, const struct lane *lane,
     const struct plan_step *before = NULL;
     for (size_t i = lane->first; i != RUN_NONE; before = &ctx->steps[i], i = next_of(ctx, i)) {
         after = stage_after(&ctx->steps[i], before, after);
-        if (is_failed_back || (stage >= MOVE_PROMOTED && stage >= after)) {
+        /* An application's update also swaps the streams, and leaves these steps undone. */
+        bool is_own_work = ctx->steps[i].kind == DO_UNRESERVE || ctx->steps[i].kind == DO_ADOPT;
+        if (is_failed_back ||
+            (stage >= MOVE_PROMOTED && stage >= (is_own_work ? MOVE_REMOVED : after))) {
             set_done(ctx, i);
         } else if (ctx->is_fetched && stage >= MOVE_ERASED && after == MOVE_SWAPPED) {
             /* The other machine has the only snapshot, and may have undone the fence: redo. */

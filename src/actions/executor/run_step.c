@@ -409,6 +409,51 @@ static void try_step(struct attempt *attempt)
     strbuf_destroy(&body);
 }
 
+/* The fence of a dead origin that this step is the first to rely on; RUN_NONE if there is none. */
+static size_t find_needed_fence(const struct executor *exec, size_t index)
+{
+    const struct run_graph *graph = &exec->graph;
+    const unsigned relies = STEP_OPENS_WRITES | STEP_DELETES_ORIGIN;
+    size_t fence = RUN_NONE;
+    if (!step_kind_has(exec->options->steps[index].kind, relies)) {
+        return RUN_NONE;
+    }
+    for (size_t i = graph->lane_first[graph->nodes[index].lane]; i < index;
+         i = graph->nodes[i].next) {
+        enum plan_kind kind = exec->options->steps[i].kind;
+        if (step_kind_has(kind, STEP_FENCES)) {
+            fence = i;
+        } else if (kind == DO_DRAIN || step_kind_has(kind, relies)) {
+            fence = RUN_NONE;
+        }
+    }
+    return fence;
+}
+
+/*
+ * The meta group accepts an application's update of a dead origin, which lifts its fence, until
+ * another stream has the subjects. True if that has happened, and the fence is in place again. A
+ * stream that responds is not the dead origin.
+ */
+static bool renew_fence(const struct attempt *attempt)
+{
+    struct executor *exec = attempt->exec;
+    size_t fence = find_needed_fence(exec, attempt->index);
+    struct run_step_result result = {.end = STEP_END_STREAM_REFUSED};
+    struct api_reply info = {0};
+    if (fence == RUN_NONE || attempt->outcome.outcome != OUTCOME_REFUSED || attempt->is_guarded) {
+        return false;
+    }
+    struct step_ctx ctx = executor_step_ctx(exec, fence);
+    ctx.query_wait_ns = QUERY_FIRST_NS;
+    if (step_query_listed(&ctx, "_FENCED.>") == STEP_CHECK_NO &&
+        step_query_stream(&ctx, ctx.step->stream, &info) == STEP_CHECK_NO_RESPONSE) {
+        run_step(exec, fence, &result);
+    }
+    api_reply_end(&info);
+    return result.end == STEP_END_OK;
+}
+
 static void try_with_retries(struct attempt *attempt)
 {
     struct step_ctx *ctx = &attempt->ctx;
@@ -420,10 +465,11 @@ static void try_with_retries(struct attempt *attempt)
         if (ctx->was_sent) {
             attempt->exec->has_sent = true;
         }
-        if (!may_retry) {
+        if (may_retry) {
+            pause_before_retry();
+        } else if (!may_wait(attempt) || !renew_fence(attempt)) {
             return;
         }
-        pause_before_retry();
     }
 }
 

@@ -495,11 +495,10 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
             : options->successor_region;
     enum fs_status status = query_own(copying, &own, err);
     status = status == ST_OK ? query_record(copying, err) : status;
-    status = status == ST_OK
-                 ? query_info(copying, options->successor_region, options->successor,
-                              copying_is_of_deleted(copying) || options->is_across_domains,
-                              &successors, err)
-                 : status;
+    status = status == ST_OK ? query_info(copying, options->successor_region, options->successor,
+                                          copying_is_of_deleted(copying) || options->reads_queues,
+                                          &successors, err)
+                             : status;
     if (status == ST_OK && successors.is_mirror) {
         status = err_set(err, ST_REFUSED, "%s is a mirror: nothing can be written to it",
                          options->successor);

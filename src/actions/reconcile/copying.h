@@ -33,7 +33,8 @@ struct copying_options {
     const char *imports;     /* PLAN_IMPORTS: read these folders of `stream`; or NULL */
     const char *recorded_in; /* the mirror that may have the record of the tail; or NULL */
     const struct tail_record *assumed; /* the record after an earlier step that has not run */
-    bool reads_queues; /* allow a `stream` that deletes consumed messages; copy what is left */
+    bool reads_queues; /* allow streams that delete consumed messages; copy what is left */
+    bool has_dropped;  /* the successor dropped messages undelivered, and still knows their ids */
     /* The regions are JetStream domains. successor_seq is then found (boundary.h), and queues are copied. */
     bool is_across_domains;
     const atomic_bool *is_stopping; /* set: stop between two messages; NULL never */

@@ -98,13 +98,14 @@ static enum fs_status handle_ack(struct sender *sender, const struct nats_event 
                        successor, part->bytes);
     }
     /* The next comparison shows whether it was this message or another with the same id. */
-    if (json_is_true(ack, "duplicate") &&
-        copying->is_successor_queue) { /* a queue cannot be compared */
-        copy_index_settle(copying->index, seq, 0);
-        return ST_OK;
-    }
     if (json_is_true(ack, "duplicate")) {
-        copying->renamed += copy_index_rename(copying->index, seq) ? 1 : 0;
+        /* A queue cannot be compared, so there a known id counts as the message. */
+        bool may_differ = !copying->is_successor_queue || copying->options.has_dropped;
+        bool is_renamed = may_differ && copy_index_rename(copying->index, seq);
+        copying->renamed += is_renamed ? 1 : 0;
+        if (copying->is_successor_queue && !is_renamed) {
+            copy_index_settle(copying->index, seq, 0);
+        }
         return ST_OK;
     }
     copy_index_settle(copying->index, seq, json_u64(ack, "seq"));

@@ -93,6 +93,8 @@ void step_end(struct step_ctx *ctx);
 enum fs_status step_keep(struct step_ctx *ctx, const char *name, const char *json, struct err *err);
 /* The value of this name from any step of the stream; NULL if there is none. */
 const char *step_value(const struct step_ctx *ctx, const char *name);
+/* The same for another stream of the step's account. */
+const char *step_value_of(const struct step_ctx *ctx, const char *stream, const char *name);
 /* As step_value(), but only from this step. */
 const char *step_own_value(const struct step_ctx *ctx, const char *name);
 /* The default `render`, and one for templates that `execute` fills in. */
@@ -246,8 +248,12 @@ enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
 bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
                         struct api_reply *reply);
 /* Journal a fenced origin's state once its successor has caught up, for later steps. */
+#define STEP_DRAINED "drained"
 enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state *state,
                                  uint64_t successor_seq, struct err *err);
+/* Journal how far a reclaimed stream has mirrored its interim stream, for UNRESERVE. */
+#define STEP_MIRRORED "mirrored_seq"
+enum step_check step_keep_mirrored(struct step_ctx *ctx, uint64_t seq);
 /* YES if all the stream's messages after `after` are server-generated; *count counts them. */
 enum step_check step_is_untouched(struct step_ctx *ctx, uint64_t after, uint64_t last,
                                   uint64_t *count);
@@ -260,6 +266,13 @@ enum fs_status step_find_boundary(struct step_ctx *ctx, bool is_successor, uint6
                                   struct err *err);
 /* Refuse if the successor has less than its origin had at the promotion. */
 enum fs_status step_check_history(struct step_ctx *ctx, struct err *err);
+
+/* ---- step_unreserve.c ---- */
+
+/* Did the successor of an interim stream get interest retention before its consumers, and drop their
+ * messages? floor receives the lowest ack floor of those consumers, or UINT64_MAX. */
+enum fs_status step_find_dropped(struct step_ctx *ctx, struct json_span successor, uint64_t *floor,
+                                 struct err *err);
 
 /* ---- step_consumer.c and step_source.c ---- */
 

@@ -3,14 +3,15 @@
  *
  * Why:   servers refuse an application's CreateOrUpdateConsumer if the deliver policy differs, so a
  *        consumer that was recreated by_start_sequence keeps such an application from starting.
- * How:   it is created with its own policy, and closed to its clients: a pull consumer refuses all
- *        but very short requests, and a push consumer delivers to a subject without subscribers. It
- *        is then reset to its floor (from 2.14 on), or its old messages are fetched and
- *        acknowledged. A last update opens it. Where neither would work, as for the policy `new`,
- *        the consumer is preset: the stream is created by restoring a snapshot that has no messages,
- *        and has the closed consumer at its floor. If all that fails, it becomes by_start_sequence.
- * Rules: an existing consumer of that name without our mark is left unchanged. No message after the
- *        floor is ever acknowledged here.
+ * How:   most consumers are preset: the stream is created by restoring a snapshot that has no
+ *        messages, and has them at their floors, so no application can create one first. Any other
+ *        is created with its own policy, and closed to its clients: a pull consumer refuses all but
+ *        very short requests, and a push consumer delivers to a subject without subscribers. It is
+ *        then reset to its floor (from 2.14 on), or its old messages are fetched and acknowledged. A
+ *        last update opens it. If all that fails, it becomes by_start_sequence.
+ * Rules: a consumer that an application has declared keeps its config, and is moved in place, because
+ *        deleting it would end its clients' loops. It is deleted only if it would otherwise skip
+ *        messages. No message after the floor is ever acknowledged here.
  * See:   core/plan_step.h; docs/OPERATIONS.md "Keeping stream names"
  */
 #include <inttypes.h>
@@ -59,6 +60,7 @@ struct adoption {
     bool is_queue, is_in_memory;
     bool is_parked; /* the stream has no subjects yet, so no message arrives meanwhile */
     bool replaces;  /* the stream has max_msgs_per_subject */
+    bool is_open;   /* its clients may be pulling, so it must not be deleted */
     bool may_reuse; /* sequences may be reused: the newest messages may have expired uncopied */
     struct api_reply *reply;
     struct err *err;
@@ -96,6 +98,16 @@ static enum fs_status send_request(const struct adoption *adoption, const char *
                        adoption->name, reply->text);
     }
     return status;
+}
+
+static enum fs_status send_to_stream(struct step_ctx *ctx, const char *verb, const char *body,
+                                     struct api_reply *reply, struct err *err)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%.255s", verb, ctx->step->stream);
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = subject, .body = body, .wait_ns = 2 * SETTLE_NS};
+    return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
 /* Create or update the consumer with its own config plus these edits. */
@@ -222,23 +234,28 @@ struct position {
     uint64_t max_batch; /* as set by the server; 0 if none */
 };
 
-/* Read the consumer's position once no ack is pending, or after SETTLE_NS. */
+static struct position position_of(struct json_span info)
+{
+    return (struct position){.delivered = json_u64(info, "delivered.stream_seq"),
+                             .deliveries = json_u64(info, "delivered.consumer_seq"),
+                             .unacked = json_u64(info, "num_ack_pending"),
+                             .max_batch = json_u64(info, "config.max_batch")};
+}
+
+/* Read the consumer's position once no ack of an old message is pending, or after SETTLE_NS. */
 static enum fs_status read_position(const struct adoption *adoption, struct position *out)
 {
     struct step_ctx *ctx = adoption->ctx;
     struct api_reply info = {0};
     enum step_check checked = query_consumer(ctx, ctx->step->stream, adoption->name, &info);
+    *out = position_of(json_span_buf(&info.body));
     for (int64_t until_ns = clock_mono_ns() + SETTLE_NS;
-         (checked != STEP_CHECK_YES ||
-          json_u64(json_span_buf(&info.body), "num_ack_pending") > 0) &&
+         (checked != STEP_CHECK_YES || (out->unacked > 0 && out->delivered <= adoption->floor)) &&
          clock_mono_ns() < until_ns;) {
         clock_sleep_ns(POLL_NS);
         checked = query_consumer(ctx, ctx->step->stream, adoption->name, &info);
+        *out = position_of(json_span_buf(&info.body));
     }
-    out->delivered = json_u64(json_span_buf(&info.body), "delivered.stream_seq");
-    out->deliveries = json_u64(json_span_buf(&info.body), "delivered.consumer_seq");
-    out->unacked = json_u64(json_span_buf(&info.body), "num_ack_pending");
-    out->max_batch = json_u64(json_span_buf(&info.body), "config.max_batch");
     api_reply_end(&info);
     return checked == STEP_CHECK_YES
                ? ST_OK
@@ -259,7 +276,7 @@ static enum fs_status skip_old(const struct adoption *adoption, struct position 
                                  .needs_acks =
                                      !json_is_text(adoption->config, "ack_policy", "none")};
     enum fs_status status = count_old(adoption, position.delivered + 1, &skip.count);
-    if (status == ST_REFUSED && position.deliveries == 0 &&
+    if (status == ST_REFUSED && position.deliveries == 0 && !adoption->is_open &&
         text_equal(adoption->interim, ctx->step->stream)) {
         /* It may have taken the last of max_consumers, and a count needs one too. */
         err_reset(adoption->err);
@@ -306,20 +323,31 @@ static enum fs_status check_start_time(const struct adoption *adoption, uint64_t
     return next.seq <= delivered && next.at_ns >= start_ns ? ST_END : ST_OK;
 }
 
-static enum fs_status move_to_floor(const struct adoption *adoption, bool is_at_start)
+/* ST_END if the servers refuse. */
+static enum fs_status reset(const struct adoption *adoption)
 {
     char body[48];
+    (void)snprintf(body, sizeof(body), "{\"seq\":%" PRIu64 "}", adoption->floor + 1);
+    enum fs_status status = send_request(adoption, "RESET", body);
+    return status == ST_REFUSED && adoption->reply->outcome == OUTCOME_REFUSED ? ST_END : status;
+}
+
+static enum fs_status move_to_floor(const struct adoption *adoption, bool is_at_start)
+{
     struct position position = {0};
     enum fs_status status = read_position(adoption, &position);
     if (status != ST_OK || is_at_start || position.delivered >= adoption->floor) {
         return status == ST_OK ? check_start_time(adoption, position.delivered) : status;
     }
-    if (plan_step_value(adoption->ctx->step, PLAN_CAN_RESET) == NULL) {
-        return skip_old(adoption, position);
+    if (plan_step_value(adoption->ctx->step, PLAN_CAN_RESET) != NULL) {
+        return reset(adoption);
     }
-    (void)snprintf(body, sizeof(body), "{\"seq\":%" PRIu64 "}", adoption->floor + 1);
-    status = send_request(adoption, "RESET", body);
-    return status == ST_REFUSED && adoption->reply->outcome == OUTCOME_REFUSED ? ST_END : status;
+    status = skip_old(adoption, position);
+    if (status == ST_END && read_position(adoption, &position) == ST_OK &&
+        position.delivered >= adoption->floor) {
+        return ST_OK; /* an application has opened it, and took some of the old messages */
+    }
+    return status;
 }
 
 /* True if the deliver policy's start does not depend on when the consumer is created. Other
@@ -367,30 +395,106 @@ static enum fs_status create(const struct adoption *adoption, bool is_begun)
     return status == ST_OK || status == ST_END ? put(adoption, NULL, 0) : status;
 }
 
+/* ST_END if the consumer has passed messages after its floor without delivering them. */
+static enum fs_status check_passed(const struct adoption *adoption, struct position position)
+{
+    struct adoption ahead = *adoption;
+    uint64_t passed = 0;
+    ahead.floor = position.delivered;
+    enum fs_status status = count_old(&ahead, adoption->floor + 1, &passed);
+    return status == ST_OK && passed > position.deliveries ? ST_END : status;
+}
+
 /*
  * Open a preset consumer. It is before its floor if it is in memory, or if the interim stream's
  * consumer went on. It is past its floor if the messages between are not its own, or if a client
- * pulled them without waiting. In any other case the servers did not keep its position.
+ * pulled them. In any other case the servers did not keep its position.
  */
 static enum fs_status open_preset(const struct adoption *adoption)
 {
     struct position position = {0};
     enum fs_status status = read_position(adoption, &position);
-    if (status == ST_OK && position.delivered <= adoption->floor) {
+    if (status == ST_OK && position.delivered < adoption->floor) {
         status = position.unacked > 0 ? ST_END : skip_old(adoption, position);
-    } else if (status == ST_OK) {
-        struct adoption ahead = *adoption;
-        uint64_t passed = 0;
-        ahead.floor = position.delivered;
-        status = count_old(&ahead, adoption->floor + 1, &passed);
-        bool is_in_memory = adoption->is_in_memory || json_is_true(adoption->config, "mem_storage");
-        if (status == ST_OK && passed > (is_in_memory ? 0 : position.deliveries)) {
-            status = ST_END;
+    } else if (status == ST_OK && position.delivered > adoption->floor) {
+        if (adoption->is_in_memory || json_is_true(adoption->config, "mem_storage")) {
+            position.deliveries = 0;
         }
+        status = check_passed(adoption, position);
     }
     return status == ST_END  ? recreate_by_sequence(adoption)
            : status == ST_OK ? put(adoption, NULL, 0)
                              : status;
+}
+
+/* ---- a consumer that is open to its clients ---- */
+
+/* Move a preset consumer that is open, or one that an application has declared, to its floor. */
+static enum fs_status move_open(const struct adoption *planned, struct json_span info)
+{
+    struct adoption adoption = *planned;
+    struct position position = position_of(info);
+    enum fs_status status = ST_OK;
+    adoption.config = json_get(info, "config");
+    adoption.is_open = true;
+    if (position.delivered > adoption.floor && !has_fixed_start(&adoption)) {
+        status = check_passed(&adoption, position);
+        return status == ST_END ? recreate_by_sequence(&adoption) : status;
+    }
+    if (position.delivered >= adoption.floor) {
+        return ST_OK;
+    }
+    bool can_reset = plan_step_value(adoption.ctx->step, PLAN_CAN_RESET) != NULL;
+    status = can_reset && has_fixed_start(&adoption) ? reset(&adoption) : ST_END;
+    /* Beside a client, the last fetch may get a new message, which only an ack policy redelivers. */
+    bool may_lose = json_is_text(adoption.config, "ack_policy", "none") &&
+                    (position.deliveries > 0 || json_u64(info, "num_waiting") > 0);
+    if (status == ST_END && !may_lose) {
+        err_reset(adoption.err);
+        status = skip_old(&adoption, position);
+    }
+    if (status == ST_END) { /* it redelivers, and the step's text says from where */
+        err_reset(adoption.err);
+        return ST_OK;
+    }
+    return status;
+}
+
+static enum fs_status purge_filter(const struct adoption *adoption, struct json_span filter)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_uint(&out, "seq", adoption->floor + 1);
+    if (filter.length > 0) {
+        json_raw_span(&out, "filter", filter);
+    }
+    json_close(&out, '}');
+    enum fs_status status = body.has_failed ? err_set(adoption->err, ST_NO_MEMORY, "out of memory")
+                                            : send_to_stream(adoption->ctx, "PURGE", body.text,
+                                                             adoption->reply, adoption->err);
+    strbuf_destroy(&body);
+    return status;
+}
+
+/* A work queue removes a job only at its ack, so those that a consumer starts after would stay. They
+ * do no harm but for their space, so a refusal is ignored. */
+static enum fs_status purge_finished(const struct adoption *adoption)
+{
+    struct json_list filters = json_list(adoption->config, "filter_subjects");
+    if (!adoption->is_queue || adoption->floor == 0 || adoption->state.messages == 0 ||
+        adoption->floor < adoption->state.first_seq ||
+        text_equal(adoption->interim, adoption->ctx->step->stream)) {
+        return ST_OK;
+    }
+    if (!json_has(adoption->config, "filter_subjects")) {
+        return purge_filter(adoption, json_get(adoption->config, "filter_subject"));
+    }
+    enum fs_status status = ST_OK;
+    while (status == ST_OK && json_list_string(&filters)) {
+        status = purge_filter(adoption, filters.item);
+    }
+    return status;
 }
 
 /* ---- one consumer ---- */
@@ -473,59 +577,112 @@ static enum fs_status read_stream(struct adoption *adoption)
                               ctx->text);
 }
 
-/* YES if the consumer exists and is open to its clients. config is its intended config. */
-static enum step_check check_consumer(struct step_ctx *ctx, const char *name,
-                                      struct json_span config, enum closure *closure)
+static enum closure closure_of(struct json_span info)
 {
-    struct api_reply reply = {0};
-    char policy[32] = "all";
-    enum step_check checked = query_consumer(ctx, ctx->step->stream, name, &reply);
-    struct json_span info = json_span_buf(&reply.body);
-    *closure = checked != STEP_CHECK_YES                               ? NOT_CLOSED
-               : json_is_text(info, "config.description", MARK)        ? CLOSED_MOVING
-               : json_is_text(info, "config.description", PRESET_MARK) ? CLOSED_PRESET
-                                                                       : NOT_CLOSED;
-    (void)json_get_text(config, "deliver_policy", policy, sizeof(policy));
-    if (checked == STEP_CHECK_YES) {
-        bool is_kept = json_is_text(info, "config.deliver_policy", policy) &&
-                       json_u64(info, "config.opt_start_seq") == json_u64(config, "opt_start_seq");
-        (void)snprintf(
-            ctx->text, sizeof(ctx->text), "the consumer resumes after message %" PRIu64 "%s",
-            json_u64(info, "delivered.stream_seq"),
-            *closure != NOT_CLOSED ? ", and is still closed to its clients"
-            : is_kept              ? ", with its own deliver policy"
-                      : "; ITS DELIVER POLICY IS NOW by_start_sequence, so servers refuse an "
-                        "application's own create or update of it");
+    if (json_is_text(info, "config.description", MARK)) {
+        return CLOSED_MOVING;
     }
-    api_reply_end(&reply);
-    return *closure != NOT_CLOSED ? STEP_CHECK_NO : checked;
+    return json_is_text(info, "config.description", PRESET_MARK) ? CLOSED_PRESET : NOT_CLOSED;
+}
+
+/* Write the step's result from the consumer's CONSUMER.INFO. */
+static void describe(const struct adoption *adoption, struct json_span info)
+{
+    char policy[32] = "all";
+    (void)json_get_text(adoption->config, "deliver_policy", policy, sizeof(policy));
+    bool is_kept =
+        json_is_text(info, "config.deliver_policy", policy) &&
+        json_u64(info, "config.opt_start_seq") == json_u64(adoption->config, "opt_start_seq");
+    uint64_t delivered = position_of(info).delivered, old = 0;
+    bool is_behind = delivered < adoption->floor &&
+                     count_old(adoption, delivered + 1, &old) == ST_OK && old > 0 &&
+                     !adoption->is_queue;
+    err_reset(adoption->err);
+    (void)snprintf(adoption->reply->text, sizeof(adoption->reply->text),
+                   "the consumer resumes after message %" PRIu64 "%s%s", delivered,
+                   is_kept ? ", with its own deliver policy"
+                           : "; ITS DELIVER POLICY IS NOW by_start_sequence, so servers refuse an "
+                             "application's own create or update of it",
+                   is_behind ? "; IT REDELIVERS ACKNOWLEDGED MESSAGES, because an application "
+                               "created it first and the servers cannot move it"
+                             : "");
+}
+
+/* Read the consumer's CONSUMER.INFO. ST_NOT_FOUND, without an error text, if it may be missing and is. */
+static enum fs_status read_consumer(const struct adoption *adoption, bool may_be_missing,
+                                    struct api_reply *info)
+{
+    struct step_ctx *ctx = adoption->ctx;
+    enum step_check checked = query_consumer(ctx, ctx->step->stream, adoption->name, info);
+    if (checked == STEP_CHECK_NO && may_be_missing) {
+        return ST_NOT_FOUND;
+    }
+    return checked == STEP_CHECK_YES ? ST_OK
+                                     : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s: %.250s",
+                                               adoption->name, ctx->text);
+}
+
+static enum fs_status place(const struct adoption *adoption, struct api_reply *info)
+{
+    enum fs_status status = read_consumer(adoption, true, info);
+    struct json_span found = json_span_buf(&info->body);
+    enum closure closure = closure_of(found);
+    if (status == ST_NOT_FOUND || (status == ST_OK && closure == CLOSED_MOVING)) {
+        status = create(adoption, status == ST_OK);
+    } else if (status == ST_OK) {
+        status = closure == CLOSED_PRESET ? open_preset(adoption) : move_open(adoption, found);
+        status = status == ST_OK ? purge_finished(adoption) : status;
+        bool was_in_place = closure == NOT_CLOSED && has_fixed_start(adoption) &&
+                            position_of(found).delivered >= adoption->floor;
+        if (was_in_place) {
+            return status;
+        }
+    }
+    adoption->ctx->was_sent = adoption->ctx->was_sent || status == ST_OK;
+    return status == ST_OK ? read_consumer(adoption, false, info) : status;
 }
 
 static enum fs_status adopt(struct adoption *adoption)
 {
-    enum closure closure = NOT_CLOSED;
-    enum step_check checked =
-        check_consumer(adoption->ctx, adoption->name, adoption->config, &closure);
-    if (checked != STEP_CHECK_NO) {
-        return checked == STEP_CHECK_YES
-                   ? ST_OK
-                   : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s: %.250s", adoption->name,
-                             adoption->ctx->text);
-    }
+    struct api_reply info = {0};
     enum fs_status status = read_stream(adoption);
     if (status == ST_OK) {
         status = find_floor(adoption, is_reader(adoption->ctx->step, adoption->name));
     }
-    if (status != ST_OK) {
-        return status;
+    status = status == ST_OK ? place(adoption, &info) : status;
+    if (status == ST_OK) {
+        adoption->reply->outcome = OUTCOME_OK;
+        adoption->reply->code = 0;
+        adoption->reply->is_unsent = adoption->reply->is_denied = false;
+        describe(adoption, json_span_buf(&info.body));
     }
-    return closure == CLOSED_PRESET ? open_preset(adoption)
-                                    : create(adoption, closure == CLOSED_MOVING);
+    api_reply_end(&info);
+    return status;
 }
 
 /* ---- presets ---- */
 
-/* Add a recorded consumer to the snapshot, closed. Its last update restores what is changed here. */
+/* List the edits of a preset consumer's config. ADOPT undoes them, for which it needs the mark. */
+static size_t list_presetting(const struct adoption *adoption, char expires[NUMBER_TEXT_BYTES],
+                              struct edit out[CLOSING_EDITS + 2])
+{
+    struct step_ctx *ctx = adoption->ctx;
+    size_t count = list_closing(adoption, "\"" PRESET_MARK "\"", expires, out);
+    bool is_open = json_is_true(json_span_text(plan_step_value(ctx->step, PLAN_SERVES)), "") &&
+                   !json_is_true(adoption->config, "mem_storage") &&
+                   !json_is_text(json_span_text(ctx->body), "storage", "memory");
+    count = is_open ? 1 : count;
+    if (json_u64(adoption->config, "num_replicas") > 1) { /* the copy may begin with one replica */
+        out[count++] = (struct edit){"num_replicas", "0"};
+    }
+    if (json_has(adoption->config, "durable_name") &&
+        json_u64(adoption->config, "inactive_threshold") > 0) { /* it may have no clients yet */
+        out[count++] = (struct edit){"inactive_threshold", NULL};
+    }
+    return is_open && count == 1 ? 0 : count;
+}
+
+/* Add a recorded consumer to the snapshot. */
 static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
                                  struct strbuf *snapshot, struct err *err)
 {
@@ -545,19 +702,13 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
     text_copy(adoption.interim, sizeof(adoption.interim), ctx->step->expect);
     strbuf_init(&created, alloc_heap());
     strbuf_init(&config, alloc_heap());
-    size_t count = list_closing(&adoption, "\"" PRESET_MARK "\"", expires, edits);
+    size_t count = list_presetting(&adoption, expires, edits);
     /* The next failover may derive its start from this time. */
     char time[DURATION_TEXT_BYTES];
     (void)json_get_i64(row, "created_ns", &created_ns);
     (void)time_print_iso(time, created_ns > 0 ? created_ns : NS_PER_S);
     strbuf_put_json(&created, time);
     edits[count++] = (struct edit){"Created", created.text};
-    if (json_u64(adoption.config, "num_replicas") > 1) { /* the copy may begin with one replica */
-        edits[count++] = (struct edit){"num_replicas", "0"};
-    }
-    if (json_has(adoption.config, "durable_name")) { /* it has no clients during the copy */
-        edits[count++] = (struct edit){"inactive_threshold", NULL};
-    }
     /* The interim stream's consumer of that name may be a reader, so it is ignored until ADOPT. */
     enum fs_status status = find_floor(&adoption, true);
     if (status == ST_OK) {
@@ -570,16 +721,6 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
     strbuf_destroy(&config);
     strbuf_destroy(&created);
     return status;
-}
-
-static enum fs_status send_to_stream(struct step_ctx *ctx, const char *verb, const char *body,
-                                     struct api_reply *reply, struct err *err)
-{
-    char subject[STEP_SUBJECT_BYTES];
-    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%.255s", verb, ctx->step->stream);
-    const struct api_request request = {
-        .region = ctx->step->region, .subject = subject, .body = body, .wait_ns = 2 * SETTLE_NS};
-    return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
 /* A restore that did not finish leaves the name taken, by no stream. Delete that leftover, once a
@@ -669,57 +810,27 @@ static bool next_follower(const struct plan_step *step, struct json_list *rows,
     return false;
 }
 
-static enum step_check check_rest(struct step_ctx *ctx)
-{
-    char interim[STREAM_NAME_BYTES], name[STREAM_NAME_BYTES];
-    struct strbuf list;
-    struct err err = {0};
-    size_t count = 0;
-    enum closure closure = NOT_CLOSED;
-    read_interim(ctx->step, interim);
-    strbuf_init(&list, alloc_heap());
-    bool is_listed =
-        api_list_consumers(ctx->api, ctx->step->region, interim, &list, NULL, &err) == ST_OK;
-    enum step_check checked = is_listed ? STEP_CHECK_YES : STEP_CHECK_NO_RESPONSE;
-    text_copy(ctx->text, sizeof(ctx->text), err.text);
-    for (struct json_list rows = json_list(json_span_buf(&list), "");
-         checked == STEP_CHECK_YES && next_follower(ctx->step, &rows, name); count++) {
-        checked = check_consumer(ctx, name, json_get(rows.item, "config"), &closure);
-    }
-    if (checked == STEP_CHECK_YES) {
-        (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s has every consumer of %.200s (%zu)",
-                       ctx->step->stream, interim, count);
-    }
-    strbuf_destroy(&list);
-    return checked;
-}
-
 static enum fs_status adopt_rest(const struct adoption *common)
 {
     struct step_ctx *ctx = common->ctx;
     char name[STREAM_NAME_BYTES];
     struct strbuf list;
+    size_t count = 0;
     strbuf_init(&list, alloc_heap());
     enum fs_status status =
         api_list_consumers(ctx->api, ctx->step->region, common->interim, &list, NULL, common->err);
     for (struct json_list rows = json_list(json_span_buf(&list), "");
-         status == ST_OK && next_follower(ctx->step, &rows, name);) {
+         status == ST_OK && next_follower(ctx->step, &rows, name); count++) {
         struct adoption adoption = *common;
         adoption.name = name;
         adoption.config = json_get(rows.item, "config");
         status = adopt(&adoption);
     }
+    (void)snprintf(common->reply->text, sizeof(common->reply->text),
+                   "%.200s has every consumer of %.200s (%zu)", ctx->step->stream, common->interim,
+                   count);
     strbuf_destroy(&list);
     return status;
-}
-
-static enum step_check check_adopted(struct step_ctx *ctx)
-{
-    enum closure closure = NOT_CLOSED;
-    return ctx->step->consumer == NULL
-               ? check_rest(ctx)
-               : check_consumer(ctx, ctx->step->consumer,
-                                json_get(json_span_text(ctx->body), "config"), &closure);
 }
 
 static enum fs_status execute_adopt(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -768,8 +879,6 @@ enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct j
 }
 
 const struct step_ops step_ops_adopt = {
-    .check = check_adopted,
     .execute = execute_adopt,
     .render = step_fill_later,
-    .timeout_ns = 10 * NS_PER_S,
 };

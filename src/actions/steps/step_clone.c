@@ -69,7 +69,6 @@ static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
     return checked != STEP_CHECK_NO_RESPONSE;
 }
 
-/* Append the planned config with this start sequence; with is_single, it has one replica. */
 /* Append the step's body, with the record of the tail if it recreates a failover's mirror. */
 static enum fs_status put_body(const struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
@@ -79,15 +78,15 @@ static enum fs_status put_body(const struct step_ctx *ctx, struct strbuf *out, s
         strbuf_put(out, step->body);
         return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     }
-    const struct plan_step erase = {.account = step->account, .stream = step->expect};
-    const struct step_ctx of_origin = {.step = &erase, .values = ctx->values};
-    if (step_value(&of_origin, STEP_RECONCILED) != NULL) {
+    const char *reconciled = step_value_of(ctx, step->expect, STEP_RECONCILED);
+    if (reconciled != NULL) {
         record.is_reconciled = record.is_imported = true;
-        record.imported_seq = json_u64(json_span_text(step_value(&of_origin, STEP_RECONCILED)), "");
+        record.imported_seq = json_u64(json_span_text(reconciled), "");
     }
     return tail_record_store(&record, json_span_text(step->body), out, err);
 }
 
+/* Append the planned config with this start sequence; with is_single, it has one replica. */
 static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq, bool is_single,
                                  struct strbuf *out, struct err *err)
 {
@@ -240,8 +239,9 @@ static enum step_check check_cloned(struct step_ctx *ctx)
     if (checked == STEP_CHECK_YES && (!json_is_text(info, "config.mirror.name", step->expect) ||
                                       !stream_state_read(json_get(info, "state"), &clone))) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
-                       "a stream with that name exists, but is not a mirror of %.255s",
-                       step->expect);
+                       "another client has created or updated %.120s, so it does not copy %.120s, "
+                       "which keeps the messages. Stop that client, delete %.120s, and resume",
+                       step->stream, step->expect, step->stream);
         checked = STEP_CHECK_NO;
     } else if (checked == STEP_CHECK_YES && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
         checked = check_catch_up(ctx, info, &clone);
@@ -264,7 +264,8 @@ static enum step_check check_cloned(struct step_ctx *ctx)
         text_copy(ctx->text, sizeof(ctx->text), "the mirror's replicas have not caught up yet");
         checked = STEP_CHECK_NO;
     }
-    return checked;
+    return checked == STEP_CHECK_YES && is_awaited ? step_keep_mirrored(ctx, clone.last_seq)
+                                                   : checked;
 }
 
 /* ---- creating ---- */
@@ -409,9 +410,7 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
         status = delete_copy(ctx, reply, err);
         status = status == ST_OK ? create(ctx, reply, err) : status;
     } else if (!json_is_text(config, "mirror.name", step->expect)) {
-        status = err_set(err, ST_REFUSED,
-                         "another client has created a stream %.200s: delete it, and resume",
-                         step->stream);
+        status = err_set(err, ST_REFUSED, "%s", ctx->text);
     } else if (json_u64(config, "num_replicas") <
                json_u64(json_span_text(step->body), "num_replicas")) {
         (void)json_get_i64(config, "max_bytes", &state_of(ctx)->max_bytes);

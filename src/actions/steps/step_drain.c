@@ -22,9 +22,11 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
+#include "farshore/core/view_subjects.h"
 #include "step_state.h"
 
 #define STILL_NS (500 * NS_PER_MS) /* between the two reads */
@@ -217,13 +219,26 @@ enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state
     (void)snprintf(json, sizeof(json),
                    "{\"messages\":%" PRIu64 ",\"last_seq\":%" PRIu64 ",\"heir_seq\":%" PRIu64 "}",
                    state->messages, state->last_seq, successor_seq);
-    return step_keep(ctx, "drained", json, err);
+    return step_keep(ctx, STEP_DRAINED, json, err);
+}
+
+enum step_check step_keep_mirrored(struct step_ctx *ctx, uint64_t seq)
+{
+    char json[NUMBER_TEXT_BYTES];
+    struct err err = {0};
+    number_print_u64(json, seq);
+    if (seq <= json_u64(json_span_text(step_value(ctx, STEP_MIRRORED)), "") ||
+        step_keep(ctx, STEP_MIRRORED, json, &err) == ST_OK) {
+        return STEP_CHECK_YES;
+    }
+    text_copy(ctx->text, sizeof(ctx->text), err.text);
+    return STEP_CHECK_NO_RESPONSE;
 }
 
 /* keeps_all: consuming deletes nothing. replaces: a new message may delete an old one. */
 struct held {
     struct stream_state state;
-    bool keeps_all, replaces;
+    bool keeps_all, replaces, is_mirror, is_reserving;
     bool is_outgrown; /* it deletes messages that its mirror in another domain keeps */
 };
 
@@ -242,6 +257,8 @@ static enum step_check query_held(struct step_ctx *ctx, enum side side, struct h
         text_copy(ctx->text, sizeof(ctx->text), "STREAM.INFO returned no state");
         checked = STEP_CHECK_NO_RESPONSE;
     }
+    out->is_mirror = json_has(info, "config.mirror");
+    out->is_reserving = config_is_reserving(json_get(info, "config"));
     out->keeps_all = checked == STEP_CHECK_YES && json_is_text(info, "config.retention", "limits");
     out->replaces = out->keeps_all && (json_u64(info, "config.max_msgs_per_subject") > 0 ||
                                        json_is_true(info, "config.allow_rollup_hdrs"));
@@ -379,6 +396,24 @@ static void describe_difference(struct step_ctx *ctx, int64_t more)
                    more == 1 || more == -1 ? "" : "s", step->stream);
 }
 
+static void describe_lag(struct step_ctx *ctx, const struct stream_state *origin,
+                         const struct stream_state *mirror, const struct err *err)
+{
+    int64_t more = (int64_t)(mirror->messages - origin->messages);
+    if (err->text[0] != '\0') {
+        text_copy(ctx->text, sizeof(ctx->text), err->text);
+    } else if (more != 0 && origin->first_seq == mirror->first_seq &&
+               origin->last_seq == mirror->last_seq) {
+        describe_difference(ctx, more);
+    } else {
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "%s has %" PRIu64 " messages up to %" PRIu64 ", %s %" PRIu64
+                       " up to %" PRIu64,
+                       ctx->step->expect, mirror->messages, mirror->last_seq, ctx->step->stream,
+                       origin->messages, origin->last_seq);
+    }
+}
+
 /* Before the fence: can the drain succeed? A live mirror lags a little, but has the same holes as
  * its origin. If the oldest messages are expiring, or new ones replace old ones, the holes cannot
  * be compared and the check passes. */
@@ -422,25 +457,19 @@ static enum step_check check_drained(struct step_ctx *ctx)
     if (checked != STEP_CHECK_YES) {
         return checked;
     }
+    if (origin.is_reserving && !mirror.is_mirror) { /* UNRESERVE copies the rest */
+        (void)snprintf(ctx->text, sizeof(ctx->text), "another client has promoted %.255s",
+                       step->expect);
+        return STEP_CHECK_YES;
+    }
+    if (origin.is_reserving && step_keep_mirrored(ctx, mirror.state.last_seq) != STEP_CHECK_YES) {
+        return STEP_CHECK_NO_RESPONSE;
+    }
     drain->goal = drain->goal == 0 ? origin.state.last_seq : drain->goal;
     ctx->progress = mirror.state.last_seq < drain->goal ? mirror.state.last_seq : drain->goal;
     drain->mirror_first = drain->mirror_first == 0 ? mirror.state.first_seq : drain->mirror_first;
     if (!is_whole(ctx, &origin, &mirror, &err)) {
-        if (err.text[0] != '\0') {
-            text_copy(ctx->text, sizeof(ctx->text), err.text);
-            return STEP_CHECK_NO;
-        }
-        int64_t more = (int64_t)(mirror.state.messages - origin.state.messages);
-        if (more != 0 && origin.state.first_seq == mirror.state.first_seq &&
-            origin.state.last_seq == mirror.state.last_seq) {
-            describe_difference(ctx, more);
-            return STEP_CHECK_NO;
-        }
-        (void)snprintf(ctx->text, sizeof(ctx->text),
-                       "%s has %" PRIu64 " messages up to %" PRIu64 ", %s %" PRIu64
-                       " up to %" PRIu64,
-                       step->expect, mirror.state.messages, mirror.state.last_seq, step->stream,
-                       origin.state.messages, origin.state.last_seq);
+        describe_lag(ctx, &origin.state, &mirror.state, &err);
         return STEP_CHECK_NO;
     }
     if (!is_unchanged(ctx, &origin.state)) {

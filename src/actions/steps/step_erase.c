@@ -40,6 +40,17 @@ const struct step_ops step_ops_hold = {.check = check_held,
                                        .is_one_request = true,
                                        .state_bytes = sizeof(bool)};
 
+/* Without an interim stream that has the subjects, an application may create the stream at once. */
+static bool is_recreated(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    bool is_so = ctx->step->expect == NULL &&
+                 step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_YES &&
+                 json_is_text(json_span_buf(&reply.body), "cluster.name", ctx->step->region);
+    api_reply_end(&reply);
+    return is_so;
+}
+
 /* Does the origin exist? The list of all streams has many pages, so it is the last resort. */
 static enum step_check query_origin(struct step_ctx *ctx)
 {
@@ -54,7 +65,8 @@ static enum step_check query_origin(struct step_ctx *ctx)
                    step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_NO &&
                    reply.code == API_NO_STREAM;
     api_reply_end(&reply);
-    return is_gone ? STEP_CHECK_NO : step_query_listed(ctx, NULL);
+    checked = is_gone ? STEP_CHECK_NO : step_query_listed(ctx, NULL);
+    return checked == STEP_CHECK_YES && is_recreated(ctx) ? STEP_CHECK_NO : checked;
 }
 
 static enum step_check check_erased(struct step_ctx *ctx)

@@ -12,8 +12,10 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/move.h"
+#include "farshore/core/view_subjects.h"
 #include "step.h"
 
+#define SENDS_MOST 6
 #define CODE_MOVING 10124 /* err_code: stream move already in progress */
 
 struct step_fence {
@@ -59,6 +61,9 @@ static enum step_check check_all_subjects(struct step_ctx *ctx, const char *conf
     size_t count = 0;
     struct json_list subjects = json_list(json_span_text(config), "subjects");
     while (json_list_string(&subjects)) {
+        if (subject_is_reserving(subjects.item.text + 1, subjects.item.length - 2)) {
+            continue; /* it overlaps the stream's own subjects, so it shows nothing */
+        }
         enum step_check checked = check_subject(ctx, subjects.item);
         if (checked == STEP_CHECK_NO_RESPONSE || (checked == STEP_CHECK_YES) != is_wanted) {
             return checked == STEP_CHECK_NO_RESPONSE ? checked : STEP_CHECK_NO;
@@ -174,10 +179,22 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
     return status;
 }
 
+/* An application's update may lift the fence of a dead origin before any poll has seen it. */
+static enum fs_status execute_fence(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    enum fs_status status = set_subjects(ctx, reply, err);
+    for (int sent = 1; sent < SENDS_MOST && status == ST_OK && reply->outcome == OUTCOME_UNKNOWN &&
+                       check_fenced(ctx) == STEP_CHECK_NO;
+         sent++) {
+        status = set_subjects(ctx, reply, err);
+    }
+    return status;
+}
+
 /* A fence of a dead region gets no reply; the meta group shows it within 3 s. */
 const struct step_ops step_ops_fence = {
     .check = check_subjects,
-    .execute = set_subjects,
+    .execute = execute_fence,
     .timeout_ns = 20 * NS_PER_S,
     .is_one_request = true,
     .state_bytes = sizeof(struct step_fence),

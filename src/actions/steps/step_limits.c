@@ -12,6 +12,7 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
@@ -35,6 +36,7 @@ static const struct {
 struct step_configure {
     struct api_reply info;  /* the latest STREAM.INFO */
     bool has_edited_limits; /* the last request had other limits than the plan */
+    bool has_sent;
 };
 
 static struct step_configure *state_of(const struct step_ctx *ctx)
@@ -175,7 +177,15 @@ static enum step_check evaluate_config(struct step_ctx *ctx, struct json_span in
     bool is_so = json_is_text(config, "retention", retention) &&
                  json_is_true(config, "sealed") == json_is_true(wanted, "sealed") &&
                  json_is_true(config, "deny_purge") == json_is_true(wanted, "deny_purge") &&
-                 json_u64(config, "first_seq") == json_u64(wanted, "first_seq");
+                 json_u64(config, "first_seq") == json_u64(wanted, "first_seq") &&
+                 json_has(config, "placement") == json_has(wanted, "placement");
+    bool is_provisional = json_member(json_get(config, "metadata"), PLAN_PROVISIONAL).length > 0;
+    if (!is_provisional && plan_step_value(ctx->step, PLAN_PROVISIONAL) != NULL &&
+        !state_of(ctx)->has_sent) {
+        text_copy(ctx->text, sizeof(ctx->text), "the stream already has its owner's config");
+        return STEP_CHECK_YES;
+    }
+    is_so = is_so && !is_provisional;
     text_copy(ctx->text, sizeof(ctx->text), "the stream has its origin's config");
     for (size_t i = 0; i < LIMITS; i++) {
         uint64_t has = json_u64(info, limits[i].config), most = json_u64(wanted, limits[i].name);
@@ -220,8 +230,18 @@ bool step_refuses_own_messages(struct json_span info)
 static enum fs_status remove_acknowledged(struct step_ctx *ctx, struct api_reply *reply,
                                           struct err *err)
 {
-    enum fs_status status = send_limits(ctx, json_span_buf(&state_of(ctx)->info.body), FIT_PRESENT,
-                                        &state_of(ctx)->has_edited_limits, reply, err);
+    static const struct edit mark = {PLAN_PROVISIONAL, "\"true\""};
+    const char *planned = ctx->body;
+    struct strbuf marked;
+    strbuf_init(&marked, alloc_heap());
+    enum fs_status status = edit_metadata(planned, strlen(planned), &mark, 1, &marked, err);
+    ctx->body = marked.text;
+    if (status == ST_OK) {
+        status = send_limits(ctx, json_span_buf(&state_of(ctx)->info.body), FIT_PRESENT,
+                             &state_of(ctx)->has_edited_limits, reply, err);
+    }
+    ctx->body = planned;
+    strbuf_destroy(&marked);
     int64_t until_ns = clock_mono_ns() + CLEANUP_NS;
     while (status == ST_OK && reply->outcome == OUTCOME_OK) {
         if (step_query_stream(ctx, ctx->step->stream, &state_of(ctx)->info) != STEP_CHECK_YES) {
@@ -240,6 +260,7 @@ static enum fs_status execute_configure(struct step_ctx *ctx, struct api_reply *
                                         struct err *err)
 {
     struct json_span wanted = json_span_text(ctx->body);
+    state_of(ctx)->has_sent = true;
     if (json_is_text(wanted, "retention", "interest") &&
         is_any_exceeded(wanted, json_span_buf(&state_of(ctx)->info.body))) {
         enum fs_status status = remove_acknowledged(ctx, reply, err);

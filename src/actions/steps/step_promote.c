@@ -181,8 +181,14 @@ enum fs_status step_update(struct step_ctx *ctx,
 static enum step_check check_promotion(struct step_ctx *ctx)
 {
     enum step_check checked = step_check_stream(ctx);
-    return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, json_span_buf(&ctx->info.body))
-                                     : checked;
+    struct json_span info = json_span_buf(&ctx->info.body), config = json_get(info, "config");
+    /* Its owner may have promoted a reclaimed stream, and with newer subjects than the plan's. */
+    if (checked == STEP_CHECK_YES && plan_step_value(ctx->step, PLAN_INTERIM) != NULL &&
+        !json_has(config, "mirror") && !move_is_half_restored(config) && has_leader(info)) {
+        text_copy(ctx->text, sizeof(ctx->text), "the stream has its subjects and a leader");
+        return STEP_CHECK_YES;
+    }
+    return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, info) : checked;
 }
 
 /* Send the promotion with its record (promoted.h). The last sequence is the boundary only while the

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/actions/run.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_limits.h"
@@ -79,10 +80,13 @@ static enum fs_status read_found(struct step_ctx *ctx, struct stream_state *foun
                                  uint64_t *successor_seq, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct json_span json = json_span_text(step_value(ctx, "drained"));
+    struct json_span json = json_span_text(step_value(ctx, STEP_DRAINED));
     if (json.text == NULL && (plan_step_value(step, PLAN_INTERIM) != NULL ||
                               plan_step_value(step, PLAN_COMPARES) != NULL)) {
-        return compare_now(ctx, found, err);
+        enum fs_status status = compare_now(ctx, found, err);
+        /* An application may have promoted the copy before its drain. */
+        *successor_seq = plan_step_value(step, PLAN_INTERIM) != NULL ? found->last_seq : 0;
+        return status;
     }
     if (json.text == NULL) {
         return err_set(err, ST_REFUSED, "this run has not compared %s with %s", step->stream,
@@ -158,6 +162,26 @@ static bool has_placeholder(struct json_span subjects)
     return false;
 }
 
+/* In a run of an older version, nothing kept an application from setting interest retention early. */
+static enum fs_status check_backlogs(struct step_ctx *ctx, struct json_span successor,
+                                     struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    uint64_t floor = UINT64_MAX;
+    bool is_older = plan_step_value(step, PLAN_INTERIM) != NULL &&
+                    json_is_text(successor, "config.retention", "interest");
+    for (size_t i = 0; is_older && i < ctx->options->step_count; i++) {
+        is_older = ctx->options->steps[i].kind != DO_UNRESERVE;
+    }
+    enum fs_status status = is_older ? step_find_dropped(ctx, successor, &floor, err) : ST_OK;
+    return status == ST_OK && floor != UINT64_MAX
+               ? err_set(err, ST_REFUSED,
+                         "%.100s has dropped messages that its consumers have not read, and %.100s "
+                         "still has them. Give up this run: `farshore plan reclaim` copies them",
+                         step->expect, step->stream)
+               : status;
+}
+
 /* Check that the promoted stream accepts writes, from clients or from its sources. */
 static enum fs_status check_writable(struct step_ctx *ctx, struct err *err)
 {
@@ -179,6 +203,8 @@ static enum fs_status check_writable(struct step_ctx *ctx, struct err *err)
                     "the work queue %.100s in %.60s has no consumer, so a mirror would consume "
                     "its messages: create the consumer, then resume the run",
                     step->expect, step->expect_region);
+    } else {
+        status = check_backlogs(ctx, json_span_buf(&reply.body), err);
     }
     api_reply_end(&reply);
     return status;

@@ -74,6 +74,12 @@ const char *step_value(const struct step_ctx *ctx, const char *name)
     return NULL;
 }
 
+const char *step_value_of(const struct step_ctx *ctx, const char *stream, const char *name)
+{
+    const struct plan_step step = {.account = ctx->step->account, .stream = stream};
+    return step_value(&(struct step_ctx){.step = &step, .values = ctx->values}, name);
+}
+
 const char *step_own_value(const struct step_ctx *ctx, const char *name)
 {
     for (const struct step_value *value = *ctx->values; value != NULL; value = value->next) {

@@ -146,6 +146,10 @@ DECLARE(prune, LIST(READS_BOTH, FETCHES("{stream}"), STREAM(SOMETIMES, "PURGE.{s
 DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
                     APP(SOMETIMES, "_FENCED.{stream}.align"), STREAM(SOMETIMES, "PURGE.{expect}"),
                     STREAM(SOMETIMES, "PURGE.{stream}")));
+DECLARE(unreserve,
+        LIST(UPDATES, STREAM(SOMETIMES, "INFO.{expect}"), FETCHES("{stream}"), FETCHES("{expect}"),
+             CONSUMER(SOMETIMES, "INFO.{expect}.*")),
+        .republishes = true, .reclaim = MIRROR);
 DECLARE(fill,
         LIST(UPDATES, STREAM(SOMETIMES, "INFO.{source}"), FETCHES("{source}"),
              STREAM(SOMETIMES, "PURGE.{stream}"), APP(SOMETIMES, "_RESTORED.{stream}.fill.>")));
@@ -160,7 +164,7 @@ DECLARE(adopt,
              CONSUMER(SOMETIMES, "RESET.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "PAUSE.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.{consumer}"), APP(SOMETIMES, "$JS.ACK.>"),
-             FETCHES("{interim}")),
+             FETCHES("{interim}"), STREAM(SOMETIMES, "PURGE.{stream}")),
         .reclaim = ORIGIN);
 DECLARE(unmirror, LIST(UPDATES));
 DECLARE(purge, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "MSG.GET.{stream}"),

@@ -61,6 +61,7 @@ static const struct step_prefix {
     {"erase", PHASE_NAMES, true, STEP_ROLE_ERASES_ORIGIN},
     {"prune", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"align", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"unreserve", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"pause-source", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"resume-source", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"attach", PHASE_NAMES, false, STEP_ROLE_NONE},

@@ -217,8 +217,8 @@ static void put_start(const struct consumer_fit *row, int64_t origin_created_ns,
 {
     if (row->is_preset) {
         json_bool(out, "is_preset", true);
-        json_int(out, "created_ns", row->created_ns);
     }
+    json_int(out, "created_ns", row->created_ns);
     if (consumer_hides_start(row) && !consumer_has(row, CONSUMER_REPLAYS_HISTORY)) {
         json_open(out, PLAN_START, '{');
         json_int(out, "created_ns", row->created_ns);
@@ -232,13 +232,25 @@ static void put_start(const struct consumer_fit *row, int64_t origin_created_ns,
     }
 }
 
-const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream)
+/* Would it do harm if the consumer did not exist from its stream's first moment? An application
+ * would create it at the first message, and interest retention would drop its messages. */
+static bool is_needed_at_once(struct json_span record, struct json_span row, bool serves)
 {
+    bool can_keep_position = !json_is_true(row, "config.mem_storage") &&
+                             !json_is_text(record, "config.storage", "memory");
+    uint64_t floor = json_u64(row, "ack_seq");
+    bool would_replay = floor > 0 && floor >= json_u64(record, "first_seq");
+    return can_keep_position && json_u64(record, "config.max_consumers") == 0 &&
+           (would_replay || (!serves && json_is_text(record, "config.retention", "interest")));
+}
+
+const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream, bool serves)
+{
+    struct json_span record = json_span_text(stream->record);
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
-    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
-         json_list_object(&rows);) {
-        if (json_is_true(rows.item, "is_preset")) {
+    for (struct json_list rows = json_list(record, "consumers"); json_list_object(&rows);) {
+        if (json_is_true(rows.item, "is_preset") || is_needed_at_once(record, rows.item, serves)) {
             strbuf_put(&text, text.length == 0 ? "[" : ",");
             strbuf_put_bytes(&text, rows.item.text, rows.item.length);
         }

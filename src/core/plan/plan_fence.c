@@ -284,9 +284,14 @@ static const char *with_subjects(struct plan *plan, const char *raw, const char 
     return plan_edit(plan, raw, &edit, 1);
 }
 
+const char *plan_parking_subject(struct plan *plan, const char *stream)
+{
+    return plan_quote(plan, JOIN(plan, "_FENCED.", stream, ".>"));
+}
+
 static const char *parking(struct plan *plan, const char *stream)
 {
-    return JOIN(plan, "[", plan_quote(plan, JOIN(plan, "_FENCED.", stream, ".>")), "]");
+    return JOIN(plan, "[", plan_parking_subject(plan, stream), "]");
 }
 
 /* A UTC time during the past outage of the origin's region. 0 if none is known. */

@@ -199,8 +199,9 @@ void plan_fit_consumers(const struct model *model, const struct plan_stream *str
 /* Write those consumers as the member "consumers" of a reclaim record. */
 void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
                         struct json_out *out);
-/* The recorded consumers that are created together with the stream, as a JSON array; NULL if none. */
-const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream);
+/* The recorded consumers that are created together with the stream, as a JSON array; NULL if none.
+ * serves: as PLAN_SERVES. */
+const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream, bool serves);
 /* Add a step for each of those consumers that is not left out. */
 void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Before a move, wait until the observer knows the clients that pull. Afterwards, and after a
@@ -209,6 +210,10 @@ void plan_add_listen(struct plan_ctx *ctx);
 void plan_add_client_wake(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Fence a live origin, wait for its mirror to catch up, and promote the mirror. */
 void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream);
+/* True if the stream's newest messages may be gone, so that its swap needs an ALIGN. */
+bool plan_may_end_in_gap(struct plan_ctx *ctx, const struct plan_stream *stream);
+/* The subject that a fence gives the stream, as a JSON string. */
+const char *plan_parking_subject(struct plan *plan, const char *stream);
 /* Add the steps that delete a replaced origin. `had` is a named value for comparing it with its
  * successor, or NULL. `readers` is a JSON array, or NULL. */
 void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,

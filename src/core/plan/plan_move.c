@@ -240,14 +240,17 @@ static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *strea
 /* Advance a mirror's sequence: publish a message to its fenced origin, then purge the copy. */
 DEFINE_STEP_KIND(align, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
+bool plan_may_end_in_gap(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    return json_is_true(json_span_text(plan_raws_of(ctx, stream).own), "allow_msg_ttl") ||
+           json_has(json_span_text(stream->record), PLAN_COPIES);
+}
+
 /* A new mirror's sequence stops at the last message that it could copy. If later messages have
  * expired, their sequences would be reused, so advance it. */
 static void add_alignment(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct json_span config = json_span_text(plan_raws_of(ctx, stream).own);
-    bool may_end_in_gap = json_is_true(config, "allow_msg_ttl") ||
-                          json_has(json_span_text(stream->record), PLAN_COPIES);
-    if (may_end_in_gap && stream->naming.is_reclaimed) {
+    if (plan_may_end_in_gap(ctx, stream) && stream->naming.is_reclaimed) {
         struct plan_step *step =
             add_step(ctx, stream, DO_ALIGN, "align",
                      JOIN(ctx->plan, "if the newest messages of ", stream->origin,

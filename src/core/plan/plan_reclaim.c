@@ -6,13 +6,15 @@
  *        regions.
  * How:   a trial proves that the servers accept the new X. The dead origin X is then deleted, and
  *        recreated in the standby as a mirror of the promoted (interim) stream. When it has caught
- *        up, the two swap as in a switchover, and X gets the origin's consumers. The interim stream
- *        then becomes X's mirror again, so that a failback only has to move X.
+ *        up, the two swap as in a switchover. The interim stream then becomes X's mirror again, so
+ *        that a failback only has to move X.
  * Rules: all steps are built from the stream's move record (core/move.h), so a plan that continues
  *        an earlier run has the same steps, from the stage that was reached.
- *        X has the origin's config, except for its placement. Work queue retention is set at
- *        creation, because no update can change it. Interest retention is set last: without
- *        consumers the stream would drop what it copies.
+ *        X ends with its owner's config, unless the standby cannot satisfy its placement or
+ *        replicas. Work queue retention is set at creation, because no update can change it.
+ *        Applications may declare X and its consumers at any moment, and their update promotes X.
+ *        So X is created together with its consumers, and the interim stream reserves the subjects
+ *        until X has all its messages: the servers refuse such an update while it would do harm.
  * See:   plan_naming.c; docs/OPERATIONS.md "Keeping stream names";
  *        tests/unit/core/plan/test_plan_reclaim.c
  */
@@ -22,13 +24,17 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/placement.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
+#include "farshore/core/view_subjects.h"
 #include "farshore/core/wide.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
 #include "plan_unseen.h"
+
+#define KEEPS_PLACEMENT "keeps_placement" /* records of 0.3.0 and older lack it */
 
 static bool has_retention(const struct plan_stream *stream, const char *retention)
 {
@@ -104,6 +110,9 @@ void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
     struct json_out out = plan_begin_record(ctx, stream, MOVE_RECLAIM, &text);
     put_positions(ctx, stream, &out);
     json_int(&out, "replicas", naming->replicas);
+    json_bool(&out, KEEPS_PLACEMENT,
+              placement_fit_in(json_span_text(plan_raws_of(ctx, stream).own), ctx->plan->to,
+                               ctx->facts->room.servers, naming->replicas) == PLACEMENT_KEPT);
     json_int(&out, "bytes", naming->bytes);
     json_text(&out, "tail", name_of(&names_plan_tail_state, naming->tail));
     if (!naming->has_tail_mirror && naming->tail != PLAN_TAIL_MISSING) {
@@ -215,17 +224,24 @@ static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
 
 /* ---- configs ---- */
 
-/* The new stream's final config: the origin's, with the standby's placement and replicas. Its
- * sources are attached later. */
+/* The placement that puts the new stream into the standby, whichever region asks. */
+static const char *standby_placement(struct plan *plan, const struct plan_raws *raws)
+{
+    const char *placement = plan_read_set(plan, raws->copy, "placement");
+    return placement != NULL ? placement
+                             : JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}");
+}
+
+/* The new stream's final config: its owner's, as far as the standby allows. Its sources are
+ * attached later. */
 static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
-    const char *placement = plan_read_set(plan, raws->copy, "placement");
+    const char *own = plan_read_set(plan, raws->own, "placement");
+    bool is_kept = own == NULL || json_is_true(json_span_text(stream->record), KEEPS_PLACEMENT);
     const struct edit edits[] = {
-        {"placement", placement != NULL
-                          ? placement
-                          : JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}")},
+        {"placement", is_kept ? own : standby_placement(plan, raws)},
         {"num_replicas", print_number(plan, (uint64_t)stream->naming.replicas)},
         {"sources", NULL},
         {"subjects", stream->subjects}};
@@ -264,13 +280,16 @@ static bool may_outgrow(const struct plan_stream *stream, const struct plan_raws
 /*
  * The open config with limits relaxed to fit the mirror's contents. The mirror still has messages
  * that the origin deleted, and may have stored some under older limits. step_copy_room() raises
- * max_bytes at creation.
+ * max_bytes at creation. It always has a placement; removing that later moves no replica.
  */
 static const char *relaxed_config(struct plan *plan, const struct plan_stream *stream,
                                   const struct plan_raws *raws, const char *config)
 {
     struct edit edits[5];
     size_t count = 0;
+    if (plan_read_set(plan, config, "placement") == NULL) {
+        edits[count++] = (struct edit){"placement", standby_placement(plan, raws)};
+    }
     if (may_outgrow(stream, raws, "max_msgs")) {
         edits[count++] = (struct edit){"max_msgs", "-1"};
     }
@@ -300,7 +319,31 @@ static const char *copying_config(struct plan *plan, const struct plan_stream *s
 /* The new stream's config at each of its stages. */
 struct configs {
     const char *copying, *relaxed, *open, *final;
+    const char *postponed; /* what only the final config has, for a title; NULL if nothing */
 };
+
+static const char *name_postponed(const struct plan_stream *stream, const struct plan_raws *raws,
+                                  const char *final)
+{
+    size_t length = strlen(final);
+    if (plan_is_set(final, length, "sealed")) {
+        return "the seal";
+    }
+    if (has_retention(stream, "interest")) {
+        return "the interest retention";
+    }
+    if (plan_is_set(final, length, "first_seq")) {
+        return "first_seq";
+    }
+    if (plan_is_set(final, length, "deny_purge")) {
+        return "deny_purge";
+    }
+    if (may_outgrow(stream, raws, "max_bytes") || may_outgrow(stream, raws, "max_msgs")) {
+        return "the limits";
+    }
+    /* An older version may have promoted it with a placement of its own. */
+    return json_has(json_span_text(stream->record), KEEPS_PLACEMENT) ? NULL : "the placement";
+}
 
 static struct configs configs_of(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
@@ -309,6 +352,10 @@ static struct configs configs_of(struct plan_ctx *ctx, const struct plan_stream 
     configs.open = open_config(ctx->plan, stream, configs.final);
     configs.relaxed = relaxed_config(ctx->plan, stream, &raws, configs.open);
     configs.copying = copying_config(ctx->plan, stream, configs.relaxed);
+    configs.postponed = name_postponed(stream, &raws, configs.final);
+    if (configs.postponed != NULL) {
+        configs.open = plan_edit_metadata(ctx->plan, configs.open, PLAN_PROVISIONAL, "\"true\"");
+    }
     return configs;
 }
 
@@ -397,10 +444,13 @@ static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, 
                                        JOIN(plan, "create ", stream->origin, " in ", plan->to,
                                             ", and copy ", stream->mirror, " into it"));
     const char *consumer = plan_read_name(plan, json_span_text(stream->record), "sole_consumer");
-    const char *presets = plan_list_presets(plan, stream);
+    /* Clients must not see a copy that is deleted for its promotion, or ALIGN's marker. */
+    bool serves = stream->recipe == RECIPE_IN_PLACE && !plan_may_end_in_gap(ctx, stream);
+    const char *presets = plan_list_presets(plan, stream, serves);
     add_value(step, PLAN_CATCH_UP, "true");
     if (presets != NULL) {
         add_value(step, PLAN_PRESETS, presets);
+        add_value(step, PLAN_SERVES, serves ? "true" : "false");
     }
     add_size(ctx, stream, step);
     if (recorded(stream, "first_seq") > 0) {
@@ -440,6 +490,43 @@ static struct plan_stream reversed(struct plan *plan, const struct plan_stream *
     return pair;
 }
 
+/* STREAM.UPDATE that removes the interim stream's reserving subject (core/view_subjects.h). If an
+ * application has promoted the new stream early, the messages that it lacks are copied first. */
+DEFINE_STEP_KIND(unreserve, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES);
+
+static void add_unreserve(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    const struct plan_stream pair = reversed(plan, stream);
+    struct plan_step *step =
+        plan_add_step_of(ctx, &pair, DO_UNRESERVE, "unreserve",
+                         JOIN(plan, "let ", stream->origin,
+                              " have its subjects, once it has all messages of ", stream->mirror));
+    step->stream = stream->mirror;
+    step->expect = stream->origin;
+    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
+    step->body = JOIN(plan, "{\"subjects\":[", plan_parking_subject(plan, stream->mirror), "]}");
+    step->undo = "unfence restores the stream's subjects";
+    if (stream->recipe == RECIPE_IN_PLACE) {
+        plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, recorded(stream, "replicated_seq"));
+    }
+}
+
+/* The fence's config with a reserving subject beside the parking subject. */
+static const char *reserving_config(struct plan *plan, const struct plan_stream *stream,
+                                    const char *fenced)
+{
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    subject_put_reserving(json_span_text(stream->subjects), stream->mirror, &text);
+    const char *reserving = plan_quote(plan, plan_keep_end(plan, &text));
+    const struct edit edit = {
+        "subjects",
+        JOIN(plan, "[", plan_parking_subject(plan, stream->mirror), ",", reserving, "]")};
+    return plan_edit(plan, fenced, &edit, 1);
+}
+
 static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
                      const struct configs *configs)
 {
@@ -452,11 +539,17 @@ static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
     const struct plan_raws then = {
         .now = interim, .own = configs->relaxed, .copy = configs->relaxed};
     const struct plan_raws open = {.now = interim, .own = configs->open, .copy = configs->open};
+    uint32_t first = plan->step_count;
     ctx->raws = &then;
     plan_add_swap(ctx, &pair);
-    if (!plan->has_failed) { /* the step that enables writes also restores the limits */
-        plan->steps[plan->step_count - 1].body =
-            plan_promoted_config(ctx, &pair, pair.subjects, &open);
+    add_unreserve(ctx, stream);
+    if (!plan->has_failed) {
+        /* The step that enables writes comes last, and also restores the limits. */
+        struct plan_step *last = &plan->steps[plan->step_count - 1], opening = last[-1];
+        opening.body = plan_promoted_config(ctx, &pair, pair.subjects, &open);
+        last[-1] = *last;
+        *last = opening;
+        plan->steps[first].body = reserving_config(plan, stream, plan->steps[first].body);
     }
     ctx->raws = NULL;
 }
@@ -512,26 +605,20 @@ DEFINE_STEP_KIND(configure, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_KEEPS_NAMES);
 
 static void add_configure(struct plan_ctx *ctx, const struct plan_stream *stream,
-                          const char *config)
+                          const struct configs *configs)
 {
     struct plan *plan = ctx->plan;
-    const struct plan_raws raws = plan_raws_of(ctx, stream);
-    size_t length = strlen(config);
-    bool may_be_full =
-        may_outgrow(stream, &raws, "max_bytes") || may_outgrow(stream, &raws, "max_msgs");
-    const char *what = plan_is_set(config, length, "sealed")       ? "the seal"
-                       : has_retention(stream, "interest")         ? "the interest retention"
-                       : plan_is_set(config, length, "first_seq")  ? "first_seq"
-                       : plan_is_set(config, length, "deny_purge") ? "deny_purge"
-                       : may_be_full                               ? "the limits"
-                                                                   : NULL;
-    if (what != NULL) {
-        struct plan_step *step =
-            plan_add_step_of(ctx, stream, DO_CONFIGURE, "configure",
-                             JOIN(plan, "restore ", what, " of ", stream->origin));
-        step->stream = stream->origin;
-        step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->origin);
-        step->body = config;
+    if (configs->postponed == NULL) {
+        return;
+    }
+    struct plan_step *step =
+        plan_add_step_of(ctx, stream, DO_CONFIGURE, "configure",
+                         JOIN(plan, "restore ", configs->postponed, " of ", stream->origin));
+    step->stream = stream->origin;
+    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->origin);
+    step->body = configs->final;
+    if (json_has(json_span_text(stream->record), KEEPS_PLACEMENT)) {
+        add_value(step, PLAN_PROVISIONAL, "true");
     }
 }
 
@@ -543,6 +630,44 @@ static void mark_steps(struct plan *plan, uint32_t first, const struct plan_stre
     for (uint32_t i = first; i < plan->step_count; i++) {
         add_value(&plan->steps[i], PLAN_INTERIM, plan_quote(plan, stream->mirror));
     }
+}
+
+static void add_recorded_consumers(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
+         json_list_object(&rows);) {
+        (void)plan_add_adoption(ctx, stream, stream->origin, rows.item,
+                                json_u64(rows.item, "ack_seq"));
+    }
+}
+
+/* Give the new stream the interim stream's messages and subjects, and the origin's consumers. */
+static void add_handover(struct plan_ctx *ctx, const struct plan_stream *stream,
+                         const struct configs *configs)
+{
+    bool is_swapped = stream->earlier.stage == MOVE_SWAPPED;
+    /* Interest retention drops the messages of a consumer that is missing. A copy that is promoted
+     * by a restore gets its consumers with its snapshot instead. */
+    bool are_consumers_first =
+        has_retention(stream, "interest") && (stream->recipe == RECIPE_IN_PLACE || is_swapped);
+    if (!is_swapped) {
+        add_copying(ctx, stream, configs->copying);
+        plan_add_prune(ctx, stream, "prune");
+    }
+    if (are_consumers_first) {
+        add_recorded_consumers(ctx, stream);
+    }
+    if (is_swapped) {
+        add_unreserve(ctx, stream);
+    } else {
+        add_swap(ctx, stream, configs);
+    }
+    if (!are_consumers_first) {
+        add_recorded_consumers(ctx, stream);
+    }
+    (void)add_adoption(ctx, stream, "consumers",
+                       JOIN(ctx->plan, "move consumers that were meanwhile created on ",
+                            stream->mirror, " to ", stream->origin));
 }
 
 static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -557,20 +682,8 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
         add_erase(ctx, stream);
     }
     uint32_t first = plan->step_count;
-    if (stage < MOVE_SWAPPED) {
-        add_copying(ctx, stream, configs.copying);
-        plan_add_prune(ctx, stream, "prune");
-        add_swap(ctx, stream, &configs);
-    }
     if (stage < MOVE_REMOVED) {
-        for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
-             json_list_object(&rows);) {
-            (void)plan_add_adoption(ctx, stream, stream->origin, rows.item,
-                                    json_u64(rows.item, "ack_seq"));
-        }
-        (void)add_adoption(ctx, stream, "consumers",
-                           JOIN(plan, "move consumers that were meanwhile created on ",
-                                stream->mirror, " to ", stream->origin));
+        add_handover(ctx, stream, &configs);
     }
     if (!json_is_true(json_span_text(configs.final), "sealed")) {
         ctx->raws =
@@ -579,7 +692,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
         ctx->raws = NULL;
     }
     if (stage < MOVE_REMOVED) {
-        add_configure(ctx, stream, configs.final);
+        add_configure(ctx, stream, &configs);
         plan_part_fan_in.add(ctx, stream, FAN_IN_AFTER_SWAP);
         plan_add_client_wake(ctx, stream);
     }

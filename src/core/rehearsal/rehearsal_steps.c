@@ -145,7 +145,8 @@ static const char *rewrite_id(struct plan *plan, const struct rehearsal_stream *
                 label.name + label.name_bytes);
 }
 
-/* The stand-in has none of the mirror's consumers, and a failed trial must create none. */
+/* The stand-in has none of the mirror's consumers, and a failed trial must create none. Preset
+ * consumers stay closed, or they would deliver to applications. */
 static void rewrite_values(struct plan *plan, const struct rehearsal_stream *stream,
                            struct plan_step *step)
 {
@@ -155,7 +156,8 @@ static void rewrite_values(struct plan *plan, const struct rehearsal_stream *str
         if (strcmp(value.name, PLAN_INTERIM) == 0) {
             value.json = plan_quote(plan, stream->stand_in);
         }
-        if (strcmp(value.name, PLAN_READERS_OF) != 0 && strcmp(value.name, "consumers") != 0) {
+        if (strcmp(value.name, PLAN_READERS_OF) != 0 && strcmp(value.name, "consumers") != 0 &&
+            strcmp(value.name, PLAN_SERVES) != 0) {
             step->values[count++] = value;
         }
     }
@@ -200,9 +202,9 @@ static bool is_of(const struct plan_step *step, const struct plan_stream *stream
 static void take_step(struct plan_ctx *ctx, struct rehearsal_stream *stream,
                       const struct plan_step *step)
 {
-    static const enum plan_kind kinds[] = {DO_PROMOTE,   DO_VERIFY, DO_TRIAL, DO_CLONE, DO_PRUNE,
-                                           DO_FENCE,     DO_ALIGN,  DO_DRAIN, DO_ADOPT, DO_CONSUMER,
-                                           DO_CONFIGURE, DO_PROVE,  DO_REMOVE};
+    static const enum plan_kind kinds[] = {
+        DO_PROMOTE, DO_VERIFY, DO_TRIAL,    DO_CLONE,     DO_PRUNE, DO_FENCE,  DO_ALIGN,
+        DO_DRAIN,   DO_ADOPT,  DO_CONSUMER, DO_CONFIGURE, DO_PROVE, DO_REMOVE, DO_UNRESERVE};
     bool is_in_primary = step->kind == DO_HOLD || step->kind == DO_ERASE ||
                          (step->kind == DO_FENCE && plan_step_value(step, PLAN_INTERIM) == NULL);
     if (is_in_primary || plan_step_value(step, PLAN_READER) != NULL) {

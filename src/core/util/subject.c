@@ -9,11 +9,37 @@
 #include "farshore/core/view_subjects.h"
 
 #define PARKING "_FENCED."
+#define RESERVING "_FENCED_" /* a token of a reserving subject */
+
+bool subject_is_reserving(const char *subject, size_t length)
+{
+    size_t token = sizeof(RESERVING) - 1;
+    for (size_t at = 0; at + token <= length; at++) {
+        if (subject[at] == '_' && memcmp(subject + at, RESERVING, token) == 0 &&
+            (at == 0 || subject[at - 1] == '.') &&
+            (at + token == length || subject[at + token] == '.')) {
+            return true;
+        }
+    }
+    return false;
+}
 
 bool subject_is_parking(const char *subject, size_t length)
 {
     size_t prefix = sizeof(PARKING) - 1;
-    return length >= prefix && memcmp(subject, PARKING, prefix) == 0;
+    const char *end = memchr(subject, ' ', length);
+    return (length >= prefix && memcmp(subject, PARKING, prefix) == 0) ||
+           subject_is_reserving(subject, end != NULL ? (size_t)(end - subject) : length);
+}
+
+bool config_is_reserving(struct json_span config)
+{
+    for (struct json_list list = json_list(config, "subjects"); json_list_string(&list);) {
+        if (subject_is_reserving(list.item.text + 1, list.item.length - 2)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Printable ASCII without a backslash, which excludes cleaned and truncated texts. */
@@ -34,8 +60,8 @@ static bool is_api(const char *subject, size_t length)
     return length > 0 && subject[0] == '$';
 }
 
-/* Copy a subject token by token; a wildcard is a token on its own. */
-static bool derive(const char *subject, size_t length, char out[SUBJECT_BYTES])
+/* Copy a subject, with `literal` in place of each wildcard. */
+static bool derive(const char *subject, size_t length, const char *literal, char out[SUBJECT_BYTES])
 {
     size_t used = 0;
     size_t at = 0;
@@ -48,8 +74,8 @@ static bool derive(const char *subject, size_t length, char out[SUBJECT_BYTES])
             return false;
         }
         if (token_length == 1 && (token[0] == '*' || token[0] == '>')) {
-            token = SUBJECT_TOKEN;
-            token_length = sizeof(SUBJECT_TOKEN) - 1;
+            token = literal;
+            token_length = strlen(literal);
         }
         if (used + token_length + 1 > SUBJECT_BYTES) {
             return false;
@@ -62,6 +88,19 @@ static bool derive(const char *subject, size_t length, char out[SUBJECT_BYTES])
     return true;
 }
 
+void subject_put_reserving(struct json_span subjects, const char *stream, struct strbuf *out)
+{
+    char subject[SUBJECT_BYTES], derived[SUBJECT_BYTES];
+    for (struct json_list list = json_list(subjects, ""); json_list_string(&list);) {
+        if (json_get_text(list.item, "", subject, sizeof(subject)) &&
+            derive(subject, strlen(subject), RESERVING, derived) && strcmp(subject, derived) != 0) {
+            strbuf_put(out, derived);
+            return;
+        }
+    }
+    STRBUF_PUT(out, RESERVING ".", stream);
+}
+
 enum subject_lack subject_of_probe(const char *subjects, char out[SUBJECT_BYTES])
 {
     enum subject_lack lack = SUBJECT_UNSEEN;
@@ -70,7 +109,8 @@ enum subject_lack subject_of_probe(const char *subjects, char out[SUBJECT_BYTES]
         const char *end = strchr(at, ' ');
         size_t length = end != NULL ? (size_t)(end - at) : strlen(at);
         if (!subject_is_parking(at, length)) {
-            return !is_api(at, length) && derive(at, length, out) ? SUBJECT_KNOWN : SUBJECT_UNFIT;
+            return !is_api(at, length) && derive(at, length, SUBJECT_TOKEN, out) ? SUBJECT_KNOWN
+                                                                                 : SUBJECT_UNFIT;
         }
         lack = SUBJECT_PARKED;
         at = end != NULL ? end + 1 : NULL;

@@ -17,6 +17,27 @@ static void derives(const char *subjects, const char *wanted)
     assert_string_equal(subject, wanted);
 }
 
+static void reserves(const char *subjects, const char *wanted)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    subject_put_reserving(json_span_text(subjects), "M", &text);
+    assert_string_equal(text.text, wanted);
+    assert_true(subject_is_reserving(text.text, text.length));
+    assert_true(subject_is_parking(text.text, text.length));
+    strbuf_destroy(&text);
+}
+
+static void a_reserving_subject_fills_the_first_wildcard_subject(void **state)
+{
+    (void)state;
+    reserves("[\"orders.new\",\"orders.*.\\u003e\"]", "orders._FENCED_._FENCED_");
+    reserves("[\"$KV.CFG.>\"]", "$KV.CFG._FENCED_");
+    reserves("[\"orders.new\"]", "_FENCED_.M");
+    assert_false(subject_is_reserving("_FENCED.M.>", 11));
+    assert_false(subject_is_parking("a.x_FENCED_", 11));
+}
+
 static void wildcards_become_the_token(void **state)
 {
     (void)state;
@@ -244,6 +265,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(wildcards_become_the_token),
+        cmocka_unit_test(a_reserving_subject_fills_the_first_wildcard_subject),
         cmocka_unit_test(accounts_share_the_limit_equally),
         cmocka_unit_test(parking_subjects_are_passed_over),
         cmocka_unit_test(what_is_not_the_subject_itself_is_unfit),

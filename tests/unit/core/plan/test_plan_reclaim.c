@@ -7,6 +7,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/core/guard_accepted.h"
+#include "farshore/core/view_subjects.h"
 #include "support/core/plan_world.h"
 
 #define ORIGIN(name, more) "{\"name\":\"" name "\",\"subjects\":[\"s." name "\"]," more "}"
@@ -168,9 +169,10 @@ static void publishers_come_first_and_the_origin_gets_its_own_config(void **stat
     make(VERB_FAILOVER, true);
     assert_string_equal(phrase.text, "failover rg2 1 delete-origins");
     assert_string_equal(
-        plan_world_ids(plan), FENCE_X
-        " keep promote.X verify.X hold.X trial.X erase.X mirror.X fence.X_M drain.X_M promote.X_M "
-        "consumer.X.w consumers.X verify.X_M wake-clients.X prove.X_M remove.X_M mirror.X_M");
+        plan_world_ids(plan),
+        FENCE_X " keep promote.X verify.X hold.X trial.X erase.X mirror.X fence.X_M drain.X_M "
+                "unreserve.X_M promote.X_M consumer.X.w consumers.X verify.X_M wake-clients.X "
+                "prove.X_M remove.X_M mirror.X_M");
     struct json_span config = body_of("promote.X_M");
     assert_true(json_u64(config, "max_age") == 9007199254740993 &&
                 json_u64(config, "num_replicas") == 3);
@@ -319,6 +321,34 @@ static void interest_comes_after_the_consumers(void **state)
     assert_true(json_is_text(body_of("promote.X_M"), "retention", "limits"));
     assert_true(json_is_text(body_of("configure.X"), "retention", "interest"));
     assert_true(plan_find_step(plan, "consumers.X") < plan_find_step(plan, "configure.X"));
+    /* From the fence on, an application's update may set the retention. */
+    assert_true(plan_find_step(plan, "consumer.X.w") < plan_find_step(plan, "fence.X_M"));
+    assert_true(json_member(json_get(body_of("promote.X_M"), "metadata"), PLAN_PROVISIONAL).length >
+                0);
+    assert_false(json_has(body_of("configure.X"), "metadata"));
+}
+
+static void only_the_copy_has_a_placement_that_its_owner_did_not_declare(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", LIMITS), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_true(json_is_text(body_of("mirror.X"), "placement.cluster", "rg2"));
+    assert_false(json_has(body_of("promote.X_M"), "placement"));
+    assert_false(json_has(body_of("promote.X_M"), "metadata"));
+}
+
+static void a_consumer_with_a_history_is_created_with_its_stream(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", LIMITS), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_non_null(strstr(value_of("mirror.X", PLAN_PRESETS), "\"ack_seq\":90"));
+    assert_string_equal(value_of("mirror.X", PLAN_SERVES), "true");
+    assert_true(config_is_reserving(body_of("fence.X_M")));
+    assert_false(config_is_reserving(body_of("unreserve.X_M")));
 }
 
 static void a_bucket_serves_nothing_while_it_copies(void **state)
@@ -536,7 +566,8 @@ static void a_mirror_that_is_ahead_fills_the_promoted_one(void **state)
     put_far_mirror(MIRROR("X", ""));
     expect("G35", GUARD_GO, "skip no new message");
     assert_non_null(strstr(plan_world_ids(plan), " fill.X promote.X "));
-    assert_non_null(strstr(plan_world_ids(plan), " fence.X_M align.X_M drain.X_M promote.X_M "));
+    assert_non_null(
+        strstr(plan_world_ids(plan), " fence.X_M align.X_M drain.X_M unreserve.X_M promote.X_M "));
     assert_non_null(strstr(value_of("fill.X", PLAN_COPIES), "\"X_FAR\",\"kind\":\"mirror\""));
     end(state);
     begin(state);
@@ -734,7 +765,7 @@ static void a_tail_mirror_does_not_cover_an_origin_that_restarted_its_sequences(
 #define PARKED "{\"subjects\":[\"_FENCED.X_M.>\"]}"
 #define AFTER_SWAP                                                                                 \
     "consumer.X.w consumers.X verify.X_M wake-clients.X prove.X_M remove.X_M mirror.X_M"
-#define AFTER_ERASE "mirror.X fence.X_M drain.X_M promote.X_M " AFTER_SWAP
+#define AFTER_ERASE "mirror.X fence.X_M drain.X_M unreserve.X_M promote.X_M " AFTER_SWAP
 
 /* The record of X's failover; then the model is that of a machine that never saw X. */
 static void record_and_forget(struct plan_move *move, struct strbuf *record)
@@ -761,7 +792,9 @@ static void each_stage_is_finished_from_the_record_alone(void **state)
         {{MOVE_ABSENT, NULL, NULL}, {MOVE_PRESENT, WRITABLE, "rg2"}, AFTER_ERASE},
         {{MOVE_PRESENT, AS_MIRROR("X_M"), "rg2"}, {MOVE_PRESENT, WRITABLE, "rg2"}, AFTER_ERASE},
         {{MOVE_PRESENT, AS_MIRROR("X_M"), "rg2"}, {MOVE_FENCED, PARKED, "rg2"}, AFTER_ERASE},
-        {{MOVE_PRESENT, WRITABLE, "rg2"}, {MOVE_FENCED, PARKED, "rg2"}, AFTER_SWAP},
+        {{MOVE_PRESENT, WRITABLE, "rg2"},
+         {MOVE_FENCED, PARKED, "rg2"},
+         "unreserve.X_M " AFTER_SWAP},
         {{MOVE_PRESENT, WRITABLE, "rg2"}, {MOVE_ABSENT, NULL, NULL}, "verify.X_M mirror.X_M"},
     };
     struct plan_move move;
@@ -838,6 +871,8 @@ int main(void)
         TEST(a_risk_is_accepted_only_for_its_stream_and_within_its_limit),
         TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),
         TEST(interest_comes_after_the_consumers),
+        TEST(only_the_copy_has_a_placement_that_its_owner_did_not_declare),
+        TEST(a_consumer_with_a_history_is_created_with_its_stream),
         TEST(a_bucket_serves_nothing_while_it_copies),
         TEST(without_the_option_buckets_stay_and_the_plan_says_what_is_down),
         TEST(each_fault_of_a_tail_mirror_is_a_warning_with_a_count),

@@ -1,0 +1,235 @@
+/*
+ * step_unreserve.c - UNRESERVE: let a reclaimed stream have its subjects, once it has all messages.
+ *
+ * Why:   an application's create-or-update promotes the copy as soon as the servers allow it, and a
+ *        promoted stream copies nothing more. So the interim stream's fence keeps a reserving subject
+ *        (core/view_subjects.h) until the drain has ended.
+ * How:   normally this step only removes that subject. But nothing can reserve subjects without
+ *        wildcards, and runs of older versions reserved none. If the copy was promoted before its
+ *        drain, the messages that only the interim stream has are published to it first.
+ * Rules: while the reserving subject exists, the drain counts as unfinished, on any machine. A queue
+ *        cannot show which messages it has had; in doubt they are published again, under their ids.
+ * See:   plan_reclaim.c; tests/integration/keep_names/declaring.py
+ */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "actions/stream/stream_reader.h"
+#include "farshore/actions/run.h"
+#include "farshore/base/text.h"
+#include "farshore/core/move.h"
+#include "farshore/core/view_subjects.h"
+#include "step_state.h"
+
+/* ---- messages that interest retention has dropped ---- */
+
+static bool is_adoption_on_successor(const struct plan_step *step, const struct plan_step *other)
+{
+    return other->kind == DO_ADOPT && other->consumer != NULL &&
+           text_equal(other->stream, step->expect) && text_equal(other->account, step->account);
+}
+
+/* Lower *floor to the consumer's ack floor if it can never get all of its messages after that. */
+static enum fs_status check_backlog(struct step_ctx *ctx, const struct plan_step *adoption,
+                                    int64_t stream_created_ns, uint64_t *floor, struct err *err)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    int64_t created_ns = 0;
+    uint64_t acked = json_u64(json_span_text(plan_step_value(adoption, "ack_seq")), ""), owed = 0;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%.255s.%.255s",
+                   adoption->stream, adoption->consumer);
+    enum step_check checked = step_query(ctx, subject, NULL, &reply);
+    struct json_span info = json_span_buf(&reply.body);
+    const struct stream_range backlog = {.region = ctx->step->region,
+                                         .stream = ctx->step->stream,
+                                         .first = acked + 1,
+                                         .filters_of = json_get(info, "config")};
+    enum fs_status status = checked == STEP_CHECK_NO_RESPONSE
+                                ? err_set(err, ST_TIMEOUT, "%.200s: %.250s", subject, ctx->text)
+                                : ST_OK;
+    /* A consumer that came with the stream has the older creation time. */
+    if (checked == STEP_CHECK_YES && json_get_time(info, "created", &created_ns) &&
+        created_ns >= stream_created_ns) {
+        status = stream_reader_count(ctx->api, &backlog, &owed, err);
+    }
+    if (json_u64(info, "num_pending") + json_u64(info, "delivered.consumer_seq") < owed &&
+        acked < *floor) {
+        *floor = acked;
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+enum fs_status step_find_dropped(struct step_ctx *ctx, struct json_span successor, uint64_t *floor,
+                                 struct err *err)
+{
+    int64_t created_ns = 0;
+    enum fs_status status = ST_OK;
+    *floor = UINT64_MAX;
+    if (!json_is_text(successor, "config.retention", "interest") ||
+        !json_get_time(successor, "created", &created_ns)) {
+        return ST_OK;
+    }
+    for (size_t i = 0; status == ST_OK && i < ctx->options->step_count; i++) {
+        if (is_adoption_on_successor(ctx->step, &ctx->options->steps[i])) {
+            status = check_backlog(ctx, &ctx->options->steps[i], created_ns, floor, err);
+        }
+    }
+    return status;
+}
+
+/* ---- a copy that was promoted early ---- */
+
+/* The last sequence that a step of this run saw the copy mirror, or that the plan counts on. */
+static uint64_t last_seen_mirrored(const struct step_ctx *ctx)
+{
+    const char *const seen[] = {plan_step_value(ctx->step, PLAN_SUCCESSOR_SEQ),
+                                step_value_of(ctx, ctx->step->expect, STEP_MIRRORED),
+                                step_value(ctx, STEP_MIRRORED)};
+    uint64_t last = 0;
+    for (size_t i = 0; i < sizeof(seen) / sizeof(*seen); i++) {
+        uint64_t seq = json_u64(json_span_text(seen[i]), "");
+        last = seq > last ? seq : last;
+    }
+    return last;
+}
+
+/* The sequence up to which the promoted copy has received the interim stream's messages. */
+static enum fs_status find_mirrored(struct step_ctx *ctx, struct json_span interim,
+                                    struct json_span successor, uint64_t *out, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    if (!config_is_reserving(json_get(interim, "config")) &&
+        !json_is_text(successor, "config.retention", "limits")) {
+        *out = json_u64(interim, "state.last_seq");
+        return ST_OK;
+    }
+    enum fs_status status = step_find_boundary(ctx, false, out, err);
+    if (plan_step_value(step, PLAN_SUCCESSOR_SEQ) != NULL) {
+        *out = last_seen_mirrored(ctx) > *out ? last_seen_mirrored(ctx) : *out;
+    } else if (status == ST_OK && *out == 0 && json_u64(interim, "state.messages") > 0) {
+        /* A promotion by restore frees the name for a moment. */
+        return err_set(err, ST_REFUSED,
+                       "another client has created a stream %.150s without the messages of %.150s: "
+                       "save what it holds, delete it, and plan again",
+                       step->expect, step->stream);
+    }
+    return status;
+}
+
+static enum fs_status copy_rest(struct step_ctx *ctx, struct json_span interim,
+                                struct json_span successor, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct step_copy *copy = ctx->state;
+    struct stream_state held = {0};
+    uint64_t mirrored = 0, dropped = 0;
+    enum fs_status status = find_mirrored(ctx, interim, successor, &mirrored, err);
+    status = status == ST_OK ? step_find_dropped(ctx, successor, &dropped, err) : status;
+    (void)stream_state_read(json_get(interim, "state"), &held);
+    uint64_t after = dropped < mirrored ? dropped : mirrored;
+    if (status == ST_OK && after < held.last_seq) {
+        step_end_copying(ctx);
+        copy->copying = copying_new(&(struct copying_options){.api = ctx->api,
+                                                              .stream = step->stream,
+                                                              .region = step->region,
+                                                              .successor = step->expect,
+                                                              .successor_region = step->region,
+                                                              .successor_seq = after,
+                                                              .reads_queues = true,
+                                                              .has_dropped = dropped < mirrored,
+                                                              .is_stopping = ctx->is_stopping,
+                                                              .on_status = ctx->on_status,
+                                                              .context = ctx->listener});
+        status = copy->copying != NULL ? step_copy_all(ctx, err)
+                                       : err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    /* REMOVE compares the streams at this sequence, so it must be one that they share. */
+    return status == ST_OK ? step_keep_drained(ctx, &held, after < held.last_seq ? 0 : after, err)
+                           : status;
+}
+
+/* Without this run's own drain, prove that the successor lacks nothing, or make it so. */
+static enum fs_status complete(struct step_ctx *ctx, struct json_span interim, struct err *err)
+{
+    struct api_reply reply = {0};
+    enum step_check checked = step_query_replicas(ctx, interim);
+    checked = checked == STEP_CHECK_YES ? step_query_expected(ctx, &reply) : checked;
+    struct json_span successor = json_span_buf(&reply.body);
+    enum fs_status status = ST_OK;
+    if (checked != STEP_CHECK_YES) {
+        status = err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
+    } else if (json_has(successor, "config.mirror") ||
+               move_is_half_restored(json_get(successor, "config"))) {
+        status = err_set(err, ST_REFUSED, "this run has not drained %.255s: plan again",
+                         ctx->step->stream);
+    } else {
+        status = copy_rest(ctx, interim, successor, err);
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+/* ---- the step ---- */
+
+static void describe(struct step_ctx *ctx)
+{
+    const struct step_copy *copy = ctx->state;
+    struct copying_state state = {0};
+    if (copy->copying == NULL) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s has all messages of %.200s",
+                       ctx->step->expect, ctx->step->stream);
+        return;
+    }
+    copying_state(copy->copying, &state);
+    (void)snprintf(ctx->text, sizeof(ctx->text),
+                   "another client promoted %.150s early: %" PRIu64
+                   " messages of %.150s were added at its end",
+                   ctx->step->expect, state.copied, ctx->step->stream);
+}
+
+static enum step_check check_unreserved(struct step_ctx *ctx)
+{
+    enum step_check checked = step_check_stream(ctx);
+    if (checked != STEP_CHECK_YES) {
+        return STEP_CHECK_NO_RESPONSE;
+    }
+    if (config_is_reserving(json_get(json_span_buf(&ctx->info.body), "config")) ||
+        step_value(ctx, STEP_DRAINED) == NULL) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s still reserves the subjects",
+                       ctx->step->stream);
+        return STEP_CHECK_NO;
+    }
+    describe(ctx);
+    return STEP_CHECK_YES;
+}
+
+static enum fs_status execute_unreserve(struct step_ctx *ctx, struct api_reply *reply,
+                                        struct err *err)
+{
+    struct api_reply info = {0};
+    struct json_span config = {0};
+    enum fs_status status = step_query_config(ctx, &info, &config, err);
+    if (status == ST_OK && step_value(ctx, STEP_DRAINED) == NULL) {
+        status = complete(ctx, json_span_buf(&info.body), err);
+    }
+    if (status == ST_OK) {
+        status = step_send_renewed(ctx, plan_renew_subjects, config, reply, err);
+    }
+    api_reply_end(&info);
+    reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK;
+    if (reply->is_confirmed) {
+        describe(ctx);
+    }
+    return status;
+}
+
+const struct step_ops step_ops_unreserve = {
+    .check = check_unreserved,
+    .execute = execute_unreserve,
+    .cleanup = step_end_copying,
+    .timeout_ns = 20 * NS_PER_S,
+    .is_one_request = true,
+    .state_bytes = sizeof(struct step_copy),
+};

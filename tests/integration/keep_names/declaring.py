@@ -1,0 +1,185 @@
+#!/usr/bin/env python3
+"""An application declares its stream or consumer at the worst moment of a failover that keeps names.
+
+The incident harness finds such moments by chance. Here each run is held at one, and has a stream of its own.
+
+Usage: declaring.py FARSHORE STOP_AT
+"""
+import json
+import sys
+
+from deployment import ACCOUNT, check
+from matrix_client import Connection
+from on_call import KILLED, Hold, Incident, skip_old_servers
+from operator_mode import retry
+
+OVERLAP = 10065
+SENT, ACKED = 12, 5  # before the outage
+OWNERS = {
+    "LIFTED": {"subjects": ["lifted.>"]},
+    "RESERVED": {"subjects": ["reserved.new", "reserved.*.x"], "retention": "interest"},
+    "EARLY": {"subjects": ["early.new"]},
+    "QUEUE": {"subjects": ["queue.new"], "retention": "workqueue"},
+    "SHARED": {"subjects": ["shared.*"], "retention": "workqueue"},
+    "MEMORY": {"subjects": ["memory.>"]},
+    "NEWER": {"subjects": ["newer.>"], "deny_purge": True, "max_msgs": 20},
+    "DROPPED": {"subjects": ["dropped.>"], "retention": "interest"},
+}
+CONSUMERS = {(name, "worker"): {"ack_wait": 600 * 10**9} for name in OWNERS}
+CONSUMERS["MEMORY", "worker"]["mem_storage"] = True
+CONSUMERS["SHARED", "worker"]["filter_subject"] = "shared.new"
+CONSUMERS["SHARED", "idle"] = {"filter_subject": "shared.idle"}
+
+
+def bodies(word, first, last):
+    return [f"{word}-{number}" for number in range(first, last + 1)]
+
+
+class Site(Incident):
+    def add_stream(self, account, region, name, **config):
+        """An application's stream has no placement."""
+        if name in OWNERS:
+            return self.ask("STREAM.CREATE." + name, self.declared(name), region)
+        return super().add_stream(account, region, name, **config)
+
+    @staticmethod
+    def declared(name, **changes):
+        return {"name": name, "storage": "file", "num_replicas": 1, **OWNERS[name], **changes}
+
+    def update(self, name, **changes):
+        """The error code of the owner's CreateOrUpdateStream, or 0."""
+        return self.request("$JS.API.STREAM.UPDATE." + name, self.declared(name, **changes)).get("error", {}).get("err_code", 0)
+
+    def declare_worker(self, name):
+        config = {"durable_name": "worker", "ack_policy": "explicit", **CONSUMERS[name, "worker"]}
+        return self.ask(f"CONSUMER.CREATE.{name}.worker", {"stream_name": name, "config": config})
+
+    def texts(self, name):
+        return [json.loads(payload) for payload in self.payloads(name)]
+
+    def take(self, name, count, region="west"):
+        """The sequences of the worker's next messages, which it acknowledges."""
+        link = Connection(self.client(ACCOUNT, region))
+        taken = link.consume(link.api(f"CONSUMER.INFO.{name}.worker"), count, count)
+        link.close()
+        return taken
+
+    def fail_over(self, name, step=None, action=None):
+        """Runs the stream's failover, and calls action once the step is done."""
+        machine, hold = self.machine(), step and Hold(self, step)
+        run = machine.begin("failover", "--streams", name, hold=hold)
+        if hold:
+            check(f"the run reaches {step}", run.code is None, run.text)
+            action()
+            hold.release()
+        check(f"the failover of {name} is DONE", run.wait().code == 0, run.text)
+        return run.text
+
+    def verify(self, name, rest):
+        """The worker gets so many messages and no more, and the owner's CreateStream succeeds."""
+        pending = self.ask(f"CONSUMER.INFO.{name}.worker")["num_pending"]
+        check(f"{name}: the worker has its {rest} messages", pending == rest == len(self.take(name, rest)), pending)
+        created = self.request("$JS.API.STREAM.CREATE." + name, self.declared(name))
+        check(f"{name}: the owner's create succeeds", "config" in created, created)
+
+
+def lifted_fence(site):
+    def lift():
+        site.update("LIFTED")
+        retry("the lifted fence", lambda: site.ask("STREAM.NAMES", {"subject": "lifted.a"})["streams"] == ["LIFTED"])
+    site.fail_over("LIFTED", "fence.LIFTED", lift)
+    site.verify("LIFTED", SENT - ACKED)
+
+
+def reserved_subjects(site):
+    def declare():
+        check("the servers refuse the update before the drain", site.update("RESERVED") == OVERLAP)
+    site.fail_over("RESERVED", "fence.RESERVED_MIRROR", declare)
+    site.verify("RESERVED", SENT - ACKED)
+
+
+def promote_early(site, name):
+    """As if the owner's update had come before the copy had the interim stream's last three messages."""
+    interim = site.info(name + "_MIRROR")["config"]
+    check(f"{name} stops copying", site.update(name, subjects=["elsewhere." + name]) == 0)
+    site.ask(f"STREAM.UPDATE.{name}_MIRROR", {**interim, "subjects": OWNERS[name]["subjects"]})
+    site.publish(name.lower() + ".new", bodies("late", 1, 3))
+    site.ask(f"STREAM.UPDATE.{name}_MIRROR", interim)
+    check(f"nothing reserves the subject of {name}", site.update(name) == 0)
+    site.publish(name.lower() + ".new", bodies("new", 1, 4))
+
+
+def early_promotion(site):
+    site.fail_over("EARLY", "fence.EARLY_MIRROR", lambda: promote_early(site, "EARLY"))
+    wanted = bodies("old", 1, SENT) + bodies("new", 1, 4) + bodies("late", 1, 3)
+    check("EARLY has each message once", site.texts("EARLY") == wanted, site.texts("EARLY"))
+    site.verify("EARLY", SENT - ACKED + 7)
+
+
+def early_promotion_of_a_queue(site):
+    def promote_and_work():
+        promote_early(site, "QUEUE")
+        check("the worker empties the queue", len(site.take("QUEUE", SENT - ACKED + 4)) == SENT - ACKED + 4)
+    site.fail_over("QUEUE", "fence.QUEUE_MIRROR", promote_and_work)
+    check("QUEUE has only the jobs that it lacked", site.texts("QUEUE") == bodies("late", 1, 3), site.texts("QUEUE"))
+    site.verify("QUEUE", 3)
+
+
+def consumer_during_the_copy(site):
+    def declare():
+        site.declare_worker("SHARED")
+        check("the worker gets no finished job from the copy", site.take("SHARED", 1) == [ACKED + 2])
+    site.fail_over("SHARED", "mirror.SHARED", declare)
+    check("SHARED keeps no finished job", site.texts("SHARED") == ["idle", *bodies("old", ACKED + 2, SENT)], site.texts("SHARED"))
+    site.verify("SHARED", SENT - ACKED - 1)
+
+
+def consumer_created_first(site):
+    """No snapshot holds the position of a consumer in memory."""
+    created = []
+    site.fail_over("MEMORY", "mirror.MEMORY", lambda: created.append(site.declare_worker("MEMORY")))
+    check("the application's consumer started at the first message", created[0]["num_pending"] == SENT, created)
+    check("it was moved, and not replaced", site.ask("CONSUMER.INFO.MEMORY.worker")["created"][:23] == created[0]["created"][:23])
+    site.verify("MEMORY", SENT - ACKED)
+
+
+def newer_config(site):
+    def raise_limit():
+        OWNERS["NEWER"]["max_msgs"] = 500
+        check("the owner raises its limit", site.update("NEWER") == 0)
+        site.publish("newer.new", bodies("new", 1, 30))
+    site.fail_over("NEWER", "promote.NEWER_MIRROR", raise_limit)
+    site.verify("NEWER", SENT - ACKED + 30)
+
+
+def interest_before_the_consumer(site):
+    """What a killed run of an older version can leave behind."""
+    run = site.machine().begin("failover", "--streams", "DROPPED", stop=site.killed_at("promote.DROPPED_MIRROR"))
+    check("the run is killed", run.code == KILLED, run.text)
+    site.expire_lock()
+    site.ask("CONSUMER.DELETE.DROPPED.worker")
+    site.update("DROPPED")
+    retry("an empty stream", lambda: site.info("DROPPED")["state"]["messages"] == 0)
+    site.fail_over("DROPPED")
+    check("DROPPED has the unread messages again", site.texts("DROPPED") == bodies("old", ACKED + 1, SENT), site.texts("DROPPED"))
+    site.verify("DROPPED", SENT - ACKED)
+
+
+def main():
+    skip_old_servers()
+    with Site(sys.argv[1], sys.argv[2], servers=1, origins=OWNERS, consumers=CONSUMERS) as site:
+        site.publish("shared.idle", ["idle"], "east")
+        for name in OWNERS:
+            site.publish(name.lower() + ".new", bodies("old", 1, SENT), "east")
+        site.wait_until_mirrored()
+        for name in OWNERS:
+            site.take(name, ACKED, "east")
+        site.add_consumer("LIFTED", "sentinel")  # a sample that has it has the final positions
+        site.wait_until_observed("sentinel")
+        site.lose("east")
+        for situation in (lifted_fence, reserved_subjects, early_promotion, early_promotion_of_a_queue, consumer_during_the_copy,
+                          consumer_created_first, newer_config, interest_before_the_consumer):
+            situation(site)
+
+
+main()
