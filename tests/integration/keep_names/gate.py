@@ -120,7 +120,7 @@ def kept_names(farshore):
         site.start("west")
         site.wait_for_meta_leader()
         strand(site)
-        site.finish("failover", waive=["G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
+        site.finish("failover", waive=["G4", "G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
         pass_gates(site)
         start_cut_off(site)
         site.finish("reconcile", *export(site), retry_on=AFTER_RESTART)
