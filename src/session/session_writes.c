@@ -308,9 +308,16 @@ static bool hurry_writes(void *context, const struct agreement *agreement, enum 
     return true;
 }
 
+static bool needs_time(const void *context)
+{
+    const struct session_writes *writes = context;
+    return writes->probe != NULL && write_probe_awaits_results(writes->probe);
+}
+
 const struct session_feed feed_writes = {
     .open = open_writes,
     .hurry = hurry_writes,
+    .needs_time = needs_time,
     .tick = tick_writes,
     .stop = stop_writes,
     .disconnect = disconnect_writes,

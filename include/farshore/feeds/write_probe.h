@@ -72,6 +72,9 @@ enum fs_status write_probe_connect_view(struct write_probe *probe,
 /* Are the logins established, and is none of them in this account? */
 bool write_probe_lacks_login(const struct write_probe *probe, const char *account_key);
 
+/* True while a connected login has a subject without a first result, and can still get one. */
+bool write_probe_awaits_results(const struct write_probe *probe);
+
 /* How many of the region's logins have probed each of their subjects, with a result or a timeout. */
 size_t write_probe_count_done(const struct write_probe *probe, const char *region);
 

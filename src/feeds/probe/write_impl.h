@@ -62,7 +62,7 @@ struct write_state {
     uint64_t open_id; /* 0: no probe is open */
     uint64_t answered_id;
     int64_t denied_until_ns, info_denied_until_ns;
-    unsigned sent;    /* probes so far, counted up to 2 */
+    bool has_result;  /* a probe was answered, denied or timed out */
     bool is_proven;   /* a stream answered it: the login is of its account */
     bool is_reported; /* the lack of proof was reported */
 };
@@ -146,7 +146,7 @@ struct write_conn *write_find_view(const struct write_conn *conn);
 void write_check_subscribers(struct write_probe *probe, int slot, int64_t now_ns);
 void write_take_subscribers(struct write_conn *conn, int slot, const struct write_listing *listing);
 
-/* The window for those replies is over. Returns true if the slot has waited for that. */
+/* The window for those replies is over. Returns true if that decided how the slot is probed. */
 bool write_close_subscribers(struct write_slot *row);
 
 /* Ask which stream has the slot's subject now. */

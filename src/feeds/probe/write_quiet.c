@@ -99,13 +99,13 @@ void write_take_subscribers(struct write_conn *conn, int slot, const struct writ
 
 bool write_close_subscribers(struct write_slot *row)
 {
-    bool is_first = row->subscribers == WRITE_SUBSCRIBERS_UNASKED;
+    enum write_subscribers before = row->subscribers;
     if (row->has_reply && !row->has_subscriber) {
         row->subscribers = WRITE_SUBSCRIBERS_NONE;
-    } else if (is_first) {
+    } else if (before == WRITE_SUBSCRIBERS_UNASKED && row->asked_ns != 0) {
         row->subscribers = WRITE_SUBSCRIBERS_UNKNOWN;
     }
-    return is_first;
+    return row->subscribers != before;
 }
 
 void write_request_owner(struct write_conn *conn, int slot)
@@ -135,6 +135,7 @@ bool write_take_query_denial(struct write_conn *conn, const struct nats_error *e
         write_info_subject(row, subject);
         if (is_connz && row->subscribers != WRITE_SUBSCRIBERS_NONE) {
             (void)write_find_view(conn); /* it connects before the next request */
+            row->asked_ns = row->subscribers == WRITE_SUBSCRIBERS_UNASKED ? 0 : row->asked_ns;
         } else if (row->hash != 0 && strcmp(subject, error->denied_subject) == 0 &&
                    write_may_probe(conn, s)) {
             conn->states[s].open_id = 0;

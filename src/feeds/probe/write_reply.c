@@ -130,6 +130,7 @@ static void take_denial(struct write_conn *conn, const struct nats_error *error)
         if (strcmp(probe->slots[s].subject, error->denied_subject) == 0 &&
             write_may_probe(conn, s)) {
             state->open_id = 0;
+            state->has_result = true;
             state->answered_id = probe->last_id; /* what was sent until now is settled */
             state->denied_until_ns = clock_mono_ns() + WRITE_DENIED_AGAIN_NS;
             write_emit(
@@ -204,6 +205,7 @@ static void take_answer(struct write_conn *conn, int slot, const struct nats_res
     }
     state->answered_id = id > state->answered_id ? id : state->answered_id;
     conn->has_unsent = false;
+    state->has_result = true;
     state->is_proven = state->is_proven || found.stream != NULL;
     if (found.result != WRITE_NO_RESPONDERS || write_is_proven(conn, slot, "no responders")) {
         write_emit(conn, slot, found);

@@ -80,7 +80,6 @@ static void send_probe(struct write_conn *conn, int slot, bool is_quiet)
     write_info_subject(&probe->slots[slot], info);
     if (nats_request_send(&conn->link, &message, &options, &id) == ST_OK) {
         conn->states[slot].open_id = probe->last_id = id;
-        conn->states[slot].sent += conn->states[slot].sent < 2 ? 1 : 0;
     } else {
         note_unsent(conn);
     }
@@ -120,16 +119,46 @@ void write_send_due(struct write_probe *probe)
     }
 }
 
-static bool is_done(const struct write_conn *conn)
+/* Without STREAM.INFO, a subject is probed only once CONNZ has shown that it has no subscriber. */
+static bool can_get_result(const struct write_conn *conn, int slot)
+{
+    const struct write_slot *row = &conn->probe->slots[slot];
+    if (row->hash == 0 || conn->is_deaf || !write_may_probe(conn, slot) ||
+        write_is_stopped(conn->probe, row->hash)) {
+        return false;
+    }
+    if (conn->states[slot].info_denied_until_ns == 0) {
+        return true;
+    }
+    return conn->probe->mode == WRITE_UNLESS_SUBSCRIBED &&
+           row->subscribers != WRITE_SUBSCRIBERS_SOME &&
+           (!conn->is_connz_denied || write_find_view(conn) != NULL);
+}
+
+static bool awaits_result(const struct write_conn *conn)
 {
     for (int s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
-        const struct write_state *state = &conn->states[s];
-        if (conn->probe->slots[s].hash != 0 && write_may_probe(conn, s) &&
-            state->sent < (state->open_id != 0 ? 2 : 1)) {
-            return false;
+        if (!conn->states[s].has_result && can_get_result(conn, s)) {
+            return true;
         }
     }
-    return conn->is_up && conn->account_state != WRITE_ACCOUNT_PENDING;
+    return false;
+}
+
+static bool is_done(const struct write_conn *conn)
+{
+    return conn->is_up && conn->account_state != WRITE_ACCOUNT_PENDING && !awaits_result(conn);
+}
+
+bool write_probe_awaits_results(const struct write_probe *probe)
+{
+    for (int c = 0; c < probe->conn_count; c++) {
+        const struct write_conn *conn = &probe->conns[c];
+        if (!conn->is_view && conn->is_up && !conn->is_deaf && !is_done(conn)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 size_t write_probe_count_done(const struct write_probe *probe, const char *region)
@@ -169,6 +198,7 @@ void write_close_window(void *context, const struct nats_request *request)
     const char *detail = conn->is_up ? "no response: the outcome is unknown"
                                      : "the connection broke before a response";
     conn->has_unsent = false;
+    conn->states[tag.slot].has_result = true;
     if (tag.kind == WRITE_REQUEST_INFO) {
         write_request_owner(conn, tag.slot);
     }

@@ -11,7 +11,7 @@ import threading
 import types
 
 import nkeys
-from scenario import login, run
+from scenario import ACCOUNTS, login, run
 from servers import Client, check
 
 ONLY_SYSTEM_USERS = 'accounts {"$SYS" {users: [{user: sys, password: sys}, {user: view, password: view}]}}'
@@ -34,6 +34,20 @@ def the_system_account_needs_no_login(scenario):
     scenario.configure(nats={"view": ANONYMOUS, "observe": login("app"), "operator": {"sys": ANONYMOUS, "app": login("app")}})
     logins = scenario.checks()["logins"]
     check("anonymous view and operator.sys logins work", logins["result"] == "GO", logins)
+
+
+def probes_with_the_permissions_of_0_2_0(scenario):
+    """That release's observe user may send neither CONNZ nor STREAM.INFO, so `view` looks for subscribers first."""
+    allowed = ["orders.farshore-probe", "$SYS.REQ.USER.INFO", "$KV.FARSHORE_STATE.>", "$JS.API.DIRECT.GET.>"]
+    scenario.standard(accounts=ACCOUNTS.replace("password: observe", f"password: observe, permissions: {{publish: {json.dumps(allowed)}}}"))
+    scenario.mirrored("ORDERS")
+    for when in ("without", "with"):
+        for _ in range(3):
+            metrics = scenario.farshore("status", "--prometheus").stdout.splitlines()
+            found = [line for line in metrics if line.startswith("farshore_write_rtt_seconds")]
+            check(f"{when} an observer, status has the round trip through each region", len(found) == 3, found)
+        if when == "without":
+            scenario.observe()
 
 
 class Callout:
@@ -101,4 +115,5 @@ def an_auth_callout_gets_the_password_or_token(scenario):
         check(title, ('"connection":"up"' in output) == state and '"connection":' in output, output[:900])
 
 
-run(streams_in_the_default_account, the_system_account_needs_no_login, since_2_10=(an_auth_callout_gets_the_password_or_token,))
+run(streams_in_the_default_account, the_system_account_needs_no_login,
+    since_2_10=(probes_with_the_permissions_of_0_2_0, an_auth_callout_gets_the_password_or_token))
