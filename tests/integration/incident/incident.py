@@ -84,7 +84,7 @@ class Story:
         since = time.time()
         while (idle := self.workload.idle(since)) and time.time() < since + PATIENCE_S:
             if any(event["event"] == "ended" for event in self.workload.events()):
-                break
+                return []  # waiting is in vain, and the audit reports the cause
             self.site.pause(0.5)
         return idle
 

@@ -61,14 +61,14 @@ class Responder:
         self.refusals.update(reasons)
 
     def paste(self, line):
-        """A command of NEXT or of the runbook. Returns whether it led to a run that was not refused."""
+        """A command of NEXT or of the runbook. Returns the words of the run that it led to, unless that was refused."""
         plan = {}
         if "plan" in shlex.split(line):
             text, data = self.machine.paste(line), self.machine.paste(line + " --json")
             plan, data.summary = data.wait().json(), "(the same plan)"
             if not (line := self.machine.printed_run(text.wait())):
                 self.refuse(text)
-                return False
+                return None
         words = shlex.split(line)
         for waived in (words[at + 1] for at, word in enumerate(words) if word == "--waive"):
             if unlisted := {guard.partition(":")[0] for guard in waived.split(",")} - self.waivers:
@@ -76,18 +76,18 @@ class Responder:
         run = self.start(line, plan).wait()
         if run.code == REFUSED:
             self.refuse(run)
-            return False
+            return None
         self.site.note(f"run {words[words.index('run') + 1]} exits with {run.code}" if "run" in words else line)
         check_resume_hint(run)
         if run.code != DONE and not self.struck:
             sys.exit(f"a run has stopped without a fault: {run.title}\n{run.text}")
-        return True
+        return words
 
     def start(self, line, plan):
         """Starts the run. If the trap is for its verb, holds it at a step for the fault."""
         if plan.get("steps"):
             self.on_plan(plan)
-        if not self.trap or not plan.get("verb", "").startswith(self.trap[0]):
+        if not self.trap or not plan or f" run {self.trap[0]} " not in line:
             return self.machine.paste(line)
         _, pick_step, fault = self.trap
         step = pick_step([step["id"] for step in plan["steps"]])
@@ -124,8 +124,8 @@ class Responder:
             if time.monotonic() > min(until, self.progressed + 60) or tries[line] >= 4:
                 sys.exit(f"NEXT does not lead to {goals[0]}: {step}; what is wrong: {found}")
             try:
-                if line and self.paste(line):
-                    first, self.progressed = None, time.monotonic()
+                if line and (words := self.paste(line)):
+                    first, self.progressed = first if "offline" in words else None, time.monotonic()  # that run only prepares a plan
                     tries[line] += not is_disturbed
                     continue
             except Interrupted:

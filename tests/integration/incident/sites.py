@@ -2,6 +2,7 @@
 
 A site knows its topology: where applications connect, how replication is cut, and how a region returns.
 """
+import base64
 import contextlib
 import json
 import os
@@ -56,17 +57,28 @@ class Site(Incident):
 
     def export(self, region):
         """What an operator does on each server. Returns the files."""
-        paths = [os.path.join(self.dir, f"{name}-{next(self.numbers)}.jsonl") for name in self.regions[region]]
-        for name, path in zip(self.regions[region], paths, strict=True):
-            with open(path, "w", encoding="utf-8") as file:
-                done = subprocess.run([self.program, "gate", "export", "--store", os.path.join(self.dir, name)], env=self.env, stdout=file,
-                                      stderr=subprocess.PIPE, text=True, check=False)
-            self.note(f"gate export on {name} exits with {done.returncode} {done.stderr.strip()}")
-            if done.returncode not in (0, 1):  # 1: this server has set nothing aside
-                sys.exit(f"gate export fails on {name}: {done.stderr}")
-            if done.returncode:
-                os.unlink(path)
-        return list(filter(os.path.exists, paths))
+        paths = []
+        for store in self.stores(region):
+            with open(f"{store}-export-{next(self.numbers)}.jsonl", "w", encoding="utf-8") as file:
+                done = subprocess.run([self.program, "gate", "export", "--store", store], env=self.env, stdout=file, stderr=subprocess.PIPE,
+                                      text=True, check=False)
+            self.note(f"gate export on {os.path.basename(store)} exits with {done.returncode} {done.stderr.strip()}")
+            if done.returncode == 0:
+                paths.append(file.name)
+            elif done.returncode != 1:  # this server has set nothing aside
+                sys.exit(f"gate export fails in {store}: {done.stderr}")
+        return paths
+
+    def stores(self, region):
+        return [os.path.join(self.dir, name) for name in self.regions[region]]
+
+    def wait_for_ack_floors(self):
+        """Waits until the observer has stored a floor above 0 for each consumer that runs."""
+        def count():
+            message = self.read("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.consumers"})["message"]
+            return len(re.findall(rb'"ack_seq":[1-9]', base64.b64decode(message["data"])))
+        wanted = sum(len(entry["consumers"]) - len(entry["offline"]) for entry in self.streams)
+        retry("the observer's copy of the ack floors", lambda: count() >= wanted)
 
     def find_stream(self, name, _region):
         return self.read("STREAM.INFO." + name)
@@ -194,6 +206,7 @@ class DomainSite(Site, Domains):
         steps = {"steps": [{"name": "front", "undo": "point the clients back", "command": command}]}
         write_private(self.config, json.dumps({**self.settings, "failover": {**self.settings["failover"], **steps}, "switchover": steps,
                                                "failback": steps}))
+        self.machine().farshore("check")  # it stores the proof that the link carries only replication
 
     def start_applications(self):
         for mode in 2 * self.modes:

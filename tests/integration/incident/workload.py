@@ -13,13 +13,14 @@ from servers import die_with_parent
 DECLARE = ("create", "update", "both")  # see app/main.go
 
 
-def stream(name, replicas, retention, *consumers, **config):
-    return {"name": name, "consumers": list(consumers), "declare": "both",
+def stream(name, replicas, retention, *consumers, offline=(), **config):
+    """The offline consumers are declared, but read their backlog only at the end."""
+    return {"name": name, "consumers": [*consumers, *offline], "offline": list(offline), "declare": "both",
             "config": {"name": name, "subjects": [name.lower() + ".>"], "num_replicas": replicas, "retention": retention, **config}}
 
 
 def bucket(name, replicas, history=1, is_lock=False):
-    return {"name": "KV_" + name, "consumers": [], "declare": "both", "is_lock": is_lock,
+    return {"name": "KV_" + name, "consumers": [], "offline": [], "declare": "both", "is_lock": is_lock,
             "bucket": {"bucket": name, "num_replicas": replicas, "history": history}}
 
 
@@ -30,7 +31,7 @@ def pick_streams(dice):
     """
     streams = [stream("ORDERS", 3, "limits", "worker", metadata={"team": "shop"}), stream("LOGS", 1, "limits", "shipper"),
                stream("JOBS", 3, "workqueue", "runner"), stream("MAIL", 1, "workqueue", "sender"),
-               stream("NEWS", 3, "interest", "reader", "indexer"), stream("ALERTS", 1, "interest", "pager"),
+               stream("NEWS", 3, "interest", "reader", offline=["indexer"]), stream("ALERTS", 1, "interest", "pager"),
                bucket("PREFS", 1), bucket("LOCKS", 3, history=10, is_lock=True)]
     for entry, declare in zip(dice.sample(streams, len(streams)), itertools.cycle(DECLARE)):
         entry["declare"] = declare
@@ -125,7 +126,7 @@ class Workload:
             name = entry["name"]
             kinds = () if entry.get("is_lock") else ("written", "watched") if "bucket" in entry else ("written",)
             wanted += [(kind, name, service) for kind in kinds for service in self.names("service")]
-            wanted += [("acked", name, consumer) for consumer in entry["consumers"]]
+            wanted += [("acked", name, consumer) for consumer in entry["consumers"] if consumer not in entry["offline"]]
             wanted += [("locked", name, None)] if entry.get("is_lock") else []
             wanted += [("declared", name, pod) for pod in self.names("pod")]
         return [f"{name}: nothing was {kind} by {who or 'any service'}" for kind, name, who in wanted if (kind, name, who) not in seen]

@@ -10,7 +10,7 @@
 //	read STREAM...           reports the id of each stored message
 //	fill STREAM COUNT BYTES  publishes, and exits
 //
-// SIGUSR1 ends a service's writes; its consumers and watchers go on.
+// SIGUSR1 ends a service's writes, and starts its offline consumers.
 package main
 
 import (
@@ -24,6 +24,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/signal"
+	"slices"
 	"strconv"
 	"sync"
 	"syscall"
@@ -45,8 +46,9 @@ type stream struct {
 	Config    *jetstream.StreamConfig
 	Bucket    *jetstream.KeyValueConfig
 	Consumers []string
-	Declare   string // "create", "update" (create or update), or "both" for either at random
-	IsLock    bool   `json:"is_lock"`
+	Offline   []string // those of Consumers that get no message until the writes have ended
+	Declare   string   // "create", "update" (create or update), or "both" for either at random
+	IsLock    bool     `json:"is_lock"`
 }
 
 type fields map[string]any
@@ -270,7 +272,12 @@ func runService() {
 		check(retry(context.Background(), c.declare))
 		record("started", c.Name, fields{})
 		for _, durable := range c.Consumers {
-			go c.consume(durable)
+			go func() {
+				if slices.Contains(c.Offline, durable) {
+					<-writing.Done()
+				}
+				c.consume(durable)
+			}()
 		}
 		if c.IsLock {
 			c.compete(writing)
