@@ -9,6 +9,7 @@ import shlex
 import sys
 import time
 
+import guards
 from on_call import DONE, REFUSED, Hold, check_resume_hint, status_problems
 
 WAIVERS = {
@@ -16,10 +17,8 @@ WAIVERS = {
     "G23": "a queue delivers messages again; the auditor checks the number",
     "G37": "a queue has no mirror while it moves",
 }
-REFUSALS = {
-}
-REFUSALS_AFTER_FAULT = {
-}
+REFUSALS = (*guards.AFTER_LOSS, *guards.BEFORE_MOVE)  # NEXT, the plan and the run each look at the servers for themselves
+REFUSALS_AFTER_FAULT = (*guards.AFTER_RESTART, *guards.AFTER_KILLED_RUN)
 
 
 def import_exports(responder, step, line):
@@ -51,13 +50,12 @@ class Responder:
         self.struck = None  # the run that the fault hit, until its goal is reached
 
     def refuse(self, command):
-        """Ends the incident, unless each reason is a listed one."""
-        lines = [line.strip() for line in command.text.splitlines() if re.match(r"\s*(STOP|REFUSED|farshore: (?!waived))", line)]
-        self.site.note(f"refused: {command.title}: {lines or command.text}")
-        listed = {**REFUSALS, **(REFUSALS_AFTER_FAULT if self.struck else {})}
-        reasons = [next((pattern for pattern in listed if re.search(pattern, line)), None) for line in lines or [command.text]]
-        if None in reasons:
-            sys.exit(f"a refusal whose reason is not listed: {command.title}\n{command.text}")
+        """Ends the incident, unless each reason is listed. A listed waiver may have become necessary since the plan."""
+        paragraphs = re.findall(r"^\s*(?:STOP|REFUSED) .*(?:\n {4,}\S.*)*", command.text, re.MULTILINE)
+        reasons = set(re.findall(r"\bG\d+", " ".join(paragraphs))) or {guards.NO_GUARD}
+        self.site.note(f"refused for {sorted(reasons)}: {command.title}: {' '.join(' '.join(paragraphs or [command.text]).split())}")
+        if unlisted := reasons - {*REFUSALS, *self.waivers, *(REFUSALS_AFTER_FAULT if self.struck else ())}:
+            sys.exit(f"a refusal for reasons that are not listed, {sorted(unlisted)}: {command.title}\n{command.text}")
         self.refusals.update(reasons)
 
     def paste(self, line):
