@@ -136,6 +136,7 @@ fs_lab_test(keep_names_takeover keep_names/takeover.py 250 RUNS farshore stop_at
 fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore stop_at PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_fan_in keep_names/fan_in.py 180 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_move keep_names/move.py 210 RUNS farshore PARTS TIMEOUT 3600)
+fs_lab_test(keep_names_move_declaring keep_names/move_declaring.py 210 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_gate keep_names/gate.py 70 RUNS farshore PARTS DEFAULT asan:kept_names)
 fs_lab_test(keep_names_pull_again keep_names/pull_again.py 180 RUNS farshore PARTS)
 fs_lab_test(keep_names_applications keep_names/applications.py 150 RUNS farshore PARTS)

@@ -7,7 +7,11 @@
  *        cancelled move leaves the new placement in the config, and only a changed placement starts a move.
  *        Before 2.15 the old replicas also stay while a consumer is on one of them, and a consumer that is
  *        created during the move gets random servers of both regions, and never moves.
- * Rules: a move is cancelled only while the old replicas are known to have every acknowledged message:
+ *        An update without a placement neither starts nor stops a move. One with only tags moves the stream
+ *        to its sender's region. From 2.15 on, the retention can change neither with a move nor during one.
+ *        Before 2.15 an update can harm a move in two ways: see "anchors" and "one replica" below.
+ * Rules: applications may update the stream at any moment, so only its replicas show where it is.
+ *        A move is cancelled only while the old replicas are known to have every acknowledged message:
  *        the last leader that this step saw was one of them. And only if a region is silent: busy servers
  *        can leave a move without a leader for long, and a cancel resets the consumers that have moved.
  * See:   src/core/plan/plan_relocate.c; docs/OPERATIONS.md "Switchover"
@@ -22,7 +26,12 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/listed.h"
 #include "farshore/core/move.h"
+#include "farshore/core/placement.h"
+#include "farshore/core/relocate.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
@@ -43,13 +52,24 @@
 #define LOSSES_MOST 120             /* leader losses, which take about 5 s each */
 #define HANDOVER_NS (30 * NS_PER_S) /* for an old replica to hand over after the copy */
 #define RELEASE_NS (3 * NS_PER_S)   /* for the old replicas to leave after the handover */
+#define RESTING_NS (10 * NS_PER_S)  /* for an accepted update to show as a move */
+#define STARTS_MOST 5               /* accepted updates, if other clients keep undoing them */
+#define MOVE_AND_SCALE 10123 /* err_code: the update also changes the retention or replicas */
+#define MOVE_IN_PROGRESS 10124
+#define DISRUPTIONS_MOST 2
+#define ANCHOR_PREFIX "FARSHORE_MOVE_"
+#define ANCHORS 12 /* each lands on half of the servers, so 1 in 4096 servers gets none */
+#define ANCHOR_IDLE_NS (60 * NS_PER_MINUTE) /* then the servers delete those of a dead run */
+#define SILENT_NS NS_PER_S                  /* until the servers are asked why a move is silent */
+#define REJOIN_NS (60 * NS_PER_S)           /* for a disrupted stream and its consumers to elect */
 
 /* ---- where a stream is ---- */
 
 struct position {
     char region[NAME_BYTES], leader[NAME_BYTES]; /* region is that of the responding server */
     char status[NAME_BYTES];                     /* what the move waits for; from 2.15 on */
-    bool is_placed;                              /* the config names the step's region */
+    char placed[NAME_BYTES];                     /* the cluster that the config names, or "" */
+    bool is_placed;                              /* that cluster is the step's region */
     bool is_moving, has_quorum, is_in_memory, is_over_limit;
     bool has_desired;  /* from 2.15 on, where the servers also move new consumers */
     uint64_t replicas; /* as configured */
@@ -96,6 +116,7 @@ static void read_position(const struct step_ctx *ctx, struct json_span info, str
         out->missing = lag > out->missing ? lag : out->missing;
     }
     out->missing = out->missing < out->messages ? out->missing : out->messages;
+    read_text(info, "config.placement.cluster", out->placed);
     out->is_placed = json_is_text(info, "config.placement.cluster", ctx->step->expect);
     out->has_desired = json_has(info, "cluster.desired");
     out->is_moving = peers > out->replicas || out->has_desired;
@@ -119,10 +140,10 @@ static enum step_check query_position(struct step_ctx *ctx, struct position *out
     return checked;
 }
 
-static bool has_arrived(const struct step_ctx *ctx, const struct position *at)
+/* The step's declared placement (relocate.h); empty if it has none. */
+static struct json_span declared_of(const struct step_ctx *ctx)
 {
-    return at->is_placed && !at->is_moving && at->has_quorum &&
-           text_equal(at->region, ctx->step->expect);
+    return json_span_text(plan_step_value(ctx->step, RELOCATE_DECLARED));
 }
 
 /* After a cancelled move, the returning servers of its target may rejoin the stream's Raft group
@@ -132,19 +153,6 @@ static bool is_cancelled(const struct step_ctx *ctx, const struct position *at)
 {
     return at->is_placed && !at->is_moving && at->region[0] != '\0' &&
            !text_equal(at->region, ctx->step->expect);
-}
-
-static enum step_check check_moved(struct step_ctx *ctx)
-{
-    struct position at;
-    enum step_check checked = query_position(ctx, &at);
-    if (checked != STEP_CHECK_YES) {
-        return is_cancelled(ctx, &at) ? STEP_CHECK_NO : checked;
-    }
-    (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s is %s %.100s, leader %.100s",
-                   ctx->step->stream, at.is_moving ? "moving, with its leader in" : "in", at.region,
-                   at.leader);
-    return has_arrived(ctx, &at) ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
 static bool is_stopping(const struct step_ctx *ctx)
@@ -163,6 +171,7 @@ static void report_status(const struct step_ctx *ctx, const char *text)
 
 struct servers {
     size_t count;                     /* that responded */
+    size_t tagged;                    /* of those, with all tags of the declared placement */
     int64_t free_bytes[SERVERS_MOST]; /* largest first */
 };
 
@@ -199,16 +208,106 @@ static enum fs_status query_servers(struct step_ctx *ctx, const char *region, bo
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
                                         .wait_ns = wait_ns};
     enum fs_status status = api_read(ctx->api, &request, &reply, err);
-    out->count = 0;
+    out->count = out->tagged = 0;
     for (const char *line = reply.body.text; status == ST_OK && line != NULL && *line != '\0';) {
         struct json_span jsz = json_span(line, strcspn(line, "\n"));
         if (json_is_text(jsz, "server.cluster", region) && out->count < SERVERS_MOST) {
             add_server(out, free_bytes_of(jsz, is_in_memory));
+            out->tagged += placement_matches_tags(json_get(jsz, "server.tags"),
+                                                  json_get(declared_of(ctx), "tags"))
+                               ? 1
+                               : 0;
         }
         line += jsz.length + (line[jsz.length] != '\0' ? 1 : 0);
     }
     api_reply_end(&reply);
     return status;
+}
+
+/* ---- the goal ---- */
+
+/* True if the stream is to move with its declared placement of only tags: the planned placement has
+ * the same tags, or enough servers in the step's region do. Otherwise it keeps the planned one. */
+static bool moves_by_tags(struct step_ctx *ctx, const struct position *at)
+{
+    struct json_span tags = json_get(declared_of(ctx), "tags");
+    struct json_span planned = json_get(json_span_text(ctx->body), "placement.tags");
+    struct servers servers;
+    return tags.length > 0 &&
+           ((tags.length == planned.length && memcmp(tags.text, planned.text, tags.length) == 0) ||
+            (query_servers(ctx, ctx->step->expect, false, GATHER_MOST_NS, &servers, NULL) ==
+                 ST_OK &&
+             servers.tagged >= at->replicas));
+}
+
+/* True if the stream still has the placement that moved it, although its owner declares none. */
+static bool has_stray_placement(const struct step_ctx *ctx, const struct position *at)
+{
+    return at->is_placed && declared_of(ctx).length > 0 && !json_has(declared_of(ctx), "tags");
+}
+
+/* True if the stream is in the step's region, and no other move has to follow. */
+static bool is_in_region(struct step_ctx *ctx, const struct position *at)
+{
+    return !at->is_moving && text_equal(at->region, ctx->step->expect) &&
+           (at->is_placed ? !moves_by_tags(ctx, at) : at->placed[0] == '\0');
+}
+
+/* True for a stream with one replica before 2.15; see "one replica" below. */
+static bool is_fragile(const struct step_ctx *ctx)
+{
+    return text_equal(plan_step_value(ctx->step, RELOCATE_OLD_SERVERS), "1");
+}
+
+/* True for a stream whose repair is only half done. */
+static bool is_doubled(const struct step_ctx *ctx, const struct position *at)
+{
+    return is_fragile(ctx) && at->replicas == 2;
+}
+
+static bool has_arrived(struct step_ctx *ctx, const struct position *at)
+{
+    return at->has_quorum && !has_stray_placement(ctx, at) && !is_doubled(ctx, at) &&
+           is_in_region(ctx, at);
+}
+
+/* For a mirror: NO if another client has meanwhile sent its origin to the mirror's region. */
+static enum step_check check_apart(struct step_ctx *ctx)
+{
+    char origin[STREAM_NAME_BYTES];
+    const char *region = ctx->step->expect;
+    if (!json_get_text(json_span_text(plan_step_value(ctx->step, RELOCATE_APART_FROM)), "", origin,
+                       sizeof(origin))) {
+        return STEP_CHECK_YES;
+    }
+    struct api_reply reply = {0};
+    enum step_check checked = step_query_stream(ctx, origin, &reply);
+    struct json_span info = json_span_buf(&reply.body);
+    if (checked == STEP_CHECK_YES &&
+        (json_is_text(info, "config.placement.cluster", region) ||
+         (json_is_text(info, "cluster.name", region) && json_has(info, "cluster.leader")))) {
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "%.100s goes back to %.60s, because another client has updated its "
+                       "placement. Remove `placement` from that application or NACK object, then "
+                       "plan the move again",
+                       origin, region);
+        checked = STEP_CHECK_NO;
+    }
+    api_reply_end(&reply);
+    return checked;
+}
+
+static enum step_check check_moved(struct step_ctx *ctx)
+{
+    struct position at;
+    enum step_check checked = query_position(ctx, &at);
+    if (checked != STEP_CHECK_YES) {
+        return is_cancelled(ctx, &at) ? STEP_CHECK_NO : checked;
+    }
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s is %s %.100s, leader %.100s",
+                   ctx->step->stream, at.is_moving ? "moving, with its leader in" : "in", at.region,
+                   at.leader);
+    return has_arrived(ctx, &at) ? check_apart(ctx) : STEP_CHECK_NO;
 }
 
 /* ---- space for the new replicas: servers check only a stream's max_bytes ---- */
@@ -301,13 +400,18 @@ static enum fs_status await_space(struct step_ctx *ctx, const struct position *a
 
 struct watch {
     int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led_ns: a leader's last response */
-    int64_t regions_ns; /* when both regions last responded while the stream had no leader */
-    int64_t query_ns;   /* the timeout of the next query */
-    int64_t waiting_ns; /* since when an old replica has led with nothing left to copy */
-    int64_t held_ns;    /* since when a new replica has led, and the old ones have stayed */
+    int64_t regions_ns;  /* when both regions last responded while the stream had no leader */
+    int64_t query_ns;    /* the timeout of the next query */
+    int64_t waiting_ns;  /* since when an old replica has led with nothing left to copy */
+    int64_t held_ns;     /* since when a new replica has led, and the old ones have stayed */
+    int64_t resting_ns;  /* since when the stream has not been moving, outside the region */
+    int64_t unplaced_ns; /* when the removal of a stray placement was last sent */
+    int64_t probed_ns;   /* when the servers were last asked for a silent stream's config */
     uint64_t first_copied, copied; /* messages */
     unsigned losses;               /* times that the stream lost its leader */
     bool is_begun, has_leader;
+    bool is_disrupted;       /* another client has updated the moving stream's one replica */
+    bool is_inbound;         /* the move is known to go to the step's region */
     bool is_led_from_source; /* the last leader was an old replica */
     bool is_held;            /* for longer than RELEASE_NS */
     char holder[NAME_BYTES]; /* a consumer in the old region that must not be deleted; "" if none */
@@ -341,6 +445,7 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
     uint64_t copied = at->messages - at->missing;
     watch->led_ns = clock_mono_ns();
     watch->is_led_from_source = !text_equal(at->region, ctx->step->expect);
+    watch->is_inbound = at->placed[0] != '\0' ? at->is_placed : watch->is_inbound;
     if (at->missing > 0 && (!watch->is_begun || copied < watch->copied)) {
         watch->is_begun = true; /* the lag is not reported before the copy has begun */
         watch->begun_ns = watch->led_ns;
@@ -383,9 +488,9 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
     char subject[STEP_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), PLAN_CANCEL_MOVE "%s.%s", plan_step_key(step),
                    step->stream);
+    bool is_safe = watch->is_inbound && watch->is_led_from_source;
     enum fs_status status = ST_OK;
-    for (size_t i = 0; i < 2 && watch->is_led_from_source && status == ST_OK && reply.is_unsent;
-         i++) {
+    for (size_t i = 0; i < 2 && is_safe && status == ST_OK && reply.is_unsent; i++) {
         const struct api_request request = {
             .region = regions[i], .is_system = true, .subject = subject};
         status = api_change(ctx->api, &ctx->right, &request, &reply, NULL);
@@ -406,8 +511,7 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
     (void)err_set(err, ST_REFUSED,
                   "%.60s lost its leader while it moved, and needs both regions to continue. To "
                   "keep it in %.40s%s, send as a system user: %.220s",
-                  step->stream, source,
-                  watch->is_led_from_source ? "" : ", at the risk of its newest writes",
+                  step->stream, source, is_safe ? "" : ", at the risk of its newest writes",
                   command.text);
     strbuf_destroy(&command);
     return ST_REFUSED;
@@ -433,6 +537,82 @@ static void force_handover(struct step_ctx *ctx, struct watch *watch, const stru
     api_reply_end(&reply);
 }
 
+/* ---- anchors ---- */
+
+/*
+ * Before 2.15, an application's update can restore the retention by interest during a move. The
+ * consumers move long before the messages, and an old replica that has lost its last consumer then
+ * purges itself, before the new ones have copied it. A consumer that is created during a move stays
+ * where it lands, so some of those keep the messages until a new replica leads.
+ */
+static bool needs_anchors(const struct step_ctx *ctx)
+{
+    return plan_step_value(ctx->step, RELOCATE_OLD_SERVERS) != NULL &&
+           json_has(json_span_text(ctx->body), "retention");
+}
+
+/* The consumers begin to leave within a second, so no reply is awaited. */
+static void create_anchors(struct step_ctx *ctx)
+{
+    for (int i = 1; i <= ANCHORS; i++) {
+        char name[NAME_BYTES], subject[STEP_SUBJECT_BYTES];
+        struct api_reply reply = {0};
+        struct strbuf body;
+        (void)snprintf(name, sizeof(name), ANCHOR_PREFIX "%d", i);
+        (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.DURABLE.CREATE.%s.%s",
+                       ctx->step->stream, name);
+        strbuf_init(&body, alloc_heap());
+        struct json_out out = json_out_object(&body);
+        json_text(&out, "stream_name", ctx->step->stream);
+        json_open(&out, "config", '{');
+        json_text(&out, "durable_name", name);
+        json_text(&out, "ack_policy", "explicit");
+        json_int(&out, "inactive_threshold", ANCHOR_IDLE_NS);
+        json_close(&out, '}');
+        json_close(&out, '}');
+        const struct api_request request = {.region = ctx->step->region,
+                                            .subject = subject,
+                                            .body = body.text,
+                                            .is_unanswered = true};
+        if (!body.has_failed) {
+            (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
+        }
+        api_reply_end(&reply);
+        strbuf_destroy(&body);
+    }
+}
+
+static void delete_consumer(struct step_ctx *ctx, const char *name)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.DELETE.%s.%s", ctx->step->stream,
+                   name);
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = subject, .wait_ns = NS_PER_S};
+    (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
+    api_reply_end(&reply);
+}
+
+/* Call it only while a replica that has all messages leads in the step's region, or nothing moves. */
+static void delete_anchors(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    char subject[STEP_SUBJECT_BYTES], name[NAME_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.NAMES.%s", ctx->step->stream);
+    if (needs_anchors(ctx) && step_query(ctx, subject, NULL, &reply) == STEP_CHECK_YES) {
+        for (int i = 1; i <= ANCHORS; i++) {
+            (void)snprintf(name, sizeof(name), ANCHOR_PREFIX "%d", i);
+            if (step_lists(json_get(json_span_buf(&reply.body), "consumers"), name)) {
+                delete_consumer(ctx, name);
+            }
+        }
+    }
+    api_reply_end(&reply);
+}
+
+/* ---- consumers that hold the old replicas ---- */
+
 /* The config that client libraries give an ordered consumer, which also serves KV watchers and
  * object reads. The server keeps no state for it: its client creates it again, and continues. */
 static bool is_ordered(struct json_span consumer)
@@ -444,7 +624,7 @@ static bool is_ordered(struct json_span consumer)
 
 static void delete_if_stranded(struct step_ctx *ctx, struct watch *watch, struct json_span consumer)
 {
-    char name[NAME_BYTES], region[NAME_BYTES], subject[STEP_SUBJECT_BYTES];
+    char name[NAME_BYTES], region[NAME_BYTES];
     read_text(consumer, "name", name);
     read_text(consumer, "cluster.name", region);
     if (name[0] == '\0' || region[0] == '\0' || text_equal(region, ctx->step->expect)) {
@@ -458,13 +638,7 @@ static void delete_if_stranded(struct step_ctx *ctx, struct watch *watch, struct
     if (json_list_object(&peers)) { /* with a peer, it is moving */
         return;
     }
-    struct api_reply reply = {0};
-    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.DELETE.%s.%s", ctx->step->stream,
-                   name);
-    const struct api_request request = {
-        .region = ctx->step->region, .subject = subject, .wait_ns = NS_PER_S};
-    (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
-    api_reply_end(&reply);
+    delete_consumer(ctx, name);
 }
 
 /* Delete the ordered consumers that were created on an old replica during the move. Each read of an
@@ -482,6 +656,7 @@ static void release_old_replicas(struct step_ctx *ctx, struct watch *watch,
     }
     struct strbuf list;
     bool is_named = false;
+    delete_anchors(ctx);
     strbuf_init(&list, alloc_heap());
     if (api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &list, &is_named,
                            NULL) == ST_OK) {
@@ -530,6 +705,188 @@ static enum step_check poll_position(struct step_ctx *ctx, struct watch *watch,
     return checked;
 }
 
+/* STREAM.UPDATE with the members of body (placement, retention) in place of the config's. */
+static enum fs_status renew_move(const char *config, size_t config_bytes, const char *body,
+                                 size_t body_bytes, struct strbuf *out, struct err *err)
+{
+    if (!json_has(json_span(body, body_bytes), "retention")) {
+        return plan_renew_place(config, config_bytes, body, body_bytes, out, err);
+    }
+    struct strbuf placed;
+    strbuf_init(&placed, out->alloc);
+    enum fs_status status = plan_renew_place(config, config_bytes, body, body_bytes, &placed, err);
+    if (status == ST_OK) {
+        status = plan_renew_retention(placed.text, placed.length, body, body_bytes, out, err);
+    }
+    strbuf_destroy(&placed);
+    return status;
+}
+
+/* Applications cannot create the stream while it has a placement that they do not declare, and the
+ * move does not need it any more. Before 2.15 an update can harm a move, so it waits for the end. */
+static enum fs_status remove_stray_placement(struct step_ctx *ctx, struct watch *watch,
+                                             const struct position *at, struct err *err)
+{
+    bool is_due = watch->unplaced_ns == 0 || watch->led_ns - watch->unplaced_ns >= REPORT_NS;
+    if (!is_due || !has_stray_placement(ctx, at) || !(at->has_desired || is_in_region(ctx, at))) {
+        return ST_OK;
+    }
+    struct api_reply reply = {0};
+    const char *planned = ctx->body;
+    ctx->body = "{}";
+    ctx->query_wait_ns = QUERY_LEAST_NS;
+    enum fs_status status = step_update(ctx, renew_move, &reply, NULL);
+    ctx->query_wait_ns = 0;
+    ctx->body = planned;
+    watch->unplaced_ns = clock_mono_ns();
+    bool is_refused = status == ST_OK && reply.outcome == OUTCOME_REFUSED && !reply.is_unsent &&
+                      reply.code != API_LEADERLESS && !at->is_moving;
+    status = is_refused ? err_set(err, ST_REFUSED,
+                                  "%.100s is in %.60s, but its placement was not removed: %.250s",
+                                  ctx->step->stream, ctx->step->expect, reply.text)
+                        : ST_OK;
+    api_reply_end(&reply);
+    return status;
+}
+
+/* ---- one replica ---- */
+
+/*
+ * Before 2.15, any update of a moving stream with one replica detaches it from its Raft group, and
+ * the next one attaches it again. Its two servers diverge, and it may never respond or arrive. An
+ * update to two replicas ends the move, and one back to a single replica keeps the leader's copy.
+ */
+
+struct config_search {
+    const struct plan_step *step;
+    struct strbuf *config;
+    bool is_found;
+};
+
+static void take_unplaced(void *context, const struct listed_config *row)
+{
+    struct config_search *search = context;
+    const struct plan_step *step = search->step;
+    if (listed_is_stream(row, step->account_key, step->account, step->stream) &&
+        !json_has(json_span(row->config, row->length), "placement")) {
+        search->is_found = true;
+        strbuf_reset(search->config);
+        strbuf_put_bytes(search->config, row->config, row->length);
+    }
+}
+
+static enum fs_status renew_replicas(const char *config, size_t config_bytes, const char *count,
+                                     size_t count_bytes, struct strbuf *out, struct err *err)
+{
+    (void)count_bytes;
+    const struct edit edit = {"num_replicas", count};
+    struct strbuf read;
+    strbuf_init(&read, out->alloc);
+    enum fs_status status = plan_read_config(config, config_bytes, &read, err);
+    status = status == ST_OK ? edit_object(read.text, read.length, &edit, 1, out, err) : status;
+    strbuf_destroy(&read);
+    return status;
+}
+
+/* If an update has removed the placement of a moving stream, end the move. A detached stream does
+ * not respond, so its config comes from the servers' JSZ. at is NULL if it did not respond. */
+static bool halt_if_disrupted(struct step_ctx *ctx, struct watch *watch, const struct position *at)
+{
+    int64_t quiet_ns = clock_mono_ns() - wide_later(watch->led_ns, watch->probed_ns);
+    if (!is_fragile(ctx) || (at != NULL ? !at->is_moving || at->has_desired || at->is_placed ||
+                                              json_has(declared_of(ctx), "tags")
+                                        : quiet_ns < SILENT_NS)) {
+        return false;
+    }
+    struct api_reply reply = {0};
+    struct strbuf config;
+    struct config_search search = {.step = ctx->step, .config = &config};
+    size_t holders = 0;
+    strbuf_init(&config, alloc_heap());
+    (void)step_query_servers(ctx, NULL, QUERY_LEAST_NS, &reply);
+    for (const char *line = reply.body.text; line != NULL && *line != '\0';) {
+        struct json_span jsz = json_span(line, strcspn(line, "\n")), data = json_get(jsz, "data");
+        search.is_found = false;
+        listed_configs(data.text, data.length, take_unplaced, &search);
+        holders += search.is_found ? 1 : 0;
+        line += jsz.length + (line[jsz.length] != '\0' ? 1 : 0);
+    }
+    watch->is_disrupted = holders > 1 && !config.has_failed;
+    if (watch->is_disrupted) {
+        const char *planned = ctx->body;
+        ctx->body = "2";
+        (void)step_send_renewed(ctx, renew_replicas, json_span_buf(&config), &reply, NULL);
+        ctx->body = planned;
+    }
+    watch->probed_ns = clock_mono_ns();
+    api_reply_end(&reply);
+    strbuf_destroy(&config);
+    return watch->is_disrupted;
+}
+
+/* True if each consumer has a leader, and its state on all of its replicas. */
+static bool are_consumers_current(struct step_ctx *ctx)
+{
+    struct strbuf list;
+    strbuf_init(&list, alloc_heap());
+    bool is_current = api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &list,
+                                         NULL, NULL) == ST_OK;
+    for (struct json_list rows = json_list(json_span_buf(&list), "");
+         is_current && json_list_object(&rows);) {
+        is_current = json_has(rows.item, "cluster.leader");
+        for (struct json_list peers = json_list(rows.item, "cluster.replicas");
+             is_current && json_list_object(&peers);) {
+            is_current = json_is_true(peers.item, "current");
+        }
+    }
+    strbuf_destroy(&list);
+    return is_current;
+}
+
+/* Give a halted stream its one replica back, once its consumers can follow without being reset. */
+static enum fs_status finish_halt(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct position at;
+    report_status(ctx, "another client's update has disrupted the move: repairing the stream");
+    for (int64_t until_ns = clock_mono_ns() + REJOIN_NS;;) {
+        clock_sleep_ns(REPORT_NS);
+        enum step_check checked = query_position(ctx, &at);
+        bool is_late = clock_mono_ns() >= until_ns;
+        if (checked == STEP_CHECK_YES && !at.is_moving && !is_doubled(ctx, &at)) {
+            return ST_OK;
+        }
+        if (checked == STEP_CHECK_YES && is_doubled(ctx, &at) &&
+            (is_late || (at.has_quorum && are_consumers_current(ctx)))) {
+            const char *planned = ctx->body;
+            ctx->body = "1";
+            enum fs_status status = step_update(ctx, renew_replicas, reply, err);
+            ctx->body = planned;
+            if (status == ST_OK && reply->outcome != OUTCOME_REFUSED && !is_late) {
+                continue;
+            }
+        }
+        if (is_late) {
+            return err_set(err, ST_REFUSED,
+                           "%.100s has not recovered from another client's update during its move, "
+                           "which nats-server cannot handle for one replica before 2.15. Stop that "
+                           "application, and resume the run",
+                           ctx->step->stream);
+        }
+    }
+}
+
+/* ---- the wait ---- */
+
+/* True once the stream has rested for so long that only another update can bring it to its goal. */
+static bool is_at_rest(struct step_ctx *ctx, struct watch *watch, const struct position *at)
+{
+    if (at->is_moving || is_in_region(ctx, at)) {
+        watch->resting_ns = watch->led_ns;
+    }
+    return watch->led_ns - watch->resting_ns >= RESTING_NS;
+}
+
+/* Returns ST_END if the stream has come to rest without arriving. */
 static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -537,17 +894,27 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
     char source[NAME_BYTES];
     read_text(json_span_text(plan_step_value(step, PLAN_SOURCE)), "", source);
     watch->led_ns = watch->progress_ns = watch->reported_ns = watch->waiting_ns = clock_mono_ns();
-    watch->held_ns = watch->led_ns;
-    for (;; clock_sleep_ns(POLL_NS)) {
+    watch->held_ns = watch->resting_ns = watch->led_ns;
+    for (unsigned arrivals = 0;; clock_sleep_ns(POLL_NS)) {
         struct position at;
         enum step_check checked = poll_position(ctx, watch, &routed, &at);
-        if (checked == STEP_CHECK_YES && has_arrived(ctx, &at)) {
+        /* While its replica is updated, a fragile stream may answer once as if it had arrived. */
+        arrivals = checked == STEP_CHECK_YES && has_arrived(ctx, &at) ? arrivals + 1 : 0;
+        if (arrivals > (is_fragile(ctx) ? 1 : 0)) {
             return ST_OK;
+        }
+        if (halt_if_disrupted(ctx, watch, checked == STEP_CHECK_YES ? &at : NULL)) {
+            return ST_END;
         }
         if (checked == STEP_CHECK_YES) {
             note_position(ctx, watch, &at);
             force_handover(ctx, watch, &at);
             release_old_replicas(ctx, watch, &at);
+            enum fs_status status =
+                is_at_rest(ctx, watch, &at) ? ST_END : remove_stray_placement(ctx, watch, &at, err);
+            if (status != ST_OK) {
+                return status;
+            }
         } else {
             routed.region = text_equal(routed.region, source) ? step->expect : source;
         }
@@ -602,15 +969,66 @@ static enum fs_status await_compaction(struct step_ctx *ctx, const struct positi
     return ST_OK;
 }
 
-/* Start the move, unless it is already in progress or complete. */
+/*
+ * Send the update that starts the move. Another one goes first if the servers would not see a
+ * changed placement, or if the retention changes too. Both are built from one reading, so that an
+ * application's update has little time to come between them.
+ */
+static enum fs_status send_move(struct step_ctx *ctx, const char *body, struct api_reply *reply,
+                                struct err *err)
+{
+    char retention[NAME_BYTES];
+    struct json_span config = {0}, wanted = json_span_text(body);
+    struct api_reply info = {0};
+    const char *planned = ctx->body;
+    read_text(wanted, "retention", retention);
+    enum fs_status status = retention[0] != '\0' ? step_await_record(ctx, err) : ST_OK;
+    status = status == ST_OK ? step_query_config(ctx, &info, &config, err) : status;
+    bool is_unchanged =
+        json_has(wanted, "placement.cluster")
+            ? json_is_text(config, "placement.cluster", ctx->step->expect)
+            : json_has(config, "placement") && !json_has(config, "placement.cluster");
+    bool is_prepared =
+        !is_unchanged && (retention[0] == '\0' || json_is_text(config, "retention", retention));
+    if (status == ST_OK && !is_prepared) {
+        ctx->body = !is_unchanged          ? body
+                    : retention[0] != '\0' ? "{\"retention\":\"limits\"}"
+                                           : "{}";
+        status = step_send_renewed(ctx, is_unchanged ? renew_move : plan_renew_retention, config,
+                                   reply, err);
+        ctx->was_sent = ctx->was_sent || (status == ST_OK && reply->outcome != OUTCOME_REFUSED);
+    }
+    if (status == ST_OK && (is_prepared || reply->outcome != OUTCOME_REFUSED)) {
+        ctx->body = body;
+        status = step_send_renewed(ctx, renew_move, config, reply, err);
+    }
+    ctx->body = planned;
+    api_reply_end(&info);
+    return status;
+}
+
+/* A placement of only tags moves the stream to the region of the update's sender. */
+static enum fs_status send_move_by_tags(struct step_ctx *ctx, struct api_reply *reply,
+                                        struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    const struct edit edit = {"placement", plan_step_value(step, RELOCATE_DECLARED)};
+    struct plan_step routed = *step;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    routed.region = step->expect;
+    ctx->step = &routed;
+    enum fs_status status = edit_object(ctx->body, strlen(ctx->body), &edit, 1, &body, err);
+    status = status == ST_OK ? send_move(ctx, body.text, reply, err) : status;
+    ctx->step = step;
+    strbuf_destroy(&body);
+    return status;
+}
+
 static enum fs_status start_move(struct step_ctx *ctx, const struct position *at,
                                  struct move_claim **claim, struct api_reply *reply,
                                  struct err *err)
 {
-    if (at->is_placed && (at->is_moving || text_equal(at->region, ctx->step->expect))) {
-        reply->outcome = OUTCOME_OK;
-        return ST_OK;
-    }
     if (at->is_over_limit) { /* its own max_msgs or max_bytes: a new replica never catches up */
         return err_set(err, ST_REFUSED,
                        "%.200s holds more than its max_msgs or max_bytes allows, and a new replica "
@@ -618,20 +1036,12 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
                        ctx->step->stream);
     }
     enum fs_status status = await_compaction(ctx, at, err);
-    status = status == ST_OK ? await_space(ctx, at, claim, err) : status;
+    status = status == ST_OK && *claim == NULL ? await_space(ctx, at, claim, err) : status;
     if (status != ST_OK) {
         return status;
     }
-    if (is_cancelled(ctx, at)) { /* removing the placement moves nothing */
-        const char *planned = ctx->body;
-        ctx->body = "{}";
-        status = step_update(ctx, plan_renew_place, reply, err);
-        ctx->body = planned;
-        if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
-            return status;
-        }
-    }
-    return step_update(ctx, plan_renew_place, reply, err);
+    return moves_by_tags(ctx, at) ? send_move_by_tags(ctx, reply, err)
+                                  : send_move(ctx, ctx->body, reply, err);
 }
 
 /* Detect lost messages: on 2.10, the new replica of a one-replica stream can become leader before
@@ -650,27 +1060,127 @@ static enum fs_status check_kept(struct step_ctx *ctx, const struct position *be
                    ctx->step->stream, before->messages);
 }
 
+static enum fs_status refuse(const struct step_ctx *ctx, enum step_check checked, struct err *err)
+{
+    return err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
+}
+
+static enum fs_status require_position(struct step_ctx *ctx, struct position *out, struct err *err)
+{
+    enum step_check checked = query_position(ctx, out);
+    return checked == STEP_CHECK_YES || is_cancelled(ctx, out) ? ST_OK : refuse(ctx, checked, err);
+}
+
+/* What other clients have done to a move so far. */
+struct setbacks {
+    unsigned starts;      /* accepted updates */
+    unsigned disruptions; /* of a stream with one replica */
+    int64_t crossed_ns;   /* since when their updates have made the servers refuse ours; else 0 */
+};
+
+static enum fs_status check_setbacks(const struct step_ctx *ctx, const struct position *at,
+                                     const struct setbacks *setbacks, struct err *err)
+{
+    const char *stream = ctx->step->stream;
+    if (setbacks->disruptions >= DISRUPTIONS_MOST) {
+        return err_set(err, ST_REFUSED,
+                       "%.100s stays in %.60s: another client keeps updating it, and before 2.15 "
+                       "nats-server cannot move a stream with one replica meanwhile. Stop that "
+                       "application, and resume the run",
+                       stream, at->region);
+    }
+    if (setbacks->crossed_ns != 0 &&
+        (is_stopping(ctx) || clock_mono_ns() - setbacks->crossed_ns >= STALLED_NS)) {
+        return err_set(err, ST_REFUSED,
+                       "%.100s has not begun to move, because another client keeps changing its "
+                       "retention or placement. Stop that application, and resume the run",
+                       stream);
+    }
+    return setbacks->starts < STARTS_MOST
+               ? ST_OK
+               : err_set(err, ST_REFUSED,
+                         "%.100s is in %.60s after %d accepted updates that move it to %.60s: "
+                         "another client keeps setting its placement%s%.60s. Remove `placement` "
+                         "from that application or NACK object, and resume the run",
+                         stream, at->region, STARTS_MOST, ctx->step->expect,
+                         at->placed[0] != '\0' ? " to " : "", at->placed);
+}
+
+/* Start the move if the stream rests elsewhere, and wait for it. Returns ST_END if another client
+ * has interfered, so that the position must be read again. The caller releases *claim. */
+static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
+                               struct setbacks *setbacks, struct move_claim **claim,
+                               struct api_reply *reply, struct err *err)
+{
+    bool is_needed = !at->is_moving && !is_in_region(ctx, at);
+    enum fs_status status = is_needed ? check_setbacks(ctx, at, setbacks, err) : ST_OK;
+    status = status == ST_OK && is_needed ? start_move(ctx, at, claim, reply, err) : status;
+    if (status == ST_OK && (reply->code == MOVE_AND_SCALE || reply->code == MOVE_IN_PROGRESS)) {
+        setbacks->crossed_ns = setbacks->crossed_ns != 0 ? setbacks->crossed_ns : clock_mono_ns();
+        clock_sleep_ns(reply->code == MOVE_IN_PROGRESS ? SPACE_POLL_NS : POLL_NS);
+        return ST_END;
+    }
+    if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
+        return status;
+    }
+    struct watch watch = {.is_led_from_source = !text_equal(at->region, ctx->step->expect),
+                          .is_inbound = is_needed || at->is_placed};
+    if (needs_anchors(ctx) && watch.is_led_from_source) {
+        create_anchors(ctx);
+    }
+    ctx->was_sent = true;
+    setbacks->starts += is_needed ? 1 : 0;
+    setbacks->crossed_ns = 0;
+    status = await_move(ctx, &watch, err);
+    if (watch.is_disrupted) {
+        setbacks->disruptions++;
+        status = finish_halt(ctx, reply, err);
+        status = status == ST_OK ? ST_END : status;
+    }
+    if (status == ST_OK || status == ST_END) {
+        delete_anchors(ctx);
+    } else {
+        *claim = NULL; /* the servers may continue the move, so its space stays claimed */
+    }
+    return status;
+}
+
+static enum fs_status pursue_move(struct step_ctx *ctx, struct position at,
+                                  struct move_claim **claim, struct api_reply *reply,
+                                  struct err *err)
+{
+    struct setbacks setbacks = {0};
+    for (;;) {
+        api_reply_end(reply);
+        reply->outcome = OUTCOME_OK;
+        bool is_halted = is_doubled(ctx, &at);
+        enum fs_status status = is_halted ? finish_halt(ctx, reply, err)
+                                          : try_move(ctx, &at, &setbacks, claim, reply, err);
+        if (status != (is_halted ? ST_OK : ST_END)) {
+            return status;
+        }
+        status = require_position(ctx, &at, err);
+        if (status != ST_OK) {
+            return status;
+        }
+    }
+}
+
 static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct position at;
-    enum step_check checked = query_position(ctx, &at);
-    if (checked != STEP_CHECK_YES && !is_cancelled(ctx, &at)) {
-        return err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
-    }
     struct move_claim *claim = NULL;
-    enum fs_status status = start_move(ctx, &at, &claim, reply, err);
+    enum step_check checked = check_apart(ctx);
+    enum fs_status status =
+        checked == STEP_CHECK_YES ? require_position(ctx, &at, err) : refuse(ctx, checked, err);
+    status = status == ST_OK ? pursue_move(ctx, at, &claim, reply, err) : status;
+    move_space_release(ctx->space, claim);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
-        move_space_release(ctx->space, claim);
         return status;
     }
-    struct watch watch = {.is_led_from_source = !text_equal(at.region, ctx->step->expect)};
-    ctx->was_sent = true;
-    status = await_move(ctx, &watch, err);
-    if (status != ST_OK) {
-        return status; /* the servers may continue the move, so its space stays claimed */
-    }
-    move_space_release(ctx->space, claim);
-    return check_kept(ctx, &at, err);
+    status = check_kept(ctx, &at, err);
+    return status == ST_OK && check_apart(ctx) == STEP_CHECK_NO ? refuse(ctx, STEP_CHECK_NO, err)
+                                                                : status;
 }
 
 const struct step_ops step_ops_move = {
@@ -681,6 +1191,17 @@ const struct step_ops step_ops_move = {
 
 /* ---- the origin's placement in its mirror's metadata ---- */
 
+/* True if the config has this metadata key as the step's body does, where null means absent. */
+static bool has_metadata(const struct step_ctx *ctx, struct json_span config, const char *key)
+{
+    char wanted[PLAN_HOME_BYTES];
+    struct json_span has = json_member(json_get(config, "metadata"), key);
+    return json_get_text(json_member(json_get(json_span_text(ctx->body), "metadata"), key), "",
+                         wanted, sizeof(wanted))
+               ? json_is_text(has, "", wanted)
+               : has.length == 0;
+}
+
 static enum step_check check_home(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
@@ -689,12 +1210,10 @@ static enum step_check check_home(struct step_ctx *ctx)
         struct json_span config = json_get(json_span_buf(&reply.body), "config");
         struct json_span has = plan_find_home(config);
         struct tail_record record;
-        bool is_clear = has.length == 0 && !tail_record_read(config, &record);
-        char wanted[PLAN_HOME_BYTES];
-        bool is_set =
-            json_get_text(plan_find_home(json_span_text(ctx->body)), "", wanted, sizeof(wanted));
-        checked =
-            (is_set ? json_is_text(has, "", wanted) : is_clear) ? STEP_CHECK_YES : STEP_CHECK_NO;
+        bool is_done = has_metadata(ctx, config, PLAN_HOME) &&
+                       (has.length > 0 || (!tail_record_read(config, &record) &&
+                                           has_metadata(ctx, config, RELOCATE_NOTE)));
+        checked = is_done ? STEP_CHECK_YES : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s has %s " PLAN_HOME, ctx->step->stream,
                        has.length > 0 ? "the metadata" : "no metadata");
     }

@@ -196,7 +196,8 @@ DECLARE(home, LIST(UPDATES));
 DECLARE(retain, LIST(UPDATES));
 DECLARE(move, LIST(STREAM(SOMETIMES, "LEADER.STEPDOWN.{stream}"), UPDATES,
                    LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "DELETE.{stream}.*"),
-                   APP(SOMETIMES, "$JS.API.INFO"), JSZ(SOMETIMES),
+                   CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"), APP(SOMETIMES, "$JS.API.INFO"),
+                   JSZ(SOMETIMES),
                    SYS(SOMETIMES, "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.{account}.{stream}")));
 DECLARE(renew_tail,
         LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),

@@ -12,6 +12,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
+#include "farshore/core/relocate.h"
 #include "farshore/core/tail_record.h"
 #include "plan_impl.h"
 
@@ -231,20 +232,26 @@ struct json_span plan_find_home(struct json_span config)
 enum fs_status plan_renew_home(const char *reported, size_t reported_bytes, const char *config,
                                size_t config_bytes, struct strbuf *out, struct err *err)
 {
-    struct edit edits[] = {
-        {"_nats.ver", NULL}, {"_nats.level", NULL}, {PLAN_HOME, NULL}, {TAIL_RECORD_KEY, NULL}};
-    size_t count = ARRAY_COUNT(edits);
-    struct json_span value = plan_find_home(json_span(config, config_bytes));
-    struct strbuf home;
-    strbuf_init(&home, out->alloc);
-    if (json_type(value, "") == JSON_STRING) {
-        strbuf_put_bytes(&home, value.text, value.length);
-        edits[2].value = home.text;
-        count--; /* the record of the tail is only removed together with PLAN_HOME */
+    struct json_span planned = json_span(config, config_bytes);
+    struct json_span home = plan_find_home(planned);
+    struct json_span note = json_member(json_get(planned, "metadata"), RELOCATE_NOTE);
+    bool is_set = json_type(home, "") == JSON_STRING;
+    struct json_span value = is_set ? home : note;
+    struct strbuf text;
+    strbuf_init(&text, out->alloc);
+    if (value.length > 0) {
+        strbuf_put_bytes(&text, value.text, value.length);
     }
-    enum fs_status status = home.has_failed
+    const struct edit edits[] = {{"_nats.ver", NULL},
+                                 {"_nats.level", NULL},
+                                 {PLAN_HOME, is_set ? text.text : NULL},
+                                 /* these two only change when PLAN_HOME is removed */
+                                 {TAIL_RECORD_KEY, NULL},
+                                 {RELOCATE_NOTE, note.length > 0 ? text.text : NULL}};
+    size_t count = ARRAY_COUNT(edits) - (is_set ? 2 : 0);
+    enum fs_status status = text.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : edit_metadata(reported, reported_bytes, edits, count, out, err);
-    strbuf_destroy(&home);
+    strbuf_destroy(&text);
     return status;
 }

@@ -9,15 +9,20 @@
  * Rules: a moving stream loses its quorum if either region dies. So a run limits how many move at a
  *        time (run_schedule.c), and the origin moves first, so that the region being left never has
  *        the only complete copy.
+ *        An origin whose owner names no cluster ends with the owner's placement (relocate.h).
  * See:   step_relocate.c; docs/OPERATIONS.md "Switchover";
  *        tests/unit/core/plan/test_plan_relocate.c
  */
 #include "plan_relocate.h"
 
+#include <string.h>
+
 #include "core/util/versions.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/move.h"
+#include "farshore/core/relocate.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/wide.h"
 #include "plan_accounts.h"
@@ -211,6 +216,42 @@ static const char *placement_of(struct plan *plan, struct site site, const char 
     return plan_edit(plan, raw != NULL ? raw : "{}", &edit, 1);
 }
 
+/* A member of the JSON in a metadata key of the mirror; NULL unless it is an object. */
+static const char *read_noted(struct plan *plan, const struct pair *pair, const char *key,
+                              const char *member)
+{
+    char text[PLAN_HOME_BYTES];
+    struct json_span metadata = json_get(json_span_text(pair->mirror.config), "metadata");
+    return json_get_text(json_member(metadata, key), "", text, sizeof(text)) &&
+                   json_is_valid(json_span_text(text)) &&
+                   json_type(json_span_text(text), member) == JSON_OBJECT
+               ? plan_keep_json(plan, json_get(json_span_text(text), member))
+               : NULL;
+}
+
+static bool has_same_tags(const char *placement, const char *other)
+{
+    struct json_span a = json_get(json_span_text(placement), "tags");
+    struct json_span b = json_get(json_span_text(other), "tags");
+    return a.length == b.length && (a.length == 0 || memcmp(a.text, b.text, a.length) == 0);
+}
+
+/* The config's placement if it names no cluster, and {} for none. Otherwise NULL. */
+static const char *read_declared(struct plan *plan, struct json_span config)
+{
+    return json_has(config, "placement.cluster") ? NULL
+                                                 : plan_read_object(plan, config, "placement");
+}
+
+/* The owner's declared placement (relocate.h), or NULL. A cluster in the origin's config may be
+ * farshore's, so then the mirror's metadata decides. */
+static const char *declared_of(struct plan *plan, const struct pair *pair)
+{
+    const char *own = read_declared(plan, json_span_text(pair->origin.config));
+    own = own != NULL ? own : read_noted(plan, pair, PLAN_HOME, RELOCATE_DECLARED);
+    return own != NULL ? own : read_noted(plan, pair, RELOCATE_NOTE, RELOCATE_DECLARED);
+}
+
 /* The region's placement, taken from the origin, else from PLAN_HOME, else from the mirror. */
 static const char *placement_in(struct plan *plan, const struct pair *pair, const char *region)
 {
@@ -220,18 +261,25 @@ static const char *placement_in(struct plan *plan, const struct pair *pair, cons
     }
     if (has_home(pair->mirror.config, region) && read_home(pair->mirror.config, home)) {
         const struct edit edits[] = {{"cluster", plan_quote(plan, region)},
-                                     {PLAN_HOME_SURVIVOR, NULL}};
-        return json_has(json_span_text(home), PLAN_HOME_SURVIVOR) ? plan_edit(plan, home, edits, 2)
-                                                                  : plan_keep(plan, home);
+                                     {PLAN_HOME_SURVIVOR, NULL},
+                                     {RELOCATE_DECLARED, NULL}};
+        return plan_edit(plan, home, edits, ARRAY_COUNT(edits));
     }
     return placement_of(plan, pair->mirror, region);
+}
+
+/* The value of PLAN_HOME for an origin that leaves the region. */
+static const char *home_in(struct plan *plan, const struct pair *pair, const char *region)
+{
+    const struct edit edit = {RELOCATE_DECLARED, declared_of(plan, pair)};
+    return plan_edit(plan, placement_in(plan, pair, region), &edit, 1);
 }
 
 const char *plan_home_placement(struct plan_ctx *ctx, const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
     const struct pair pair = {{plan->from, raws->own}, {plan->to, raws->copy}};
-    return placement_in(plan, &pair, plan->from);
+    return home_in(plan, &pair, plan->from);
 }
 
 /* The target placement in the region for the origin or the mirror: its own, if it is already placed
@@ -241,6 +289,46 @@ static const char *goal_of(struct plan *plan, const struct pair *pair, struct si
 {
     return is_placed_in(site, region) ? placement_of(plan, site, region)
                                       : placement_in(plan, pair, region);
+}
+
+/* The placement that the mirror had in the region, if RELOCATE_NOTE has it; else NULL. */
+static const char *former_mirror_placement(struct plan *plan, const struct pair *pair,
+                                           const char *region)
+{
+    const char *noted = read_noted(plan, pair, RELOCATE_NOTE, "mirror");
+    return json_is_text(json_span_text(noted), "cluster", region) ? noted : NULL;
+}
+
+static const char *mirror_goal_of(struct plan *plan, const struct pair *pair, const char *region)
+{
+    const char *former = former_mirror_placement(plan, pair, region);
+    return former != NULL && !is_placed_in(pair->mirror, region)
+               ? former
+               : goal_of(plan, pair, pair->mirror, region);
+}
+
+/*
+ * The RELOCATE_NOTE for the time in which the origin is in `primary`; NULL if none is needed. An
+ * origin with a declared placement does not take over the mirror's tags there, and the servers
+ * there may lack its own.
+ */
+static const char *note_of(struct plan *plan, const struct pair *pair, const char *primary)
+{
+    const char *declared = declared_of(plan, pair);
+    if (declared == NULL) {
+        return NULL;
+    }
+    const char *mirror = is_placed_in(pair->mirror, primary)
+                             ? placement_of(plan, pair->mirror, primary)
+                             : former_mirror_placement(plan, pair, primary);
+    bool may_not_fit = json_has(json_span_text(declared), "tags") &&
+                       !has_same_tags(declared, goal_of(plan, pair, pair->origin, primary));
+    const struct edit edits[] = {
+        {RELOCATE_DECLARED, may_not_fit ? declared : NULL},
+        {"mirror", mirror != NULL && !has_same_tags(mirror, declared) ? mirror : NULL}};
+    return edits[0].value != NULL || edits[1].value != NULL
+               ? plan_edit(plan, "{}", edits, ARRAY_COUNT(edits))
+               : NULL;
 }
 
 /* ---- the streams of the plan ---- */
@@ -353,7 +441,14 @@ static void record_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     struct strbuf text;
     struct json_out out = plan_begin_record(ctx, stream, MOVE_RELOCATE, &text);
     json_raw(&out, "placement", goal_of(plan, &pair, pair.origin, primary_of(plan)));
-    json_raw(&out, "mirror_placement", goal_of(plan, &pair, pair.mirror, standby_of(plan)));
+    json_raw(&out, "mirror_placement", mirror_goal_of(plan, &pair, standby_of(plan)));
+    const char *declared = declared_of(plan, &pair), *note = note_of(plan, &pair, primary_of(plan));
+    if (declared != NULL) {
+        json_raw(&out, RELOCATE_DECLARED, declared);
+    }
+    if (note != NULL) {
+        json_raw(&out, "note", note);
+    }
     if (tail != NULL) {
         int64_t max_bytes = plan_read_number(tail->raw_config, "max_bytes");
         json_int(&out, "tail_bytes", max_bytes > 0 ? max_bytes : TAIL_MIRROR_BYTES);
@@ -419,6 +514,21 @@ static const char *goal_in_record(struct plan *plan, const struct plan_stream *s
                             is_mirror ? "mirror_placement" : "placement");
 }
 
+/* The records of earlier releases have only the origin's config. */
+static const char *declared_in_record(struct plan *plan, const struct plan_stream *stream)
+{
+    struct json_span record = json_span_text(stream->record);
+    return json_has(record, RELOCATE_DECLARED) ? plan_read_object(plan, record, RELOCATE_DECLARED)
+                                               : read_declared(plan, json_get(record, "config"));
+}
+
+/* With interest retention, a new replica would drop the messages that it receives before the
+ * stream's consumers. Such a stream moves with the retention limits. */
+static bool has_interest(const struct plan_stream *stream)
+{
+    return json_is_text(json_span_text(stream->record), "config.retention", "interest");
+}
+
 /* The name of the tail mirror that the origin had when its move began; NULL if none. */
 static const char *tail_in_record(struct plan *plan, const struct plan_stream *stream)
 {
@@ -438,20 +548,34 @@ static bool lacks_mirror(const struct plan_stream *stream)
 /* STREAM.UPDATE of a mirror: set or remove PLAN_HOME in its metadata. */
 DEFINE_STEP_KIND(home, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_KEEPS_NAMES);
 
-/* Add a step that sets the mirror's PLAN_HOME, or removes it if placement is NULL. */
-static void add_home(struct plan_ctx *ctx, const struct plan_stream *stream, const char *placement)
+/* members: those of the mirror's metadata that the step sets, or removes with null. */
+static void add_home(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id,
+                     const char *title, const char *members)
 {
     struct plan *plan = ctx->plan;
-    bool is_set = placement != NULL;
-    struct plan_step *step = plan_add_step_of(
-        ctx, stream, DO_HOME, is_set ? "mark" : "unmark",
-        is_set ? JOIN(plan, "record the placement of ", stream->origin, " in the metadata of ",
-                      stream->mirror)
-               : JOIN(plan, "remove " PLAN_HOME " from the metadata of ", stream->mirror));
+    struct plan_step *step = plan_add_step_of(ctx, stream, DO_HOME, id, title);
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
-    step->body = JOIN(plan, "{\"metadata\":{\"" PLAN_HOME "\":",
-                      is_set ? plan_quote(plan, placement) : "null", "}}");
+    step->body = JOIN(plan, "{\"metadata\":{", members, "}}");
     step->undo = "not needed: only farshore reads this metadata";
+}
+
+static void add_mark(struct plan_ctx *ctx, const struct plan_stream *stream, const char *home)
+{
+    struct plan *plan = ctx->plan;
+    add_home(ctx, stream, "mark",
+             JOIN(plan, "record the placement of ", stream->origin, " in the metadata of ",
+                  stream->mirror),
+             JOIN(plan, "\"" PLAN_HOME "\":", plan_quote(plan, home)));
+}
+
+static void add_unmark(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    const char *note = plan_read_set(plan, stream->record, "note");
+    add_home(ctx, stream, "unmark",
+             JOIN(plan, "remove " PLAN_HOME " from the metadata of ", stream->mirror),
+             JOIN(plan, "\"" PLAN_HOME "\":null", note != NULL ? ",\"" RELOCATE_NOTE "\":" : "",
+                  note != NULL ? plan_quote(plan, note) : ""));
 }
 
 /* STREAM.UPDATE that changes the placement of an origin or its mirror. */
@@ -494,16 +618,31 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
     const char *name = is_mirror ? stream->mirror : stream->origin;
     const char *other = text_equal(region, plan->to) ? plan->from : plan->to;
     struct site site = is_mirror ? pair->mirror : pair->origin;
+    bool is_retained = !is_mirror && has_interest(stream);
+    const char *declared = is_mirror ? NULL : declared_in_record(plan, stream);
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_MOVE, is_mirror ? "move-mirror" : "move",
         is_settled_in(site, region) || (is_mirror && lacks_mirror(stream))
             ? JOIN(plan, "check that ", name, " has all of its replicas in ", region)
-            : JOIN(plan, "move ", name, " with its consumers to ", region));
+            : JOIN(plan, "move ", name, " with its consumers to ", region,
+                   is_retained ? ", under the retention limits" : ""));
     step->stream = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
-    step->body = JOIN(plan, "{\"placement\":", goal_in_record(plan, stream, is_mirror), "}");
+    step->body = JOIN(plan, "{\"placement\":", goal_in_record(plan, stream, is_mirror),
+                      is_retained ? ",\"retention\":\"limits\"}" : "}");
     step->expect = region;
     step->values[step->value_count++] = (struct plan_value){PLAN_SOURCE, plan_quote(plan, other)};
+    if (declared != NULL) {
+        step->values[step->value_count++] = (struct plan_value){RELOCATE_DECLARED, declared};
+    }
+    if (!is_mirror && versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) != TRI_YES) {
+        plan_add_number(plan, step, RELOCATE_OLD_SERVERS,
+                        json_u64(json_span_text(stream->record), "config.num_replicas"));
+    }
+    if (is_mirror) {
+        step->values[step->value_count++] =
+            (struct plan_value){RELOCATE_APART_FROM, plan_quote(plan, stream->origin)};
+    }
     if (!is_mirror && !has_marker(stream) && has_home(pair->mirror.config, region) &&
         depends_on_config(pair)) {
         add_configured_time(ctx, stream, step);
@@ -580,26 +719,22 @@ static void add_detach(struct plan_ctx *ctx, const struct plan_stream *stream, c
     step->expect = stream->origin;
 }
 
-/* STREAM.UPDATE that switches an interest stream to limits retention before a move, and back
- * afterwards. */
+/* STREAM.UPDATE that gives an interest stream its retention back after a move. */
 DEFINE_STEP_KIND(retain, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_NEEDS_RECORD);
 
-/* With interest retention, a new replica would drop the messages that it receives before the
- * stream's consumers. */
-static void add_retention(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_before)
+static void add_retention(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    if (!json_is_text(json_span_text(stream->record), "config.retention", "interest")) {
+    if (!has_interest(stream)) {
         return;
     }
-    struct plan_step *step = plan_add_step_of(
-        ctx, stream, DO_RETAIN, is_before ? "retain" : "release",
-        is_before ? JOIN(plan, "give ", stream->origin, " the retention limits while it moves")
-                  : JOIN(plan, "give ", stream->origin, " its retention by interest back"));
+    struct plan_step *step =
+        plan_add_step_of(ctx, stream, DO_RETAIN, "release",
+                         JOIN(plan, "give ", stream->origin, " its retention by interest back"));
     step->stream = stream->origin;
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->origin);
-    step->body = is_before ? "{\"retention\":\"limits\"}" : "{\"retention\":\"interest\"}";
+    step->body = "{\"retention\":\"interest\"}";
     step->undo = "set the other retention again";
 }
 
@@ -615,11 +750,8 @@ static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *st
     if (stream->is_detached) {
         add_detach(ctx, stream, "delete-mirror", stream->mirror);
     }
-    if (!is_settled_in(pair->origin, primary)) {
-        add_retention(ctx, stream, true);
-    }
     add_move(ctx, stream, pair, false, primary);
-    add_retention(ctx, stream, false);
+    add_retention(ctx, stream);
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_CLONE, "mirror",
                          JOIN(plan, "create ", stream->mirror, " again in ", standby));
@@ -635,11 +767,8 @@ static void add_marked_move(struct plan_ctx *ctx, const struct plan_stream *stre
                             const struct pair *pair, const char *primary)
 {
     const char *tail = tail_in_record(ctx->plan, stream);
-    if (!is_settled_in(pair->origin, primary)) {
-        add_retention(ctx, stream, true);
-    }
     add_move(ctx, stream, pair, false, primary);
-    add_retention(ctx, stream, false);
+    add_retention(ctx, stream);
     if (tail != NULL) {
         add_detach(ctx, stream, "delete-tail", tail);
     }
@@ -667,7 +796,7 @@ static void add_relocation(struct plan_ctx *ctx, const struct plan_stream *strea
     } else {
         if (!is_failback && !is_settled_in(pair.mirror, standby) &&
             is_placed_in(pair.origin, standby)) {
-            add_home(ctx, stream, placement_of(plan, pair.origin, standby));
+            add_mark(ctx, stream, home_in(plan, &pair, standby));
         }
         add_move(ctx, stream, &pair, false, primary);
         if (!is_settled_in(pair.origin, primary)) {
@@ -676,7 +805,7 @@ static void add_relocation(struct plan_ctx *ctx, const struct plan_stream *strea
     }
     add_move(ctx, stream, &pair, true, standby);
     add_tail(ctx, stream, primary);
-    add_home(ctx, stream, NULL);
+    add_unmark(ctx, stream);
 }
 
 static bool is_planned(const struct plan_stream *stream)

@@ -14,8 +14,8 @@ uint32_t plan_find_displaced(const struct plan_ctx *ctx, uint32_t origin, uint32
 /* True if plan_find_displaced() finds any pair. */
 bool plan_has_displaced(const struct plan_ctx *ctx, uint32_t from, uint32_t to);
 
-/* The origin's placement in the region `from`, even if an unfinished move has since changed its
- * config. */
+/* The value of PLAN_HOME: the origin's placement in the region `from` and its declared one
+ * (relocate.h), even if an unfinished move has since changed its config. */
 const char *plan_home_placement(struct plan_ctx *ctx, const struct plan_raws *raws);
 
 /* If the stream is to be relocated, fill in its plan entry. Otherwise change nothing and return

@@ -24,6 +24,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/rehearsal.h"
+#include "farshore/core/relocate.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/view_account.h"
@@ -322,11 +323,23 @@ static void add_peer_removals(struct plan_ctx *ctx)
 
 /* ---- the marks ---- */
 
-/* The old placement's tags are left out: they named servers that no longer exist. */
-static const char *home_with(struct plan *plan, const char *member, const char *value)
+/* The old placement's tags are left out: they named servers that no longer exist. A declared
+ * placement stays, because a move uses its tags only where servers have them. */
+static const char *home_with(struct plan *plan, const struct plan_stream *stream,
+                             const char *member, const char *value)
 {
-    return plan_quote(plan, JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->from), ",\"", member,
-                                 "\":", plan_quote(plan, value), "}"));
+    char old[PLAN_HOME_BYTES];
+    bool has_declared =
+        json_get_text(plan_find_home(json_span_text(stream->read_config)), "", old, sizeof(old)) &&
+        json_is_valid(json_span_text(old)) &&
+        json_type(json_span_text(old), RELOCATE_DECLARED) == JSON_OBJECT;
+    const struct edit edits[] = {
+        {"cluster", plan_quote(plan, plan->from)},
+        {member, plan_quote(plan, value)},
+        {RELOCATE_DECLARED,
+         has_declared ? plan_keep_json(plan, json_get(json_span_text(old), RELOCATE_DECLARED))
+                      : NULL}};
+    return plan_quote(plan, plan_edit(plan, "{}", edits, ARRAY_COUNT(edits)));
 }
 
 static void add_home(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id,
@@ -352,7 +365,7 @@ static void add_note(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     add_home(
         ctx, stream, "note-origin", stream->mirror,
-        home_with(plan, PLAN_HOME_ORIGIN, stream->origin),
+        home_with(plan, stream, PLAN_HOME_ORIGIN, stream->origin),
         JOIN(plan, "record the name ", stream->origin, " in the metadata of ", stream->mirror));
 }
 
@@ -377,8 +390,8 @@ static void add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream)
                                                    plan->to, " as a mirror of ", stream->mirror));
     step->stream = stream->origin;
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->origin);
-    step->body =
-        plan_edit_metadata(plan, config, PLAN_HOME, home_with(plan, PLAN_HOME_SURVIVOR, plan->to));
+    step->body = plan_edit_metadata(plan, config, PLAN_HOME,
+                                    home_with(plan, stream, PLAN_HOME_SURVIVOR, plan->to));
     step->expect = stream->mirror;
     step->undo = "delete the mirror; it is only a copy";
 }
@@ -395,7 +408,7 @@ static void add_marks(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
     if (read_home_text(plan, stream->read_config, PLAN_HOME_SURVIVOR) == NULL) {
         add_home(ctx, stream, "retire", stream->mirror,
-                 home_with(plan, PLAN_HOME_SURVIVOR, plan->to),
+                 home_with(plan, stream, PLAN_HOME_SURVIVOR, plan->to),
                  JOIN(plan, "record in the metadata of ", stream->mirror, " that ", plan->from,
                       " is retired, and drop its placement tags there"));
     }

@@ -12,6 +12,7 @@
 #include "actions/steps/step.h"
 #include "actions/stream/move_space.h"
 #include "farshore/base/clock.h"
+#include "farshore/core/relocate.h"
 
 #define INFO(placed, cluster)                                                                      \
     "{\"config\":{\"num_replicas\":1,\"placement\":{\"cluster\":\"" placed "\"}},"                 \
@@ -37,8 +38,12 @@ static struct world {
     struct move_space *space;
     struct move_claim *other; /* the claim of another move, which ends after a minute */
     const char *configured;   /* PLAN_CONFIGURED_NS */
+    const char *declared;     /* RELOCATE_DECLARED */
+    const char *old_servers;  /* RELOCATE_OLD_SERVERS */
+    const char *body;         /* of the step, if not the usual one */
+    int crossed;              /* so many moves are refused, because the retention has changed */
     bool is_lock_lost, is_east_down;
-    char sent[1024], progress[1024];
+    char sent[4096], progress[1024];
     struct err err;
 } world;
 
@@ -84,6 +89,8 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
                       "9000000}}}\n{\"server\":{\"cluster\":\"west\"},\"data\":{\"storage\":"
                       "500000,\"reserved_storage\":%d,\"config\":{\"max_storage\":%d}}}\n",
                       world.is_east_down ? "arbiter" : "east", world.reserved, world.server_limit);
+    } else if (strcmp(request->subject, "$JS.API.CONSUMER.NAMES.A") == 0) {
+        strbuf_put(&reply->body, "{\"consumers\":[\"FARSHORE_MOVE_7\",\"worker\"]}");
     } else if (strcmp(request->subject, "$JS.API.CONSUMER.LIST.A") == 0) {
         strbuf_printf(&reply->body, "{\"consumers\":[%s]}",
                       world.consumers != NULL ? world.consumers : "");
@@ -107,7 +114,10 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     size_t length = strlen(world.sent);
     (void)snprintf(world.sent + length, sizeof(world.sent) - length, "%s %s\n", request->subject,
                    request->body != NULL ? request->body : "");
-    *reply = (struct api_reply){.outcome = OUTCOME_OK};
+    bool is_crossed = request->body != NULL && strstr(request->body, "west") != NULL &&
+                      world.crossed > 0 && world.crossed--;
+    *reply = is_crossed ? (struct api_reply){.outcome = OUTCOME_REFUSED, .code = 10123}
+                        : (struct api_reply){.outcome = OUTCOME_OK};
     return ST_OK;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
@@ -120,7 +130,7 @@ static void note_progress(void *listener, const char *text)
 
 static enum fs_status run(const char *const *infos)
 {
-    const struct plan_step step = {
+    struct plan_step step = {
         .kind = DO_MOVE,
         .account = "APP",
         .account_key = "KEY",
@@ -129,8 +139,16 @@ static enum fs_status run(const char *const *infos)
         .expect = "west",
         .values = {{PLAN_SOURCE, "\"east\""}, {PLAN_CONFIGURED_NS, world.configured}},
         .value_count = world.configured != NULL ? 2 : 1};
+    if (world.old_servers != NULL) {
+        step.values[step.value_count++] =
+            (struct plan_value){RELOCATE_OLD_SERVERS, world.old_servers};
+    }
+    if (world.declared != NULL) {
+        step.values[step.value_count++] = (struct plan_value){RELOCATE_DECLARED, world.declared};
+    }
     struct step_ctx ctx = {.step = &step,
-                           .body = "{\"placement\":{\"cluster\":\"west\"}}",
+                           .body = world.body != NULL ? world.body
+                                                      : "{\"placement\":{\"cluster\":\"west\"}}",
                            .space = world.space,
                            .on_status = note_progress};
     struct api_reply reply = {0};
@@ -173,6 +191,62 @@ static void a_cancelled_move_is_started_again(void **state)
     assert_int_equal(RUN(CANCELLED, ARRIVED), ST_OK);
     assert_string_equal(world.sent, "$JS.API.STREAM.UPDATE.A {\"num_replicas\":1}\n" MOVE);
     assert_int_equal(RUN(INFO("west", "\"name\":\"east\""), ARRIVED), ST_OK); /* without a leader */
+}
+
+#define UNPLACED(config, cluster) "{\"config\":{" config "},\"cluster\":{" cluster "}}"
+#define R1 "\"num_replicas\":1"
+#define UPDATE(config) "$JS.API.STREAM.UPDATE.A {" config "}\n"
+#define DESIRING ",\"desired\":{}" PEER(0)
+
+static void a_stream_arrives_although_an_application_has_removed_its_placement(void **state)
+{
+    (void)state;
+    assert_int_equal(RUN(AT_HOME, UNPLACED(R1, EAST DESIRING), UNPLACED(R1, WEST)), ST_OK);
+    assert_string_equal(world.sent, MOVE);
+}
+
+static void a_placement_that_the_owner_does_not_declare_is_removed(void **state)
+{
+    (void)state;
+    world.declared = "{}";
+    assert_int_equal(RUN(UNPLACED(R1, EAST), COPYING(9), COPYING(8), ARRIVED, UNPLACED(R1, WEST)),
+                     ST_OK);
+    assert_string_equal(world.sent, MOVE UPDATE(R1));
+    assert_int_equal(RUN(INFO("west", EAST DESIRING), UNPLACED(R1, WEST)), ST_OK);
+    assert_string_equal(world.sent, UPDATE(R1));
+}
+
+static void a_move_that_another_client_keeps_undoing_names_that_cause(void **state)
+{
+    (void)state;
+    assert_int_equal(RUN(AT_HOME), ST_REFUSED);
+    assert_string_equal(world.sent, MOVE MOVE MOVE MOVE MOVE);
+    assert_non_null(strstr(world.err.text, "another client keeps setting its placement to east"));
+}
+
+static void the_retention_is_changed_again_if_an_application_has_restored_it(void **state)
+{
+    (void)state;
+#define LIMITS "\"retention\":\"limits\""
+#define TO_WEST "\"placement\":{\"cluster\":\"west\"}"
+    world.body = "{" TO_WEST "," LIMITS "}";
+    world.crossed = 1;
+    const char *interest = UNPLACED("\"retention\":\"interest\"", EAST);
+    assert_int_equal(RUN(interest, interest, ARRIVED), ST_OK);
+    assert_string_equal(world.sent, UPDATE(LIMITS) UPDATE(LIMITS "," TO_WEST) UPDATE(LIMITS)
+                                        UPDATE(LIMITS "," TO_WEST));
+}
+
+static void anchors_keep_an_interest_stream_until_a_new_replica_leads(void **state)
+{
+    (void)state;
+    world.body = "{" TO_WEST "," LIMITS "}";
+    world.old_servers = "3";
+    assert_int_equal(RUN(COPYING(900)), ST_REFUSED);
+    assert_non_null(strstr(world.sent, "CREATE.A.FARSHORE_MOVE_12 "));
+    assert_null(strstr(world.sent, "DELETE"));
+    assert_int_equal(RUN(HANDED_OVER, ARRIVED), ST_OK);
+    assert_string_equal(world.sent, "$JS.API.CONSUMER.DELETE.A.FARSHORE_MOVE_7 \n");
 }
 
 static void a_move_without_a_leader_is_cancelled(void **state)
@@ -303,7 +377,7 @@ static void a_move_waits_for_the_space_that_another_one_has_claimed(void **state
         move_space_count_stream(&space, 2);
         assert_true(move_space_claim(&space, 0, &others[i], -1, -1, &world.other));
         for (size_t k = 0; k < 39; k++) {
-            infos[k] = k < 38 ? AT_HOME : ARRIVED;
+            infos[k] = k < 33 ? AT_HOME : ARRIVED;
         }
         assert_int_equal(run(infos), ST_OK);
         assert_string_equal(world.sent, MOVE);
@@ -387,6 +461,13 @@ int main(void)
         cmocka_unit_test_setup(a_move_is_sent_once_and_reports_its_progress, begin),
         cmocka_unit_test_setup(a_move_in_progress_is_only_awaited, begin),
         cmocka_unit_test_setup(a_cancelled_move_is_started_again, begin),
+        cmocka_unit_test_setup(a_stream_arrives_although_an_application_has_removed_its_placement,
+                               begin),
+        cmocka_unit_test_setup(a_placement_that_the_owner_does_not_declare_is_removed, begin),
+        cmocka_unit_test_setup(a_move_that_another_client_keeps_undoing_names_that_cause, begin),
+        cmocka_unit_test_setup(the_retention_is_changed_again_if_an_application_has_restored_it,
+                               begin),
+        cmocka_unit_test_setup(anchors_keep_an_interest_stream_until_a_new_replica_leads, begin),
         cmocka_unit_test_setup(a_move_without_a_leader_is_cancelled, begin),
         cmocka_unit_test_setup(a_move_that_keeps_losing_its_leader_is_awaited, begin),
         cmocka_unit_test_setup(an_old_leader_that_does_not_hand_over_steps_down, begin),

@@ -203,7 +203,8 @@ static void the_stream_opens_after_its_consumers_and_above_its_old_sequences(voi
     assert_string_equal(plan_world_step(plan, "empty-open.X")->body,
                         CONFIG("\"retention\":\"workqueue\",\"future\":18446744073709551615,"
                                "\"placement\":{\"cluster\":\"rg2\"}"));
-    expect_in(plan_world_step(plan, "empty-mark.X")->body, "{\\\"cluster\\\":\\\"rg1\\\"}");
+    expect_in(plan_world_step(plan, "empty-mark.X")->body,
+              "{\\\"cluster\\\":\\\"rg1\\\",\\\"declared\\\":{}}");
     expect("G54:X", GUARD_GO, "messages are lost, and cannot be recovered (--create-empty)");
     assert_int_equal(required_finding("G4")->state, GUARD_GO);
     assert_null(finding("G23:X"));
@@ -368,7 +369,7 @@ static void the_marker_takes_the_stream_home_and_is_deleted(void **state)
     request = (struct plan_request){.verb = VERB_FAILBACK, .keeps_names = true};
     make();
     assert_null(plan->lack);
-    expect_in(plan_world_ids(plan), "retain.X move.X wake-clients.X release.X unmark.X verify.X");
+    expect_in(plan_world_ids(plan), "move.X wake-clients.X release.X unmark.X verify.X");
     expect_in(plan_world_step(plan, "move.X")->body, "{\"cluster\":\"rg1\",\"tags\":[\"a\"]}");
     assert_string_equal(plan_world_step(plan, "unmark.X")->stream, HOME_MARKER_PREFIX "X");
     assert_null(finding("G37:X"));

@@ -178,8 +178,9 @@ static void publishers_come_first_and_the_origin_gets_its_own_config(void **stat
                 json_u64(config, "num_replicas") == 3);
     assert_true(json_is_text(config, "placement.cluster", "rg2") &&
                 !json_has(config, "placement.tags"));
-    assert_true(json_is_text(plan_find_home(body_of("mirror.X_M")), "",
-                             "{\"tags\":[\"ssd\"],\"cluster\":\"rg1\"}"));
+    assert_true(
+        json_is_text(plan_find_home(body_of("mirror.X_M")), "",
+                     "{\"tags\":[\"ssd\"],\"cluster\":\"rg1\",\"declared\":{\"tags\":[\"ssd\"]}}"));
     assert_string_equal(plan_world_step(plan, "hold.X")->body,
                         "{\"max_bytes\":1000,\"future\":18446744073709551615,\"subjects\":{held}}");
     assert_string_equal(value_of("hold.X", "held"), "[\"_HELD.FARSHORE_TAIL_X.90\"]");

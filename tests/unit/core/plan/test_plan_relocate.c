@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "farshore/core/guard.h"
+#include "farshore/core/relocate.h"
 #include "support/core/plan_world.h"
 
 #define RG1 0 /* a server of each region */
@@ -99,10 +100,62 @@ static void an_interest_stream_moves_under_the_retention_limits(void **state)
     (void)state;
     put_pair(RG1, JOBS("\"retention\":\"interest\"," IN_RG1), RG2, COPY(IN_RG2));
     make(VERB_SWITCHOVER, true, NULL);
-    assert_non_null(strstr(
-        plan_world_ids(plan),
-        "delete-mirror.JOBS retain.JOBS move.JOBS wake-clients.JOBS release.JOBS mirror.JOBS"));
-    assert_string_equal(body_of("retain.JOBS"), "{\"retention\":\"limits\"}");
+    assert_non_null(
+        strstr(plan_world_ids(plan),
+               "delete-mirror.JOBS move.JOBS wake-clients.JOBS release.JOBS mirror.JOBS"));
+    assert_string_equal(body_of("move.JOBS"), "{" IN_RG2 ",\"retention\":\"limits\"}");
+}
+
+static const char *declared_of(const char *id)
+{
+    return plan_step_value(plan_world_step(plan, id), RELOCATE_DECLARED);
+}
+
+#define UNPLACED JOBS("\"num_replicas\":1")
+#define SSD "{\"tags\":[\"ssd\"]}"
+#define HOME_WITH(declared)                                                                        \
+    "\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\",\\\"declared\\\":" declared    \
+    "}\"}"
+#define BIG_NOTE                                                                                   \
+    "\"farshore.placements\":\"{\\\"mirror\\\":{\\\"cluster\\\":\\\"rg2\\\",\\\"tags\\\":"         \
+    "[\\\"big\\\"]}}\""
+
+static void an_origin_without_a_placement_gets_none_and_the_mirror_keeps_its_tags(void **state)
+{
+    (void)state;
+    put_pair(RG1, UNPLACED, RG2, COPY(IN_RG2));
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_string_equal(declared_of("move.JOBS"), "{}");
+    assert_null(declared_of("move-mirror.JOBS"));
+    assert_string_equal(body_of("mark.JOBS"), "{" HOME_WITH("{}") "}");
+    assert_string_equal(body_of("unmark.JOBS"),
+                        "{\"metadata\":{\"farshore.home\":null," BIG_NOTE "}}");
+}
+
+static void the_mirror_returns_to_its_noted_placement(void **state)
+{
+    (void)state;
+    put_pair(RG2, UNPLACED, RG1,
+             COPY("\"placement\":{\"cluster\":\"rg1\"},\"metadata\":{" BIG_NOTE "}"));
+    make(VERB_SWITCHOVER, true, "rg1");
+    assert_string_equal(body_of("move-mirror.JOBS"), "{" IN_RG2 "}");
+    assert_string_equal(body_of("unmark.JOBS"), "{\"metadata\":{\"farshore.home\":null}}");
+}
+
+static void a_failback_restores_the_declared_placement(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_WITH("{\\\"tags\\\":[\\\"ssd\\\"]}")));
+    make(VERB_FAILBACK, false, NULL);
+    assert_string_equal(body_of("move.JOBS"), "{\"placement\":{\"cluster\":\"rg1\"}}");
+    assert_string_equal(declared_of("move.JOBS"), SSD);
+    /* The note of an earlier release names the cluster either way. */
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    make(VERB_FAILBACK, false, NULL);
+    assert_null(declared_of("move.JOBS"));
+    put_pair(RG2, UNPLACED, RG2, COPY(IN_RG2 "," HOME_RG1));
+    make(VERB_FAILBACK, false, NULL);
+    assert_string_equal(declared_of("move.JOBS"), "{}");
 }
 
 static void a_replicated_mirror_is_reconnected_after_its_origin_has_moved(void **state)
@@ -423,6 +476,9 @@ int main(void)
         TEST(a_demote_warns_until_the_folders_of_all_replicas_are_imported),
         TEST(a_switchover_swaps_the_placements_origin_first),
         TEST(an_interest_stream_moves_under_the_retention_limits),
+        TEST(an_origin_without_a_placement_gets_none_and_the_mirror_keeps_its_tags),
+        TEST(the_mirror_returns_to_its_noted_placement),
+        TEST(a_failback_restores_the_declared_placement),
         TEST(a_replicated_mirror_is_reconnected_after_its_origin_has_moved),
         TEST(a_held_tail_mirror_is_reconciled_first_and_renewed_last),
         TEST(a_failover_after_a_cancelled_move_keeps_the_recorded_placement),
