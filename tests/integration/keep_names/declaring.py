@@ -119,6 +119,7 @@ def early_promotion(site):
 def early_promotion_of_a_queue(site):
     def promote_and_work():
         promote_early(site, "QUEUE")
+        site.declare_worker("QUEUE")
         check("the worker empties the queue", len(site.take("QUEUE", SENT - ACKED + 4)) == SENT - ACKED + 4)
     site.fail_over("QUEUE", "fence.QUEUE_MIRROR", promote_and_work)
     check("QUEUE has only the jobs that it lacked", site.texts("QUEUE") == bodies("late", 1, 3), site.texts("QUEUE"))
