@@ -467,7 +467,9 @@ static void try_with_retries(struct attempt *attempt)
         }
         if (may_retry) {
             pause_before_retry();
-        } else if (!may_wait(attempt) || !renew_fence(attempt)) {
+        } else if (may_wait(attempt) && renew_fence(attempt)) {
+            ctx->was_sent = false; /* it was refused, so the next attempt need not wait for it */
+        } else {
             return;
         }
     }

@@ -160,7 +160,7 @@ def interest_before_the_consumer(site):
     site.expire_lock()
     site.ask("CONSUMER.DELETE.DROPPED.worker")
     site.update("DROPPED")
-    retry("an empty stream", lambda: site.info("DROPPED")["state"]["messages"] == 0)
+    site.ask("STREAM.PURGE.DROPPED")  # as the update itself does from 2.15 on
     site.fail_over("DROPPED")
     check("DROPPED has the unread messages again", site.texts("DROPPED") == bodies("old", ACKED + 1, SENT), site.texts("DROPPED"))
     site.verify("DROPPED", SENT - ACKED)
