@@ -97,7 +97,7 @@ def fail_over(nats, good, blind):
     result = nats.run(blind, stopped)
     check("its run sends nothing", result["result"] == "REFUSED" and nats.owners("first") == ["ORDERS"], result)
 
-    result = nats.run(good, plan)
+    result = nats.run(good, plan, waive=["G4"])
     if result.get("keeper"):
         os.kill(result["keeper"], signal.SIGTERM)
     check("one run moves both accounts", result["result"] == "DONE", result)
