@@ -20,10 +20,18 @@
 #include "farshore/core/readiness_facts.h"
 
 /* One stream, region, server or login within a check. */
+/* Something that an item warns of, for programs. docs/FORMATS.md "Check" lists the ids. */
+struct ready_effect {
+    const char *id;   /* static */
+    int64_t messages; /* the number that the item's text states; -1 none */
+};
+
 struct ready_item {
     enum ready_result result;
     char *name, *text;
     char *account, *account_key; /* name and key of the account that it concerns; NULL none */
+    struct ready_effect *effects;
+    uint32_t effect_count;
     /* If it is a finding of the plan's guards; else NULL. The first three are static. */
     const char *guard_title, *kind, *remedy;
     char *guard;       /* "G23" */

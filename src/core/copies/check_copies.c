@@ -113,6 +113,12 @@ static void compare(struct ready_ctx *ctx, const struct samples *origin,
         strbuf_destroy(&text);
         return;
     }
+    if (text.length > 0) {
+        ready_add_effect(ctx, "other-settings", -1);
+    }
+    if (excess > 0) {
+        ready_add_effect(ctx, "keeps-removed", (int64_t)excess);
+    }
     put_excess("the mirror", excess, origin->first->stream, &text);
     strbuf_put(&text, excess > 0 && keeps_more ? ", perhaps by its limits" : "");
     put_tail(ctx, origin, excess > 0, &text);

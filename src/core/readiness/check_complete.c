@@ -46,6 +46,9 @@ static enum ready_result explain(struct ready_ctx *ctx, const struct stream_fate
             ctx->fate_reasons |= result != READY_GO ? 1u << reasons[i] : 0;
         }
     }
+    if (worst != READY_GO && fate->loss.missing.high != 0) {
+        ready_add_effect(ctx, "lacks-messages", fate->loss.missing.high);
+    }
     return worst;
 }
 
@@ -56,20 +59,29 @@ static int64_t count_gaps(const struct ready_stream *stream)
                : 0;
 }
 
-/* In a queue, gaps are mostly jobs that finished out of order, which is normal. */
-static void explain_finished(const struct ready_ctx *ctx, const struct ready_stream *mirror,
-                             struct strbuf *text)
+/* In a queue, gaps are mostly jobs that finished out of order. An accepted redelivery covers them. */
+static enum ready_result explain_finished(struct ready_ctx *ctx, const struct ready_stream *mirror,
+                                          struct strbuf *text)
 {
     const struct ready_stream *origin = ready_origin_of(ctx, mirror);
     bool is_queue =
         origin != NULL && origin->has_config && !text_equal(origin->retention, "limits");
     int64_t removed = is_queue ? count_gaps(origin) : 0;
     struct ready_number count;
-    if (removed > 0) {
-        STRBUF_PUT(text, text->length > 0 ? "; " : "", "still has up to ",
-                   ready_print(&count, removed), removed == 1 ? " message" : " messages", " that ",
-                   origin->name, " has removed, which a failover would bring back");
+    if (removed == 0) {
+        return READY_GO;
     }
+    STRBUF_PUT(text, text->length > 0 ? "; " : "", "still has up to ", ready_print(&count, removed),
+               removed == 1 ? " message" : " messages", " that ", origin->name,
+               " has removed, which a failover would bring back");
+    const struct ready_finding *redelivery = ready_find_finding(ctx, origin, "G23", NULL);
+    if (redelivery != NULL && redelivery->is_accepted) {
+        return READY_GO;
+    }
+    ready_add_effect(ctx, "keeps-removed", removed);
+    ready_add_remedy_once(ctx, "if a queue's consumers tolerate a finished job again, add the risk "
+                               "`redelivery` to failover.accept");
+    return READY_WARN;
 }
 
 static const char *guess_cause(const struct ready_stream *mirror)
@@ -84,17 +96,18 @@ static const char *guess_cause(const struct ready_stream *mirror)
 }
 
 /* A mirror that refuses a message stays in contact, and only seems to be a few messages behind. */
-static bool explain_stall(const struct ready_ctx *ctx, const struct ready_stream *mirror,
+static bool explain_stall(struct ready_ctx *ctx, const struct ready_stream *mirror,
                           struct strbuf *text)
 {
     const struct ready_stream *origin = ready_origin_of(ctx, mirror);
     struct ready_number count, age;
-    if (origin == NULL || mirror->is_filtered || origin->msgs == 0 || origin->last_ns == 0 ||
+    if (origin == NULL || mirror->is_filtered || origin->last_ns == 0 ||
         origin->last_seq <= mirror->last_seq) {
         return false;
     }
     int64_t age_ns = model_at_ns(ctx->model) - wide_count(ctx->facts_age_ns) - origin->last_ns;
     if (age_ns > COPIED_NS) {
+        ready_add_effect(ctx, "lacks-newest", wide_signed(origin->last_seq - mirror->last_seq));
         STRBUF_PUT(text, text->length > 0 ? "; " : "", "lacks the last ",
                    ready_print(&count, wide_signed(origin->last_seq - mirror->last_seq)),
                    origin->last_seq - mirror->last_seq == 1 ? " sequence of " : " sequences of ",
@@ -112,8 +125,9 @@ static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
     struct strbuf text;
     strbuf_init(&text, ctx->report->alloc);
     enum ready_result result = explain(ctx, fate, contact, &text);
-    explain_finished(ctx, mirror, &text);
-    if (contact->state == MIRROR_BEHIND && explain_stall(ctx, mirror, &text)) {
+    bool keeps_finished = explain_finished(ctx, mirror, &text) != READY_GO;
+    bool is_stalled = contact->state == MIRROR_BEHIND || contact->state == MIRROR_STALLED;
+    if ((is_stalled && explain_stall(ctx, mirror, &text)) || keeps_finished) {
         result = result > READY_WARN ? result : READY_WARN;
     }
     enum ready_result contact_result = ready_of_mirror(contact->state);
@@ -127,6 +141,7 @@ static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
                    " messages that its origin ", fate->stream,
                    " lacks; unknown what the origin has written since it lost them");
     } else if (contact_result != READY_GO) {
+        ready_add_effect(ctx, "not-mirroring", -1);
         STRBUF_PUT(&text, then, name_of(&names_mirror_state, contact->state),
                    ": unknown which messages it lacks now");
     } else if (text.length == 0) {

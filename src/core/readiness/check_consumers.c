@@ -10,6 +10,7 @@
 #include "core/consumer/consumer_text.h"
 #include "core/model/model_impl.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/wide.h"
 
 void ready_fit_consumers(const struct ready_ctx *ctx, const struct ready_stream *origin,
                          const struct ready_stream *mirror, bool keeps_name,
@@ -133,6 +134,26 @@ static void count_issues(const struct consumer_set *set, struct tally *tally)
     }
 }
 
+/* The amount is that of the consumer with the most messages after its ack floor. */
+static void warn_of_replaced_values(struct ready_ctx *ctx, const struct consumer_set *set,
+                                    const char *name, const char *text)
+{
+    struct ready_number number;
+    uint64_t most = 0;
+    for (uint32_t i = 0; i < set->count; i++) {
+        const struct consumer_fit *row = &set->rows[i];
+        if (consumer_has(row, CONSUMER_REPLACED_VALUES) &&
+            row->done_seq + most < set->target.last_seq) {
+            most = set->target.last_seq - row->done_seq;
+        }
+    }
+    ready_add_effect(ctx, consumer_issue_id(CONSUMER_REPLACED_VALUES), wide_signed(most));
+    ITEM(ctx, READY_WARN, name, text, " (at most ", ready_print(&number, wide_signed(most)), ")");
+    ready_add_remedy_once(
+        ctx,
+        "let a last_per_subject consumer catch up, or make it tolerate a value that was replaced");
+}
+
 static void judge_fit(struct ready_ctx *ctx, const struct consumer_set *set, const char *name,
                       struct tally *tally)
 {
@@ -148,7 +169,11 @@ static void judge_fit(struct ready_ctx *ctx, const struct consumer_set *set, con
         strbuf_reset(&text);
         if ((UNREPORTED >> issue & 1) == 0 && consumer_issue_put(set, issue, &text) > 0) {
             ctx->item_account = account;
-            ITEM(ctx, READY_GO, name, text.text);
+            if (issue == CONSUMER_REPLACED_VALUES) {
+                warn_of_replaced_values(ctx, set, name, text.text);
+            } else {
+                ITEM(ctx, READY_GO, name, text.text);
+            }
         }
         ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
     }

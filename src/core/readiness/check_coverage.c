@@ -61,7 +61,10 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
             fate_explain(fate, reason, explanation);
             STRBUF_PUT(&text, text.length > 0 ? "; " : "", explanation);
             worst = result > worst ? result : worst;
-            ctx->fate_reasons |= result == READY_WARN || result == READY_STOP ? 1u << reason : 0;
+            if (result == READY_WARN || result == READY_STOP) {
+                ctx->fate_reasons |= 1u << reason;
+                ready_add_effect(ctx, name_of(&names_fate_reason, reason), -1);
+            }
         }
     }
     all->has_unprotected |= worst == READY_STOP && text_equal(fate->other_region, ctx->primary);
@@ -127,6 +130,7 @@ static uint32_t judge_local_mirrors(struct ready_ctx *ctx)
             !coverage_is_own(row->name) &&
             ready_find_stream_in(ctx->facts, ctx->standby, row->account, row->name) == NULL &&
             !judge_is_loss_accepted(ctx->model, ready_account_name(ctx, row->account), row->name)) {
+            ready_add_effect(ctx, "local-mirror", -1);
             ITEM(ctx, READY_WARN, ready_name_item(ctx, name, row->account, row->name),
                  "it is left out: it mirrors ", row->origin, " inside ", ctx->primary, ", and ",
                  ctx->standby, " has no stream of this name");

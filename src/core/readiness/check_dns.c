@@ -167,13 +167,6 @@ struct tally {
     bool has_bad_answers;
 };
 
-static void add_remedy_once(struct ready_ctx *ctx, const char *remedy)
-{
-    if (strstr(ctx->check->remedy.text, remedy) == NULL) {
-        ADD_REMEDY(ctx, remedy);
-    }
-}
-
 /* `text` receives which record of a failover pair answers. True if that is not the intended one. */
 static bool is_diverted(const struct dns_record_view *record, const struct ready_record *api,
                         char text[DNS_PAIR_BYTES])
@@ -195,11 +188,11 @@ static void add_diverted(struct ready_ctx *ctx, const struct dns_record_view *re
     ITEM(ctx, has_no_writes ? READY_STOP : READY_WARN, record->name,
          "health checks send clients to ", region != NULL ? region : record->values,
          has_no_writes ? ", which accepts no writes; " : "; ", pair);
-    add_remedy_once(ctx,
-                    record->severity == SEV_OK
-                        ? "flip DNS to the region that has the streams, or a health check that "
-                          "recovers sends clients back"
-                        : "repair the unhealthy endpoint or its health check, or move the streams");
+    ready_add_remedy_once(
+        ctx, record->severity == SEV_OK
+                 ? "flip DNS to the region that has the streams, or a health check that "
+                   "recovers sends clients back"
+                 : "repair the unhealthy endpoint or its health check, or move the streams");
 }
 
 /* Returns false, after adding an item, if the record's answers are not as they should be. */
@@ -213,7 +206,7 @@ static bool judge_pointing(struct ready_ctx *ctx, uint32_t index,
     if (is_only_private(ctx, record) && !record->is_declared_private) {
         ITEM(ctx, READY_WARN, record->name,
              "the zone is private, so the DNS answers may come from a public zone of that name");
-        add_remedy_once(ctx, "set `private: true` on the provider");
+        ready_add_remedy_once(ctx, "set `private: true` on the provider");
     } else if (record->verdict == DNS_UNKNOWN) {
         ITEM(ctx, READY_UNKNOWN, record->name,
              record->remark != NULL ? record->remark : "no authoritative server has answered");
@@ -225,10 +218,12 @@ static bool judge_pointing(struct ready_ctx *ctx, uint32_t index,
         ITEM(ctx, READY_WARN, record->name, "the provider's API has ", or_nothing(api.values),
              ", but the authoritative servers have ", or_nothing(record->values));
         if (surveyed->is_weighted) {
-            add_remedy_once(ctx, "see whether the provider's health checks have moved the clients");
+            ready_add_remedy_once(
+                ctx, "see whether the provider's health checks have moved the clients");
         }
-        add_remedy_once(ctx, "make sure that the provider's `zone` is the one that these servers "
-                             "serve, and that its changes reach them");
+        ready_add_remedy_once(ctx,
+                              "make sure that the provider's `zone` is the one that these servers "
+                              "serve, and that its changes reach them");
     } else if (record->severity >= SEV_WARN) {
         ITEM(ctx, READY_WARN, record->name, "points to ",
              record->region != NULL ? record->region : name_of(&names_dns_verdict, record->verdict),
@@ -259,20 +254,21 @@ static void judge_record(struct ready_ctx *ctx, uint32_t index, struct tally *ta
     }
     if (result == READY_STOP || (result != READY_GO && record.verdict != DNS_EMPTY)) {
         ITEM(ctx, result, record.name, flips[api->flip].problem, api->why);
-        add_remedy_once(ctx, flips[api->flip].remedy);
+        ready_add_remedy_once(ctx, flips[api->flip].remedy);
     } else if (!judge_pointing(ctx, index, &record, api)) {
         tally->has_bad_answers = true;
     } else if (ctx->model->dns[index].owner_txt_name != NULL) {
         ITEM(ctx, READY_WARN, record.name,
              "external-dns owns this record, and would revert a flip (TXT ",
              ctx->model->dns[index].owner_txt_name, ")");
-        add_remedy_once(ctx,
-                        "pause external-dns before a flip, or take the record out of its control");
+        ready_add_remedy_once(
+            ctx, "pause external-dns before a flip, or take the record out of its control");
     } else if (api->is_slow) {
         ITEM(ctx, READY_WARN, record.name, "provider ", api->provider,
              " answered later than a failover waits, which would leave the record unchanged");
-        add_remedy_once(ctx, "find out why the provider's API, or the command that fetches its "
-                             "key, is slow; `farshore run flip` waits longer");
+        ready_add_remedy_once(ctx,
+                              "find out why the provider's API, or the command that fetches its "
+                              "key, is slow; `farshore run flip` waits longer");
     } else {
         char pair[DNS_PAIR_BYTES];
         (void)is_diverted(&record, api, pair);

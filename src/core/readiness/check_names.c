@@ -43,6 +43,7 @@ static void judge_consumers(struct ready_ctx *ctx, const struct ready_stream *or
         counts->changed_consumers++;
         (void)json_get_text(json_span_text(row->config), "deliver_policy", policy, sizeof(policy));
         ready_name_item(ctx, stream, origin->account, origin->name);
+        ready_add_effect(ctx, "deliver-policy", -1);
         ITEM(ctx, READY_WARN, ready_stream_name(name, stream, row->name),
              "the consumer cannot keep its deliver policy ", policy, ": ", row->policy_reason,
              "; an application's CreateOrUpdateConsumer would be refused");
@@ -57,13 +58,18 @@ static bool is_looser(int64_t limit, int64_t than)
     return than > 0 && (limit <= 0 || limit > than);
 }
 
+static bool cannot_fail_back(const struct ready_ctx *ctx, const struct ready_stream *origin)
+{
+    return (text_equal(origin->storage, "memory") && ready_is_before(ctx, 2, 12)) ||
+           (origin->has_schedules && ready_is_before(ctx, 2, 15));
+}
+
 /* During a failback the old origin becomes a mirror, and loses the settings that a mirror cannot
  * have. */
 static const char *describe_failback(const struct ready_ctx *ctx, const struct ready_stream *origin,
                                      const struct ready_stream *mirror)
 {
-    if ((text_equal(origin->storage, "memory") && ready_is_before(ctx, 2, 12)) ||
-        (origin->has_schedules && ready_is_before(ctx, 2, 15))) {
+    if (cannot_fail_back(ctx, origin)) {
         return "; it cannot fail back";
     }
     if (origin->has_counters || origin->sources != NULL) {
@@ -83,6 +89,22 @@ static bool keeps_more(const struct ready_limits *limits, const struct ready_lim
            is_looser(limits->age_ns, than->age_ns);
 }
 
+static void add_renamed_effects(struct ready_ctx *ctx, const struct ready_stream *origin,
+                                const struct ready_stream *mirror)
+{
+    bool cannot_return = cannot_fail_back(ctx, origin);
+    ready_add_effect(ctx, "renamed", -1);
+    if (origin->has_counters) {
+        ready_add_effect(ctx, "loses-counters", -1);
+    }
+    if (!cannot_return && describe_failback(ctx, origin, mirror)[0] != '\0') {
+        ready_add_effect(ctx, "loses-settings", -1);
+    }
+    if (cannot_return || keeps_more(&mirror->limits, &origin->limits)) {
+        ready_add_effect(ctx, "no-failback", -1);
+    }
+}
+
 static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *origin,
                           const struct ready_stream *mirror, struct name_counts *counts)
 {
@@ -95,12 +117,18 @@ static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *orig
     bool is_accepted = is_wanted && ready_is_cleared(ctx, origin, "G36", "renamed");
     if (stream_is_bucket(origin->name)) {
         counts->buckets++;
+        if (!is_accepted) {
+            ready_add_effect(ctx, "stays-down", -1);
+        }
         ITEM(ctx, is_accepted ? READY_GO : READY_WARN, name,
              origin->name[0] == 'K' ? "the KV bucket" : "the object store",
              " stays down after a failover, because ", why);
         return;
     }
     counts->consumers += consumers;
+    if (is_wanted && !is_accepted) {
+        add_renamed_effects(ctx, origin, mirror);
+    }
     ITEM(ctx, is_wanted && !is_accepted ? READY_WARN : READY_GO, name, "becomes ", mirror->name,
          ", because ", why, describe_failback(ctx, origin, mirror),
          keeps_more(&mirror->limits, &origin->limits)
@@ -136,6 +164,7 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
              "it is unprotected after a failover");
     }
     if (ctx->is_across_domains && origin->has_schedules && ready_is_before(ctx, 2, 15)) {
+        ready_add_effect(ctx, "no-failback", -1);
         ITEM(ctx, READY_WARN, name,
              "allows message schedules, at which a mirror stalls before nats-server 2.15: it "
              "cannot fail back");
@@ -143,6 +172,7 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
     const struct ready_limits *limits = &origin->limits;
     if (limits->discards_new && ((limits->msgs > 0 && origin->msgs > limits->msgs) ||
                                  (limits->bytes > 0 && origin->bytes > limits->bytes))) {
+        ready_add_effect(ctx, "raises-limits", -1);
         ITEM(ctx, READY_WARN, name,
              "holds more than its limits allow, so a failover raises them to what it holds");
     }

@@ -119,13 +119,6 @@ static struct ready_item *find_twin(const struct ready_ctx *ctx, uint32_t count,
     return NULL;
 }
 
-static void add_remedy_once(struct ready_ctx *ctx, const char *remedy)
-{
-    if (remedy != NULL && strstr(ctx->check->remedy.text, remedy) == NULL) {
-        ADD_REMEDY(ctx, remedy);
-    }
-}
-
 static bool is_taken_by(const struct ready_check *check, const struct ready_finding *finding)
 {
     return finding->result != READY_GO && text_equal(finding->check, check->id);
@@ -153,12 +146,12 @@ void ready_take_findings(struct ready_ctx *ctx)
         } else {
             (void)add_item(ctx, finding);
         }
-        add_remedy_once(ctx, twin == NULL || !has_remedy ? finding->remedy : NULL);
+        ready_add_remedy_once(ctx, twin == NULL || !has_remedy ? finding->remedy : NULL);
         has_entry = has_entry || finding->accept != NULL;
         check->is_waivable =
             check->is_waivable || (finding->result == READY_STOP && finding->is_waivable);
     }
-    add_remedy_once(ctx, has_entry ? ACCEPT_REMEDY : NULL);
+    ready_add_remedy_once(ctx, has_entry ? ACCEPT_REMEDY : NULL);
 }
 
 /* ---- for people ---- */
@@ -213,11 +206,11 @@ static void list_findings(struct ready_ctx *ctx)
         struct ready_item *item = finding->is_listed ? add_item(ctx, finding) : NULL;
         if (item != NULL) {
             item->is_elsewhere = is_taken(ctx, finding);
-            add_remedy_once(ctx, item->is_elsewhere ? NULL : finding->remedy);
+            ready_add_remedy_once(ctx, item->is_elsewhere ? NULL : finding->remedy);
             has_entry = has_entry || (!item->is_elsewhere && finding->accept != NULL);
         }
     }
-    add_remedy_once(ctx, has_entry ? ACCEPT_REMEDY : NULL);
+    ready_add_remedy_once(ctx, has_entry ? ACCEPT_REMEDY : NULL);
 }
 
 /* Add "see `coverage`, `tails`" to the remedy. */

@@ -214,6 +214,7 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
                          const struct ready_stream *mirror, struct retention_notes *notes)
 {
     struct strbuf other;
+    bool has_other_limits = false, has_other_replicas = false;
     strbuf_init(&other, ctx->report->alloc);
     if (!is_recreated(ctx, origin, mirror) && is_promoted(ctx, mirror) &&
         !text_equal(origin->region, mirror->region)) {
@@ -222,14 +223,21 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
                 ? raise_limits(&mirror->limits, &origin->limits)
                 : mirror->limits;
         put_other_limits(&limits, &origin->limits, &other);
-        if (ctx->is_across_domains) {
+        has_other_limits = other.length > 0;
+        has_other_replicas = ctx->is_across_domains && mirror->replicas != origin->replicas;
+        if (has_other_replicas) {
+            ready_add_effect(ctx, "other-replicas", -1);
             put_limit(&other, "num_replicas", mirror->replicas, origin->replicas, ready_print);
         }
     }
     if (text_equal(origin->retention, "limits")) {
-        ITEM(ctx, READY_GO, name, "limits", other.length > 0 ? "; once promoted, it has " : "",
-             other.text);
+        /* `copies` warns of the limits. */
+        ITEM(ctx, has_other_replicas ? READY_WARN : READY_GO, name, "limits",
+             other.length > 0 ? "; once promoted, it has " : "", other.text);
     } else if (other.length > 0) { /* `copies` compares no queue */
+        if (has_other_limits) {
+            ready_add_effect(ctx, "other-settings", -1);
+        }
         ITEM(ctx, READY_WARN, name, "once promoted, it has ", other.text);
     }
     if (other.length > 0 && notes->other_limits++ == 0) {
@@ -290,6 +298,9 @@ static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mi
                           text_equal(mirror->retention, "limits"));
         notes->deleting++;
         notes->keeping += is_other ? 0 : 1;
+        if (is_other && finding != NULL && finding->result != READY_GO) {
+            ready_add_effect(ctx, "other-retention", -1);
+        }
         ITEM(ctx, finding != NULL ? finding->result : READY_GO, name,
              finding != NULL ? finding->text : origin->name,
              finding != NULL ? "" : " has the retention ", finding != NULL ? "" : origin->retention,

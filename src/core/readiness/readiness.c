@@ -12,6 +12,7 @@
 #include "check_topology.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/array.h"
+#include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account_api.h"
@@ -224,6 +225,20 @@ static void release_item(const struct fs_alloc *alloc, const struct ready_item *
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         alloc_release(alloc, texts[i], texts[i] != NULL ? strlen(texts[i]) + 1 : 0);
     }
+    alloc_release(alloc, item->effects, item->effect_count * sizeof(*item->effects));
+}
+
+void ready_add_remedy_once(struct ready_ctx *ctx, const char *remedy)
+{
+    if (remedy != NULL && strstr(ctx->check->remedy.text, remedy) == NULL) {
+        ADD_REMEDY(ctx, remedy);
+    }
+}
+
+void ready_add_effect(struct ready_ctx *ctx, const char *id, int64_t messages)
+{
+    FS_ASSERT(ctx->effect_count < READY_EFFECTS_MOST);
+    ctx->effects[ctx->effect_count++] = (struct ready_effect){id, messages};
 }
 
 void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char *name,
@@ -231,8 +246,10 @@ void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char 
 {
     const struct fs_alloc *alloc = ctx->report->alloc;
     const char *key = ctx->item_account;
+    uint32_t effect_count = ctx->effect_count;
     struct strbuf text;
     ctx->item_account = NULL;
+    ctx->effect_count = 0;
     ready_raise(ctx, result);
     if (!reserve_item(ctx)) {
         return;
@@ -247,6 +264,13 @@ void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char 
         item.account = alloc_text(alloc, ready_account_name(ctx, key));
         item.account_key = alloc_text(alloc, key);
         is_whole = is_whole && item.account != NULL && item.account_key != NULL;
+    }
+    if (effect_count > 0) {
+        item.effects = alloc_zeroed(alloc, effect_count, sizeof(*item.effects));
+        is_whole = is_whole && item.effects != NULL;
+    }
+    for (; item.effects != NULL && item.effect_count < effect_count; item.effect_count++) {
+        item.effects[item.effect_count] = ctx->effects[item.effect_count];
     }
     if (!is_whole) {
         release_item(alloc, &item);

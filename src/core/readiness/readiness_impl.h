@@ -37,6 +37,8 @@ struct ready_contact {
     struct ready_group groups[READY_MIRROR_STATES];
 };
 
+#define READY_EFFECTS_MOST 32 /* more than there are reasons in fate.h */
+
 struct ready_ctx {
     const struct model *model;
     const struct ready_facts *facts;
@@ -44,6 +46,8 @@ struct ready_ctx {
     struct ready_check *check;     /* the running check */
     const char *primary, *standby; /* by the configuration; NULL when it names none */
     const char *item_account;      /* key of the account that the next item concerns; NULL none */
+    struct ready_effect effects[READY_EFFECTS_MOST]; /* of the next item */
+    uint32_t effect_count;
     bool is_across_domains;
     int64_t facts_age_ns; /* -1: no survey */
     struct fate_options failover;
@@ -77,6 +81,12 @@ void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char 
 #define ADD_REMEDY(ctx, ...) REMEDY(ctx, (ctx)->check->remedy.length > 0 ? "; " : "", __VA_ARGS__)
 #define ITEM(ctx, result, name, ...)                                                               \
     ready_put_item((ctx), (result), (name), TEXT_PARTS(__VA_ARGS__))
+
+/* ADD_REMEDY, unless the check has that remedy already. Accepts NULL. */
+void ready_add_remedy_once(struct ready_ctx *ctx, const char *remedy);
+
+/* Add an effect to the next item, which must not be GO. `id` is static; messages is -1 for none. */
+void ready_add_effect(struct ready_ctx *ctx, const char *id, int64_t messages);
 
 /* Make the check's result at least this bad. */
 void ready_raise(struct ready_ctx *ctx, enum ready_result result);

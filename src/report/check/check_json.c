@@ -7,6 +7,19 @@
 #include "check.h"
 #include "farshore/core/json_out.h"
 
+static void put_effects(const struct ready_item *item, struct json_out *out)
+{
+    json_open(out, "effects", '[');
+    for (uint32_t i = 0; i < item->effect_count; i++) {
+        const struct ready_effect *effect = &item->effects[i];
+        json_open(out, NULL, '{');
+        json_text(out, "id", effect->id);
+        json_int_or_null(out, "messages", effect->messages >= 0, effect->messages);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
 static void put_check(const struct ready_check *check, struct json_out *out)
 {
     json_open(out, NULL, '{');
@@ -28,6 +41,9 @@ static void put_check(const struct ready_check *check, struct json_out *out)
         if (item->account_key != NULL) {
             json_text(out, "account", item->account);
             json_text(out, "account_key", item->account_key);
+        }
+        if (item->effect_count > 0) {
+            put_effects(item, out);
         }
         if (item->guard != NULL) {
             json_text(out, "guard", item->guard);

@@ -56,6 +56,28 @@ static void an_adaptation_is_go_and_a_lost_consumer_a_warning(void **state)
     expect_text("fit", READY_WARN, "raise max_consumers of the mirror");
 }
 
+static void replaced_values_are_a_warning_with_an_amount(void **state)
+{
+    (void)state;
+    world_post(
+        &world,
+        &(struct event){
+            .type = EVT_CONSUMER,
+            .u.consumer = {
+                .server = "rg1-n1",
+                .cluster = "rg1",
+                .account = "APP",
+                .stream = "AGENTESE",
+                .consumer = "cache",
+                .is_leader = true,
+                .ack_seq = 1004,
+                .pending = 2,
+                .raw = "{\"durable_name\":\"cache\",\"deliver_policy\":\"last_per_subject\"}"}});
+    set_mirror("{\"mirror\":{\"name\":\"AGENTESE\"}}");
+    expect_text("fit", READY_WARN, "would pass over (at most 10)");
+    assert_int_equal(judge("fit")->items[0].effects[0].messages, 10);
+}
+
 static void all_that_are_left_out_are_named_and_ten_of_the_others(void **state)
 {
     (void)state;
@@ -87,6 +109,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_issue_has_an_id_of_its_own_and_every_warning_a_remedy),
         TEST(an_adaptation_is_go_and_a_lost_consumer_a_warning),
+        TEST(replaced_values_are_a_warning_with_an_amount),
         TEST(all_that_are_left_out_are_named_and_ten_of_the_others),
         TEST(consumers_that_were_not_sampled_are_unknown),
     };

@@ -175,6 +175,36 @@ static void holes_are_counted_whatever_the_lag(void **state)
     ready_world_end();
 }
 
+static void expect_effect(const char *id, int64_t messages)
+{
+    const struct ready_item *item = &judge("complete")->items[0];
+    assert_int_equal(item->result, READY_WARN);
+    assert_int_equal(item->effect_count, 1);
+    assert_string_equal(item->effects[0].id, id);
+    assert_int_equal(item->effects[0].messages, messages);
+}
+
+static void a_warning_has_an_id_and_an_amount(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    holds("AGENTESE_MIRROR", 1, 1014, 1010);
+    expect_effect("lacks-messages", 4);
+    ready_world_end();
+}
+
+static void finished_jobs_that_would_come_back_are_a_warning(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    stream("AGENTESE")->retention = "workqueue";
+    stream("AGENTESE")->first_seq = 1;
+    stream("AGENTESE")->msgs = (int64_t)stream("AGENTESE")->last_seq - 3;
+    expect_effect("keeps-removed", 3);
+    expect_text("complete", READY_WARN, "failover.accept");
+    ready_world_end();
+}
+
 static void an_empty_mirror_is_not_complete(void **state)
 {
     (void)state;
@@ -211,6 +241,8 @@ int main(void)
         cmocka_unit_test(a_mirror_ahead_of_its_origin_is_unknown),
         cmocka_unit_test(a_purged_origin_is_no_loss),
         cmocka_unit_test(holes_are_counted_whatever_the_lag),
+        cmocka_unit_test(a_warning_has_an_id_and_an_amount),
+        cmocka_unit_test(finished_jobs_that_would_come_back_are_a_warning),
         cmocka_unit_test(an_empty_mirror_is_not_complete),
         cmocka_unit_test(a_mirror_that_takes_a_part_is_no_whole_copy),
     };
