@@ -218,6 +218,9 @@ if(NOT FS_SANITIZE)
     set_tests_properties(installed_files PROPERTIES LABELS unit TIMEOUT 120)
 endif()
 
+add_test(NAME harness_rules COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${CMAKE_CURRENT_SOURCE_DIR}/support/rules_test.py)
+set_tests_properties(harness_rules PROPERTIES LABELS unit TIMEOUT 60)
+
 add_test(NAME incident_auditor COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${CMAKE_CURRENT_SOURCE_DIR}/incident/audit_test.py)
 set_tests_properties(incident_auditor PROPERTIES LABELS unit TIMEOUT 120)
 

@@ -6,24 +6,22 @@ import time
 from leaf_deployment import DOMAINS, Domains, require_domains  # isort: skip (it puts keep_names on the path)
 
 import matrix
-from matrix_compare import EXCUSES, OTHER_LIMITS, OTHER_REPLICAS, State
+from matrix_compare import EXCUSES, State
 from matrix_lab import Lab
 from operator_mode import ApiError, retry
 
-NO_COUNTERS = ("plan", r"without its counters")
-NO_SOURCES = ("plan", r"without its sources")
-LOCAL_MIRROR = ("coverage", r"is left out: it mirrors")
+OTHER_LIMITS = ("copies/other-settings", "retention/other-settings")
+LOSES_SETTING = ("G62/setting",)  # its sources, its counters or the retention workqueue
 # A mirror is promoted in place, so it keeps its own limits and replicas, and cannot get what no update adds.
 IN_PLACE = {
-    "replicas": (OTHER_REPLICAS,),
-    "sources": (NO_SOURCES,),
-    "no-copy": (LOCAL_MIRROR,),
-    "limits": (OTHER_LIMITS,),
-    "limit-raised": (OTHER_LIMITS,),
-    "config-of-renamed": (OTHER_LIMITS, NO_COUNTERS, NO_SOURCES),
-    "left-out-of-failback": (OTHER_LIMITS, ("fresh", r"STALLED.*max ack pending")),
-    "write-refused": (NO_COUNTERS,),
-    "consumer-policy": (("names", r"cannot keep its deliver policy.*(would skip|needs nats-server 2.14)"),),
+    "replicas": ("retention/other-replicas",),
+    "sources": LOSES_SETTING,
+    "no-copy": ("coverage/local-mirror",),
+    "limits": OTHER_LIMITS,
+    "limit-raised": OTHER_LIMITS,
+    "config-of-renamed": (*OTHER_LIMITS, *LOSES_SETTING),
+    "left-out-of-failback": (*OTHER_LIMITS, "complete/not-mirroring"),
+    "write-refused": LOSES_SETTING,
 }
 
 
@@ -72,6 +70,8 @@ class DomainLab(Domains, Lab):
 
 
 class DomainTrial(matrix.Trial):
+    failback_waivers = ("G37:*", "G63")  # nothing here changes the clients' address
+
     def keep(self, name, report):
         super().keep(name, report)
         if name == "run-failback":

@@ -4,7 +4,7 @@
         apps = site.start_apps("a")                          # they connect through a front door, which stands for DNS
         site.wait_until_observed()
         site.lose("east")
-        site.finish("failover")
+        site.finish("failover", waive=["G23:JOBS", "G60"], retry_on=AFTER_LOSS)
         site.point_clients("west")
         apps.wait_until_working()
         site.audit(apps)

@@ -2,7 +2,7 @@
 """Generated streams and consumers go through a failover that keeps names, the region's return, and a failback.
 
 After each run, every stream has its name, config, messages and consumers, and accepts writes as before. Any other outcome fails the
-test, unless `farshore check` named the stream beforehand with a matching reason (EXCUSES in matrix_compare.py).
+test, unless `farshore check` warned of it beforehand, by id and with enough messages (EXCUSES in matrix_compare.py).
 Every WARN or STOP of the failover's plan must have been in `farshore check` too.
 
 Usage: matrix.py FARSHORE [SEED...]
@@ -24,6 +24,7 @@ import subprocess
 import sys
 import time
 
+import guards
 import parts
 from deployment import server_version
 from matrix_compare import Announcements, Difference, State, compare, compare_messages, compare_waiting
@@ -32,7 +33,6 @@ from matrix_lab import Lab
 from operator_mode import ApiError
 
 QUICK_SEED, QUICK_STREAMS, STREAMS = 0, 30, 100
-PLAN_SECONDS = 60  # for the verdict, and for the elections after a loss or a return
 # Seven servers share a small machine: with 64 streams at a time they answer so late that steps time out.
 RUN_OPTIONS = {"failover": ("--parallel", "8"), "failback": ("--parallel", "16", "--parallel-moves", "16")}
 
@@ -52,12 +52,17 @@ def restrict(cases):
 class Trial:
     """One seed in one lab."""
 
+    # A failover may waive what `check` has foreseen. support/guards.py explains both lists.
+    failback_waivers = ("G37:*",)
+    retry_on = {"failover": guards.AFTER_LOSS, "failback": guards.AFTER_RESTART}
+
     def __init__(self, lab, label, cases):
         self.lab, self.label, self.cases = lab, label, cases
         self.failures = []  # of the whole lab
         self.findings = collections.defaultdict(list)  # by stream
         self.excused = collections.defaultdict(set)  # streams, by kind of difference and reason
         self.announced = None
+        self.reread = set()  # the streams that the failback is to leave as they were after the failover
         self.left_out = set()  # of the latest plan, by --streams
 
     def keep(self, name, report):
@@ -74,75 +79,65 @@ class Trial:
 
     def judge(self, verb, name, differences):
         for difference in differences:
-            if excuse := self.announced.excuse(name, difference):
-                self.excused[f"{difference.kind}, by `{excuse[0]}`: {excuse[1]}"].add(name)
+            is_spent = difference.count is not None and name in self.reread  # `check` has stated the messages of the failover
+            if not is_spent and (excuse := self.announced.excuse(name, difference)):
+                self.excused[f"{difference.kind}, by {' and '.join(excuse)}"].add(name)
             else:
                 consumer = f" ({difference.consumer})" if difference.consumer else ""
                 self.findings[name].append((verb, difference.kind, f"{verb}: {difference.kind}{consumer}: {difference.text}"))
 
     # ---- farshore ----
 
-    def compare_with_check(self, plan):
-        """`check` is the plan: by day it has named every finding that needs a waiver now."""
-        needed = [guard for guard in plan["guards"] if guard["state"] != "GO"]
-        for guard in needed:
-            if not self.announced.has_foreseen(guard):
-                self.fail(f"check did not name {guard['state']} {guard['id']} {guard.get('reason')}: {guard['text']}")
-        log(f"the plan has {len(needed)} findings that need a waiver; check had {len(self.announced.findings)}")
+    def waivers(self, verb, plan):
+        """What may be waived. `check` is the plan: by day it has named every finding that a failover has now."""
+        if verb == "failback":
+            return self.failback_waivers
+        findings = [guard for guard in plan.get("guards", ()) if guard["state"] != "GO" and guard["waivable"]]
+        unforeseen = {guard["id"] for guard in findings if not self.announced.has_foreseen(guard)}
+        return [glob.escape(guard["id"]) for guard in findings if guard["id"] not in unforeseen]
 
-    def plan(self, verb):
-        """Returns a plan that can run and its options, or None. What should not have been in its way is a failure."""
-        options, until = [], time.monotonic() + PLAN_SECONDS
-        names, left_out = {case.name for case in self.cases if not self.announced.is_left_out(case.name)}, set()
-        self.left_out = left_out
+    def plan(self, verb, retries):
+        """Returns a plan that can run, and its options."""
+        options, names = [], {case.name for case in self.cases if not self.announced.is_left_out(case.name)}
+        self.left_out = set()
         while True:
-            chosen = ["--streams", ",".join(sorted(names - left_out | set(self.lab.origins)))] if left_out else []
+            chosen = ["--streams", ",".join(sorted(names - self.left_out | set(self.lab.origins)))] if self.left_out else []
             plan = self.lab.json("plan", verb, *options, *chosen)
             self.keep("plan-" + verb, plan)
-            if plan["returncode"] in (0, 1) and plan.get("steps"):
-                if verb == "failover":
-                    self.compare_with_check(plan)
-                return plan, options + chosen
-            stops = [(guard, ((guard.get("reason") or {}).get("subject") or "").removesuffix("_MIRROR"))
-                     for guard in plan.get("guards", ()) if guard["state"] == "STOP" and not guard["waived"]]
-            is_late = time.monotonic() > until
-            if stops and all(guard["waivable"] and ":" in guard["id"] for guard, _ in stops) and not is_late:
-                for guard, stream in stops:
-                    options += ["--waive", guard["id"]]  # such as G23:JOBS
-                    if verb != "failover" and not self.announced.warnings(stream):
-                        self.judge(verb, stream, [Difference("plan-stop", f"{guard['id']}: {guard['text']}")])
-            elif announced := {stream for guard, stream in stops if stream not in left_out and guard["id"] == "G7"
-                               and self.announced.excuse(stream, Difference(f"left-out-of-{verb}", ""))}:
-                for stream in announced:
+            waive = self.waivers(verb, plan)
+            stops = [guard for guard in plan.get("guards", ()) if guard["state"] == "STOP" and not guard["waived"]]
+            by_stream = {guard["id"] for guard in stops if ":" in guard["id"] and guards.is_listed(guard["id"], waive)}
+            unmovable = {(guard.get("reason") or {}).get("subject") or "" for guard in stops if guard["id"] == "G7"}
+            announced = {name for stream in unmovable if self.announced.excuse(name := stream.removesuffix("_MIRROR"),
+                                                                               Difference(f"left-out-of-{verb}", ""))}
+            if new := by_stream - set(options):
+                options += [word for guard in sorted(new) for word in ("--waive", guard)]  # such as G23:JOBS
+            elif new := announced - self.left_out:
+                for stream in new:
                     self.judge(verb, stream, [Difference(f"left-out-of-{verb}", "")])
-                left_out |= announced
-            elif is_late:
-                self.fail(f"no plan for the {verb}: {plan.get('lack') or plan['stderr']}"
-                          + "".join(f"\n    {guard['id']}: {guard['text']}" for guard, _ in stops))
-                if not (blocking := {stream for _, stream in stops} & names - left_out):
-                    return None
-                left_out |= blocking  # to see what happens to the others
-                until = time.monotonic() + 10
-            else:
-                time.sleep(1)
+                self.left_out |= new
+            elif not retries.are_needed(guards.obstacles(plan, waive)):
+                return plan, [*options, *chosen, *guards.waivers(plan, waive)]
+
+    def attempt(self, verb, retries):
+        plan, options = self.plan(verb, retries)
+        log(f"{verb}: {plan['confirm']}")
+        try:
+            result = self.lab.json("run", verb, *options, *RUN_OPTIONS[verb], "--confirm", plan["confirm"], "--reason", "a test")
+        except subprocess.TimeoutExpired as error:
+            result = {"result": "KILLED", "text": f"after {error.timeout:.0f} s; its output ends with {(error.stdout or b'')[-500:]}"}
+        self.keep("run-" + verb, result)
+        return result
 
     def run(self, verb):
         """Returns whether anything was sent."""
-        for _ in range(3):  # a run is refused if a guard has changed since the plan
-            if not (planned := self.plan(verb)):
-                return False
-            plan, options = planned
-            log(f"{verb}: {plan['confirm']}")
-            waivers = [word for guard in plan["confirm"].partition(" waive ")[2].replace(",", " ").split() if guard not in options
-                       for word in ("--waive", guard)]
-            try:
-                result = self.lab.json("run", verb, *options, *waivers, *RUN_OPTIONS[verb], "--confirm", plan["confirm"],
-                                       "--reason", "a test")
-            except subprocess.TimeoutExpired as error:
-                result = {"result": "KILLED", "text": f"after {error.timeout:.0f} s; its output ends with {(error.stdout or b'')[-500:]}"}
-            self.keep("run-" + verb, result)
-            if result.get("result") != "REFUSED":
-                break
+        retries = guards.Retries(f"the {verb}", self.retry_on[verb])
+        try:
+            while retries.are_needed(guards.refusal(result := self.attempt(verb, retries))):
+                pass
+        except guards.Unstated as error:
+            self.failures.append(str(error))
+            return False
         if result.get("result") == "DONE":
             log(f"ok   the {verb} is DONE")
         else:
@@ -184,6 +179,11 @@ class Trial:
             else:
                 self.judge(verb, name, compare(expected[name], states[name], region))
         return {name: state for name, state in states.items() if name not in successors}
+
+    def read_restarted(self, cases, before):
+        """Of the streams that no run has touched. Their restarted servers have lost what was in memory."""
+        return {name: state if state.config["storage"] == "memory" else dataclasses.replace(before[name], consumers=state.consumers)
+                for name, state in self.lab.read(cases, "east").items() if isinstance(state, State)}
 
     def write_all(self, verb, cases, expected, named, region):
         def write(connection, case):
@@ -239,9 +239,11 @@ class Trial:
         # The failback answers for what it changes itself. A stream that was left without its name must get its old state back.
         cases = [case for case in cases if case.name in named or not self.findings.get(case.name)]
         written = lab.read([case for case in cases if case.name in named], "west")
-        before |= {name: state for name, state in written.items() if isinstance(state, State)}
+        self.reread = {name for name, state in written.items() if isinstance(state, State)}
+        before |= {name: written[name] for name in self.reread}
 
         self.return_east()
+        before |= self.read_restarted([case for case in cases if self.announced.is_left_out(case.name)], before)
         if not self.run("failback"):
             return
         cases = [case for case in cases if case.name not in self.left_out]
@@ -259,7 +261,7 @@ class Trial:
             print(f"\nFAIL {name}")
             for _, _, text in findings:
                 print("   ", text)
-            for item in self.announced.warnings(name):
+            for item in self.announced.items[name]:
                 print(f"    check said: {item['id']} {item['result']} {item['name']}: {item['evidence']}")
             if name in cases:
                 case = dataclasses.asdict(cases[name])

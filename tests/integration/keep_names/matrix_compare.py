@@ -12,39 +12,32 @@ LIMITS = {"max_age", "max_msgs", "max_bytes", "max_msgs_per_subject", "max_msg_s
           "duplicate_window"}  # max_age caps the last
 START = {"deliver_policy", "opt_start_seq", "opt_start_time"}
 
-Difference = collections.namedtuple("Difference", "kind text consumer", defaults=[None])
+Difference = collections.namedtuple("Difference", "kind text consumer count", defaults=[None, None])  # count: of messages
 Position = collections.namedtuple("Position", "config waiting")  # waiting: the sequences that are not acknowledged yet
 
-RENAMED = ("names", r"^becomes \S+, because")
-NO_MIRROR = ("coverage", r"has no mirror")
-LEFT_OUT = (("names", r"stays down after a failover"), ("coverage", r"is left out"), NO_MIRROR)
-EMPTIED = ("coverage", r"is left out: its mirror uses memory storage")  # no run touches it, and its servers have restarted
-INCOMPLETE = (("complete", r"lacks"), ("fresh", r"STALLED"))
-BROUGHT_BACK = ("complete", r"still has")  # GO for a queue, whose finished jobs look the same
-NOT_ERASED = ("copies", r"still has")
-BEHIND = ("lag", r"(?<!^0 messages )behind")  # GO within the objective; a queue's last job may be finished before its mirror has it
-NEW_POLICY = ("names", r"cannot keep its deliver policy.*(in memory|max_consumers|start sequence is after)")
-REPLACED = ("fit", r"including replaced values")  # GO: no message is missed
-OTHER_LIMITS = ("retention", r"once promoted, it has .*(max_|discard)")  # GO unless it is a queue: a mirror may be an archive
-OTHER_REPLICAS = ("retention", r"once promoted, it has .*num_replicas")  # GO too: a standby may be smaller
-# Maps a kind of difference to the checks, and the evidence, that announce it. Nothing excuses a kind that is not listed.
-# An item counts if it is about the stream or its mirror; for a consumer's difference, it must name the consumer, or be RENAMED.
+# A warning's id is CHECK/EFFECT (docs/FORMATS.md "Check"), or GUARD/KIND for a finding of the check `plan`.
+RENAMED = ("names/renamed",)
+NO_MIRROR = ("coverage/no-mirror", "coverage/only-sourced")
+LEFT_OUT = ("names/stays-down", "G7/cannot-move", "G7/no-steps", *NO_MIRROR,
+            *(f"coverage/{reason}" for reason in ("sealed", "aggregate", "chained", "local-mirror")))
+LACKS = ("complete/lacks-messages", "complete/lacks-newest")
+KEEPS_REMOVED = ("complete/keeps-removed", "copies/keeps-removed")
+# Maps a kind of difference to the warnings that announce it. Nothing excuses a kind that is not listed.
 EXCUSES = {
-    "name": (RENAMED, *LEFT_OUT),
-    "region": (RENAMED, *LEFT_OUT),
-    "no-copy": (NO_MIRROR,),
-    "mirror": (RENAMED, *LEFT_OUT),
-    "left-out-of-failback": (("retention", r"once promoted, it has the retention limits"), ("names", r"cannot fail back")),
-    "write-refused": (*LEFT_OUT, ("names", r"because it has counters")),
-    "messages-missing": (*INCOMPLETE, EMPTIED),
-    "last-seq": (*INCOMPLETE, BEHIND, EMPTIED, RENAMED),  # the newest messages were gone before the mirror was created
-    "messages-extra": (BROUGHT_BACK, NOT_ERASED, ("complete", r"lacks the last")),  # a message that it lacks would have replaced them
-    "limit-raised": (BROUGHT_BACK, NOT_ERASED, ("names", r"holds more than its limits allow")),  # to what it holds
-    "config-of-renamed": (("names", r"not even a failback restores"),),
-    "consumer-missing": (("fit", r"left out"),),
-    "consumer-repeats": LEFT_OUT,  # no run touches it, and the servers lose the state of a consumer in memory
-    "consumer-policy": (NEW_POLICY, RENAMED),
-    "consumer-gets-replaced-values": (REPLACED, *LEFT_OUT),
+    "name": (*RENAMED, *LEFT_OUT),
+    "region": (*RENAMED, *LEFT_OUT),
+    "no-copy": NO_MIRROR,
+    "mirror": (*RENAMED, *LEFT_OUT),
+    "left-out-of-failback": ("retention/other-retention", "names/no-failback"),
+    "write-refused": (*LEFT_OUT, "names/loses-counters"),
+    "messages-missing": LACKS,
+    "last-seq": LACKS,
+    "messages-extra": (*KEEPS_REMOVED, "complete/lacks-newest"),  # a message that it lacks would have replaced them
+    "limit-raised": (*KEEPS_REMOVED, "names/raises-limits"),  # to what it holds
+    "config-of-renamed": ("names/loses-settings",),
+    "consumer-missing": tuple(f"G25/{kind}" for kind in ("bad-name", "no-config", "needs-acks", "overlaps", "over-limit")),
+    "consumer-policy": ("names/deliver-policy", *RENAMED),
+    "consumer-gets-replaced-values": ("fit/replaced-values",),
 }
 
 
@@ -130,9 +123,10 @@ def compare_messages(before, after):
     if before.config["retention"] == "interest":  # the servers may remove at any time what no consumer waits for
         wanted = {seq for position in before.consumers.values() if position.config for seq in position.waiting}
     if missing := sorted(wanted - set(after.messages)):
-        yield Difference("messages-missing", f"{missing} of {list(before.messages)}")
+        yield Difference("messages-missing", f"{missing} of {list(before.messages)}", count=len(missing))
     if extra := sorted(set(after.messages) - set(before.messages)):
-        yield Difference("messages-extra", f"{extra} beside {list(before.messages)}; the first is {after.messages[extra[0]]!r:.200}")
+        yield Difference("messages-extra", f"{extra} beside {list(before.messages)}; the first is {after.messages[extra[0]]!r:.200}",
+                         count=len(extra))
     if changed := [seq for seq, message in before.messages.items() if after.messages.get(seq, message) != message]:
         yield Difference("messages-changed", f"{changed}; the first was {before.messages[changed[0]]}, is {after.messages[changed[0]]}")
 
@@ -143,9 +137,9 @@ def compare_waiting(name, before, after, now):
     text = f"had yet to deliver {old.waiting}, now {now}"
     if (set(old.waiting) - set(now)) & common:
         yield Difference("consumer-skips", text, name)
-    if (set(now) - set(old.waiting)) & common:
+    if repeated := (set(now) - set(old.waiting)) & common:
         is_replaced = old.config["deliver_policy"] == "last_per_subject"  # what it passes over depends on the server version
-        yield Difference("consumer-gets-replaced-values" if is_replaced else "consumer-repeats", text, name)
+        yield Difference("consumer-gets-replaced-values" if is_replaced else "consumer-repeats", text, name, len(repeated))
 
 
 def without_starts(config):
@@ -168,7 +162,8 @@ def compare(before, after, region):
         yield Difference(kind, describe(fields))
     yield from compare_messages(before, after)
     if after.last_seq < before.last_seq:
-        yield Difference("last-seq", f"last_seq went back from {before.last_seq} to {after.last_seq}")
+        yield Difference("last-seq", f"last_seq went back from {before.last_seq} to {after.last_seq}",
+                         count=before.last_seq - after.last_seq)
     for name, old in before.consumers.items():
         new = after.consumers.get(name)
         if old.config is None:
@@ -185,17 +180,19 @@ def compare(before, after, region):
 
 
 class Announcements:
-    """The items of `farshore check --json`, by stream."""
+    """The WARNs and STOPs of `farshore check --json`, by stream."""
 
     def __init__(self, report):
         self.items = collections.defaultdict(list)
         plan = next(check for check in report["checks"] if check["id"] == "plan")
         self.findings = {(item["guard"], item["kind"], item["name"]) for item in plan["items"] if not item["accepted"]}
         for check in report["checks"]:
-            for item in check.get("items") or ():
+            for item in check["items"]:
                 _, stream, consumer = (*item["name"].split("/", 2), None, None)[:3]
-                if stream:
-                    self.items[stream.removesuffix("_MIRROR")].append({**item, "id": check["id"], "consumer": consumer})
+                if stream and item["result"] in ("WARN", "STOP"):
+                    ids = {f"{check['id']}/{effect['id']}": effect["messages"] for effect in item.get("effects", ())}
+                    ids |= {f"{item['guard']}/{item['kind']}": None} if "guard" in item else {}
+                    self.items[stream.removesuffix("_MIRROR")].append({**item, "id": check["id"], "consumer": consumer, "ids": ids})
 
     def has_foreseen(self, guard):
         """Was this finding of a failover's plan in the check `plan`, with the same guard, kind and stream?"""
@@ -203,19 +200,20 @@ class Announcements:
         about = "/".join(filter(None, (reason.get("account"), reason["subject"]))) if reason.get("subject") else name
         return (name, reason.get("kind"), about) in self.findings
 
-    def warnings(self, stream):
-        return [item for item in self.items[stream] if item["result"] != "GO"]
+    def has(self, stream, wanted):
+        return any(name in wanted for item in self.items[stream] for name in item["ids"])
 
     def is_left_out(self, stream):
-        return self.excuse(stream, Difference("name", "")) in LEFT_OUT
+        return self.has(stream, LEFT_OUT) and not self.has(stream, RENAMED)
 
     def excuse(self, stream, difference):
-        """The check and the pattern by which this difference was announced, or None."""
-        for excuse in EXCUSES.get(difference.kind, ()):
-            for item in self.items[stream]:
-                is_about_it = (difference.consumer is None or excuse in (RENAMED, *LEFT_OUT) or item["consumer"] == difference.consumer
-                               or re.search(rf"\b{difference.consumer}\b", item["evidence"]))
-                is_noticed = item["result"] != "GO" or excuse in (BROUGHT_BACK, BEHIND, REPLACED, OTHER_LIMITS, OTHER_REPLICAS)
-                if item["id"] == excuse[0] and is_noticed and re.search(excuse[1], item["evidence"]) and is_about_it:
-                    return excuse
-        return None
+        """The ids of the warnings that announced this difference, or an empty list.
+
+        Together they must state at least as many messages as differ. For a consumer's difference, they must name the consumer.
+        """
+        def is_about_consumer(item, name):
+            return name in RENAMED or difference.consumer in (None, item["consumer"], *re.findall(r"[\w-]+", item["evidence"]))
+
+        found = {name: amount for item in self.items[stream] for name, amount in item["ids"].items()
+                 if name in EXCUSES.get(difference.kind, ()) and is_about_consumer(item, name)}
+        return sorted(found) if sum(filter(None, found.values())) >= (difference.count or 0) else []
