@@ -70,12 +70,12 @@ class Story:
             outage.loss.setdefault(row["stream"], row["loss"]["high"])
             outage.unrecoverable.setdefault(row["stream"], row.get("unrecoverable"))
         for step in plan["steps"]:
-            if (match := re.fullmatch(r"consumer\.(\w+)\.(\w+)", step["id"])) and "ack_seq" in step["values"]:
+            if (match := re.fullmatch(r"consumer\.(?:\w+/)?(\w+)\.(\w+)", step["id"])) and "ack_seq" in step["values"]:
                 outage.floors.setdefault(match.groups(), step["values"]["ack_seq"])
         for guard in plan["guards"]:
-            match = re.match(r"(\w+) keeps its retention \w+: (?:up to (\d+)|.* has no message)", guard["text"])
+            match = re.match(r"(\w+) keeps its retention \w+: (?:up to ([\d,]+)|.* has no message)", guard["text"])
             if guard["id"] == "G23" and match:
-                outage.redelivery.setdefault(match[1], int(match[2] or 0))
+                outage.redelivery.setdefault(match[1], int((match[2] or "0").replace(",", "")))
         if self.schedule.early_clients:
             self.site.later(2, lambda: self.site.point_clients("west"))
 
