@@ -1,7 +1,7 @@
 /*
  * estimate.h - how long a plan will take, from its steps' sizes and the deployment's rates.
  *
- * An estimate is only displayed. No step, guard, hash or confirmation phrase depends on it.
+ * An estimate is only displayed. No step, waiver, hash or confirmation phrase depends on it.
  *
  * Source  docs/FORMATS.md "Estimate"
  */
@@ -51,6 +51,10 @@ struct estimate {
 /* Pure. If memory runs out, the phases are still counted, and their times are unknown. */
 void estimate_plan(const struct plan *plan, const struct estimate_limits *limits,
                    const struct fs_alloc *alloc, struct estimate *out);
+
+/* The time of one step that copies data, while the plan's other copies share the bandwidth. */
+struct estimate_time estimate_copy(const struct plan *plan, const struct plan_step *step,
+                                   const struct estimate_limits *limits);
 
 /* Round up to whole seconds, and from 20 s on to steps of at most a quarter of the value. */
 int64_t estimate_round(int64_t ns);

@@ -50,6 +50,7 @@ enum guard_outlook {
     OUTLOOK_MOMENTARY,   /* the guard is about the outage or the operator, and is not evaluated */
     OUTLOOK_UNOBSERVED,  /* it only says that farshore lacks data now */
     OUTLOOK_UNAVOIDABLE, /* it needs a waiver, and no preparation removes it */
+    OUTLOOK_WARNS,       /* a note that `check` reports as a WARN */
 };
 
 /* How `check` reports a finding. The strings are static. */
@@ -80,6 +81,7 @@ struct guard_finding {
     struct guard_day day;
     bool is_root_cause;
     bool is_uncheckable; /* NOT_CHECKED, and no plan could: only --verbose and JSON list it */
+    bool is_note;        /* a GO that people should read, with a remedy; it needs no waiver */
     bool is_waivable;    /* not GO, and the operator may waive it */
     bool is_waived;      /* the operator waived it (plan_facts.waivers) */
     bool is_new;         /* the guard was waived, but for another reason (guard_accepted.h) */
@@ -89,7 +91,7 @@ struct guard_finding {
     const struct accept_entry *accepted; /* the entry that has made it a GO, or NULL */
     const char *step;                /* id of the next step that evaluates this guard, or NULL */
     const char *text;                /* the evidence, one line of any length */
-    char remedy[GUARD_REMEDY_BYTES]; /* what the operator can do; "" for a GO */
+    char remedy[GUARD_REMEDY_BYTES]; /* what the operator can do; "" for a plain GO */
     int64_t age_ns;                  /* age of the oldest evidence, or -1 if there is none */
 };
 
@@ -120,7 +122,7 @@ bool guard_needs_owners(const struct plan *plan, size_t step);
 
 void guard_report_end(struct guard_report *report);
 
-/* The result as people read it: "GO", "WARN", "STOP", "ACCEPTED" or "NOT CHECKED".
+/* The result as people read it: "GO", "WARN", "STOP", "ACCEPTED", "NOTE" or "NOT CHECKED".
  * NULL: the guard does not apply. */
 const char *guard_result_name(const struct guard_finding *finding);
 

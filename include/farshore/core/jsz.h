@@ -26,6 +26,7 @@ struct jsz_server {
     char name[JSZ_NAME_BYTES], id[JSZ_NAME_BYTES], cluster[JSZ_NAME_BYTES];
     char host[JSZ_NAME_BYTES], domain[JSZ_NAME_BYTES];
     char version[64];
+    struct json_span tags; /* points into the reply */
     bool has_jetstream;
     bool has_gate;   /* it has GATE_SERVER_TAG */
     uint64_t seq;    /* counts the server's own system messages */

@@ -88,7 +88,8 @@ struct plan_usage {
 
 /* The standby's storage capacity. Queried only for plans that keep stream names. */
 struct plan_room {
-    const char *servers; /* JSON array of each server's JSZ "data"; NULL if not queried */
+    const char
+        *servers; /* JSON array of JSZ "data", with "cluster" and "tags"; NULL if not queried */
     const struct plan_usage *usages;
     size_t usage_count;
 };

@@ -37,8 +37,12 @@ struct ready_item {
     char *guard;       /* "G23" */
     char *accept;      /* the entry of failover.accept that would cover it, as YAML; or NULL */
     bool is_accepted;  /* failover.accept covers it */
+    bool is_note;      /* a GO that people should read */
     bool is_elsewhere; /* in the check `plan`: another check shows it */
 };
+
+/* The item's result as people read it: also "NOTE". */
+const char *ready_item_word(const struct ready_item *item);
 
 struct ready_check {
     const char *id, *title; /* of its descriptor; static */

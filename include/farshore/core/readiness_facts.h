@@ -93,6 +93,7 @@ struct ready_consumer {
 struct ready_server {
     const char *name, *region;
     const char *version, *domain; /* NULL unless has_listed */
+    const char *cluster, *tags;   /* likewise; tags is a JSON array, or NULL if it has none */
     int64_t meta_size;            /* the servers in its meta group; 0 or -1 unknown */
     bool has_jetstream, has_store, has_clock, has_listed; /* has_listed: all its streams */
     bool has_gate;     /* it declares that it starts through `farshore gate` */

@@ -29,8 +29,8 @@ struct ready_finding {
     const char *text;
     const char *remedy; /* NULL none */
     const char *accept; /* the entry of failover.accept that would cover it, as YAML; or NULL */
-    bool is_accepted, is_waivable;
-    bool is_listed; /* it is not GO, or it is accepted, or its waiver cannot be avoided */
+    bool is_accepted, is_waivable, is_note;
+    bool is_listed; /* it is not GO, is accepted or a note, or its waiver cannot be avoided */
     uint32_t next;  /* the stream's next finding: a 1-based row, 0 ends */
 };
 

@@ -80,7 +80,7 @@ void guard_lines_row(const struct plan *plan, const struct summary_row *row, str
     struct ui_form_line head = head_of(row->finding, row->label);
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
-    head.is_minor = row->severity == SEV_UNKNOWN;
+    head.is_minor = row->severity == SEV_UNKNOWN || row->finding->is_note;
     put_finding(plan, row->finding, &text);
     if (row->more > 0) {
         strbuf_printf(&text, ", and %u more like it: ^G lists them", row->more);

@@ -8,6 +8,7 @@
 #include "farshore/base/duration.h"
 
 #define NAMES_MOST 10 /* the most names to list; left-out consumers are all listed */
+#define REFUSED "; a CreateConsumer or CreateOrUpdateConsumer with the old value fails"
 
 /* In a text, @ is replaced by the mirror's name and # by consumer_limit(). */
 static const struct {
@@ -70,10 +71,13 @@ static const struct {
                                   "messages from before the consumer's start are delivered, "
                                   "because its first message is not acknowledged yet",
                                   "acknowledge that message, or set failover.keep_names"},
-    [CONSUMER_REPLICAS] = {"replicas", "num_replicas is reset, to follow the stream's", NULL},
-    [CONSUMER_MAX_ACK_PENDING] = {"max-ack-pending", "max_ack_pending is lowered to the limit #",
-                                  NULL},
-    [CONSUMER_MAX_BATCH] = {"max-batch", "max_batch is lowered to the servers' limit #", NULL},
+    [CONSUMER_REPLICAS] = {"replicas", "num_replicas is reset, to follow the stream's" REFUSED,
+                           "declare consumers without num_replicas"},
+    [CONSUMER_MAX_ACK_PENDING] = {"max-ack-pending",
+                                  "max_ack_pending is lowered to the limit #" REFUSED,
+                                  "raise the limit for max_ack_pending in the standby"},
+    [CONSUMER_MAX_BATCH] = {"max-batch", "max_batch is lowered to the servers' limit #" REFUSED,
+                            "raise max_request_batch of the standby's servers"},
     [CONSUMER_FLOOR_AHEAD] = {"floor-ahead",
                               "the ack floor is beyond the end of @, so delivery continues with "
                               "the first new message",
@@ -82,11 +86,12 @@ static const struct {
                                   "every message after the ack floor is delivered, including "
                                   "replaced values that last_per_subject would pass over",
                                   NULL},
-    [CONSUMER_POLICY] = {"policy",
-                         "deliver_policy becomes by_start_sequence, so servers refuse an "
-                         "application's own CreateOrUpdateConsumer",
-                         "store the consumer and its stream on disk and leave a slot of "
-                         "max_consumers free, or let the application bind to the consumer"},
+    [CONSUMER_POLICY] =
+        {"policy",
+         "deliver_policy becomes by_start_sequence, so servers refuse an "
+         "application's own CreateOrUpdateConsumer (10012) and CreateConsumer (10148)",
+         "store the consumer and its stream on disk and leave a slot of "
+         "max_consumers free, or let the application bind to the consumer"},
 };
 
 const char *consumer_issue_id(enum consumer_issue issue)

@@ -206,6 +206,24 @@ void estimate_plan(const struct plan *plan, const struct estimate_limits *limits
                                      : ESTIMATE_MEASURED;
 }
 
+struct estimate_time estimate_copy(const struct plan *plan, const struct plan_step *step,
+                                   const struct estimate_limits *limits)
+{
+    const struct step_cost cost = rates_price(plan, step);
+    int64_t most_ns =
+        rates_is_large(&step->copy) ? wide_scale(cost.copy_ns, limits->large_copies - 1, 1) : 0;
+    int64_t others_ns = 0;
+    for (uint32_t i = 0; i < plan->step_count && others_ns < most_ns; i++) {
+        const struct plan_step *other = &plan->steps[i];
+        if (other != step && other->kind == step->kind) {
+            add(&others_ns, rates_price(plan, other).copy_ns);
+        }
+    }
+    return (struct estimate_time){
+        wide_add(wide_add(cost.own_ns, cost.copy_ns), wide_clamp(others_ns, 0, most_ns)),
+        cost.is_unknown};
+}
+
 int64_t estimate_round(int64_t ns)
 {
     static const struct {

@@ -51,7 +51,7 @@ static struct ready_planned *planned_of(const struct model *model, struct ready_
 
 /* ---- the free space, without the operator's logins ---- */
 
-/* The region's stores as their JSZ would report them; NULL unless all are known. */
+/* The region's servers as in plan_room.servers; NULL unless all are known. */
 static const char *describe_stores(const struct model *model, const char *region, int64_t expected,
                                    struct ready_facts *survey)
 {
@@ -67,6 +67,10 @@ static const char *describe_stores(const struct model *model, const char *region
         }
         count++;
         json_open(&out, NULL, '{');
+        json_text_if_any(&out, "cluster", server->cluster);
+        if (server->tags != NULL) {
+            json_raw(&out, "tags", server->tags);
+        }
         json_int(&out, "storage", wide_count(server->store_used_bytes));
         json_int(&out, "reserved_storage", wide_count(server->store_reserved_bytes));
         json_int(&out, "memory", wide_count(server->memory_used_bytes));
@@ -141,6 +145,9 @@ static const char *suggest_entry(const struct guard_finding *row, struct ready_f
 
 static enum ready_result result_of(const struct guard_finding *row)
 {
+    if (row->day.outlook == OUTLOOK_WARNS) {
+        return READY_WARN;
+    }
     if (row->state == GUARD_GO || row->day.outlook == OUTLOOK_UNAVOIDABLE) {
         return READY_GO;
     }
@@ -162,8 +169,9 @@ static void add_finding(const struct model *model, const struct guard_finding *r
     char guard[GUARD_ID_BYTES];
     text_copy(guard, strcspn(row->id, ":") + 1, row->id);
     enum ready_result result = result_of(row);
-    bool has_remedy = (result == READY_WARN || result == READY_STOP) && row->day.remedy != NULL &&
-                      row->day.remedy[0] != '\0';
+    bool is_note = row->is_note && row->day.check != NULL;
+    bool has_remedy = (result == READY_WARN || result == READY_STOP || is_note) &&
+                      row->day.remedy != NULL && row->day.remedy[0] != '\0';
     const char *account = row->reason.account;
     *finding = (struct ready_finding){
         .guard = ready_text(out, guard),
@@ -178,7 +186,8 @@ static void add_finding(const struct model *model, const struct guard_finding *r
         .accept = result != READY_UNKNOWN ? suggest_entry(row, out) : NULL,
         .is_accepted = row->accepted != NULL,
         .is_waivable = row->is_waivable,
-        .is_listed = row->state != GUARD_GO || row->accepted != NULL};
+        .is_note = is_note,
+        .is_listed = row->state != GUARD_GO || row->accepted != NULL || is_note};
     struct ready_planned *planned = planned_of(model, out, account, row->reason.subject);
     if (planned != NULL && finding->is_listed) {
         finding->next = planned->first_finding;

@@ -191,6 +191,16 @@ void guard_set_uncheckable(struct guard_ctx *ctx)
     }
 }
 
+void guard_set_note(struct guard_ctx *ctx)
+{
+    struct guard_report *report = ctx->report;
+    if (!report->has_failed) {
+        struct guard_finding *last = &report->rows[report->count - 1];
+        last->is_note = true;
+        line_set(last->remedy, sizeof(last->remedy), ctx->guard->remedy);
+    }
+}
+
 void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind,
                               const struct plan_stream *stream, enum guard_state state,
                               const char *const *parts)
@@ -213,10 +223,11 @@ bool guard_has_found(const struct guard_ctx *ctx)
 void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts)
 {
     struct guard_report *report = ctx->report;
-    if (report->has_failed || report->rows[report->count - 1].state == GUARD_GO) {
+    struct guard_finding *last = report->has_failed ? NULL : &report->rows[report->count - 1];
+    if (last == NULL || (last->state == GUARD_GO && !last->is_note)) {
         return;
     }
-    char *remedy = report->rows[report->count - 1].remedy;
+    char *remedy = last->remedy;
     remedy[0] = '\0';
     for (; *parts != NULL; parts++) {
         line_add(remedy, GUARD_REMEDY_BYTES, *parts);
@@ -394,7 +405,9 @@ const char *guard_result_name(const struct guard_finding *finding)
     case GUARD_NOT_APPLICABLE:
         return NULL;
     }
-    return finding->accepted != NULL ? "ACCEPTED" : name_of(&names_guard_state, finding->state);
+    return finding->accepted != NULL ? "ACCEPTED"
+           : finding->is_note        ? "NOTE"
+                                     : name_of(&names_guard_state, finding->state);
 }
 
 const struct guard_finding *guard_first_obstacle(const struct guard_report *report)

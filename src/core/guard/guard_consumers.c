@@ -100,6 +100,10 @@ static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
                     is_warning ? GUARD_WARN : GUARD_GO, set->age_ns, stream->name, ": ", text.text);
         guard_day(ctx)->remedy = consumer_issue_remedy(issue);
     }
+    if (is_found && !is_warning && consumer_issue_remedy(issue) != NULL) {
+        guard_set_note(ctx);
+        SET_REMEDY(ctx, "Let applications bind to these consumers, or declare the new values.");
+    }
     if (is_warning && issue < CONSUMER_FIRST_CHANGED) {
         SET_REMEDY(ctx, "Accept it with --waive G25: the clients of these consumers stay down ",
                    "until you create the consumers with a compatible config.");
@@ -185,6 +189,8 @@ const struct guard guard_consumers = {
               "check` names the cause beforehand.",
     .go = "Each consumer's leader reported its config and ack floor, and it fits its new stream. "
           "Further findings name what is changed to make it fit.",
+    .note = "A setting is lowered, so that the servers refuse an application that declares the old "
+            "one.",
     .warn = "A consumer is left out, may get other messages than on its origin, or cannot keep its "
             "deliver policy on a stream that keeps its name; an ack floor "
             "is unknown (see `--unknown-floors`) or comes from a follower; or a stream has "

@@ -21,6 +21,7 @@ static const char intro[] =
     "changes no exit code. What no plan can check is listed only by `plan --verbose` and in the "
     "JSON.\n"
     "Only the JSON lists guards that do not apply to a plan.\n\n"
+    "A NOTE says what applications will notice. It needs no waiver, and is a GO in the JSON.\n\n"
     "A run is refused while any STOP or WARN is not waived.\n"
     "Waive a WARN by its id, as in `--waive G4`. The id becomes part of the confirmation phrase.\n"
     "No option waives all guards at once. A guard that is evaluated for each stream is waived for\n"
@@ -81,9 +82,9 @@ static void put_row(struct strbuf *out, const struct guard *guard)
 
 static void put_results(struct strbuf *out, const struct guard *guard)
 {
-    static const char *const names[] = {"GO", "WARN", "STOP", "NOT CHECKED", "Remedy"};
-    const char *const texts[] = {guard->go, guard->warn, guard->stop, guard->not_checked,
-                                 guard->remedy};
+    static const char *const names[] = {"GO", "NOTE", "WARN", "STOP", "NOT CHECKED", "Remedy"};
+    const char *const texts[] = {guard->go,   guard->note,        guard->warn,
+                                 guard->stop, guard->not_checked, guard->remedy};
     STRBUF_PUT(out, "\n**", guard->id, "** `", guard->title, "`\n\n");
     for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         if (texts[i] != NULL) {

@@ -47,7 +47,7 @@ struct guard {
     const char *remedy;
     const char *go, *warn, *stop,
         /* for the manual; NULL if never reported */
-        *not_checked;
+        *not_checked, *note;
 };
 
 /* GUARD(name): the descriptor is guard_NAME. Findings appear in this order. G19 (a second person) is reserved. */
@@ -112,7 +112,9 @@ struct guard {
     GUARD(other_side)                                                                              \
     GUARD(in_place)                                                                                \
     GUARD(clients)                                                                                 \
-    GUARD(both_locks)
+    GUARD(both_locks)                                                                              \
+    GUARD(declarations)                                                                            \
+    GUARD(listings)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST
@@ -171,6 +173,9 @@ void guard_set_uncheckable(struct guard_ctx *ctx);
 #define UNCHECKABLE(ctx, ...) (FIND((ctx), GUARD_GO, -1, __VA_ARGS__), guard_set_uncheckable(ctx))
 #define NOT_APPLICABLE(ctx, ...)                                                                   \
     (FIND((ctx), GUARD_GO, 0, __VA_ARGS__), guard_set_check((ctx), GUARD_NOT_APPLICABLE))
+
+/* Make the last finding, a GO, a note. `check` shows it too, unless its day.check is NULL. */
+void guard_set_note(struct guard_ctx *ctx);
 
 /* Add a finding that is waived separately for its stream, with an id such as "G23:JOBS". */
 void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind,

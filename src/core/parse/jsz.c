@@ -14,7 +14,8 @@
 static void read_tags(struct json_reader *in, void *target)
 {
     struct jsz_server *server = target;
-    for (struct json_list tags = json_list(json_read_span(in), ""); json_list_string(&tags);) {
+    server->tags = json_read_span(in);
+    for (struct json_list tags = json_list(server->tags, ""); json_list_string(&tags);) {
         server->has_gate = server->has_gate || json_is_text(tags.item, "", GATE_SERVER_TAG);
     }
 }

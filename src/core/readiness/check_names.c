@@ -137,7 +137,8 @@ static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *orig
          consumers > 0 ? "; consumers bound by name stay down (" : "",
          consumers > 0 ? ready_print(&number, consumers) : "",
          consumers > 0 ? " durable), and an application's CreateOrUpdateConsumer would be refused"
-                       : "");
+                       : "",
+         "; CreateStream and CreateOrUpdateStream fail for its old name");
 }
 
 static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origin,
@@ -168,13 +169,6 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
         ITEM(ctx, READY_WARN, name,
              "allows message schedules, at which a mirror stalls before nats-server 2.15: it "
              "cannot fail back");
-    }
-    const struct ready_limits *limits = &origin->limits;
-    if (limits->discards_new && ((limits->msgs > 0 && origin->msgs > limits->msgs) ||
-                                 (limits->bytes > 0 && origin->bytes > limits->bytes))) {
-        ready_add_effect(ctx, "raises-limits", -1);
-        ITEM(ctx, READY_WARN, name,
-             "holds more than its limits allow, so a failover raises them to what it holds");
     }
     judge_consumers(ctx, origin, mirror, counts);
 }

@@ -81,6 +81,7 @@ static void label_item(struct ready_ctx *ctx, struct ready_item *item,
     item->remedy = finding->remedy;
     item->accept = finding->accept != NULL ? alloc_text(alloc, finding->accept) : NULL;
     item->is_accepted = finding->is_accepted;
+    item->is_note = finding->is_note && item->result == READY_GO;
     ctx->report->has_failed = ctx->report->has_failed || item->guard == NULL ||
                               (item->accept == NULL && finding->accept != NULL);
 }
@@ -90,7 +91,10 @@ static struct ready_item *add_item(struct ready_ctx *ctx, const struct ready_fin
 {
     char name[READY_NAME_BYTES];
     uint32_t before = ctx->check->item_count;
-    bool is_unavoidable = finding->result == READY_GO && !finding->is_accepted;
+    bool is_unavoidable = finding->result == READY_GO && !finding->is_accepted && !finding->is_note;
+    if (finding->is_note && finding->result != READY_GO) {
+        ready_add_effect(ctx, finding->kind, -1);
+    }
     ctx->item_account = finding->account_key;
     ITEM(ctx, finding->result, name_of_finding(ctx, name, finding), finding->text,
          is_unavoidable ? " (needs a waiver, which no preparation avoids)" : "");
@@ -111,8 +115,11 @@ static struct ready_item *find_twin(const struct ready_ctx *ctx, uint32_t count,
         struct ready_item *item = &ctx->check->items[i];
         bool is_in_account = item->account_key == NULL || finding->account_key == NULL ||
                              text_equal(item->account_key, finding->account_key);
-        if (item->result != READY_GO && item->guard == NULL && is_in_account &&
-            (text_equal(item->name, name) || strstr(item->text, finding->text) != NULL)) {
+        bool has_name = text_equal(item->name, name);
+        if (item->guard == NULL && is_in_account &&
+            (finding->is_note ? has_name && strstr(finding->text, item->text) != NULL
+                              : item->result != READY_GO &&
+                                    (has_name || strstr(item->text, finding->text) != NULL))) {
             return item;
         }
     }
@@ -121,7 +128,8 @@ static struct ready_item *find_twin(const struct ready_ctx *ctx, uint32_t count,
 
 static bool is_taken_by(const struct ready_check *check, const struct ready_finding *finding)
 {
-    return finding->result != READY_GO && text_equal(finding->check, check->id);
+    return (finding->result != READY_GO || finding->is_note) &&
+           text_equal(finding->check, check->id);
 }
 
 void ready_take_findings(struct ready_ctx *ctx)
@@ -146,7 +154,8 @@ void ready_take_findings(struct ready_ctx *ctx)
         } else {
             (void)add_item(ctx, finding);
         }
-        ready_add_remedy_once(ctx, twin == NULL || !has_remedy ? finding->remedy : NULL);
+        ready_add_remedy_once(ctx, twin == NULL || !has_remedy || finding->is_note ? finding->remedy
+                                                                                   : NULL);
         has_entry = has_entry || finding->accept != NULL;
         check->is_waivable =
             check->is_waivable || (finding->result == READY_STOP && finding->is_waivable);
@@ -155,6 +164,11 @@ void ready_take_findings(struct ready_ctx *ctx)
 }
 
 /* ---- for people ---- */
+
+const char *ready_item_word(const struct ready_item *item)
+{
+    return item->is_note ? "NOTE" : name_of(&names_ready_result, item->result);
+}
 
 bool ready_is_notable(const struct ready_item *item)
 {
@@ -167,8 +181,10 @@ bool ready_is_shown(const struct ready_check *check, uint32_t index)
     uint32_t before = ready_is_notable(item) ? 0 : ITEMS_SHOWN;
     for (uint32_t i = 0; i < index && before < ITEMS_SHOWN; i++) {
         const struct ready_item *other = &check->items[i];
-        bool is_alike =
-            other->guard_title == item->guard_title && other->is_accepted == item->is_accepted;
+        bool is_alike = other->guard_title == item->guard_title &&
+                        other->is_accepted == item->is_accepted &&
+                        other->is_note == item->is_note &&
+                        (!item->is_note || text_equal(other->kind, item->kind));
         before += is_alike && ready_is_notable(other) ? 1 : 0;
     }
     return before < ITEMS_SHOWN;
@@ -220,7 +236,8 @@ static void point_to_checks(struct ready_ctx *ctx)
     const char *before = ctx->check->remedy.length > 0 ? "; see also `" : "see `";
     for (size_t k = 0; k < ctx->report->count; k++) {
         uint32_t at = 0;
-        while (at < plan->count && !is_taken_by(&ctx->report->checks[k], &plan->findings[at])) {
+        while (at < plan->count && (plan->findings[at].result == READY_GO ||
+                                    !is_taken_by(&ctx->report->checks[k], &plan->findings[at]))) {
             at++;
         }
         if (at < plan->count) {
@@ -247,7 +264,7 @@ static void report_phrase(struct ready_ctx *ctx)
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct ready_finding *finding = &plan->findings[i];
         if ((finding->result == READY_STOP || finding->result == READY_WARN) &&
-            !finding->is_waivable && finding->title != last) {
+            !finding->is_waivable && !finding->is_note && finding->title != last) {
             EVIDENCE(ctx, last != NULL ? ", " : "", finding->guard, " ", finding->title);
             last = finding->title;
         }

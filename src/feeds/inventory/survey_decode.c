@@ -318,6 +318,9 @@ static void take_server(const struct jsz *jsz, const struct jsz_reply *reply,
     }
     row->version = ready_text(jsz->facts, reply->server.version);
     row->domain = ready_text(jsz->facts, reply->server.domain);
+    row->cluster = text_or_null(jsz->facts, reply->server.cluster);
+    row->tags =
+        reply->server.tags.length > 0 ? survey_copy_json(jsz->facts, reply->server.tags) : NULL;
     row->meta_size = summary->meta.size;
     row->has_jetstream = true;
     row->has_gate = reply->server.has_gate;

@@ -81,7 +81,7 @@ static void print_items(const struct ready_check *check, struct strbuf *out)
             continue;
         }
         hidden--;
-        strbuf_printf(out, "  %-7s ", name_of(&names_ready_result, item->result));
+        strbuf_printf(out, "  %-7s ", ready_item_word(item));
         ready_put_item_line(item, out);
         strbuf_put_char(out, '\n');
         if (item->accept != NULL) {

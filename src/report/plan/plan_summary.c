@@ -481,6 +481,7 @@ enum severity plan_finding_severity(const struct guard_finding *finding)
 {
     return finding->check != GUARD_CHECKED                      ? SEV_UNKNOWN
            : finding->accepted != NULL                          ? SEV_WARN
+           : finding->is_note                                   ? SEV_INFO
            : finding->state == GUARD_GO                         ? SEV_OK
            : finding->state == GUARD_WARN || finding->is_waived ? SEV_WARN
                                                                 : SEV_CRIT;
@@ -529,7 +530,7 @@ static uint32_t count_passed(const struct guard_report *report)
 
 static void add_guards(struct summary *summary, const struct guard_report *report)
 {
-    for (int severity = SEV_CRIT; severity >= SEV_UNKNOWN; severity--) {
+    for (int severity = SEV_CRIT; severity >= SEV_INFO; severity--) {
         for (uint32_t i = 0; i < report->count; i++) {
             if (plan_lists_finding(&report->rows[i]) &&
                 (int)plan_finding_severity(&report->rows[i]) == severity) {

@@ -270,7 +270,7 @@ static void print_remedy(void *context, const struct summary_row *row)
 {
     struct remedies *remedies = context;
     const struct guard_finding *last = remedies->last;
-    if (row->kind != SUMMARY_FINDING || !is_obstacle(row->finding)) {
+    if (row->kind != SUMMARY_FINDING || !(is_obstacle(row->finding) || row->finding->is_note)) {
         return;
     }
     if (last == NULL || strcmp(last->id, row->finding->id) != 0 ||

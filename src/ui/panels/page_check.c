@@ -43,7 +43,7 @@ static int draw_items(const struct area *area, int y, const struct ready_check *
             continue;
         }
         strbuf_reset(&text);
-        STRBUF_PUT(&text, name_of(&names_ready_result, item->result), " ");
+        STRBUF_PUT(&text, ready_item_word(item), " ");
         ready_put_item_line(item, &text);
         y = line_wrapped(area, y, 6, ROLE_TEXT, text.text, NULL);
         if (item->accept != NULL) {

@@ -100,8 +100,8 @@ static void an_adapted_consumer_needs_no_waiver(void **state)
         strstr(body_of("consumer.AGENTESE.wide"), "\"num_replicas\":0,\"max_ack_pending\":100,"));
     assert_non_null(
         strstr(plan_world_step(plan, "consumer.AGENTESE.wide")->title, "num_replicas 0"));
-    expect("replicas", "GO", "consumer wide: num_replicas");
-    expect("max-ack-pending", "GO", "limit 100");
+    expect("replicas", "NOTE", "consumer wide: num_replicas");
+    expect("max-ack-pending", "NOTE", "limit 100");
     expect("floor-ahead", "GO",
            "consumer agents: the ack floor is beyond the end of AGENTESE_MIRROR");
     expect(NULL, "GO", "3 consumers");

@@ -29,12 +29,12 @@ static void set_mirror(const char *raw)
     post_config("AGENTESE_MIRROR", "AGENTESE", raw);
 }
 
-static void every_issue_has_an_id_of_its_own_and_every_warning_a_remedy(void **state)
+static void every_issue_has_an_id_of_its_own_and_every_harmful_one_a_remedy(void **state)
 {
     (void)state;
     for (enum consumer_issue issue = 0; issue < CONSUMER_ISSUES; issue++) {
         assert_int_equal(consumer_issue_remedy(issue) != NULL,
-                         issue < CONSUMER_FIRST_ADAPTED || issue == CONSUMER_POLICY);
+                         issue != CONSUMER_FLOOR_AHEAD && issue != CONSUMER_REPLACED_VALUES);
         for (enum consumer_issue other = 0; other < issue; other++) {
             assert_string_not_equal(consumer_issue_id(issue), consumer_issue_id(other));
         }
@@ -107,7 +107,7 @@ static void consumers_that_were_not_sampled_are_unknown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_issue_has_an_id_of_its_own_and_every_warning_a_remedy),
+        cmocka_unit_test(every_issue_has_an_id_of_its_own_and_every_harmful_one_a_remedy),
         TEST(an_adaptation_is_go_and_a_lost_consumer_a_warning),
         TEST(replaced_values_are_a_warning_with_an_amount),
         TEST(all_that_are_left_out_are_named_and_ten_of_the_others),

@@ -177,10 +177,47 @@ static void a_fence_leaves_one_writer(void **state)
     assert_int_equal(judge(VERB_UNFENCE, "harbor"), GUARD_STOP);
 }
 
+static void a_setting_of_the_mirror_that_cannot_change_is_noted(void **state)
+{
+    static const char *const mirrors[] = {"\"deny_purge\":false", "\"deny_purge\":true",
+                                          "\"storage\":\"memory\""};
+    static const char *const notes[] = {NULL, "keeps its mirror's deny_purge",
+                                        "keeps its mirror's storage"};
+    (void)state;
+    begin("ORDERS");
+    lose_harbor();
+    for (size_t i = 0; i < sizeof(notes) / sizeof(notes[0]); i++) {
+        char raw[256];
+        struct guard_report report;
+        const char *note = NULL;
+        (void)snprintf(raw, sizeof(raw),
+                       "{\"name\":\"ORDERS\",\"mirror\":{\"name\":\"ORDERS\"},%s}", mirrors[i]);
+        const struct wired_server *server = &wired.servers[copy->leader];
+        world_post(&wired.world, &(struct event){.type = EVT_STREAM_CONFIG,
+                                                 .u.stream_config = {.server = server->name,
+                                                                     .cluster = server->region,
+                                                                     .account = "APP",
+                                                                     .stream = "ORDERS",
+                                                                     .origin = "ORDERS",
+                                                                     .external = copy->external,
+                                                                     .replicas = 1,
+                                                                     .raw = raw}});
+        (void)make((struct plan_request){.verb = VERB_FAILOVER});
+        guard_evaluate(wired.world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+        for (uint32_t k = 0; k < report.count; k++) {
+            note = report.rows[k].is_note ? report.rows[k].text : note;
+        }
+        assert_true(notes[i] == NULL ? note == NULL
+                                     : note != NULL && strstr(note, notes[i]) != NULL);
+        guard_report_end(&report);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_failover_changes_only_the_standby, end),
+        cmocka_unit_test_teardown(a_setting_of_the_mirror_that_cannot_change_is_noted, end),
         cmocka_unit_test_teardown(a_mirror_with_another_name_is_copied_to_keep_the_name, end),
         cmocka_unit_test_teardown(an_unopened_stream_is_finished_from_its_record, end),
         cmocka_unit_test_teardown(the_verbs_of_a_shared_meta_group_are_refused, end),

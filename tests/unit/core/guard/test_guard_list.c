@@ -64,7 +64,7 @@ static void ids_ascend_and_every_guard_is_documented(void **state)
         previous = number;
         assert_true(guard->judge != NULL && guard->title != NULL &&
                     (guard->go != NULL || guard->not_checked != NULL));
-        assert_true(guard->warn != NULL || guard->stop != NULL);
+        assert_true(guard->warn != NULL || guard->stop != NULL || guard->note != NULL);
         assert_true(guard->waiver != WAIVE_WARN || guard->warn != NULL);
     }
 }

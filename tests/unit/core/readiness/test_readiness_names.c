@@ -130,16 +130,6 @@ static void each_obstacle_to_a_name_is_reported(void **state)
     expect("tails", READY_GO);
 }
 
-static void a_stream_above_its_own_limit_is_named(void **state)
-{
-    (void)state;
-    ORIGIN->limits.discards_new = true;
-    ORIGIN->limits.msgs = ORIGIN->msgs = 3;
-    expect("names", READY_GO);
-    ORIGIN->msgs = 4;
-    expect_text("names", READY_WARN, "a failover raises them");
-}
-
 static void before_2_12_a_stream_at_its_max_consumers_gets_no_new_mirror(void **state)
 {
     (void)state;
@@ -316,7 +306,6 @@ int main(void)
         WITHOUT(other_limits_and_retention_matter_only_under_the_mirrors_name),
         WITH(a_prepared_deployment_is_go),
         WITH(each_obstacle_to_a_name_is_reported),
-        WITH(a_stream_above_its_own_limit_is_named),
         WITH(before_2_12_a_stream_at_its_max_consumers_gets_no_new_mirror),
         WITH(consumers_that_change_their_deliver_policy_are_named),
         WITH(a_missing_tail_mirror_is_a_warning_once_the_region_is_known),

@@ -1,0 +1,283 @@
+/*
+ * guard_declarations.c - notes on the applications' calls that fail or mislead because of a failover.
+ *
+ * Why:   a failed-over stream ends with its owner's config, so that applications can declare it as
+ *        before. Where that is impossible, an application that declares it does not start.
+ * Rules: no server knows which calls an application makes, so these findings are notes: they need no
+ *        waiver. The consumers' notes are in G25.
+ * See:   docs/CLIENTS.md "Declaring streams and consumers"; tests/unit/core/guard/test_guard_declarations.c
+ */
+#include "farshore/base/array.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/estimate.h"
+#include "farshore/core/placement.h"
+#include "farshore/core/stream_limits.h"
+#include "farshore/core/wide.h"
+#include "guard_impl.h"
+
+#define LONG_COPY_NS (5 * NS_PER_S) /* `check` shows longer ones */
+#define BIND "let applications bind to the stream instead of declaring it"
+
+/* ---- configs that cannot be kept ---- */
+
+/* The part of a library's call that follows "Create" or "CreateOrUpdate". */
+static const char *call_of(const char *stream)
+{
+    return stream_is_kv(stream) ? "KeyValue" : stream_is_bucket(stream) ? "ObjectStore" : "Stream";
+}
+
+/* A way in which a stream ends with another config than its owner's. */
+struct difference {
+    const char *kind;
+    const char *update; /* what a create-or-update with the owner's config does */
+    const char *remedy;
+};
+
+static void note_difference(struct guard_ctx *ctx, const struct difference *difference,
+                            const char *account, const char *stream, const char *const *cause)
+{
+    struct strbuf text;
+    strbuf_init(&text, ctx->report->alloc);
+    strbuf_put_parts(&text, cause);
+    FIND_REASON(ctx, difference->kind, account, stream, GUARD_GO, 0, stream, " ", text.text,
+                ": an application's Create", call_of(stream),
+                " then fails with 10058, and its CreateOrUpdate", call_of(stream), " ",
+                difference->update);
+    guard_set_note(ctx);
+    guard_day(ctx)->remedy = difference->remedy;
+    ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
+    strbuf_destroy(&text);
+}
+#define NOTE_DIFFERENCE(ctx, difference, stream, ...)                                              \
+    note_difference((ctx), (difference), (stream)->account, (stream)->origin,                      \
+                    TEXT_PARTS(__VA_ARGS__))
+
+/* The replicas of the stream that has the name afterwards. */
+static int64_t replicas_of(const struct guard_ctx *ctx, const struct plan_stream *stream,
+                           int64_t wanted)
+{
+    int64_t servers = ctx->plan->standby_servers;
+    return stream->naming.replicas > 0 ? stream->naming.replicas
+                                       : wide_clamp(wanted, 1, servers > 0 ? servers : INT64_MAX);
+}
+
+static void find_placement(struct guard_ctx *ctx, const struct plan_stream *stream,
+                           struct json_span config)
+{
+    static const struct difference
+        cluster = {"placement", "fails or takes the stream offline",
+                   "remove placement.cluster from the stream and from the applications that "
+                   "declare it, or " BIND},
+        tags = {"placement-tags", "fails or takes the stream offline",
+                "give the standby's servers the tags that placements name, or " BIND},
+        fewer = {"replicas", "fails",
+                 "give the standby as many servers as a stream has replicas, or " BIND};
+    const char *to = ctx->plan->to;
+    int64_t wanted = wide_signed(json_u64(config, "num_replicas"));
+    int64_t replicas = replicas_of(ctx, stream, wanted);
+    struct ready_number has, had;
+    char name[STREAM_NAME_BYTES] = "";
+    switch (placement_fit_in(config, to, ctx->facts->room.servers, replicas)) {
+    case PLACEMENT_KEPT:
+        break;
+    case PLACEMENT_OTHER_CLUSTER:
+        (void)json_get_text(config, "placement.cluster", name, sizeof(name));
+        NOTE_DIFFERENCE(ctx, &cluster, stream, "cannot keep its placement in ", name);
+        break;
+    case PLACEMENT_LACKS_TAGS:
+        NOTE_DIFFERENCE(ctx, &tags, stream,
+                        "cannot keep its placement, because too few servers of ", to,
+                        " match its tags");
+        break;
+    case PLACEMENT_TAGS_UNKNOWN:
+        NOTE_DIFFERENCE(ctx, &tags, stream, "may not keep its placement, because the tags of the ",
+                        "servers of ", to, " are unknown");
+        break;
+    }
+    if (replicas < wanted) {
+        NOTE_DIFFERENCE(ctx, &fewer, stream, "gets ", ready_print(&has, replicas), " of its ",
+                        ready_print(&had, wanted), " replicas in ", to);
+    }
+}
+
+static bool exceeds(int64_t amount, struct json_span config, const char *limit)
+{
+    int64_t most = wide_signed(json_u64(config, limit));
+    return most > 0 && amount > most;
+}
+
+/* A stream that refuses new messages keeps the old ones, also after its limit was lowered. */
+static void find_raised_limits(struct guard_ctx *ctx, const struct plan_stream *stream,
+                               struct json_span config)
+{
+    static const struct difference raised = {
+        "raises-limits", "removes the oldest messages",
+        "raise the limits of a stream that exceeds them, or remove messages from it"};
+    uint32_t at = plan_origin_row(ctx->model, stream);
+    const struct stream_row *origin = at != ROW_NONE ? &ctx->model->streams[at] : NULL;
+    if (origin == NULL || stream->naming.emptied != EMPTY_NOT_CHOSEN ||
+        !json_is_text(config, "discard", "new")) {
+        return;
+    }
+    if (exceeds(origin->msgs, config, "max_msgs") || exceeds(origin->bytes, config, "max_bytes")) {
+        NOTE_DIFFERENCE(ctx, &raised, stream, "holds more than its limits allow, so a failover ",
+                        "raises them to what it holds");
+        guard_day(ctx)->outlook = OUTLOOK_WARNS;
+    } else if (exceeds(stream->naming.bytes, config, "max_bytes")) {
+        NOTE_DIFFERENCE(ctx, &raised, stream, "may get a higher max_bytes, because its mirror ",
+                        "holds more than that");
+    }
+}
+
+/* A setting of the mirror that no update can change to the owner's; NULL if there is none. */
+static const char *find_fixed_setting(struct json_span own, struct json_span mirror)
+{
+    static const struct {
+        const char *name, *value;
+    } choices[] = {{"storage", "memory"}, {"retention", "workqueue"}, {"persist_mode", "async"}};
+    static const char *const permanent[] = {"deny_delete", "deny_purge", "allow_msg_ttl",
+                                            "allow_msg_schedules"};
+    for (size_t i = 0; i < ARRAY_COUNT(choices); i++) {
+        if (json_is_text(own, choices[i].name, choices[i].value) !=
+            json_is_text(mirror, choices[i].name, choices[i].value)) {
+            return choices[i].name;
+        }
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(permanent); i++) {
+        if (json_is_true(mirror, permanent[i]) && !json_is_true(own, permanent[i])) {
+            return permanent[i];
+        }
+    }
+    return json_is_true(own, "allow_msg_counter") ? "allow_msg_counter" : NULL;
+}
+
+/* Across domains the mirror itself takes over, if it has its origin's name. */
+static void find_mirror_settings(struct guard_ctx *ctx, const struct plan_stream *stream,
+                                 struct json_span config)
+{
+    static const struct difference fixed = {
+        "fixed-setting", "fails", "create the mirror again with its origin's settings, or " BIND};
+    const struct plan_naming *naming = &stream->naming;
+    uint32_t at = plan_mirror_row(ctx->model, stream);
+    const char *mirror = at != ROW_NONE ? ctx->model->streams[at].raw_config : NULL;
+    bool is_in_place =
+        naming->has_name && !naming->is_copied && naming->emptied == EMPTY_NOT_CHOSEN;
+    const char *setting =
+        is_in_place && mirror != NULL ? find_fixed_setting(config, json_span_text(mirror)) : NULL;
+    if (setting != NULL) {
+        NOTE_DIFFERENCE(ctx, &fixed, stream, "keeps its mirror's ", setting,
+                        ", which no update can change");
+    }
+}
+
+/* The steps ATTACH and RELINK decide from the messages whether a source needs a start. */
+static void find_sources(struct guard_ctx *ctx, const struct plan_stream *stream,
+                         struct json_span config)
+{
+    static const struct difference start = {"source-start", "may copy messages again", BIND};
+    const char *const *cause = TEXT_PARTS("may get an opt_start_seq for a source");
+    struct json_list sources = json_list(config, "sources");
+    if (json_list_object(&sources)) {
+        note_difference(ctx, &start, stream->account, stream->origin, cause);
+    }
+    char name[STREAM_NAME_BYTES];
+    for (struct json_list copies = json_list(json_span_text(stream->naming.copies), "");
+         json_list_object(&copies);) {
+        if (json_is_text(copies.item, "kind", "sourcing") &&
+            json_get_text(copies.item, "name", name, sizeof(name))) {
+            note_difference(ctx, &start, stream->account, name,
+                            TEXT_PARTS("may get an opt_start_seq for its source ", stream->origin));
+        }
+    }
+    /* The interim stream's subjects make the servers refuse a declaration, but not this one. */
+    if (plan_has_lent_subject(stream)) {
+        FIND_REASON(ctx, "no-subjects", stream->account, stream->origin, GUARD_GO, 0,
+                    stream->origin,
+                    " has sources and no subjects: the servers accept an application's "
+                    "CreateStream or CreateOrUpdateStream during the copy, which stops the run. "
+                    "Nothing is lost, because ",
+                    stream->mirror, " is kept");
+        guard_set_note(ctx);
+        SET_REMEDY(ctx, "Stop the applications that declare this stream until the run has ended.");
+        guard_day(ctx)->remedy =
+            "give a stream that only has sources a subject of its own, or " BIND;
+    }
+}
+
+static void check_declarations(struct guard_ctx *ctx)
+{
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        const struct plan_stream *stream = &ctx->plan->streams[i];
+        const struct plan_naming *naming = &stream->naming;
+        uint32_t at = plan_origin_row(ctx->model, stream);
+        struct json_span config = json_get(json_span_text(stream->record), "config");
+        if (config.length == 0 && at != ROW_NONE) {
+            config = json_span_text(ctx->model->streams[at].raw_config);
+        }
+        if (!plan_takes_over(stream) || config.length == 0 ||
+            !(naming->is_reclaimed || naming->has_name)) {
+            continue;
+        }
+        find_placement(ctx, stream, config);
+        find_raised_limits(ctx, stream, config);
+        find_mirror_settings(ctx, stream, config);
+        if (plan_reclaims(stream)) {
+            find_sources(ctx, stream, config);
+        }
+    }
+}
+
+const struct guard guard_declarations = {
+    .id = "G66",
+    .title = "Stream declarations",
+    .judge = check_declarations,
+    .day = {.check = "names", .remedy = BIND},
+    .verbs = VERB_LOSES_MESSAGES,
+    .remedy = "Let applications bind to these streams, or declare them with the config that `nats "
+              "stream info` shows after the run.",
+    .go =
+        "Every stream that keeps its name ends with its owner's config. Nothing is reported then.",
+    .note = "A stream cannot, and the finding names the call that fails. Or an application's "
+            "declaration would stop the run. See "
+            "[Clients](CLIENTS.md#declaring-streams-and-consumers).",
+};
+
+/* ---- buckets that are copied under their names ---- */
+
+/* Every known way to make such a listing fail also ends the running watchers (docs/CLIENTS.md). */
+static void check_listings(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        const struct plan_step *step = &plan->steps[i];
+        if (step->kind != DO_CLONE || plan_step_value(step, PLAN_CATCH_UP) == NULL ||
+            !stream_is_bucket(step->stream)) {
+            continue;
+        }
+        struct estimate_time time = estimate_copy(plan, step, &estimate_default_limits);
+        bool is_long = time.is_partial || time.ns > LONG_COPY_NS;
+        char text[DURATION_TEXT_BYTES];
+        (void)duration_print_age(text, estimate_round(time.ns));
+        FIND_REASON(ctx, is_long ? "long-copy" : "copy", step->account, step->stream, GUARD_GO, 0,
+                    step->stream, " is copied for ", time.is_partial ? "an unknown time" : "about ",
+                    time.is_partial ? "" : text, ": meanwhile, listings and new watches lack ",
+                    stream_is_kv(step->stream) ? "keys" : "objects", " without an error");
+        guard_set_note(ctx);
+        guard_day(ctx)->check = is_long ? guard_day(ctx)->check : NULL;
+    }
+}
+
+const struct guard guard_listings = {
+    .id = "G67",
+    .title = "Bucket listings",
+    .judge = check_listings,
+    .day = {.check = "names",
+            .remedy = "make large buckets smaller, or let applications delete nothing merely "
+                      "because a listing lacks it"},
+    .verbs = VERB_LOSES_MESSAGES,
+    .remedy = "Until the run has ended, stop jobs that act on what a listing lacks, such as "
+              "garbage collectors.",
+    .go = "No KV bucket or object store is copied under its name. Nothing is reported then.",
+    .note = "For the estimated time of a bucket's copy, its [listings are "
+            "incomplete](CLIENTS.md#listings-during-the-copy). `check` shows it above 5 s.",
+};
