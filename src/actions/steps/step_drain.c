@@ -156,7 +156,10 @@ enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
     }
     struct json_span config = json_get(info, "config");
     if (!config_is_fenced(config.text, config.length)) {
-        (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s still has the old subjects", names[0]);
+        (void)snprintf(
+            ctx->text, sizeof(ctx->text),
+            "%.255s still has the old subjects, or another client's update has restored them",
+            names[0]);
         return STEP_CHECK_NO;
     }
     if (ctx->options != NULL && ctx->options->has_no_system_account) {

@@ -22,6 +22,7 @@
 
 #include "actions/stream/move_space.h"
 #include "farshore/actions/run.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -57,6 +58,9 @@
 #define MOVE_AND_SCALE 10123 /* err_code: the update also changes the retention or replicas */
 #define MOVE_IN_PROGRESS 10124
 #define DISRUPTIONS_MOST 2
+#define QUIET_KEY "farshore.quiet"
+#define QUIET_NS (5 * NS_PER_S) /* without another client's update, before one replica may move */
+#define QUIET_TRIES 6
 #define ANCHOR_PREFIX "FARSHORE_MOVE_"
 #define ANCHORS 12 /* each lands on half of the servers, so 1 in 4096 servers gets none */
 #define ANCHOR_IDLE_NS (60 * NS_PER_MINUTE) /* then the servers delete those of a dead run */
@@ -755,7 +759,58 @@ static enum fs_status remove_stray_placement(struct step_ctx *ctx, struct watch 
  * Before 2.15, any update of a moving stream with one replica detaches it from its Raft group, and
  * the next one attaches it again. Its two servers diverge, and it may never respond or arrive. An
  * update to two replicas ends the move, and one back to a single replica keeps the leader's copy.
+ * That is too slow for a client that keeps updating, so the move begins only while none does.
  */
+
+static enum fs_status refuse_fragile(const struct step_ctx *ctx, const struct position *at,
+                                     struct err *err)
+{
+    return err_set(err, ST_REFUSED,
+                   "%.100s stays in %.60s: another client keeps updating it, and before 2.15 "
+                   "nats-server can lose a stream with one replica that is updated while it moves. "
+                   "Stop that application, and resume the run",
+                   ctx->step->stream, at->region);
+}
+
+/* value: that of QUIET_KEY, or "" to remove it. */
+static enum fs_status renew_quiet(const char *config, size_t config_bytes, const char *value,
+                                  size_t value_bytes, struct strbuf *out, struct err *err)
+{
+    const struct edit edits[] = {
+        {"_nats.ver", NULL}, {"_nats.level", NULL}, {QUIET_KEY, value_bytes > 0 ? value : NULL}};
+    return edit_metadata(config, config_bytes, edits, ARRAY_COUNT(edits), out, err);
+}
+
+/* Wait until no client updates the stream any more. Each update replaces the whole config, so a
+ * metadata key that is still there after some seconds shows that there was none. */
+static enum fs_status await_quiet(struct step_ctx *ctx, const struct position *at,
+                                  struct api_reply *reply, struct err *err)
+{
+    const char *planned = ctx->body;
+    enum fs_status status = ST_OK;
+    bool is_quiet = false;
+    for (int i = 0; i < QUIET_TRIES && !is_quiet && !(i > 0 && is_stopping(ctx)); i++) {
+        struct json_span config = {0};
+        struct api_reply info = {0};
+        ctx->body = "\"true\"";
+        status = step_update(ctx, renew_quiet, reply, err);
+        if (status == ST_OK && reply->outcome != OUTCOME_REFUSED) {
+            ctx->was_sent = true;
+            report_status(ctx, "checking that no application is updating the stream");
+            clock_sleep_ns(QUIET_NS);
+            status = step_query_config(ctx, &info, &config, err);
+            is_quiet = json_member(json_get(config, "metadata"), QUIET_KEY).length > 0;
+            ctx->body = "";
+            status = is_quiet ? step_send_renewed(ctx, renew_quiet, config, reply, err) : status;
+        }
+        api_reply_end(&info);
+        ctx->body = planned;
+        if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
+            return status;
+        }
+    }
+    return is_quiet ? ST_OK : refuse_fragile(ctx, at, err);
+}
 
 struct config_search {
     const struct plan_step *step;
@@ -1037,7 +1092,8 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     }
     enum fs_status status = await_compaction(ctx, at, err);
     status = status == ST_OK && *claim == NULL ? await_space(ctx, at, claim, err) : status;
-    if (status != ST_OK) {
+    status = status == ST_OK && is_fragile(ctx) ? await_quiet(ctx, at, reply, err) : status;
+    if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
         return status;
     }
     return moves_by_tags(ctx, at) ? send_move_by_tags(ctx, reply, err)
@@ -1083,11 +1139,7 @@ static enum fs_status check_setbacks(const struct step_ctx *ctx, const struct po
 {
     const char *stream = ctx->step->stream;
     if (setbacks->disruptions >= DISRUPTIONS_MOST) {
-        return err_set(err, ST_REFUSED,
-                       "%.100s stays in %.60s: another client keeps updating it, and before 2.15 "
-                       "nats-server cannot move a stream with one replica meanwhile. Stop that "
-                       "application, and resume the run",
-                       stream, at->region);
+        return refuse_fragile(ctx, at, err);
     }
     if (setbacks->crossed_ns != 0 &&
         (is_stopping(ctx) || clock_mono_ns() - setbacks->crossed_ns >= STALLED_NS)) {

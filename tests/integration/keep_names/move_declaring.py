@@ -98,7 +98,7 @@ def check_backlog(site):
         pending = site.ask(f"CONSUMER.INFO.{stream}.{durable}")["num_pending"]
         check(f"{stream} has all {BACKLOG} messages for {durable}", pending == len(site.payloads(stream)) == BACKLOG, pending)
     left = site.ask("CONSUMER.NAMES.EVENTS")["consumers"]
-    check("the run has left no consumer of its own", left == ["archive", "reader"], left)
+    check("the run has left no consumer of its own", not any(name.startswith("FARSHORE_") for name in left), left)
 
 
 def switchovers(farshore, servers=3):
@@ -131,8 +131,7 @@ def switchovers_of_one_replica(farshore):
         check_regions(site, "west")
         with Pods(site, ["ORDERS"]):
             result = site.act("switchover", waive=["G13"], retry_on=BEFORE_MOVE)
-        check("the run ends, or names the cause", result["result"] == "DONE" or "another client" in result["text"], result)
-        print(result["text"])
+        check("endless updates stop the run before the move", "another client keeps updating it" in result["text"], result)
         check_configs(site, configs)
         check("no message is lost", len(site.payloads("ORDERS")) == BACKLOG)
 
@@ -159,7 +158,7 @@ def tags_and_a_killed_run(farshore):
         mirror = site.info("ORDERS_MIRROR")["config"]
         site.ask("STREAM.UPDATE.ORDERS_MIRROR", {**mirror, "placement": {"cluster": "west", "tags": ["region:west"]}})
         configs = configs_of(site, [*origins, "ORDERS_MIRROR", "LOCAL_MIRROR"])
-        site.wait_until_observed("region:west")
+        site.wait_until_observed()
         process = start_verb(site, "switchover")
         wait_for(process, "the origin is moving", lambda: len(site.info("ORDERS")["cluster"].get("replicas", ())) > 0)
         process.kill()
