@@ -289,6 +289,7 @@ static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
     const struct setup_creation creation = {.api = ctx->api,
                                             .permit = permit,
                                             .facts = &state->facts,
+                                            .reservations = &state->reservations,
                                             .head = {.run = ctx->run,
                                                      .verb = "setup",
                                                      .from = state->facts.primary,
@@ -344,11 +345,25 @@ static enum fs_status find_missing(struct setup_ctx *ctx, struct setup_state *st
     return status == ST_OK ? setup_fit(state, &ctx->err) : status;
 }
 
+/* After a switchover the mirrors are in the primary. */
+static enum fs_status find_reservations(struct setup_ctx *ctx)
+{
+    struct setup_state *state = &ctx->state;
+    const struct setup_facts *far = state->facts.far;
+    return far == NULL || (setup_reservations_find(&state->facts, far,
+                                                   state->wants_mirrors ? &state->mirrors : NULL,
+                                                   &state->reservations) &&
+                           setup_reservations_find(far, &state->facts, NULL, &state->reservations))
+               ? ST_OK
+               : err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
+}
+
 static int set_up(struct setup_ctx *ctx)
 {
     struct setup_state *state = &ctx->state;
     enum fs_status status = find_missing(ctx, state->far);
     status = status == ST_OK ? find_missing(ctx, state) : status;
+    status = status == ST_OK ? find_reservations(ctx) : status;
     if (status != ST_OK) {
         return fail(ctx, status);
     }
@@ -605,6 +620,7 @@ static int run_setup(const struct options *options)
         code = code == 0 ? connect_and_run(&ctx, word != NULL) : code;
         code = code == 0 && args->repair ? repair(options, &config) : code;
     }
+    setup_mirrors_end(&ctx.state.reservations);
     setup_mirrors_end(&ctx.state.tails);
     setup_mirrors_end(&ctx.state.mirrors);
     setup_facts_end(&ctx.state.facts);

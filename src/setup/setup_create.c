@@ -18,6 +18,7 @@
 #include "config/state_folder.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/mirror_link.h"
+#include "farshore/actions/pair_store.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -35,6 +36,7 @@
 #define SKIP_NS (2 * NS_PER_S)
 #define PAUSE_NS (100 * NS_PER_MS)
 #define SUBJECT_MOST_BYTES (SETUP_NAME_BYTES + 64)
+#define RESERVE_STEP "reserve"
 #define ORIGIN_CHANGED "the origin has changed or does not respond; run setup again"
 #define CODE_NO_PEERS 10005
 #define CODE_SERVER_FULL 10023
@@ -429,6 +431,46 @@ static enum fs_status create_all(const struct setup_creation *creation, struct a
     return status;
 }
 
+/* The rows of one account and region are adjacent, and share a request. */
+static enum fs_status reserve_all(const struct setup_creation *creation, struct api_right right,
+                                  struct err *err)
+{
+    struct setup_mirror *rows = creation->reservations->rows;
+    size_t count = creation->reservations->count;
+    struct pair_change *changes = calloc(count, sizeof(*changes));
+    if (changes == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    right.step = RESERVE_STEP;
+    for (size_t i = 0, first = 0; i < count; i++) {
+        bool has_mirror = rows[i].planned == NULL || rows[i].planned->state == SETUP_MIRROR_CREATED;
+        changes[i] = (struct pair_change){
+            .subjects = json_get(json_span_text(rows[i].origin->config), "subjects"),
+            .is_in_memory = text_equal(rows[i].origin->storage, "memory"),
+            .reservation = has_mirror ? PAIR_RESERVE : PAIR_UNCHANGED};
+        if (i + 1 == count || rows[i + 1].account != rows[i].account) {
+            pair_store_change(api_in_account(creation->api, rows[i].account->key), &right,
+                              rows[i].region, &changes[first], i + 1 - first);
+            first = i + 1;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        set_state(&rows[i],
+                  changes[i].reservation != PAIR_RESERVE ? SETUP_MIRROR_SKIPPED
+                  : changes[i].status == ST_OK           ? SETUP_MIRROR_CREATED
+                                                         : SETUP_MIRROR_FAILED,
+                  changes[i].why);
+    }
+    free(changes);
+    return journal_outcome(right.journal, RESERVE_STEP,
+                           &(struct journal_answer){.outcome = OUTCOME_OK, .text = ""}, err);
+}
+
+static bool has_reservations(const struct setup_creation *creation)
+{
+    return creation->reservations != NULL && creation->reservations->count > 0;
+}
+
 static enum fs_status create_locked(const struct setup_creation *creation, struct journal *journal,
                                     const struct step_texts *texts, size_t count, struct err *err)
 {
@@ -452,6 +494,8 @@ static enum fs_status create_locked(const struct setup_creation *creation, struc
     if (status == ST_OK) {
         (void)run_copy_begin(&copy, &copying, NULL); /* the local journal file is authoritative */
         status = create_all(creation, right, texts, count, &created, &why);
+        status = status == ST_OK && has_reservations(creation) ? reserve_all(creation, right, &why)
+                                                               : status;
     }
     (void)snprintf(summary, sizeof(summary), "%zu of %zu mirrors created", created, count);
     (void)journal_end(journal, created == count, status == ST_OK ? summary : why.text, NULL);
@@ -512,12 +556,18 @@ enum fs_status setup_create_mirrors(const struct setup_creation *creation,
         goto out;
     }
     size_t count = add_steps(tails, steps, texts, add_steps(mirrors, steps, texts, 0));
+    steps[count] = (struct plan_step){.kind = DO_SETUP,
+                                      .id = RESERVE_STEP,
+                                      .title = "reserve the origins' subjects beside their mirrors",
+                                      .region = creation->facts->lock_region,
+                                      .undo = "remove the subjects from the stream " PAIR_NOTES};
     sigemptyset(&stopping);
     sigaddset(&stopping, SIGINT);
     sigaddset(&stopping, SIGTERM);
     sigaddset(&stopping, SIGHUP);
     pthread_sigmask(SIG_BLOCK, &stopping, &before);
-    status = journal_begin(&journal, folder, &creation->head, steps, count, err);
+    status = journal_begin(&journal, folder, &creation->head, steps,
+                           count + (has_reservations(creation) ? 1 : 0), err);
     status = status == ST_OK ? create_locked(creation, journal, texts, count, err) : status;
     journal_close(journal);
     pthread_sigmask(SIG_SETMASK, &before, NULL); /* a pending signal ends the process here */

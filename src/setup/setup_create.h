@@ -11,7 +11,8 @@ struct setup_creation {
     struct api *api; /* the root handle */
     const struct permit *permit;
     const struct setup_facts *facts;
-    struct journal_head head; /* run, verb, operator_ and host are required */
+    struct setup_mirrors *reservations; /* made after the mirrors; may be NULL */
+    struct journal_head head;           /* run, verb, operator_ and host are required */
 };
 
 /*

@@ -317,3 +317,64 @@ void setup_mirrors_end(struct setup_mirrors *mirrors)
     free(mirrors->rows);
     *mirrors = (struct setup_mirrors){0};
 }
+
+/* ---- reservations ---- */
+
+/* Fills in the row, and returns false if the origin has no mirror and gets none. */
+static bool find_reserved_for(const struct setup_facts *far, const struct setup_mirrors *planned,
+                              struct setup_mirror *row)
+{
+    for (size_t i = 0; i < row->account->stream_count; i++) {
+        if (setup_is_mirror_in(&row->account->streams[i], row->origin->name, far->domain)) {
+            return true;
+        }
+    }
+    for (size_t i = 0; planned != NULL && i < planned->count; i++) {
+        if (planned->rows[i].origin == row->origin &&
+            planned->rows[i].state == SETUP_MIRROR_MISSING) {
+            row->planned = &planned->rows[i];
+        }
+    }
+    return row->planned != NULL;
+}
+
+static bool needs_reservation(const struct setup_account *account,
+                              const struct ready_stream *origin)
+{
+    struct json_span subjects = json_get(json_span_text(origin->config), "subjects");
+    struct strbuf literal;
+    strbuf_init(&literal, alloc_heap());
+    bool is_needed = !coverage_is_own(origin->name) && pair_put_reservation(subjects, &literal);
+    strbuf_destroy(&literal);
+    for (size_t i = 0; i < account->stream_count && is_needed; i++) {
+        const struct ready_stream *stream = &account->streams[i];
+        is_needed = strcmp(stream->name, PAIR_NOTES) != 0 ||
+                    !pair_is_reserved(json_span_text(stream->config), subjects);
+    }
+    return is_needed;
+}
+
+bool setup_reservations_find(const struct setup_facts *facts, const struct setup_facts *far,
+                             const struct setup_mirrors *planned, struct setup_mirrors *out)
+{
+    for (size_t a = 0; a < facts->account_count; a++) {
+        const struct setup_account *account = &facts->accounts[a];
+        const struct setup_account *twin =
+            account->has_login ? setup_find_twin(far, account) : NULL;
+        for (size_t i = 0; twin != NULL && i < twin->stream_count; i++) {
+            struct setup_mirror row = {
+                .account = account, .origin = &twin->streams[i], .region = facts->region};
+            if (!find_reserved_for(far, planned, &row) || !needs_reservation(account, row.origin)) {
+                continue;
+            }
+            struct setup_mirror *rows = reallocarray(out->rows, out->count + 1, sizeof(*rows));
+            if (rows == NULL) {
+                return false;
+            }
+            strbuf_init(&row.config, alloc_heap());
+            out->rows = rows;
+            rows[out->count++] = row;
+        }
+    }
+    return true;
+}

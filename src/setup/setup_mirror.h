@@ -21,7 +21,7 @@ enum setup_mirror_state {
     SETUP_MIRROR_CREATED,
 };
 
-/* A mirror or a tail mirror that an origin lacks. */
+/* A mirror, a tail mirror or a reservation of its subjects that an origin lacks. */
 struct setup_mirror {
     const struct setup_account *account;
     const struct setup_account
@@ -29,12 +29,13 @@ struct setup_mirror {
     const struct ready_stream *origin;
     enum setup_mirror_state state;
     char name[SETUP_NAME_BYTES + sizeof(TAIL_MIRROR_PREFIX)];
-    const char *region;       /* where it belongs */
-    const char *tail_of;      /* of a tail mirror: the name of the origin's mirror; else NULL */
-    int64_t max_bytes;        /* chosen by setup_fit(); 0: as in config */
-    bool is_too_large;        /* setup_fit() found no space for it */
-    char why[ERR_TEXT_BYTES]; /* the reason for the state, or a caveat; "" if none */
-    struct strbuf config;     /* the STREAM.CREATE body, where it was MISSING */
+    const char *region;  /* where it belongs */
+    const char *tail_of; /* of a tail mirror: the name of the origin's mirror; else NULL */
+    const struct setup_mirror *planned; /* of a reservation: its mirror, if that is missing too */
+    int64_t max_bytes;                  /* chosen by setup_fit(); 0: as in config */
+    bool is_too_large;                  /* setup_fit() found no space for it */
+    char why[ERR_TEXT_BYTES];           /* the reason for the state, or a caveat; "" if none */
+    struct strbuf config;               /* the STREAM.CREATE body, where it was MISSING */
 };
 
 struct setup_mirrors {
@@ -53,6 +54,13 @@ struct setup_mirrors {
 bool setup_mirrors_find(const struct setup_facts *facts, const struct config_list *accept_loss,
                         struct setup_mirrors *out);
 void setup_mirrors_end(struct setup_mirrors *mirrors);
+
+/*
+ * Across domains: append the origins of `far` that have a mirror in `facts`, or get one by `planned`, and
+ * whose subjects are not reserved there (core/pair_notes.h). planned may be NULL. False without memory.
+ */
+bool setup_reservations_find(const struct setup_facts *facts, const struct setup_facts *far,
+                             const struct setup_mirrors *planned, struct setup_mirrors *out);
 
 /* Why a stream must not be mirrored; NULL when it can be. A work queue needs its consumer_list. */
 const char *setup_mirror_obstacle(const struct setup_facts *facts,

@@ -12,6 +12,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/mqtt.h"
+#include "farshore/core/pair_notes.h"
 #include "farshore/core/wide.h"
 #include "setup_tail.h"
 
@@ -52,7 +53,8 @@ size_t setup_missing_own(const struct setup_state *state)
 
 size_t setup_missing_mirrors(const struct setup_state *state)
 {
-    return count_mirrors(state, SETUP_MIRROR_MISSING);
+    return count_mirrors(state, SETUP_MIRROR_MISSING) +
+           count_in(&state->reservations, SETUP_MIRROR_MISSING);
 }
 
 bool setup_is_missing(const struct setup_state *state)
@@ -131,6 +133,25 @@ static void report_mirrors(const struct setup_state *state, struct strbuf *out)
     }
     for (size_t i = 0; state->wants_mirrors && i < mirrors->count; i++) {
         report_mirror(&mirrors->rows[i], out);
+    }
+}
+
+/* A failover works without a reservation, so one that the servers refuse is only a warning. */
+static void report_reservations(const struct setup_mirrors *reservations, struct strbuf *out)
+{
+    for (size_t i = 0; i < reservations->count; i++) {
+        const struct setup_mirror *row = &reservations->rows[i];
+        if (row->state == SETUP_MIRROR_FAILED) {
+            strbuf_printf(out, LINE "an application's update of %s/%s can promote its mirror",
+                          "warning", row->account->name, row->origin->name);
+        } else if (row->state != SETUP_MIRROR_SKIPPED) {
+            strbuf_printf(out,
+                          LINE "reservation of the subjects of %s/%s, in the stream " PAIR_NOTES,
+                          state_names[row->state], row->account->name, row->origin->name);
+        }
+        if (row->state != SETUP_MIRROR_SKIPPED) {
+            put_place(row, out);
+        }
     }
 }
 
@@ -226,6 +247,7 @@ static void report_region(const struct setup_state *state, struct strbuf *out)
         report_own(state, which, out);
     }
     report_mirrors(state, out);
+    report_reservations(&state->reservations, out);
     report_tails(state, out);
     report_shortages(state, out);
     for (size_t i = 0; i < facts->account_count; i++) {

@@ -23,18 +23,19 @@ struct setup_state {
         [ERR_TEXT_BYTES]; /* across domains: why this region is unknown; "" it is known */
     struct own_stream_report own[OWN_STREAM_COUNT];
     struct setup_mirrors mirrors, tails;
-    bool wants_mirrors;        /* --mirrors */
-    bool wants_tails;          /* --tail-mirrors */
-    bool keeps_names;          /* failover.keep_names */
-    int64_t tail_bytes;        /* --tail-mirror-size; 0 not given */
-    struct accept_list accept; /* failover.accept */
+    struct setup_mirrors reservations; /* across domains, of both regions */
+    bool wants_mirrors;                /* --mirrors */
+    bool wants_tails;                  /* --tail-mirrors */
+    bool keeps_names;                  /* failover.keep_names */
+    int64_t tail_bytes;                /* --tail-mirror-size; 0 not given */
+    struct accept_list accept;         /* failover.accept */
     /* From setup_fit(). */
     unsigned own_servers;  /* the replicas of farshore's own new streams */
     int64_t own_bytes;     /* the most that each reserves; 0 not decided */
     const char *shortages; /* warning lines about the space for a failover; may be NULL */
 };
 
-/* Missing things that a confirmation would create. Tail mirrors count as mirrors. */
+/* Missing things that a confirmation would create. Tail mirrors and reservations count as mirrors. */
 size_t setup_missing_own(const struct setup_state *state);
 size_t setup_missing_mirrors(const struct setup_state *state);
 bool setup_is_missing(const struct setup_state *state); /* any of those, here or in `far` */

@@ -54,6 +54,7 @@ struct api_inbox {
 };
 
 struct api_flight;
+struct pair_request;
 
 struct api_pool {
     struct nats_client *client;
@@ -61,7 +62,8 @@ struct api_pool {
     pthread_cond_t changed;
     uint64_t last_search;
     int64_t opened_ns;
-    struct api_flight *flights; /* shared reads that have not ended */
+    struct api_flight *flights;         /* shared reads that have not ended */
+    struct pair_request *pair_requests; /* of pair_store.c */
     struct api_inbox inboxes[NATS_DELIVERY_INBOXES];
     bool has_domains;
     struct api first;   /* the other handles are listed after it */

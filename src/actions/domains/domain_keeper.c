@@ -15,6 +15,7 @@
 
 #include "actions/steps/step.h"
 #include "farshore/actions/lock.h"
+#include "farshore/actions/pair_store.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -22,7 +23,6 @@
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/move.h"
-#include "farshore/core/promoted.h"
 
 #define QUICK_NS (100 * NS_PER_MS) /* between polls, until every origin is fenced */
 #define QUIET_NS (500 * NS_PER_MS)
@@ -33,7 +33,7 @@
 struct pair {
     char account_key[STREAM_NAME_BYTES], origin[STREAM_NAME_BYTES], successor[STREAM_NAME_BYTES];
     int64_t replaced_ns; /* UTC */
-    bool is_forgotten;
+    bool is_forgotten, was_fenced;
     char reported[ERR_TEXT_BYTES / 2]; /* the last obstacle, so that it is logged once */
 };
 
@@ -86,11 +86,11 @@ static bool query(struct api *api, const char *region, const char *subject, cons
     return api_read(api, &request, reply, NULL) == ST_OK && reply->outcome == OUTCOME_OK;
 }
 
-static void take_promoted(struct watch *watch, const char *account_key, struct json_span info)
+static void take_promoted(struct watch *watch, const char *account_key, struct json_span notes,
+                          struct json_span info)
 {
     struct promoted record;
-    if (!promoted_read(json_get(info, "config"), &record) ||
-        strcmp(record.from, watch->options->from) != 0) {
+    if (!promoted_find(notes, info, &record) || strcmp(record.from, watch->options->from) != 0) {
         return;
     }
     if (record.at_ns == 0) { /* a stream that was created empty */
@@ -106,20 +106,22 @@ static void take_promoted(struct watch *watch, const char *account_key, struct j
 static bool list_account(struct watch *watch, const char *account_key)
 {
     struct api *api = api_in_account(watch->options->api, account_key);
-    struct api_reply reply = {0};
-    bool is_whole = true;
+    struct api_reply reply = {0}, own = {0};
+    struct json_span notes = {0};
+    bool is_whole = pair_store_read(api, watch->options->to, &own, &notes, NULL) == ST_OK;
     for (uint64_t offset = 0, total = 1; is_whole && offset < total;) {
         char body[48];
         (void)snprintf(body, sizeof(body), "{\"offset\":%llu}", (unsigned long long)offset);
         is_whole = query(api, watch->options->to, "$JS.API.STREAM.LIST", body, LIST_NS, &reply);
         struct json_span page = json_span_buf(&reply.body);
         for (struct json_list rows = json_list(page, "streams"); json_list_object(&rows);) {
-            take_promoted(watch, account_key, rows.item);
+            take_promoted(watch, account_key, notes, rows.item);
         }
         is_whole = is_whole && json_u64(page, "limit") > 0 && !json_has(page, "missing");
         total = json_u64(page, "total");
         offset += json_u64(page, "limit");
     }
+    api_reply_end(&own);
     api_reply_end(&reply);
     return is_whole;
 }
@@ -179,13 +181,15 @@ static bool query_stream(const struct watch *watch, const struct pair *pair, boo
 }
 
 /* True if this stream is not the origin that was replaced, but a later one of its name. */
-static bool is_newer(const struct pair *pair, struct json_span info)
+static bool is_newer(const struct watch *watch, const struct pair *pair, struct json_span info)
 {
     struct promoted record;
     int64_t created_ns = 0;
     (void)json_get_time(info, "created", &created_ns);
     return created_ns - SKEW_NS > pair->replaced_ns ||
-           (promoted_read(json_get(info, "config"), &record) && record.at_ns > pair->replaced_ns);
+           (pair_store_find_promotion(api_in_account(watch->options->api, pair->account_key),
+                                      watch->options->from, info, &record, NULL) == ST_OK &&
+            record.at_ns > pair->replaced_ns);
 }
 
 static enum fs_status check_lock(struct lock *lock, struct err *err)
@@ -214,6 +218,21 @@ static enum fs_status put_fenced(const struct pair *pair, struct json_span confi
     return status;
 }
 
+/* A first fence reserves nothing, because the other origins accept writes until they have theirs. */
+static void reserve_if_undone(const struct watch *watch, struct pair *pair,
+                              const struct api_right *right, struct json_span config)
+{
+    struct pair_change change = {.stream = pair->origin,
+                                 .subjects = json_get(config, "subjects"),
+                                 .is_in_memory = json_is_text(config, "storage", "memory"),
+                                 .reservation = PAIR_RESERVE};
+    if (pair->was_fenced) {
+        pair_store_change(api_in_account(watch->options->api, pair->account_key), right,
+                          watch->options->from, &change, 1);
+    }
+    pair->was_fenced = true;
+}
+
 static void fence(const struct watch *watch, struct pair *pair, struct json_span config)
 {
     const struct domain_keeper_options *options = watch->options;
@@ -233,6 +252,7 @@ static void fence(const struct watch *watch, struct pair *pair, struct json_span
                             &reply, &err);
     }
     if (status == ST_OK && reply.outcome == OUTCOME_OK) {
+        reserve_if_undone(watch, pair, &right, config);
         pair->reported[0] = '\0';
         report(watch, pair, "had its subjects, and is fenced now");
     } else {
@@ -275,7 +295,7 @@ static bool watch_pair(const struct watch *watch, struct pair *pair)
     bool is_fenced = is_read && config_is_fenced(config.text, config.length);
     if (is_read && json_has(config, "mirror")) {
         forget(watch, pair, "it is a mirror");
-    } else if (is_read && is_newer(pair, info)) {
+    } else if (is_read && is_newer(watch, pair, info)) {
         forget(watch, pair, "it was created or promoted after it had been replaced");
     } else if (is_read && !is_fenced && config.length > 0) {
         fence_if_replaced(watch, pair, config);

@@ -10,22 +10,26 @@
 #include <stdio.h>
 
 #include "actions/steps/step.h"
+#include "farshore/actions/pair_store.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/move.h"
-#include "farshore/core/promoted.h"
 
 #define NO_MESSAGE 10037
 
 /* The last sequence that came from the origin; 0 if unknown. */
-static uint64_t boundary_of(struct json_span info)
+static uint64_t boundary_of(struct step_ctx *ctx, struct json_span info)
 {
     struct json_span config = json_get(info, "config");
     struct promoted record;
     if (move_is_half_restored(config)) {
         return json_u64(info, "state.last_seq");
     }
-    return !json_has(config, "mirror") && promoted_read(config, &record) ? record.seq : 0;
+    return config.length > 0 && !json_has(config, "mirror") &&
+                   pair_store_find_promotion(ctx->api, ctx->step->region, info, &record, NULL) ==
+                       ST_OK
+               ? record.seq
+               : 0;
 }
 
 /* The sequence of the first message that matches the step's filter; UINT64_MAX if none does. */
@@ -55,7 +59,7 @@ static enum step_check check_purged(struct step_ctx *ctx)
     struct api_reply reply = {0};
     uint64_t kept = json_u64(json_span_text(ctx->body), "seq"), first = 0;
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
-    uint64_t boundary = boundary_of(json_span_buf(&reply.body));
+    uint64_t boundary = boundary_of(ctx, json_span_buf(&reply.body));
     api_reply_end(&reply);
     if (checked != STEP_CHECK_YES) {
         return STEP_CHECK_NO_RESPONSE;

@@ -13,11 +13,12 @@
 
 #include "executor.h"
 #include "farshore/actions/move_store.h"
+#include "farshore/actions/pair_store.h"
 #include "farshore/actions/run_takeover.h"
 #include "farshore/base/text.h"
-#include "farshore/core/promoted.h"
 
 struct settle_ctx {
+    struct api *api;
     struct journal *journal;
     const struct journal_state *logged;
     const struct plan_step *steps;
@@ -122,11 +123,23 @@ static bool is_on_target(const struct lane *lane, const struct plan_step *step)
            text_equal(step->region, lane->target->region);
 }
 
+static bool is_recorded(struct api *api, const struct plan_step *target)
+{
+    struct step_ctx step = {.api = api_in_account(api, plan_step_key(target)), .step = target};
+    struct api_reply info = {0};
+    struct promoted record;
+    bool is_so = step_query_stream(&step, target->stream, &info) == STEP_CHECK_YES &&
+                 pair_store_find_promotion(step.api, target->region, json_span_buf(&info.body),
+                                           &record, NULL) == ST_OK;
+    api_reply_end(&info);
+    return is_so;
+}
+
 /* The kind of the last step on the target that its pair has passed; PLAN_KINDS if none. */
-static enum plan_kind find_passed(const struct lane *lane, const struct move_pair *pair)
+static enum plan_kind find_passed(struct api *api, const struct lane *lane,
+                                  const struct move_pair *pair)
 {
     struct json_span config = json_span_text(pair->stream_now.config);
-    struct promoted record;
     enum move_stage stage = move_stage_across(&pair->stream_now, &pair->mirror_now, pair->mirror);
     if (stage == MOVE_ERASED || stage == MOVE_COPYING) {
         return DO_REMOVE;
@@ -136,7 +149,7 @@ static enum plan_kind find_passed(const struct lane *lane, const struct move_pai
     }
     /* Without the record it may be the old origin, whose successor an operator has fenced. */
     return move_is_half_restored(config)                             ? DO_UNMIRROR
-           : stage == MOVE_REMOVED || promoted_read(config, &record) ? DO_PROMOTE
+           : stage == MOVE_REMOVED || is_recorded(api, lane->target) ? DO_PROMOTE
                                                                      : PLAN_KINDS;
 }
 
@@ -144,7 +157,7 @@ static enum plan_kind find_passed(const struct lane *lane, const struct move_pai
 static void settle_swap(struct settle_ctx *ctx, const struct lane *lane,
                         const struct move_pair *pair)
 {
-    enum plan_kind passed = find_passed(lane, pair);
+    enum plan_kind passed = find_passed(ctx->api, lane, pair);
     size_t last = lane->first;
     while (last != RUN_NONE &&
            !(ctx->steps[last].kind == passed && is_on_target(lane, &ctx->steps[last]))) {
@@ -217,6 +230,7 @@ static void settle_pairs(struct settle_ctx *ctx, struct api *api)
         lanes[count] = (struct lane){.first = ctx->graph.lane_first[i]};
         count += describe_lane(ctx, &lanes[count], &pairs[count]) ? 1 : 0;
     }
+    ctx->api = api;
     move_pairs_query(api, pairs, count);
     for (size_t i = 0; i < count; i++) {
         (lanes[i].target != NULL       ? settle_swap

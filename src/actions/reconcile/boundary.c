@@ -11,9 +11,9 @@
 #include <stdio.h>
 
 #include "actions/stream/stored_message.h"
+#include "farshore/actions/pair_store.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/promoted.h"
 
 #define SKEW_NS (10 * NS_PER_S) /* between the servers' clocks and that of farshore's machine */
 #define GAPS_MOST 256           /* to step over in search of a sequence that both streams hold */
@@ -48,9 +48,12 @@ static enum fs_status query_history(struct search *search, const struct boundary
         return err_set(search->err, ST_TIMEOUT, "cannot read %.100s in %.60s: %.250s", side->stream,
                        side->region, search->reply.text);
     }
+    status = pair_store_find_promotion(search->api, side->region, info, &out->record, search->err);
+    if (status != ST_OK && status != ST_END) {
+        return status;
+    }
     /* A record that is older than its stream was copied along with a config. */
-    out->has_record = json_get_time(info, "created", &out->created_ns) &&
-                      promoted_read(json_get(info, "config"), &out->record) &&
+    out->has_record = json_get_time(info, "created", &out->created_ns) && status == ST_OK &&
                       text_equal(out->record.from, other->region) &&
                       text_equal(out->record.origin, other->stream) &&
                       out->record.seq <= out->last_seq && out->created_ns > SKEW_NS &&
@@ -135,7 +138,8 @@ enum fs_status boundary_find(struct api *api, const struct boundary_side *fenced
     status = status == ST_OK ? query_history(&search, successor, fenced, &theirs) : status;
     /* The older stream's record is about a predecessor of the newer one. */
     const struct history *mirror = ours.created_ns > theirs.created_ns ? &ours : &theirs;
-    *out = (struct boundary){mirror->has_record ? mirror->record.seq : 0, mirror->has_record};
+    *out = (struct boundary){mirror->has_record ? mirror->record.seq : 0,
+                             mirror->has_record && !mirror->record.is_at_least};
     if (status == ST_OK) {
         uint64_t high = ours.last_seq < theirs.last_seq ? ours.last_seq : theirs.last_seq;
         status = search_common(&search, high, &out->seq);

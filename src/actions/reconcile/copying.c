@@ -25,6 +25,7 @@
 #include "actions/stream/stored_message.h"
 #include "copy_message.h"
 #include "copying_impl.h"
+#include "farshore/actions/pair_store.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -195,6 +196,19 @@ static enum fs_status query_record(struct copying *copying, struct err *err)
     }
     strbuf_destroy(&config);
     return status == ST_OK ? ST_OK : err_set(err, status, "%s", why.text);
+}
+
+static enum fs_status query_progress(struct copying *copying, struct err *err)
+{
+    const struct copying_options *options = &copying->options;
+    struct api_reply reply = {0};
+    struct json_span notes = {0};
+    enum fs_status status =
+        pair_store_read(options->api, options->successor_region, &reply, &notes, err);
+    copying->progress = queue_progress_read(pair_note_find(notes, NOTE_COPIED, options->successor),
+                                            json_span_buf(&copying->own_config));
+    api_reply_end(&reply);
+    return status;
 }
 
 static enum fs_status query_own(struct copying *copying, struct stream_info *out, struct err *err)
@@ -509,9 +523,10 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
         copying_forget(copying);
     }
     if (status == ST_OK && options->is_across_domains) {
-        copying->progress = queue_progress_read(json_span_buf(&copying->own_config));
-        status =
-            copying->index == NULL ? copying_begin_across(copying, !own.keeps_all, err) : ST_OK;
+        status = successors.keeps_all ? ST_OK : query_progress(copying, err);
+        status = status == ST_OK && copying->index == NULL
+                     ? copying_begin_across(copying, !own.keeps_all, err)
+                     : status;
     }
     if (status == ST_OK && copying->index == NULL) {
         status = begin(copying, &own, &successors, err);

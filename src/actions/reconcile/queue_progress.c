@@ -26,10 +26,24 @@ static uint64_t read_number(struct json_span config, const char *key)
                : 0;
 }
 
-struct queue_progress queue_progress_read(struct json_span config)
+struct queue_progress queue_progress_read(struct json_span note, struct json_span config)
 {
-    return (struct queue_progress){read_number(config, PLAN_COPIED_SEQ),
-                                   (int64_t)read_number(config, PLAN_COPIED_NS)};
+    char text[4 * NUMBER_TEXT_BYTES] = "";
+    struct queue_progress own = {read_number(config, PLAN_COPIED_SEQ),
+                                 (int64_t)read_number(config, PLAN_COPIED_NS)};
+    struct queue_progress noted = {0};
+    (void)json_get_text(note, "", text, sizeof(text));
+    bool is_later = json_get_u64(json_span_text(text), "seq", &noted.seq) &&
+                    json_get_i64(json_span_text(text), "at", &noted.at_ns) &&
+                    noted.seq <= INT64_MAX &&
+                    (noted.at_ns > own.at_ns || (noted.at_ns == own.at_ns && noted.seq > own.seq));
+    return is_later ? noted : own;
+}
+
+void queue_progress_put(const struct queue_progress *progress, struct strbuf *out)
+{
+    strbuf_printf(out, "\"{\\\"seq\\\":%" PRIu64 ",\\\"at\\\":%" PRId64 "}\"", progress->seq,
+                  progress->at_ns);
 }
 
 enum fs_status queue_progress_store(const struct queue_progress *progress, struct json_span config,

@@ -1,8 +1,8 @@
 /*
  * queue_progress.h - which messages of a fenced work queue or interest stream need no copy.
  *
- * A successor that deletes consumed messages cannot show what it has received, so the fenced stream's
- * metadata records how far it was copied. From 2.14 on a queue also holds acknowledged messages until its
+ * A successor that deletes consumed messages cannot show what it has received, so a note
+ * (core/pair_notes.h) records how far it was copied. From 2.14 on a queue also holds acknowledged messages until its
  * mirror has them, and their jobs must not run again.
  */
 #ifndef FARSHORE_ACTIONS_QUEUE_PROGRESS_H
@@ -16,10 +16,13 @@ struct queue_progress {
     int64_t at_ns;
 };
 
-/* Read it from a stream's config; zero if there is none. */
-struct queue_progress queue_progress_read(struct json_span config);
+/* The later of the successor's note and the record in the fenced stream's config; zero without either. */
+struct queue_progress queue_progress_read(struct json_span note, struct json_span config);
 
-/* Append a config from STREAM.INFO with this record. As edit_metadata(). */
+/* Append it as a note. */
+void queue_progress_put(const struct queue_progress *progress, struct strbuf *out);
+
+/* Where no note can be stored: append the fenced stream's config with this record. As edit_metadata(). */
 enum fs_status queue_progress_store(const struct queue_progress *progress, struct json_span config,
                                     struct strbuf *out, struct err *err);
 

@@ -206,6 +206,12 @@ enum fs_status step_update(struct step_ctx *ctx,
                            enum fs_status (*renew)(const char *, size_t, const char *, size_t,
                                                    struct strbuf *, struct err *),
                            struct api_reply *reply, struct err *err);
+/* FENCE or UNFENCE across domains, whose request send() makes: the stream's subjects are reserved while it
+ * is fenced (core/pair_notes.h). */
+enum fs_status step_send_reserving(struct step_ctx *ctx,
+                                   enum fs_status (*send)(struct step_ctx *, struct api_reply *,
+                                                          struct err *),
+                                   struct api_reply *reply, struct err *err);
 /* Right before a stream is deleted: journal its config as the value STEP_CONFIG. */
 #define STEP_CONFIG "config"
 enum fs_status step_keep_config(struct step_ctx *ctx, struct json_span config, struct err *err);

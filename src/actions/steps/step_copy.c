@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "actions/reconcile/copying.h"
+#include "farshore/actions/pair_store.h"
 #include "farshore/actions/run.h"
 #include "farshore/actions/tail.h"
 #include "farshore/base/clock.h"
@@ -279,6 +280,18 @@ static enum fs_status save_refused(struct step_ctx *ctx, struct err *err)
     return status;
 }
 
+static bool note_progress(struct step_ctx *ctx, const struct queue_progress *progress)
+{
+    struct strbuf note;
+    strbuf_init(&note, alloc_heap());
+    queue_progress_put(progress, &note);
+    struct pair_change change = {
+        .stream = ctx->step->expect, .kind = NOTE_COPIED, .note = note.text};
+    pair_store_change(ctx->api, &ctx->right, ctx->step->expect_region, &change, 1);
+    strbuf_destroy(&note);
+    return change.status == ST_OK;
+}
+
 /* Record the copy in a stream's present config: the mirror's, or across domains the fenced one's. */
 static enum fs_status store_record(struct step_ctx *ctx, const struct copying_state *state,
                                    struct err *err)
@@ -286,6 +299,9 @@ static enum fs_status store_record(struct step_ctx *ctx, const struct copying_st
     char mirror[STREAM_NAME_BYTES] = "", subject[STEP_SUBJECT_BYTES];
     struct api_reply reply = {0};
     struct strbuf body;
+    if (state->is_progress_stale && note_progress(ctx, &state->progress)) {
+        return ST_OK;
+    }
     strbuf_init(&body, alloc_heap());
     if (state->is_progress_stale) {
         text_copy(mirror, sizeof(mirror), ctx->step->stream);

@@ -22,6 +22,7 @@ struct step_fence {
     bool was_checked; /* check_subjects() has run before */
     bool was_absent;  /* for step_check_parked() */
     bool has_leader;  /* the stream's own leader responded to the last query */
+    bool has_run;     /* execute_fence() has, which across domains also reserves the subjects */
 };
 
 enum step_check step_query_owners(struct step_ctx *ctx, struct json_span subject,
@@ -118,6 +119,9 @@ static enum step_check check_subjects(struct step_ctx *ctx)
 {
     struct step_fence *fence = ctx->state;
     char text[ERR_TEXT_BYTES];
+    if (ctx->step->kind == DO_FENCE && api_has_domains(ctx->api) && !fence->has_run) {
+        return STEP_CHECK_NO;
+    }
     enum step_check checked =
         ctx->step->kind == DO_FENCE ? check_fenced(ctx) : step_check_assigned(ctx);
     /* A dead leader would time out: query only at the first check, or if it responded before. */
@@ -182,6 +186,10 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
 /* An application's update may lift the fence of a dead origin before any poll has seen it. */
 static enum fs_status execute_fence(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
+    ((struct step_fence *)ctx->state)->has_run = true;
+    if (api_has_domains(ctx->api)) {
+        return step_send_reserving(ctx, set_subjects, reply, err);
+    }
     enum fs_status status = set_subjects(ctx, reply, err);
     for (int sent = 1; sent < SENDS_MOST && status == ST_OK && reply->outcome == OUTCOME_UNKNOWN &&
                        check_fenced(ctx) == STEP_CHECK_NO;
@@ -189,6 +197,13 @@ static enum fs_status execute_fence(struct step_ctx *ctx, struct api_reply *repl
         status = set_subjects(ctx, reply, err);
     }
     return status;
+}
+
+static enum fs_status execute_unfence(struct step_ctx *ctx, struct api_reply *reply,
+                                      struct err *err)
+{
+    return api_has_domains(ctx->api) ? step_send_reserving(ctx, set_subjects, reply, err)
+                                     : set_subjects(ctx, reply, err);
 }
 
 /* A fence of a dead region gets no reply; the meta group shows it within 3 s. */
@@ -202,7 +217,7 @@ const struct step_ops step_ops_fence = {
 
 const struct step_ops step_ops_unfence = {
     .check = check_subjects,
-    .execute = set_subjects,
+    .execute = execute_unfence,
     .timeout_ns = 20 * NS_PER_S,
     .state_bytes = sizeof(struct step_fence),
 };

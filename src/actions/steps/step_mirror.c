@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "farshore/actions/mirror_link.h"
-#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -35,8 +34,6 @@
 static enum fs_status renew_across(const char *fresh, const char *planned, struct strbuf *out,
                                    struct err *err)
 {
-    static const struct edit records[] = {
-        {PROMOTED_KEY, NULL}, {PLAN_COPIED_SEQ, NULL}, {PLAN_COPIED_NS, NULL}};
     struct strbuf mirror, retained;
     strbuf_init(&mirror, alloc_heap());
     strbuf_init(&retained, alloc_heap());
@@ -45,9 +42,7 @@ static enum fs_status renew_across(const char *fresh, const char *planned, struc
     status = status == ST_OK ? plan_renew_retention(mirror.text, mirror.length, planned,
                                                     strlen(planned), &retained, err)
                              : status;
-    status = status == ST_OK ? edit_metadata(retained.text, retained.length, records,
-                                             ARRAY_COUNT(records), out, err)
-                             : status;
+    status = status == ST_OK ? promoted_strip(json_span_buf(&retained), out, err) : status;
     strbuf_destroy(&retained);
     strbuf_destroy(&mirror);
     return status;

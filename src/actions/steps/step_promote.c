@@ -3,25 +3,37 @@
  *
  * Rules: the request is the stream's current config with only the plan's changes applied. A config
  *        from hours ago could undo limits that were raised to save messages. The same holds for a
- *        fence or unfence of an origin that is up.
+ *        fence or unfence of an origin that is up. Across JetStream domains a promotion sends the
+ *        owner's whole config, except for limits that would remove a message. Until then the subjects
+ *        are reserved (core/pair_notes.h), so that no application promotes the stream first.
  * See:   core/plan_step.h
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/actions/pair_store.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
+#include "farshore/core/listed.h"
 #include "farshore/core/move.h"
 #include "farshore/core/promoted.h"
 #include "farshore/core/stream_ref.h"
+#include "farshore/core/wide.h"
 #include "step.h"
 
-#define SUBJECTS_OVERLAP 10065
 #define RESTORED_NS (20 * NS_PER_S)
 #define RETRY_NS (200 * NS_PER_MS)
+#define FENCE_NS (20 * NS_PER_S) /* for a reservation between two updates of applications */
+#define OVERLAPS_MOST 3
+
+struct step_promotion {
+    bool has_noted; /* across domains: this process has tried to store the record */
+    char unnoted[ERR_TEXT_BYTES / 2]; /* why that has failed; "" it has not */
+};
 
 /* True if `array` contains every subject of `wanted`. Both are JSON arrays. */
 static bool has_all(struct json_span array, struct json_span wanted)
@@ -86,15 +98,6 @@ static bool has_content(const struct step_ctx *ctx, struct json_span info)
            (has.messages >= had.messages || has.first_seq > had.first_seq || has_each_subject);
 }
 
-/* Did a promotion across domains have to do without the origin's max_bytes? */
-static bool has_lower_limit(const struct step_ctx *ctx, struct json_span info)
-{
-    uint64_t has = json_u64(info, "config.max_bytes");
-    uint64_t wanted = json_u64(json_span_text(ctx->body), "max_bytes");
-    return plan_step_value(ctx->step, PLAN_PROMOTED_FROM) != NULL && has > 0 &&
-           (wanted == 0 || wanted > has);
-}
-
 enum step_check step_evaluate_info(struct step_ctx *ctx, struct json_span info)
 {
     const char *text = "the stream has its subjects and a leader";
@@ -112,11 +115,6 @@ enum step_check step_evaluate_info(struct step_ctx *ctx, struct json_span info)
         text = "the stream's contents differ from its snapshot";
     } else {
         checked = STEP_CHECK_YES;
-        text = has_lower_limit(ctx, info)
-                   ? "the stream has its subjects and a leader, but KEEPS ITS MIRROR'S LOWER "
-                     "max_bytes: "
-                     "the servers refused the origin's. Free some space, and raise it"
-                   : text;
     }
     text_copy(ctx->text, sizeof(ctx->text), text);
     return checked;
@@ -178,6 +176,124 @@ enum fs_status step_update(struct step_ctx *ctx,
     return status;
 }
 
+/* ---- across JetStream domains ---- */
+
+static bool is_across(const struct step_ctx *ctx)
+{
+    return plan_step_value(ctx->step, PLAN_PROMOTED_FROM) != NULL;
+}
+
+static struct json_span value_of(const struct step_ctx *ctx, const char *name)
+{
+    return json_span_text(plan_step_value(ctx->step, name));
+}
+
+static struct json_span config_of(const struct step_ctx *ctx)
+{
+    return json_get(json_span_buf(&ctx->info.body), "config");
+}
+
+static struct pair_change change_of(const struct step_ctx *ctx, struct json_span subjects,
+                                    enum pair_reservation reservation)
+{
+    return (struct pair_change){.stream = ctx->step->stream,
+                                .subjects = subjects,
+                                .is_in_memory = json_is_text(config_of(ctx), "storage", "memory"),
+                                .reservation = reservation};
+}
+
+/*
+ * The last sequence is the boundary only while the stream has accepted no writes of its own. An
+ * application that gave it retention by interest has dropped messages that no consumer had got, so then
+ * none counts as replicated.
+ */
+static void put_record(const struct step_ctx *ctx, struct strbuf *out)
+{
+    struct json_span info = json_span_buf(&ctx->info.body);
+    struct promoted record = {.seq = json_u64(info, "state.last_seq"),
+                              .is_at_least = !json_has(config_of(ctx), "mirror") &&
+                                             !move_is_half_restored(config_of(ctx))};
+    if (record.is_at_least) {
+        uint64_t planned = json_u64(value_of(ctx, PROMOTED_AT_LEAST), "");
+        uint64_t drained =
+            json_u64(json_span_text(step_value(ctx, STEP_DRAINED)), PLAN_SUCCESSOR_SEQ);
+        record.seq = json_is_text(info, "config.retention", "interest") ? 0
+                     : drained > planned                                ? drained
+                                                                        : planned;
+    }
+    (void)json_get_time(info, "created", &record.at_ns); /* the servers' clocks may be ahead */
+    record.at_ns = wide_later(record.at_ns, clock_wall_ns());
+    (void)json_get_text(value_of(ctx, PLAN_PROMOTED_FROM), "", record.from, sizeof(record.from));
+    (void)json_get_text(value_of(ctx, PLAN_PROMOTED_ORIGIN), "", record.origin,
+                        sizeof(record.origin));
+    promoted_put_value(&record, out);
+}
+
+/* Store the notes of the stream in ctx->info, and change its reservation. Returns the latter's status. */
+static enum fs_status store_notes(struct step_ctx *ctx, enum pair_reservation reservation,
+                                  bool replaces_record)
+{
+    struct step_promotion *state = ctx->state;
+    struct json_span subjects =
+        ctx->step->kind == DO_UNMIRROR ? value_of(ctx, PROMOTED_SUBJECTS) : wanted_subjects(ctx);
+    struct pair_change changes[] = {change_of(ctx, subjects, reservation),
+                                    change_of(ctx, subjects, PAIR_UNCHANGED),
+                                    change_of(ctx, subjects, PAIR_UNCHANGED)};
+    struct strbuf record;
+    strbuf_init(&record, alloc_heap());
+    put_record(ctx, &record);
+    changes[1].kind = NOTE_PROMOTED;
+    changes[1].note = record.text;
+    changes[1].unless_recorded =
+        replaces_record ? (struct json_span){0} : json_span_buf(&ctx->info.body);
+    changes[2].kind = NOTE_READERS;
+    changes[2].note = plan_step_value(ctx->step, PROMOTED_READERS);
+    pair_store_change(ctx->api, &ctx->right, ctx->step->region, changes, ARRAY_COUNT(changes));
+    state->has_noted = true;
+    text_copy(state->unnoted, sizeof(state->unnoted), changes[1].why);
+    strbuf_destroy(&record);
+    return changes[0].status;
+}
+
+/* The step's goal, given that the stream of this STREAM.INFO is no mirror any more. */
+static enum step_check evaluate_across(struct step_ctx *ctx, struct json_span info)
+{
+    const struct step_promotion *state = ctx->state;
+    struct json_span config = json_get(info, "config");
+    struct promoted record;
+    bool is_unmirror = ctx->step->kind == DO_UNMIRROR;
+    if (json_has(config, "mirror") || !(is_unmirror || promoted_is_open(config))) {
+        return step_evaluate_info(ctx, info);
+    }
+    if (!state->has_noted &&
+        pair_store_find_promotion(ctx->api, ctx->step->region, info, &record, NULL) != ST_OK) {
+        text_copy(ctx->text, sizeof(ctx->text), "the stream's promotion is not recorded yet");
+        return STEP_CHECK_NO;
+    }
+    const char *other = promoted_find_difference(json_span_text(ctx->body), config);
+    int length =
+        !has_leader(info) ? snprintf(ctx->text, sizeof(ctx->text), "the stream has no leader yet")
+        : is_unmirror     ? snprintf(ctx->text, sizeof(ctx->text),
+                                     "the stream is no longer a mirror, and ends at message %" PRIu64,
+                                     json_u64(info, "state.last_seq"))
+        : other != NULL
+            ? snprintf(ctx->text, sizeof(ctx->text),
+                       "the stream has its subjects and a leader, but ITS %s DIFFERS "
+                       "FROM THE ORIGIN'S, so a create with the origin's config fails",
+                       other)
+            : snprintf(ctx->text, sizeof(ctx->text), "the stream has its subjects and a leader");
+    if (state->unnoted[0] != '\0') {
+        (void)snprintf(ctx->text + length, sizeof(ctx->text) - (size_t)length,
+                       "; THE PROMOTION IS NOT RECORDED: %s", state->unnoted);
+    }
+    return has_leader(info) ? STEP_CHECK_YES : STEP_CHECK_NO_RESPONSE;
+}
+
+static enum step_check evaluate_promotion(struct step_ctx *ctx, struct json_span info)
+{
+    return is_across(ctx) ? evaluate_across(ctx, info) : step_evaluate_info(ctx, info);
+}
+
 static enum step_check check_promotion(struct step_ctx *ctx)
 {
     enum step_check checked = step_check_stream(ctx);
@@ -188,65 +304,137 @@ static enum step_check check_promotion(struct step_ctx *ctx)
         text_copy(ctx->text, sizeof(ctx->text), "the stream has its subjects and a leader");
         return STEP_CHECK_YES;
     }
-    return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, info) : checked;
+    return checked == STEP_CHECK_YES ? evaluate_promotion(ctx, info) : checked;
 }
 
-/* Send the promotion with its record (promoted.h). The last sequence is the boundary only while the
- * stream has accepted no writes of its own. */
-static enum fs_status send_recorded(struct step_ctx *ctx, struct json_span info,
-                                    struct api_reply *reply, struct err *err)
+/* Send the stream's present config, with the settings of ctx->body that lower no limit. */
+static enum fs_status send_settings(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct json_span config = json_get(info, "config");
-    struct promoted record = {.seq = json_u64(info, "state.last_seq"), .at_ns = clock_wall_ns()};
-    struct strbuf value, renewed, marked;
-    if (!json_has(config, "mirror") && !move_is_half_restored(config)) {
-        return step_send_renewed(ctx, plan_renew, config, reply, err);
-    }
-    (void)json_get_text(json_span_text(plan_step_value(ctx->step, PLAN_PROMOTED_FROM)), "",
-                        record.from, sizeof(record.from));
-    (void)json_get_text(json_span_text(plan_step_value(ctx->step, PLAN_PROMOTED_ORIGIN)), "",
-                        record.origin, sizeof(record.origin));
-    strbuf_init(&value, alloc_heap());
+    struct json_span config = config_of(ctx);
+    struct strbuf renewed, stripped;
     strbuf_init(&renewed, alloc_heap());
-    strbuf_init(&marked, alloc_heap());
-    promoted_put_value(&record, &value);
-    const struct edit edit = {PROMOTED_KEY, value.text};
-    enum fs_status status = value.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : plan_renew_settings(config.text, config.length, ctx->body,
-                                                      strlen(ctx->body), &renewed, err);
-    status = status == ST_OK ? edit_metadata(renewed.text, renewed.length, &edit, 1, &marked, err)
-                             : status;
+    strbuf_init(&stripped, alloc_heap());
+    enum fs_status status = plan_renew_settings(config.text, config.length, ctx->body,
+                                                strlen(ctx->body), &renewed, err);
+    status = status == ST_OK ? promoted_strip(json_span_buf(&renewed), &stripped, err) : status;
     status = status == ST_OK
-                 ? step_send_renewed(ctx, plan_renew, json_span_buf(&marked), reply, err)
+                 ? step_send_renewed(ctx, plan_renew, json_span_buf(&stripped), reply, err)
                  : status;
     uint64_t most_bytes = json_u64(config, "max_bytes");
     if (status == ST_OK && reply->outcome == OUTCOME_REFUSED &&
-        most_bytes != json_u64(json_span_buf(&marked), "max_bytes")) {
+        most_bytes != json_u64(json_span_buf(&stripped), "max_bytes")) {
         /* The standby may lack the space for the origin's limit. Writes matter more. */
         char number[NUMBER_TEXT_BYTES];
         number_print_u64(number, most_bytes);
         strbuf_reset(&renewed);
-        status = edit_object(marked.text, marked.length, &(struct edit){"max_bytes", number}, 1,
+        status = edit_object(stripped.text, stripped.length, &(struct edit){"max_bytes", number}, 1,
                              &renewed, err);
         status = status == ST_OK
                      ? step_send_renewed(ctx, plan_renew, json_span_buf(&renewed), reply, err)
                      : status;
     }
-    strbuf_destroy(&marked);
+    strbuf_destroy(&stripped);
     strbuf_destroy(&renewed);
-    strbuf_destroy(&value);
     return status;
 }
+
+/* Send the owner's config. If the servers cannot give the stream all of it, send the settings that they can. */
+static enum fs_status send_owners(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const char *planned = ctx->body;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status =
+        promoted_fit(json_span_text(planned), json_span_buf(&ctx->info.body), &body, err);
+    ctx->body = body.text;
+    status = status == ST_OK ? step_send(ctx, reply, err) : status;
+    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && !reply->is_unsent &&
+        reply->code != API_LEADERLESS && reply->code != API_SUBJECTS_OVERLAP) {
+        ctx->body = plan_step_value(ctx->step, PROMOTED_FALLBACK);
+        status = send_settings(ctx, reply, err);
+    }
+    ctx->body = planned;
+    strbuf_destroy(&body);
+    return status;
+}
+
+/* The notes are stored first, so that no kill leaves a promotion without its record. */
+static enum fs_status promote_across(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    bool is_unmirror = ctx->step->kind == DO_UNMIRROR;
+    bool was_mirror = json_has(config_of(ctx), "mirror");
+    bool reserves = is_unmirror && !promoted_is_open(config_of(ctx));
+    enum fs_status noted =
+        config_of(ctx).length > 0
+            ? store_notes(ctx, reserves ? PAIR_RESERVE : PAIR_RELEASE, was_mirror)
+            : ST_OK;
+    /* Without the reservation, an application may have promoted the stream meanwhile. */
+    if (config_of(ctx).length == 0 ||
+        (noted != ST_OK && step_check_stream(ctx) != STEP_CHECK_YES)) {
+        return err_set(err, noted != ST_OK ? ST_TIMEOUT : ST_REFUSED,
+                       "cannot read the config of %.100s: %.300s", ctx->step->stream, ctx->text);
+    }
+    if (promoted_is_open(config_of(ctx)) || (is_unmirror && !json_has(config_of(ctx), "mirror"))) {
+        if (was_mirror) {
+            (void)store_notes(ctx, PAIR_UNCHANGED, true);
+        }
+        reply->outcome = OUTCOME_OK;
+        return ST_OK;
+    }
+    enum fs_status status = plan_step_value(ctx->step, PROMOTED_FALLBACK) != NULL
+                                ? send_owners(ctx, reply, err)
+                                : send_settings(ctx, reply, err);
+    return status == ST_OK && reply->code == API_SUBJECTS_OVERLAP &&
+                   (noted == ST_AGAIN || noted == ST_TIMEOUT)
+               ? err_set(err, ST_TIMEOUT,
+                         "the stream " PAIR_NOTES " has not released the subjects of %.100s",
+                         ctx->step->stream)
+               : status;
+}
+
+enum fs_status step_send_reserving(struct step_ctx *ctx,
+                                   enum fs_status (*send)(struct step_ctx *, struct api_reply *,
+                                                          struct err *),
+                                   struct api_reply *reply, struct err *err)
+{
+    bool is_fence = ctx->step->kind == DO_FENCE;
+    struct json_span subjects =
+        json_get(json_span_text(is_fence ? ctx->step->undo_body : ctx->body), "subjects");
+    struct pair_change change = change_of(ctx, subjects, PAIR_RELEASE);
+    if (!is_fence) {
+        pair_store_change(ctx->api, &ctx->right, ctx->step->region, &change, 1);
+        return send(ctx, reply, err);
+    }
+    int64_t until_ns = clock_mono_ns() + FENCE_NS;
+    /* An overlap that repeats while the stream is fenced is another stream's. */
+    for (int tries_left = OVERLAPS_MOST; clock_mono_ns() < until_ns;) {
+        bool is_fenced = step_check_stream(ctx) == STEP_CHECK_YES &&
+                         config_is_fenced(config_of(ctx).text, config_of(ctx).length);
+        change = change_of(ctx, subjects, PAIR_RESERVE);
+        if (is_fenced && tries_left == 0) {
+            reply->outcome = OUTCOME_OK;
+            return ST_OK;
+        }
+        enum fs_status status = is_fenced ? ST_OK : send(ctx, reply, err);
+        if (!is_fenced && (status != ST_OK || reply->outcome != OUTCOME_OK)) {
+            return status;
+        }
+        pair_store_change(ctx->api, &ctx->right, ctx->step->region, &change, 1);
+        tries_left = change.status != ST_AGAIN ? 0 : is_fenced ? tries_left - 1 : OVERLAPS_MOST;
+    }
+    return err_set(err, ST_REFUSED,
+                   "applications keep updating %.100s in %.64s, which undoes its fence before the "
+                   "subjects are reserved: stop them, and resume the run",
+                   ctx->step->stream, ctx->step->region);
+}
+
+/* ---- the promotion ---- */
 
 static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span config = json_get(json_span_buf(&ctx->info.body), "config");
-    if (plan_step_value(ctx->step, PLAN_PROMOTED_FROM) != NULL) {
-        return config.length > 0
-                   ? send_recorded(ctx, json_span_buf(&ctx->info.body), reply, err)
-                   : err_set(err, ST_REFUSED, "cannot read the config of %.100s: %.300s",
-                             ctx->step->stream, ctx->text);
+    if (is_across(ctx)) {
+        return promote_across(ctx, reply, err);
     }
     /* A reclaimed stream gets the whole planned config, with what it lacked as a copy. */
     return plan_step_value(ctx->step, PLAN_INTERIM) != NULL
@@ -295,41 +483,26 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
     } while (status == ST_OK && reply->code == API_NO_STREAM && clock_mono_ns() < until_ns &&
              clock_sleep_ns(RETRY_NS));
     api_reply_end(&ctx->info);
-    if (status == ST_OK && reply->code == SUBJECTS_OVERLAP && ctx->step->kind == DO_PROMOTE) {
+    if (status == ST_OK && reply->code == API_SUBJECTS_OVERLAP && ctx->step->kind == DO_PROMOTE) {
         explain_overlap(ctx, reply);
     }
     /* The stream's leader answers an update with its STREAM.INFO. */
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK &&
-                          step_evaluate_info(ctx, json_span_buf(&reply->body)) == STEP_CHECK_YES;
+                          reply->body.length > 0 &&
+                          evaluate_promotion(ctx, json_span_buf(&reply->body)) == STEP_CHECK_YES;
     return status;
 }
 
 #define PROMOTION_OPS                                                                              \
     {                                                                                              \
         .check = check_promotion, .execute = promote, .timeout_ns = 20 * NS_PER_S,                 \
-        .is_one_request = true                                                                     \
+        .is_one_request = true, .state_bytes = sizeof(struct step_promotion)                       \
     }
 
 const struct step_ops step_ops_promote = PROMOTION_OPS;
 const struct step_ops step_ops_give = PROMOTION_OPS;
 const struct step_ops step_ops_open = PROMOTION_OPS;
-
-/* Any subjects will do: a stream that has its real ones must not lose them again. */
-static enum step_check check_unmirrored(struct step_ctx *ctx)
-{
-    enum step_check checked = step_check_stream(ctx);
-    struct json_span info = json_span_buf(&ctx->info.body);
-    if (checked != STEP_CHECK_YES || json_has(info, "config.mirror")) {
-        return checked == STEP_CHECK_YES ? step_evaluate_info(ctx, info) : checked;
-    }
-    (void)snprintf(ctx->text, sizeof(ctx->text),
-                   "the stream is no longer a mirror, and ends at message %" PRIu64,
-                   json_u64(info, "state.last_seq"));
-    return has_leader(info) ? STEP_CHECK_YES : STEP_CHECK_NO_RESPONSE;
-}
-
-const struct step_ops step_ops_unmirror = {
-    .check = check_unmirrored, .execute = promote, .timeout_ns = 20 * NS_PER_S};
+const struct step_ops step_ops_unmirror = PROMOTION_OPS;
 
 enum fs_status step_keep_config(struct step_ctx *ctx, struct json_span config, struct err *err)
 {

@@ -166,7 +166,9 @@ DECLARE(adopt,
              CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.{consumer}"), APP(SOMETIMES, "$JS.ACK.>"),
              FETCHES("{interim}"), STREAM(SOMETIMES, "PURGE.{stream}")),
         .reclaim = ORIGIN);
-DECLARE(unmirror, LIST(UPDATES));
+/* Every kind changes the notes and reservations under this entry (pair_store.c). */
+DECLARE(unmirror, LIST(UPDATES, STREAM(SOMETIMES, "CREATE.{stream}"),
+                       CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*")));
 DECLARE(purge, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "MSG.GET.{stream}"),
                     STREAM(REQUIRED, "PURGE.{stream}")));
 DECLARE(handover,

@@ -171,9 +171,8 @@ static void add_promotion(struct plan_ctx *ctx, const struct plan_stream *pair, 
     if (is_by_interest && !is_open) {
         plan_part_takeover.add_interest(ctx, pair);
     }
-    if (!is_open) {
-        plan_part_takeover.add_opening(ctx, pair, &raws);
-    }
+    plan_part_takeover.add_opening(ctx, pair,
+                                   &raws); /* it also records an application's promotion */
 }
 
 /* ---- the clients ---- */

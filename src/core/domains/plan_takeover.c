@@ -13,6 +13,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/promoted.h"
 #include "farshore/core/wide.h"
 
 static struct json_span record_of(const struct plan_stream *stream)
@@ -67,6 +68,10 @@ static void record_stream(struct plan_ctx *ctx, struct plan_stream *stream)
     }
     plan_put_consumers(ctx, stream, &out);
     plan_end_record(ctx->plan, stream, &out);
+    /* No run has recorded a promotion that an application made, so the rest of it is still to do. */
+    stream->naming.is_unopened =
+        stream->naming.is_unopened ||
+        (stream->is_promoted && mirror != ROW_NONE && model->streams[mirror].pair.origin == NULL);
 }
 
 static void recall_stream(struct plan_stream *stream)
@@ -120,6 +125,13 @@ static void add_copy(struct plan_ctx *ctx, const struct plan_stream *stream, con
 
 /* ---- the end of the mirroring ---- */
 
+static void mark_promotion(struct plan *plan, struct plan_step *step,
+                           const struct plan_stream *stream)
+{
+    plan_mark_promotion(plan, step, stream);
+    plan_add_number(plan, step, PROMOTED_AT_LEAST, json_u64(record_of(stream), "replicated_seq"));
+}
+
 /* STREAM.UPDATE of a mirror that removes `mirror`, and sets a subject that no client uses. */
 DEFINE_STEP_KIND(unmirror, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_COMMITS_PROMOTION);
@@ -135,7 +147,8 @@ static void add_unmirror(struct plan_ctx *ctx, const struct plan_stream *stream,
                     JOIN(plan, "end the mirroring of ", stream->successor, " in ",
                          stream->mirror_region, "; it accepts no writes yet"));
     step->body = plan_edit(plan, config, edits, ARRAY_COUNT(edits));
-    plan_mark_promotion(plan, step, stream);
+    mark_promotion(plan, step, stream);
+    add_value(step, PROMOTED_SUBJECTS, stream->subjects);
 }
 
 /* ---- consumers ---- */
@@ -230,6 +243,37 @@ static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *stream
 
 /* ---- one stream ---- */
 
+/*
+ * The origin's config, as far as it means the same in another domain. A placement names servers of one
+ * domain, and changing it moves the stream, so the mirror's stays or is dropped. The primary's mirror was
+ * made from the owner's config, whereas the standby's stream may have had to do with fewer replicas.
+ */
+static const char *owners_config(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                 const struct plan_raws *raws)
+{
+    struct plan *plan = ctx->plan;
+    uint32_t region = model_find_region(ctx->model, stream->mirror_region);
+    bool is_home = region != ROW_NONE && ctx->model->regions[region].role == ROLE_PRIMARY;
+    int64_t replicas = plan_read_number(raws->own, "num_replicas");
+    int64_t mirrors = plan_read_number(raws->copy, "num_replicas");
+    char number[NUMBER_TEXT_BYTES];
+    number_print_i64(number, is_home ? wide_later(replicas, mirrors)
+                             : replicas > plan_count_servers(ctx->model, region) ? mirrors
+                                                                                 : replicas);
+    bool is_placed = is_home || plan_read_set(plan, raws->own, "placement") != NULL;
+    const struct edit edits[] = {
+        {"subjects", stream->subjects},
+        {"num_replicas", number},
+        {"placement", is_placed ? plan_read_set(plan, raws->copy, "placement") : NULL},
+        {"sources", NULL}};
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    const char *config = plan_edit(plan, raws->own, edits, ARRAY_COUNT(edits));
+    plan->has_failed =
+        promoted_strip(json_span_text(config), &text, NULL) != ST_OK || plan->has_failed;
+    return plan_edit_mark(plan, plan_keep_end(plan, &text), NULL);
+}
+
 static void add_opening(struct plan_ctx *ctx, const struct plan_stream *stream,
                         const struct plan_raws *raws)
 {
@@ -238,8 +282,17 @@ static void add_opening(struct plan_ctx *ctx, const struct plan_stream *stream,
                                          JOIN(plan, "promote ", stream->successor, " in ",
                                               stream->mirror_region, ": give it the subjects of ",
                                               stream->origin, " in ", stream->origin_region));
-    step->body = plan_promoted_config(ctx, stream, stream->subjects, raws);
-    plan_mark_promotion(plan, step, stream);
+    const char *config = plan_promoted_config(ctx, stream, stream->subjects, raws);
+    struct json_span readers = plan_find_mark(json_span_text(config));
+    step->body = plan_edit_mark(plan, config, NULL);
+    mark_promotion(plan, step, stream);
+    if (readers.length > 0) {
+        add_value(step, PROMOTED_READERS, plan_keep_json(plan, readers));
+    }
+    if (text_equal(stream->successor, stream->origin)) {
+        add_value(step, PROMOTED_FALLBACK, step->body);
+        step->body = owners_config(ctx, stream, raws);
+    }
 }
 
 static bool has_mirror(const struct plan_stream *stream)
@@ -253,6 +306,11 @@ static void add_takeover(struct plan_ctx *ctx, const struct plan_stream *stream)
     const struct plan_raws raws = raws_of(ctx, stream);
     bool has_consumers = verb_has(verb, VERB_RECREATES_CONSUMERS);
     bool promotes = verb_has(verb, VERB_PROMOTES);
+    bool opens = promotes && (!stream->is_promoted || stream->naming.is_unopened);
+    bool is_open = promoted_is_open(json_span_text(raws.copy));
+    if (opens && is_open) { /* an application was first; the purges need the step's record */
+        add_opening(ctx, stream, &raws);
+    }
     if (promotes && !stream->is_promoted && stream->naming.is_copied) {
         add_copy(ctx, stream, raws.copy);
     }
@@ -262,7 +320,7 @@ static void add_takeover(struct plan_ctx *ctx, const struct plan_stream *stream)
     if (has_consumers) {
         add_consumers(ctx, stream, &raws);
     }
-    if (promotes && (!stream->is_promoted || stream->naming.is_unopened)) {
+    if (opens && !is_open) {
         add_opening(ctx, stream, &raws);
     }
 }

@@ -19,7 +19,6 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/mqtt.h"
-#include "farshore/core/promoted.h"
 #include "farshore/core/step_kind.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
@@ -55,19 +54,6 @@ static struct plan_step *add_request(struct plan_ctx *ctx, const struct plan_str
 
 /* ---- configs ---- */
 
-/* No message came from the origin. The record has no time, which would change the plan's hash. */
-static const char *with_promotion(struct plan *plan, const struct plan_stream *stream,
-                                  const char *config)
-{
-    struct promoted record = {0};
-    struct strbuf text;
-    text_copy(record.from, sizeof(record.from), plan->from);
-    text_copy(record.origin, sizeof(record.origin), stream->origin);
-    strbuf_init(&text, plan->alloc);
-    promoted_put_value(&record, &text);
-    return plan_edit_metadata(plan, config, PROMOTED_KEY, plan_keep_end(plan, &text));
-}
-
 /* The origin's config, with the standby's placement and replicas. */
 static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
@@ -79,8 +65,7 @@ static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *
                           ? NULL
                           : JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}")},
         {"num_replicas", replicas}};
-    const char *config = plan_edit(plan, plan_raws_of(ctx, stream).own, edits, ARRAY_COUNT(edits));
-    return plan->is_across_domains ? with_promotion(plan, stream, config) : config;
+    return plan_edit(plan, plan_raws_of(ctx, stream).own, edits, ARRAY_COUNT(edits));
 }
 
 static const char *closed_config(struct plan *plan, const struct plan_stream *stream,

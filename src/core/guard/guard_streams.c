@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/util/versions.h"
+#include "farshore/core/pair_notes.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/wide.h"
@@ -50,7 +51,8 @@ static bool take_owner(const struct guard_ctx *ctx, const struct plan_stream *st
             continue;
         }
         is_reported = true;
-        if (row->stream == NULL || is_allowed(ctx, stream, row->stream)) {
+        if (row->stream == NULL || is_allowed(ctx, stream, row->stream) ||
+            (ctx->plan->is_across_domains && strcmp(row->stream, PAIR_NOTES) == 0)) {
             continue;
         }
         if (strcmp(row->stream, stream->origin) == 0 && !ctx->plan->is_across_domains) {

@@ -46,25 +46,75 @@ static bool has_real_subjects(const char *subjects)
            strncmp(subjects, PLAN_RESTORED, sizeof(PLAN_RESTORED) - 1) != 0;
 }
 
-/* A mirror that was created from its origin's whole config may have the origin's record. */
-static bool read_record(const struct model *model, const struct stream_row *row, const char *raw,
-                        struct promoted *out)
+static bool is_of_partner(const struct model *model, const struct stream_row *row,
+                          const struct promoted *record)
 {
-    return raw != NULL && strstr(raw, "\"" PROMOTED_KEY "\"") != NULL &&
-           promoted_read(json_span_text(raw), out) &&
-           model_find_region(model, out->from) == wiring_partner(model, stream_home(model, row));
+    return model_find_region(model, record->from) == wiring_partner(model, stream_home(model, row));
 }
 
-static void take_record(struct model *model, struct stream_row *row, const char *raw)
+/* The record of an earlier release. A mirror that was created from its origin's whole config may have the
+ * origin's. */
+static bool read_own_record(const struct model *model, const struct stream_row *row,
+                            const char *raw, struct promoted *out)
 {
-    struct promoted record = {0};
-    bool has_record = read_record(model, row, raw, &record);
-    model_set_text(model, &row->pair.origin, has_record ? record.origin : NULL);
-    row->pair.boundary_seq = has_record ? record.seq : 0;
-    row->pair.promoted_at_ns = has_record ? record.at_ns : 0;
+    return raw != NULL && strstr(raw, "\"" PROMOTED_KEY "\"") != NULL &&
+           promoted_read(json_span_text(raw), out) && is_of_partner(model, row, out);
+}
+
+static bool read_note(const struct model *model, const struct stream_row *row, struct promoted *out)
+{
+    uint32_t at = stream_find_in(model, row->domain, row->account, PAIR_NOTES);
+    const char *notes = at != ROW_NONE ? model->streams[at].raw_config : NULL;
+    return notes != NULL && strstr(notes, "\"" NOTE_PROMOTED) != NULL &&
+           promoted_read_note(pair_note_find(json_span_text(notes), NOTE_PROMOTED, row->stream),
+                              row->created_ns, out) &&
+           is_of_partner(model, row, out);
+}
+
+static void set_record(struct model *model, struct stream_row *row, const struct promoted *record)
+{
+    model_set_text(model, &row->pair.origin, record->origin);
+    row->pair.boundary_seq = record->seq;
+    row->pair.promoted_at_ns = record->at_ns;
+}
+
+/* The notes are searched only at a stream's first report; later ones arrive through take_note(). */
+static void take_record(struct model *model, struct stream_row *row, const char *raw, bool is_first)
+{
+    struct promoted record;
+    if (read_own_record(model, row, raw, &record) || (is_first && read_note(model, row, &record))) {
+        set_record(model, row, &record);
+    }
 }
 
 static void link_pair(struct model *model, uint32_t stream);
+
+struct note_reader {
+    struct model *model;
+    uint32_t notes;
+};
+
+/* A run's promotion looks like an accident if its stream is reported before its note. */
+static void take_note(void *context, const char *stream, struct json_span note)
+{
+    const struct note_reader *reader = context;
+    struct model *model = reader->model;
+    const struct stream_row *notes = &model->streams[reader->notes];
+    uint32_t at = stream_find_in(model, notes->domain, notes->account, stream);
+    struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
+    struct promoted record;
+    if (row == NULL || !is_plain(row) || row->pair.report_mono_ns == 0 ||
+        !promoted_read_note(note, row->created_ns, &record) ||
+        !is_of_partner(model, row, &record) || record.at_ns == row->pair.promoted_at_ns) {
+        return;
+    }
+    set_record(model, row, &record);
+    if (row->pair.is_accident && !row->pair.is_fenced) {
+        model_free_text(model, &row->successor);
+        row->pair.is_accident = false;
+    }
+    link_pair(model, at);
+}
 
 void pairs_note_config(struct model *model, uint32_t stream, const struct evt_stream_config *event)
 {
@@ -74,11 +124,17 @@ void pairs_note_config(struct model *model, uint32_t stream, const struct evt_st
     if (server == ROW_NONE || !row->is_from_leader || row->sample_server != server) {
         return; /* a follower's config may lag, and only the leader accepts writes */
     }
+    if (text_equal(row->stream, PAIR_NOTES)) {
+        config_keep(model, row, event->raw, model->mono_ns);
+        pair_notes_each(json_span_text(event->raw), NOTE_PROMOTED, take_note,
+                        &(struct note_reader){model, stream});
+        return;
+    }
+    bool is_first = pair->report_mono_ns == 0;
     bool is_open = has_real_subjects(event->subjects);
     bool is_fenced =
         event->subjects != NULL && subject_is_parking(event->subjects, strlen(event->subjects));
-    if (pair->report_mono_ns == 0 || is_open != (pair->subjects_hash != 0) ||
-        is_fenced != pair->is_fenced) {
+    if (is_first || is_open != (pair->subjects_hash != 0) || is_fenced != pair->is_fenced) {
         pair->since_mono_ns = model->mono_ns;
     }
     pair->subjects_hash = is_open ? hash_finish(hash_text(HASH_SEED, event->subjects)) | 1 : 0;
@@ -86,7 +142,7 @@ void pairs_note_config(struct model *model, uint32_t stream, const struct evt_st
     pair->sampled_mono_ns =
         model->mono_ns - wide_clamp(model->servers[server].rtt_ns, 0, MONO_MAX_NS);
     pair->is_fenced = is_fenced;
-    take_record(model, row, event->raw);
+    take_record(model, row, event->raw, is_first);
     link_pair(model, stream);
 }
 
@@ -99,7 +155,7 @@ void pairs_note_handover(struct model *model, uint32_t stream, const struct evt_
     row->pair.mirrored_at_ns = wide_later(row->pair.mirrored_at_ns, event->mirrored_at_ns);
     if (row->pair.report_mono_ns == 0 && event->raw != NULL) {
         row->pair.is_fenced = config_is_parked(event->raw);
-        take_record(model, row, event->raw);
+        take_record(model, row, event->raw, true);
     }
 }
 
@@ -133,7 +189,8 @@ bool pairs_is_accident(const struct model *model, const struct mirror_row *mirro
     struct promoted record;
     return has_real_subjects(event->subjects) && is_plain(origin) &&
            origin->pair.subjects_hash != 0 && judge_answers(model, stream_home(model, origin)) &&
-           !read_record(model, &model->streams[mirror->stream], event->raw, &record);
+           !read_own_record(model, &model->streams[mirror->stream], event->raw, &record) &&
+           !read_note(model, &model->streams[mirror->stream], &record);
 }
 
 /* ---- the winner ---- */
@@ -152,7 +209,7 @@ void pairs_set_winner(struct model *model, uint32_t loser, uint32_t winner, uint
     subject_want(model, other);
 }
 
-/* A record stays in the metadata when its origin is replaced by a mirror, and is then about nothing. */
+/* A record stays when its origin is replaced by a mirror, and is then about nothing. */
 static bool is_record_spent(const struct stream_row *row, const struct stream_row *origin)
 {
     int64_t later_ns =
@@ -240,6 +297,17 @@ static void follow_fence(struct model *model, uint32_t one, uint32_t other)
     }
 }
 
+/* An application that promotes a mirror while the origin's region is dying has begun the failover. */
+static void follow_outage(struct model *model, uint32_t stream, uint32_t origin)
+{
+    const struct stream_row *row = &model->streams[stream], *old = &model->streams[origin];
+    if (row->pair.is_accident && row->pair.subjects_hash != 0 && old->region != ROW_NONE &&
+        model->regions[old->region].verdict == VERDICT_DOWN && old->pair.report_mono_ns != 0 &&
+        old->pair.sampled_mono_ns <= row->pair.since_mono_ns + OVERLAP_NS) {
+        pairs_set_winner(model, origin, stream, row->successor_seq, model->at_ns);
+    }
+}
+
 /* Is the row's successor about an earlier stream of its name, or about one that its region does not have? */
 static bool is_successor_void(const struct model *model, const struct stream_row *row)
 {
@@ -267,6 +335,7 @@ static void link_pair(struct model *model, uint32_t stream)
     if (rival != ROW_NONE) {
         const struct stream_row *other = &model->streams[rival];
         follow_fence(model, stream, rival);
+        follow_outage(model, stream, rival);
         row->pair.is_accident =
             row->successor != NULL && !has_record_of(other, row) && is_younger(row, other);
     }

@@ -12,6 +12,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/move.h"
+#include "farshore/core/pair_notes.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account.h"
 #include "judge.h"
@@ -33,7 +34,8 @@ bool coverage_is_own(const char *stream)
     }
     return strcmp(stream, "KV_FARSHORE_LOCK") == 0 || strcmp(stream, "KV_FARSHORE_STATE") == 0 ||
            strcmp(stream, "FARSHORE_JOURNAL") == 0 || tail_mirror_origin(stream) != NULL ||
-           home_marker_origin(stream) != NULL || move_is_trial(stream);
+           home_marker_origin(stream) != NULL || move_is_trial(stream) ||
+           strcmp(stream, PAIR_NOTES) == 0;
 }
 
 bool judge_has_reported(const struct model *model, uint32_t region)

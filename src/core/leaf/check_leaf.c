@@ -2,15 +2,17 @@
  * check_leaf.c - the checks that only JetStream domains have: `link` and `updaters`.
  *
  * Why:   a dead domain cannot be fenced, so the closed link is the fence. And one update of a stream by an
- *        application promotes a mirror for good, or undoes a fence.
+ *        application promotes a mirror for good, unless its origin's subjects are reserved there.
  * See:   include/farshore/core/leaf_link.h; tests/unit/core/leaf/test_leaf_link.c
  */
 #include <string.h>
 
 #include "core/readiness/readiness_impl.h"
+#include "core/util/wildcard.h"
 #include "farshore/base/text.h"
 #include "farshore/core/domain_access.h"
 #include "farshore/core/leaf_link.h"
+#include "farshore/core/pair_notes.h"
 #include "farshore/core/view_account_api.h"
 
 #define UPDATE_PREFIX "$JS.API.STREAM.UPDATE."
@@ -101,7 +103,39 @@ const struct ready_check_def ready_check_link = {
 
 /* ---- updaters ---- */
 
-/* The first stream of a pair in the user's region that the user may update; NULL none. */
+/* Do the servers refuse the origin's subjects in the region of this mirror? */
+static bool is_reserved(const struct ready_facts *facts, const struct ready_stream *mirror)
+{
+    const struct ready_stream *origin = ready_find_origin(facts, mirror);
+    const struct ready_stream *notes =
+        ready_find_stream_in(facts, mirror->region, mirror->account, PAIR_NOTES);
+    for (const char *at = notes != NULL && origin != NULL ? notes->subjects : NULL;
+         at != NULL && origin->subjects != NULL; at = strchr(at + 1, ' ')) {
+        const char *literal = at + strspn(at, " ");
+        for (const char *own = origin->subjects; own != NULL; own = strchr(own + 1, ' ')) {
+            const char *subject = own + strspn(own, " ");
+            if (subjects_overlap(literal, strcspn(literal, " "), subject, strcspn(subject, " "))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* The users of an origin reconnect to its mirror's region in an outage. */
+static bool is_exposed(const struct ready_facts *facts, const struct ready_stream *stream)
+{
+    const struct ready_stream *origin = ready_find_origin(facts, stream);
+    bool is_so = origin != NULL && !text_equal(origin->region, stream->region) &&
+                 !is_reserved(facts, stream);
+    for (uint32_t i = stream->first_copy; i != 0; i = facts->streams[i - 1].next_copy) {
+        const struct ready_stream *copy = &facts->streams[i - 1];
+        is_so = is_so || (!text_equal(copy->region, stream->region) && !is_reserved(facts, copy));
+    }
+    return is_so;
+}
+
+/* The first stream of an unreserved pair in the user's region that the user may update; NULL none. */
 static const struct ready_stream *find_updatable(const struct ready_ctx *ctx,
                                                  const struct ready_user *user)
 {
@@ -110,7 +144,7 @@ static const struct ready_stream *find_updatable(const struct ready_ctx *ctx,
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *stream = &ctx->facts->streams[i];
         if (!text_equal(stream->account, user->account) ||
-            !text_equal(stream->region, user->region) || !leaf_is_paired(ctx->facts, stream)) {
+            !text_equal(stream->region, user->region) || !is_exposed(ctx->facts, stream)) {
             continue;
         }
         text_copy(subject + length, sizeof(subject) - length, stream->name);
@@ -145,7 +179,7 @@ static void judge_user(struct ready_ctx *ctx, const struct ready_user *user,
         ITEM(ctx, READY_WARN, name, "is connected to ", user->region, " and may update ",
              stream->name,
              stream->origin != NULL ? ", which would promote that mirror for good"
-                                    : ", which would undo its fence after a failover");
+                                    : ", which would promote its mirror in an outage");
     }
 }
 
@@ -172,6 +206,14 @@ static void check_updaters(struct ready_ctx *ctx)
     if (!need_pairs(ctx, "the connected users are")) {
         return;
     }
+    uint32_t at = 0;
+    while (at < ctx->facts->stream_count && !is_exposed(ctx->facts, &ctx->facts->streams[at])) {
+        at++;
+    }
+    if (at == ctx->facts->stream_count) {
+        EVIDENCE(ctx, "the subjects of every origin are reserved in its mirror's region");
+        return;
+    }
     for (uint32_t i = 0; i < ctx->facts->leaf.user_count; i++) {
         const struct ready_user *user = &ctx->facts->leaf.users[i];
         if (user->name != NULL) {
@@ -196,7 +238,8 @@ static void check_updaters(struct ready_ctx *ctx)
     ctx->check->is_unchecked = counts.unread > 0 || counts.unlisted != NULL;
     const struct ready_user *user = counts.able > 0 ? counts.first_able : counts.first_unread;
     if (user != NULL) {
-        REMEDY(ctx, "deny stream updates to each application's user: ");
+        REMEDY(ctx, "reserve the subjects with `farshore setup`, or deny stream updates to each "
+                    "application's user: ");
         domain_put_update_denial(user->has_jwt, ready_account_name(ctx, user->account), user->name,
                                  &ctx->check->remedy);
     }

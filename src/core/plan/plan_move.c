@@ -632,8 +632,21 @@ const struct verb verb_reconcile = {
     .promoted_prefix = "its unreplicated messages are copied to ",
 };
 
+/* A failover across domains fences nothing, and its watchdog may not have done so since, or
+ * not have reserved the subjects. */
+static void add_late_fences(struct plan_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count && plan->is_across_domains; i++) {
+        if (is_swapped(&plan->streams[i])) {
+            plan_add_fence(ctx, &plan->streams[i], false);
+        }
+    }
+}
+
 static void add_demote_steps(struct plan_ctx *ctx)
 {
+    add_late_fences(ctx);
     add_copies(ctx);
     add_demotions(ctx);
     add_unfinished_swaps(ctx, SWAP_ALL);
@@ -653,17 +666,6 @@ const struct verb verb_demote = {
     .undo = "a snapshot of each origin stays on this disk",
     .promoted_prefix = "becomes the mirror of ",
 };
-
-/* A failover across domains fences nothing, and its watchdog may not have done so since. */
-static void add_late_fences(struct plan_ctx *ctx)
-{
-    const struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->stream_count && plan->is_across_domains; i++) {
-        if (is_swapped(&plan->streams[i])) {
-            plan_add_fence(ctx, &plan->streams[i], false);
-        }
-    }
-}
 
 static void add_failback_steps(struct plan_ctx *ctx)
 {

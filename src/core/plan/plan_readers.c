@@ -15,6 +15,8 @@
 #include "core/consumer/consumer_text.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/pair_notes.h"
+#include "farshore/core/view_kept.h"
 #include "plan_unfinished.h"
 
 /* ---- consumers in the facts ---- */
@@ -66,13 +68,40 @@ static const struct plan_consumer *first_consumer(const struct plan_ctx *ctx,
     return row != NULL ? next_of(ctx->facts, row) : NULL;
 }
 
-/* The origin's PLAN_READERS time, up to which consumers are readers. INT64_MIN if not set. */
+/* The time up to which the consumers of the origin, or of its mirror, are readers. INT64_MIN if not set.
+ * Across domains it is a note, except where an earlier release promoted the stream. */
+static int64_t read_mark_of(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                            bool is_mirror)
+{
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    struct json_span mark = plan_find_mark(json_span_text(is_mirror ? raws.copy : raws.now));
+    struct kept_config notes = {0};
+    int64_t mark_ns = 0;
+    if (mark.length == 0 && ctx->plan->is_across_domains &&
+        view_kept_config_in(ctx->model, is_mirror ? stream->mirror_region : stream->origin_region,
+                            stream->account, PAIR_NOTES, &notes)) {
+        mark = pair_note_find(json_span_text(notes.raw), NOTE_READERS,
+                              is_mirror ? stream->mirror : stream->origin);
+    }
+    return json_get_time(mark, "", &mark_ns) ? mark_ns : INT64_MIN;
+}
+
 static int64_t read_mark(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    const char *config = plan_raws_of(ctx, stream).now;
-    int64_t mark_ns = 0;
-    return json_get_time(plan_find_mark(json_span_text(config)), "", &mark_ns) ? mark_ns
-                                                                               : INT64_MIN;
+    return read_mark_of(ctx, stream, false);
+}
+
+/* Across domains, a pod in the standby declares the origin's consumer on the mirror. The move gives that
+ * one the position of the origin's, so it is no reader. */
+static bool is_declared_early(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const struct plan_consumer *reader)
+{
+    const struct plan_consumer *row =
+        ctx->plan->is_across_domains ? first_consumer(ctx, stream) : NULL;
+    while (row != NULL && strcmp(row->consumer, reader->consumer) != 0) {
+        row = next_of(ctx->facts, row);
+    }
+    return row != NULL;
 }
 
 /* Was the origin, which is demoted, itself the mirror until a client promoted it? */
@@ -159,7 +188,7 @@ const char *plan_obstacle_of_consumers(const struct plan_ctx *ctx, const struct 
     const struct plan_consumer *row = first_consumer(ctx, stream);
     while (reader != NULL && row != NULL) { /* both lists are sorted by name */
         int order = strcmp(reader->consumer, row->consumer);
-        if (order == 0 && row->created_ns > mark_ns) {
+        if (order == 0 && row->created_ns > mark_ns && !is_declared_early(ctx, stream, reader)) {
             return JOIN(ctx->plan, "the stream and its mirror both have a consumer ", row->consumer,
                         ": consumer names must be unique on a stream");
         }
@@ -179,7 +208,8 @@ void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
         (needs_origin && find_marker_row(facts, stream, false) == NULL) ||
         find_marker_row(facts, stream, true) == NULL;
     for (; row != NULL; row = next_of(facts, row)) {
-        stream->readers = stream->readers == NULL
+        stream->readers = is_declared_early(ctx, stream, row) ? stream->readers
+                          : stream->readers == NULL
                               ? plan_keep(plan, row->consumer)
                               : JOIN(plan, stream->readers, ", ", row->consumer);
     }
@@ -200,7 +230,9 @@ const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *st
     int64_t newest_ns = INT64_MIN;
     char text[DURATION_TEXT_BYTES];
     for (; row != NULL; row = next_of(ctx->facts, row)) {
-        newest_ns = row->created_ns > newest_ns ? row->created_ns : newest_ns;
+        newest_ns = row->created_ns > newest_ns && !is_declared_early(ctx, stream, row)
+                        ? row->created_ns
+                        : newest_ns;
     }
     if (newest_ns == INT64_MIN) {
         return plan_edit_mark(plan, config, NULL);
@@ -321,10 +353,7 @@ static uint64_t sampled_floor(const struct model *model, const struct plan_consu
 void plan_put_readers(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_mirror,
                       const char *key, struct json_out *out)
 {
-    const struct plan_raws raws = plan_raws_of(ctx, stream);
-    int64_t mark_ns = INT64_MIN;
-    (void)json_get_time(plan_find_mark(json_span_text(is_mirror ? raws.copy : raws.now)), "",
-                        &mark_ns);
+    int64_t mark_ns = read_mark_of(ctx, stream, is_mirror);
     json_open(out, key, '[');
     for (const struct plan_consumer *row = (is_mirror ? first_reader : first_consumer)(ctx, stream);
          row != NULL; row = next_of(ctx->facts, row)) {

@@ -10,6 +10,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
+#include "farshore/core/stream_ref.h"
 #include "farshore/core/view_topology.h"
 #include "readiness_impl.h"
 
@@ -175,22 +176,33 @@ static void put_other_limits(const struct ready_limits *mirror, const struct rea
     }
 }
 
-static int64_t looser(int64_t limit, int64_t other)
+static int64_t fit_limit(int64_t mirrors, int64_t origins, int64_t used)
 {
-    return limit <= 0 || (other > 0 && other < limit) ? limit : other;
+    return origins > 0 && (mirrors <= 0 || mirrors > origins) && used > origins ? mirrors : origins;
 }
 
-/* As plan_renew_settings() does. */
-static struct ready_limits raise_limits(const struct ready_limits *mirror,
-                                        const struct ready_limits *origin)
+/* As promoted_fit() does, if the mirror were promoted now. */
+static struct ready_limits fit_limits(const struct ready_stream *mirror,
+                                      const struct ready_limits *origin)
 {
-    return (struct ready_limits){.msgs = looser(mirror->msgs, origin->msgs),
-                                 .bytes = looser(mirror->bytes, origin->bytes),
-                                 .age_ns = looser(mirror->age_ns, origin->age_ns),
-                                 .msgs_per_subject =
-                                     looser(mirror->msgs_per_subject, origin->msgs_per_subject),
-                                 .msg_bytes = looser(mirror->msg_bytes, origin->msg_bytes),
-                                 .discards_new = origin->discards_new};
+    const struct ready_limits *own = &mirror->limits;
+    struct ready_limits limits = *origin;
+    limits.msgs = fit_limit(own->msgs, origin->msgs, mirror->msgs);
+    limits.bytes = fit_limit(own->bytes, origin->bytes, mirror->bytes);
+    limits.msgs_per_subject =
+        fit_limit(own->msgs_per_subject, origin->msgs_per_subject, mirror->msgs);
+    limits.age_ns = fit_limit(own->age_ns, origin->age_ns,
+                              mirror->first_ns > 0 ? mirror->last_ns - mirror->first_ns : 0);
+    return limits;
+}
+
+static int64_t count_servers(const struct ready_facts *facts, const char *region)
+{
+    int64_t count = 0;
+    for (uint32_t i = 0; i < facts->server_count; i++) {
+        count += facts->servers[i].has_jetstream && text_equal(facts->servers[i].region, region);
+    }
+    return count;
 }
 
 /* Does the origin's config replace the mirror's? A mirror of the same name is promoted as it is. */
@@ -218,16 +230,24 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
     strbuf_init(&other, ctx->report->alloc);
     if (!is_recreated(ctx, origin, mirror) && is_promoted(ctx, mirror) &&
         !text_equal(origin->region, mirror->region)) {
+        bool has_name = ctx->is_across_domains && text_equal(origin->name, mirror->name);
         const struct ready_limits limits =
-            ctx->is_across_domains && text_equal(origin->name, mirror->name)
-                ? raise_limits(&mirror->limits, &origin->limits)
-                : mirror->limits;
+            has_name ? fit_limits(mirror, &origin->limits) : mirror->limits;
         put_other_limits(&limits, &origin->limits, &other);
         has_other_limits = other.length > 0;
-        has_other_replicas = ctx->is_across_domains && mirror->replicas != origin->replicas;
+        has_other_replicas =
+            ctx->is_across_domains && mirror->replicas != origin->replicas &&
+            (!has_name || count_servers(ctx->facts, mirror->region) < origin->replicas);
         if (has_other_replicas) {
             ready_add_effect(ctx, "other-replicas", -1);
             put_limit(&other, "num_replicas", mirror->replicas, origin->replicas, ready_print);
+        }
+        if (has_name && other.length > 0) {
+            STRBUF_PUT(&other, ", so ",
+                       stream_is_kv(origin->name)       ? "CreateKeyValue"
+                       : stream_is_bucket(origin->name) ? "CreateObjectStore"
+                                                        : "CreateStream",
+                       " with the origin's config fails");
         }
     }
     if (text_equal(origin->retention, "limits")) {

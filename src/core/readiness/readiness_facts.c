@@ -15,6 +15,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "farshore/core/pair_notes.h"
 
 void ready_facts_begin(struct ready_facts *facts, const struct fs_alloc *alloc)
 {
@@ -398,7 +399,9 @@ static bool next_subject(const char **list, const char **subject, size_t *length
 static void index_subjects(struct ready_facts *facts, uint32_t stream)
 {
     const struct ready_stream *row = &facts->streams[stream];
-    const char *list = row->subjects != NULL ? row->subjects : "";
+    /* A promotion releases its stream's reservation. */
+    const char *list =
+        row->subjects != NULL && strcmp(row->name, PAIR_NOTES) != 0 ? row->subjects : "";
     const char *subject;
     size_t length;
     while (next_subject(&list, &subject, &length)) {

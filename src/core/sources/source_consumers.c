@@ -13,6 +13,7 @@
 #include "core/harm/harm.h"
 #include "core/health/judge.h"
 #include "farshore/base/text.h"
+#include "farshore/core/pair_notes.h"
 #include "farshore/core/wide.h"
 #include "source.h"
 #include "stream_identity.h"
@@ -51,6 +52,7 @@ static void apply_consumer(struct model *model, const struct event *any)
                           ? stream_take(model, event->account, event->stream)
                           : model_find_stream(model, event->account, event->stream);
     if (stream == ROW_NONE || !model_is_name(event->consumer) ||
+        text_equal(event->stream, PAIR_NOTES) ||
         is_outdated(model, &model->streams[stream], event) ||
         identity_is_foreign(model, event->server, event->account, event->stream)) {
         return;

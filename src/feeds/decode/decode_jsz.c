@@ -218,7 +218,7 @@ static bool is_origin_wanted(const struct jsz *jsz, const struct jsz_stream *str
 {
     const struct decode_context *context = jsz->decode->context;
     return context->keeps_raw || mqtt_is_stream(stream->name) ||
-           home_marker_origin(stream->name) != NULL ||
+           home_marker_origin(stream->name) != NULL || strcmp(stream->name, PAIR_NOTES) == 0 ||
            json_member(json_get(stream->config, "metadata"), PROMOTED_KEY).length > 0 ||
            (context->is_origin != NULL &&
             context->is_origin(context->origin_context, jsz->account, stream->name));

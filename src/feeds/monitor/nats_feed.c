@@ -177,12 +177,30 @@ static void learn_region(struct nats_feed *feed, const struct evt_server *server
     }
 }
 
-/* No mirror names the origin of a promoted stream any more. */
+struct note_reader {
+    struct nats_feed *feed;
+    const char *account;
+};
+
+static void learn_note(void *context, const char *stream, struct json_span note)
+{
+    const struct note_reader *reader = context;
+    struct promoted record;
+    if (promoted_read_note(note, 0, &record)) {
+        feed_add_origin(reader->feed, reader->account, stream);
+        feed_add_origin(reader->feed, reader->account, record.origin);
+    }
+}
+
+/* No mirror names a promoted stream or its origin any more. */
 static void learn_promotion(struct nats_feed *feed, const struct evt_stream_config *config)
 {
     struct promoted record;
-    if (config->raw != NULL && strstr(config->raw, PROMOTED_KEY) != NULL &&
-        promoted_read(json_span_text(config->raw), &record)) {
+    if (text_equal(config->stream, PAIR_NOTES)) {
+        pair_notes_each(json_span_text(config->raw), NOTE_PROMOTED, learn_note,
+                        &(struct note_reader){feed, config->account});
+    } else if (config->raw != NULL && strstr(config->raw, PROMOTED_KEY) != NULL &&
+               promoted_read(json_span_text(config->raw), &record)) {
         feed_add_origin(feed, config->account, record.origin);
     }
 }

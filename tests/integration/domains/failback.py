@@ -142,6 +142,10 @@ def switch_over(farshore, _stop_at, **layout):
         check("an application can declare its consumers as before", later.wait_until_working())
 
 
+def is_observed_in_west(site):
+    return any("west" in line and "orders." in line for line in last_value(site, "KV_FARSHORE_STATE", STATE_STREAMS).splitlines())
+
+
 def lose_new_origin(farshore, _stop_at, **layout):
     """West dies as soon as the observer has seen the stream that a switchover opened there."""
     with add_front_steps(Domains(farshore, origins={"ORDERS": ORIGINS["ORDERS"]}, **layout)) as site:
@@ -150,7 +154,7 @@ def lose_new_origin(farshore, _stop_at, **layout):
         site.wait_until_mirrored()
         site.wait_until_observed('"ack_seq":1')
         site.finish("switchover", retry_on=BEFORE_MOVE)
-        retry("the observer's copy of west's config", lambda: "farshore.promoted" in last_value(site, "KV_FARSHORE_STATE", STATE_STREAMS))
+        retry("the observer's copy of west's config", lambda: is_observed_in_west(site))
         site.lose("west")
         site.finish("failover", "--from", "west", waive=["G13", "G60"], retry_on=AFTER_LOSS)
         check("the consumer is where it was", take(site, "ORDERS", "worker", 1, "east") == [2])

@@ -29,11 +29,12 @@ def is_fenced(site, name, region="east"):
 
 
 def record_of(site, name):
-    return json.loads(config_of(site, name)["metadata"]["farshore.promoted"])
+    return json.loads(site.notes()["promoted." + name])
 
 
 def set_subjects(site, name, region):
-    """As an application's CreateOrUpdateStream does."""
+    """As an application's CreateOrUpdateStream does where the subjects are not reserved."""
+    site.drop_reservations(region)
     site.ask("STREAM.UPDATE." + name, {"name": name, "num_replicas": len(site.regions[region]), **site.origins[name]}, region)
 
 

@@ -29,6 +29,7 @@ from servers import die_with_parent  # noqa: E402
 __all__ = ["ACCOUNT", "CLIENTS", "ORIGINS", "DOMAINS", "Domains", "check", "require_domains", "server_version"]
 
 DOMAINS = {"east": "EAST", "west": "WEST"}  # they differ from the regions' names, so that a mix-up shows
+PAIRS = "FARSHORE_PAIRS"
 REPLICATION = ["$JS.M.>", "$JSC.R.>", "$JS.FC.>", *(f"$JS.{domain}.API.CONSUMER.>" for domain in DOMAINS.values())]
 
 
@@ -162,6 +163,18 @@ class Domains(Deployment):
     def add_mirror(self, region, origin, name, config):
         source = {"name": origin, "external": {"api": f"$JS.{DOMAINS[other_of(region)]}.API"}}
         self.add_stream(ACCOUNT, region, name, **{**config, "subjects": [], "mirror": source})
+
+    def has_pairs(self, region):
+        return PAIRS in self.ask("STREAM.NAMES", region=region)["streams"]
+
+    def notes(self, region="west"):
+        """The metadata of farshore's stream of notes and reservations."""
+        return self.info(PAIRS, region)["config"].get("metadata", {}) if self.has_pairs(region) else {}
+
+    def drop_reservations(self, region="west"):
+        """As in a deployment that an earlier release has set up."""
+        if self.has_pairs(region):
+            self.ask("STREAM.UPDATE." + PAIRS, {**self.info(PAIRS, region)["config"], "subjects": ["_FARSHORE.pairs.unused"]}, region)
 
     def wait_until_mirrored(self):
         for name in self.origins:

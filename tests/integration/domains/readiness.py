@@ -103,6 +103,8 @@ def play_printed(farshore, hub):
         retry("every check to be GO", lambda: is_healthy(site), 30)
         check(f"config mode, {hub} is the hub: check exits with 0", site.farshore("check").returncode == 0)
         client = site.client("west")
+        check("reserved subjects make the users' permissions irrelevant", read_checks(site)["updaters"]["check"] == "CHECKED")
+        site.ask("west", "STREAM.DELETE.FARSHORE_PAIRS", {})
         row = read_checks(site)["updaters"]
         check("a user whose permissions are not reported is named, with the permission",
               row["check"] != "CHECKED" and "app in WEST" in row["evidence"] and "STREAM.UPDATE" in row["remedy"], row)
@@ -173,6 +175,7 @@ def play_users(farshore):
         def connect(region, name, **permissions):
             return Client(site.ports[site.regions[region][0]]["client"], creds=account.user(name, **permissions), ca=site.ca)
 
+        site.drop_reservations()
         clients = [connect("west", "careful", deny_publish=["$JS.API.STREAM.UPDATE.>"])]
         row = read_checks(site)["updaters"]
         check("a user that may not update streams is GO", row["result"] == "GO" and len(row["items"]) == 1, row)

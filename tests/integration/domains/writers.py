@@ -15,7 +15,8 @@ ORDERS = {"ORDERS": ORIGINS["ORDERS"]}
 
 
 def update(site, region, **changes):
-    """As an application's CreateOrUpdateStream does."""
+    """As an application's CreateOrUpdateStream does where the subjects are not reserved."""
+    site.drop_reservations(region)
     site.ask("STREAM.UPDATE.ORDERS", {"name": "ORDERS", "num_replicas": len(site.regions[region]), **ORDERS["ORDERS"], **changes}, region)
 
 
@@ -62,6 +63,7 @@ def outage(site):
     site.lose("east")
     status = wait_for_status(site, "a failover is next", lambda status: status["next"]["step"] == "promote")
     check("the loss is known from the observer", "unknown" not in status["next"]["cost"], status["next"])
+    # The record as earlier releases stored it.
     record = {"from": "east", "origin": "ORDERS", "seq": 20, "at": time.time_ns()}
     update(site, "west", metadata={"farshore.promoted": json.dumps(record)})
     plan = site.json("plan", "return")

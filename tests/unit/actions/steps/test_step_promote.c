@@ -37,28 +37,10 @@ static void a_bucket_may_lose_old_revisions_but_no_key(void **state)
     assert_int_equal(judge(-1, STATE(5, 5)), STEP_CHECK_NO);
 }
 
-static void a_promotion_says_if_the_limit_stayed_lower(void **state)
-{
-    (void)state;
-    const struct plan_step step = {.kind = DO_PROMOTE,
-                                   .id = "promote.A",
-                                   .values = {{PLAN_PROMOTED_FROM, "\"east\""}},
-                                   .value_count = 1};
-    struct step_ctx ctx = {.step = &step, .body = "{\"subjects\":[\"a\"],\"max_bytes\":-1}"};
-    const char *lower = "{\"config\":{\"subjects\":[\"a\"],\"max_bytes\":64}}";
-    assert_int_equal(step_evaluate_info(&ctx, json_span_text(lower)), STEP_CHECK_YES);
-    assert_non_null(strstr(ctx.text, "LOWER max_bytes"));
-    assert_int_equal(
-        step_evaluate_info(&ctx, json_span_text("{\"config\":{\"subjects\":[\"a\"]}}")),
-        STEP_CHECK_YES);
-    assert_null(strstr(ctx.text, "max_bytes"));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_bucket_may_lose_old_revisions_but_no_key),
-        cmocka_unit_test(a_promotion_says_if_the_limit_stayed_lower),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

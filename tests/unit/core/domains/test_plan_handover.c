@@ -137,9 +137,9 @@ static void only_a_fenced_stream_is_demoted(void **state)
     ASSERT_HAS(plan->streams[0].lack, "fence --from harbor");
     origin->subjects = FENCED;
     wired_seconds(&wired, 4);
-    assert_string_equal(
-        make((struct plan_request){.verb = VERB_DEMOTE}),
-        "copy.ORDERS@h snapshot.ORDERS@h prove.ORDERS@h remove.ORDERS@h mirror.ORDERS@h");
+    assert_string_equal(make((struct plan_request){.verb = VERB_DEMOTE}),
+                        "fence.ORDERS@h copy.ORDERS@h snapshot.ORDERS@h prove.ORDERS@h "
+                        "remove.ORDERS@h mirror.ORDERS@h");
     assert_string_equal(make((struct plan_request){.verb = VERB_RECONCILE}), "copy.ORDERS@h");
 }
 

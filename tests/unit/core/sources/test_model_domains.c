@@ -428,6 +428,37 @@ static void an_accidental_promotion_makes_the_standby_the_loser(void **state)
     expect_next("nothing to do", "");
 }
 
+/* The notes are reported after the stream, and so its promotion looks like an accident at first. */
+static void a_note_names_the_winner(void **state)
+{
+    static char notes[256];
+    (void)state;
+    (void)snprintf(notes, sizeof(notes),
+                   "{\"promoted.ORDERS\":\"{\\\"from\\\":\\\"harbor\\\",\\\"origin\\\":"
+                   "\\\"ORDERS\\\",\\\"seq\\\":97,\\\"at\\\":%lld}\"}",
+                   (long long)wired.world.at_ns);
+    end_mirroring(copy);
+    wired.streams[2] =
+        (struct wired_stream){"APP", "FARSHORE_PAIRS", INLAND_SERVER,
+                              .subjects = "_FARSHORE.pairs.unused", .metadata = notes};
+    play(3);
+    expect_writers(WRITERS_NOT_FENCED, "harbor");
+    restart(false);
+    expect_writers(WRITERS_NOT_FENCED, "harbor");
+    assert_int_equal(row_in(HARBOR)->successor_seq, 97);
+}
+
+static void a_promotion_as_the_origin_dies_is_no_accident(void **state)
+{
+    (void)state;
+    wired_kill(&wired, "harbor");
+    end_mirroring(copy);
+    play(25);
+    assert_null(row_in(INLAND)->successor);
+    assert_string_equal(row_in(HARBOR)->successor, "ORDERS");
+    assert_int_equal(row_in(HARBOR)->successor_seq, 100);
+}
+
 static void an_undone_fence_is_named(void **state)
 {
     (void)state;
@@ -520,6 +551,8 @@ int main(void)
         TEST(swapped_roles_hold_while_the_origins_were_never_seen),
         TEST(a_dead_standby_is_not_failed_over_by_an_old_record),
         TEST(an_accidental_promotion_makes_the_standby_the_loser),
+        TEST(a_note_names_the_winner),
+        TEST(a_promotion_as_the_origin_dies_is_no_accident),
         TEST(an_undone_fence_is_named),
         TEST(without_evidence_no_loser_is_named),
         TEST(a_record_about_an_earlier_stream_is_no_evidence),
