@@ -500,8 +500,11 @@ static int work(struct keep *keep)
         return watch_kubernetes(keep);
     }
     enum fs_status status = open_servers(keep, &err);
-    const struct api_right right = {
-        .permit = keep->permit, .lock = keep->lock, .journal = keep->journal};
+    const struct api_right right = {.permit = keep->permit,
+                                    .lock = keep->lock,
+                                    .journal = keep->journal,
+                                    .planned_ns =
+                                        keep->logged != NULL ? keep->logged->begun_at_ns : 0};
     if (status == ST_OK && config_has_domains(&keep->config)) {
         end = watch_domain(keep, &right, text);
     } else if (status == ST_OK && keep->logged != NULL) {

@@ -16,6 +16,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "gate_aside.h"
+#include "gate_compare.h"
 #include "gate_process.h"
 #include "gate_query.h"
 
@@ -90,7 +91,9 @@ static bool query_once(struct gate *gate, int64_t round_ns)
     struct gate_replies replies;
     gate_replies_begin(&replies, gate->region, gate->options->name);
     replies.own_peers = gate->store.are_peers_known ? &gate->store.peers : NULL;
+    replies.own_leader = gate->replies.leader;
     gate_query_round(gate->query, clock_mono_ns() + round_ns, &replies);
+    replies.own_leader = NULL;
     bool has_news = gate_replies_count_others(&replies) > 0;
     if (!has_news && gate->is_stale) {
         gate->replies.leader = NULL;
@@ -100,7 +103,7 @@ static bool query_once(struct gate *gate, int64_t round_ns)
     gate_replies_end(&gate->replies);
     gate->replies = replies;
     gate->stale_mono_ns = gate->is_stale ? gate->stale_mono_ns : clock_mono_ns();
-    gate->is_stale = gate_store_compare(&gate->store, &gate->replies);
+    gate->is_stale = gate_compare(&gate->store, &gate->replies);
     return has_news;
 }
 
@@ -155,8 +158,13 @@ static void report_streams(const struct gate *gate)
         const char *account = ready_find_account_name(&gate->replies.others, stream->account);
         account = account != NULL ? account : stream->account;
         if (stream->fate == GATE_REPLACED) {
-            report(gate, "%s/%s was replaced by a newer stream in %s", account, stream->name,
+            report(gate, "%s/%s was replaced by a failover to %s", account, stream->name,
                    stream->successor->region);
+        } else if (stream->may_be_deleted) {
+            report(gate,
+                   "%s/%s is being replaced by an unfinished failover; its messages stay in place, "
+                   "and are linked for an export",
+                   account, stream->name);
         } else if (stream->fate == GATE_FENCED) {
             report(gate, "%s/%s has lost its subjects to %s in %s; its messages stay in place",
                    account, stream->name, stream->successor->name, stream->successor->region);
@@ -191,6 +199,9 @@ static enum fs_status refuse_users(const struct gate *gate, bool is_any, struct 
 
 static enum fs_status act(struct gate *gate, const char *obstacle, struct err *err)
 {
+    obstacle = gate->store.is_foreign ? "the servers that respond share no stream with this store "
+                                        "(check the gate's configuration)"
+                                      : obstacle;
     if (!gate->is_stale && obstacle != NULL) {
         report(gate,
                "WARNING: the server starts unchecked, because %s. If this region was failed "
@@ -275,7 +286,7 @@ static enum fs_status check_store(struct gate *gate, struct err *err)
     if (gate->store.encrypted_count > 0) {
         report(gate,
                "WARNING: the store is encrypted, and %s. The gate can then detect a failover "
-               "only if it kept the streams' names",
+               "only if it kept the streams' names, and only by the streams in files",
                gate->options->key != NULL ? "the key does not open it"
                                           : "neither --key-env nor --key-file is given");
     }

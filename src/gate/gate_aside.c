@@ -6,7 +6,7 @@
  * Rules: the meta group's peer list and term stay. Without them, servers that return together would
  *        take themselves for a new, smaller meta group, and could elect a leader with no streams.
  *        Of a fenced origin only meta.inf goes. The server then opens its messages when the meta
- *        leader assigns it, with the fenced config.
+ *        leader assigns it, with the fenced config. If it may have been deleted, they are also linked.
  * See:   gate_aside.h; tests/unit/gate/test_gate.c
  */
 #include "gate_aside.h"
@@ -28,7 +28,8 @@
 struct mover {
     const struct gate_store *store;
     bool (*place)(const char *from, const char *to);
-    char **folders; /* of each replaced stream: where it goes; else NULL */
+    bool wants_replaced, wants_unsure; /* unsure: fenced streams that may be deleted */
+    char **folders;                    /* of each wanted stream: where it goes; else NULL */
     enum fs_status status;
     struct err *err;
 };
@@ -109,7 +110,8 @@ static void choose_folder(const struct gate_store *store, const struct gate_stre
                           char out[FILE_PATH_BYTES])
 {
     char stamp[DURATION_TEXT_BYTES], name[2 * DURATION_TEXT_BYTES], last[FILE_PATH_BYTES];
-    print_stamp(stamp, stream->successor->created_ns);
+    print_stamp(stamp,
+                stream->fate == GATE_REPLACED ? stream->successor->created_ns : clock_wall_ns());
     unsigned number = 0;
     do {
         (void)snprintf(name, sizeof(name), "%s-%u", stamp, ++number);
@@ -148,7 +150,8 @@ static void prepare_folders(struct mover *mover)
     const struct gate_store *store = mover->store;
     char folder[FILE_PATH_BYTES];
     for (size_t i = 0; i < store->stream_count && mover->status == ST_OK; i++) {
-        if (store->streams[i].fate == GATE_REPLACED) {
+        if ((mover->wants_replaced && store->streams[i].fate == GATE_REPLACED) ||
+            (mover->wants_unsure && store->streams[i].may_be_deleted)) {
             choose_folder(store, &store->streams[i], folder);
             mover->folders[i] = strdup(folder);
             mover->status = mover->folders[i] != NULL
@@ -228,14 +231,21 @@ enum fs_status gate_set_aside(const struct gate_store *store, const char *key,
                               bool *are_groups_known, struct err *err)
 {
     char stamp[DURATION_TEXT_BYTES];
-    struct mover mover = {.store = store, .place = rename_synced, .err = err};
+    struct mover linker = {.store = store, .place = link_tree, .wants_unsure = true, .err = err};
+    struct mover mover = {
+        .store = store, .place = rename_synced, .wants_replaced = true, .err = err};
     print_stamp(stamp, clock_wall_ns());
-    return place_all(&mover, key, stamp, are_groups_known);
+    enum fs_status status = place_all(&linker, key, NULL, are_groups_known);
+    return status == ST_OK ? place_all(&mover, key, stamp, are_groups_known) : status;
 }
 
 enum fs_status gate_link_aside(const struct gate_store *store, const char *key, struct err *err)
 {
     bool are_groups_known = false;
-    struct mover mover = {.store = store, .place = link_tree, .err = err};
+    struct mover mover = {.store = store,
+                          .place = link_tree,
+                          .wants_replaced = true,
+                          .wants_unsure = true,
+                          .err = err};
     return place_all(&mover, key, NULL, &are_groups_known);
 }

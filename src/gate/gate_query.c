@@ -150,7 +150,7 @@ void gate_query_round(struct gate_query *query, int64_t until_ns, struct gate_re
         take_event(query, event, replies);
         free(event);
     }
-    ready_facts_settle(&replies->others);
+    gate_replies_settle(replies);
 }
 
 bool gate_query_lacks_login(const struct gate_query *query)

@@ -9,7 +9,9 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/home_marker.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/replaced.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/feeds/survey.h"
 #include "store/store.h"
@@ -27,6 +29,8 @@ void gate_replies_end(struct gate_replies *replies)
     ready_facts_end(&replies->others);
     free(replies->servers);
     free(replies->mirrors);
+    free(replies->replicas);
+    free((void *)replies->records);
     *replies = (struct gate_replies){0};
 }
 
@@ -44,29 +48,78 @@ static void *grow(struct gate_replies *replies, void *rows, size_t count, size_t
     return more;
 }
 
-static void take_mirror(void *context, const struct jsz_account *account, struct json_reader *in)
+struct reading {
+    struct gate_replies *replies;
+    bool is_elsewhere;
+};
+
+static void take_mirror(struct gate_replies *replies, const char *account,
+                        const struct jsz_stream *stream)
 {
-    struct gate_replies *replies = context;
-    struct jsz_stream stream;
     struct tail_record tail;
-    char home[PLAN_HOME_BYTES], origin[JSZ_NAME_BYTES];
-    if (!jsz_read_stream(in, &stream) ||
-        !json_get_text(stream.config, "mirror.name", origin, sizeof(origin)) ||
-        !json_get_text(plan_find_home(stream.config), "", home, sizeof(home)) ||
+    char home[PLAN_HOME_BYTES], mirrored[JSZ_NAME_BYTES];
+    const char *origin = json_get_text(stream->config, "mirror.name", mirrored, sizeof(mirrored))
+                             ? mirrored
+                             : home_marker_origin(stream->name);
+    if (origin == NULL || !json_get_text(plan_find_home(stream->config), "", home, sizeof(home)) ||
         !json_is_text(json_span_text(home), "cluster", replies->region)) {
         return;
     }
     struct gate_mirror *rows =
         grow(replies, replies->mirrors, replies->mirror_count, sizeof(*rows));
     if (rows != NULL) {
-        bool has_record = tail_record_read(stream.config, &tail);
+        bool has_record = tail_record_read(stream->config, &tail);
         replies->mirrors = rows;
-        rows[replies->mirror_count++] = (struct gate_mirror){
-            .account = keep(replies, account->key[0] != '\0' ? account->key : account->name),
-            .origin = keep(replies, origin),
-            .created_ns = stream.created_ns,
-            .has_after_seq = has_record,
-            .after_seq = has_record ? tail.after_seq : 0};
+        rows[replies->mirror_count++] =
+            (struct gate_mirror){.name = {account, keep(replies, origin)},
+                                 .created_ns = stream->created_ns,
+                                 .origin_created_ns = tail.origin_created_ns,
+                                 .has_after_seq = has_record,
+                                 .after_seq = tail.after_seq};
+    }
+}
+
+static void take_record(struct gate_replies *replies, struct json_span entries)
+{
+    const char **rows =
+        grow(replies, (void *)replies->records, replies->record_count, sizeof(*rows));
+    char *text = strndup(entries.length > 0 ? entries.text : "", entries.length);
+    replies->others.has_failed = replies->others.has_failed || text == NULL;
+    if (rows != NULL) {
+        replies->records = rows;
+        rows[replies->record_count++] = keep(replies, text);
+    }
+    free(text);
+}
+
+static void take_stream(void *context, const struct jsz_account *account, struct json_reader *in)
+{
+    const struct reading *reading = context;
+    struct gate_replies *replies = reading->replies;
+    struct json_span text = json_read_span(in);
+    struct json_reader again = json_reader(text);
+    struct jsz_stream stream;
+    char group[JSZ_NAME_BYTES] = "";
+    struct gate_replica *rows =
+        jsz_read_stream(&again, &stream)
+            ? grow(replies, replies->replicas, replies->replica_count, sizeof(*rows))
+            : NULL;
+    if (rows == NULL) {
+        return;
+    }
+    const char *key = keep(replies, account->key[0] != '\0' ? account->key : account->name);
+    (void)json_get_text(text, "stream_raft_group", group, sizeof(group));
+    replies->replicas = rows;
+    rows[replies->replica_count++] =
+        (struct gate_replica){.name = {key, keep(replies, stream.name)},
+                              .group = keep(replies, group),
+                              .created_ns = stream.created_ns,
+                              .is_elsewhere = reading->is_elsewhere,
+                              .has_leader = stream.leader[0] != '\0'};
+    if (reading->is_elsewhere && strcmp(stream.name, REPLACED_STREAM) == 0) {
+        take_record(replies, replaced_read(stream.config));
+    } else if (reading->is_elsewhere) {
+        take_mirror(replies, key, &stream);
     }
 }
 
@@ -89,14 +142,32 @@ static void take_leader(struct gate_replies *replies, const struct jsz_server *s
     free(text);
 }
 
-/* A stream of the same name in another JetStream domain replaces nothing in this one. */
+static bool lists_own_peer(const struct gate_replies *replies, struct json_span peers)
+{
+    struct json_reader in = json_reader(peers);
+    struct jsz_peer peer;
+    for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
+        if (jsz_read_peer(&in, &peer) && store_has_peer(replies->own_peers, peer.name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Leaf nodes reply too if they share the system account, with or without a domain name. A server that
+ * has joined since the store was written is known by its leader, at the latest in the next round.
+ */
 static bool is_in_other_domain(const struct gate_replies *replies, const struct jsz_reply *reply)
 {
     struct jsz_summary summary;
-    return replies->own_peers != NULL && reply->server.domain[0] != '\0' &&
-           !store_has_peer(replies->own_peers, reply->server.name) &&
-           jsz_decode(reply->data, &(struct jsz_visitor){0}, &summary) && !summary.is_disabled &&
-           !(summary.has_meta && store_has_peer(replies->own_peers, summary.meta.leader));
+    if (replies->own_peers == NULL || store_has_peer(replies->own_peers, reply->server.name) ||
+        !jsz_decode(reply->data, &(struct jsz_visitor){0}, &summary) || summary.is_disabled) {
+        return false;
+    }
+    return !summary.has_meta || !(store_has_peer(replies->own_peers, summary.meta.leader) ||
+                                  text_equal(replies->own_leader, summary.meta.leader) ||
+                                  lists_own_peer(replies, summary.meta.peers));
 }
 
 void gate_replies_take(struct gate_replies *replies, const char *text, size_t length)
@@ -112,9 +183,9 @@ void gate_replies_take(struct gate_replies *replies, const char *text, size_t le
         return;
     }
     bool is_other = strcmp(reply.server.cluster, replies->region) != 0;
-    const struct jsz_visitor visitor = {.context = replies,
-                                        .on_account = is_other ? wants_account : NULL,
-                                        .on_stream = is_other ? take_mirror : NULL};
+    struct reading reading = {replies, is_other};
+    const struct jsz_visitor visitor = {
+        .context = &reading, .on_account = wants_account, .on_stream = take_stream};
     if (!jsz_decode(reply.data, &visitor, &summary) || summary.is_disabled || !summary.has_meta ||
         (is_other && !survey_decode_jsz(text, length, NULL, &replies->others))) {
         return;
@@ -134,6 +205,56 @@ void gate_replies_take(struct gate_replies *replies, const char *text, size_t le
     if (strcmp(summary.meta.leader, reply.server.name) == 0) {
         take_leader(replies, &reply.server, summary.meta.peers);
     }
+}
+
+static int compare_names(const void *left, const void *right)
+{
+    const struct gate_name *a = left, *b = right;
+    int order = strcmp(a->stream, b->stream);
+    return order != 0 ? order : strcmp(a->account, b->account);
+}
+
+void gate_sort(void *rows, size_t count, size_t size)
+{
+    if (count > 0) {
+        qsort(rows, count, size, compare_names);
+    }
+}
+
+const void *gate_find(const void *rows, size_t count, size_t size, struct gate_name name,
+                      size_t *found)
+{
+    const char *first = count > 0 ? bsearch(&name, rows, count, size, compare_names) : NULL;
+    *found = 0;
+    if (first == NULL) {
+        return NULL;
+    }
+    while (first != rows && compare_names(first - size, &name) == 0) {
+        first -= size;
+    }
+    size_t most = count - (size_t)(first - (const char *)rows) / size;
+    while (*found < most && compare_names(first + *found * size, &name) == 0) {
+        ++*found;
+    }
+    return first;
+}
+
+void gate_replies_settle(struct gate_replies *replies)
+{
+    ready_facts_settle(&replies->others);
+    gate_sort(replies->mirrors, replies->mirror_count, sizeof(*replies->mirrors));
+    gate_sort(replies->replicas, replies->replica_count, sizeof(*replies->replicas));
+}
+
+bool gate_replies_list_replaced(const struct gate_replies *replies, struct gate_name name)
+{
+    struct replaced_entry entry = replaced_entry_of(name.account, name.stream, replies->region);
+    for (size_t i = 0; i < replies->record_count; i++) {
+        if (replaced_has(json_span_text(replies->records[i]), entry)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const struct gate_server *gate_replies_find(const struct gate_replies *replies, const char *name)

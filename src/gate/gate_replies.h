@@ -11,16 +11,32 @@
 
 /* The request whose replies gate_replies_take() reads. */
 #define GATE_SUBJECT "$SYS.REQ.SERVER.PING.JSZ"
-#define GATE_BODY "{\"accounts\":true,\"streams\":true,\"config\":true,\"limit\":20000}"
+#define GATE_BODY                                                                                  \
+    "{\"accounts\":true,\"streams\":true,\"config\":true,\"raft\":true,\"limit\":20000}"
 
 struct gate_server {
     const char *name, *region, *leader; /* leader: the meta leader that it follows; "" if none */
 };
 
-/* A mirror that a failover from the gate's region has created. */
+/* The first member of the rows that are sorted by it. */
+struct gate_name {
+    const char *account, *stream; /* the account's key */
+};
+
+/* A stream as one server has it: a running server's replica, or an entry of the local meta state. */
+struct gate_replica {
+    struct gate_name name;
+    const char *group;             /* its Raft group's random name; "" if unknown */
+    int64_t created_ns;            /* 0 if unknown */
+    bool is_elsewhere, has_leader; /* of a running one; elsewhere: not in the gate's region */
+    const char *origin;            /* of a local entry: the stream that it copies; "" if none */
+};
+
+/* The record that a failover from the gate's region left on a mirror, or on a home marker. */
 struct gate_mirror {
-    const char *account, *origin;
+    struct gate_name name; /* of the origin */
     int64_t created_ns;
+    int64_t origin_created_ns; /* 0 if unknown */
     bool has_after_seq;
     uint64_t after_seq; /* the old origin's messages after this one were not replicated */
 };
@@ -28,11 +44,14 @@ struct gate_mirror {
 struct gate_replies {
     const char *region, *name;      /* of the gate's server; borrowed, and name may be NULL */
     const struct strbuf *own_peers; /* optional, borrowed: gate_store's `peers` */
-    bool has_other_domain;          /* a reply from outside that meta group was ignored */
-    struct ready_facts others;      /* the streams of the other regions; it also owns all texts */
+    const char *own_leader;    /* optional, borrowed: that meta group's leader in the last round */
+    bool has_other_domain;     /* a reply from outside that meta group was ignored */
+    struct ready_facts others; /* the streams of the other regions; it also owns all texts */
     struct gate_server *servers;
     struct gate_mirror *mirrors;
-    size_t server_count, mirror_count;
+    struct gate_replica *replicas;
+    const char **records; /* each replica's record of replaced origins (core/replaced.h) */
+    size_t server_count, mirror_count, replica_count, record_count;
     int64_t meta_size;
     /* From the meta leader's own reply. */
     const char *leader, *leader_version;
@@ -43,8 +62,21 @@ struct gate_replies {
 void gate_replies_begin(struct gate_replies *replies, const char *region, const char *name);
 void gate_replies_end(struct gate_replies *replies);
 
-/* Take one server's reply; a second one of that server is ignored. Settle `others` afterwards. */
+/* Take one server's reply; a second one of that server is ignored. */
 void gate_replies_take(struct gate_replies *replies, const char *text, size_t length);
+
+/* After the last reply, and before any search for a stream. */
+void gate_replies_settle(struct gate_replies *replies);
+
+/* Sort rows that begin with a struct gate_name. */
+void gate_sort(void *rows, size_t count, size_t size);
+
+/* The first sorted row of that name, and in *found how many there are. NULL if there is none. */
+const void *gate_find(const void *rows, size_t count, size_t size, struct gate_name name,
+                      size_t *found);
+
+/* Does the record of replaced origins have this stream of the gate's region? */
+bool gate_replies_list_replaced(const struct gate_replies *replies, struct gate_name name);
 
 /* NULL if no server of that name has replied. */
 const struct gate_server *gate_replies_find(const struct gate_replies *replies, const char *name);

@@ -1,5 +1,5 @@
 /*
- * gate_store.c - list the streams on a server's disk, and compare them with the other regions'.
+ * gate_store.c - list the streams on a server's disk, and those in its meta state.
  *
  * Source: nats-server jetstream.go: STORE/jetstream/ACCOUNT/streams/STREAM, and the Raft groups in
  *         STORE/jetstream/SYSTEM_ACCOUNT/_js_/GROUP.
@@ -13,10 +13,10 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/replaced.h"
 #include "store/store.h"
 
 #define PEERS_BYTES_MOST 65536
-#define SKEW_NS (10 * NS_PER_S) /* between a file's time and the meta leader's clock */
 
 static bool is_folder(const char *path, struct stat *info)
 {
@@ -30,6 +30,7 @@ enum fs_status gate_store_locate(struct gate_store *store, const char *dir, stru
     *store = (struct gate_store){0};
     ready_facts_begin(&store->texts, alloc_heap());
     strbuf_init(&store->peers, alloc_heap());
+    strbuf_init(&store->record, alloc_heap());
     if (!is_folder(dir, &outer)) {
         return err_set(err, ST_NOT_FOUND,
                        "--store %.300s is not a folder; give the store_dir of the server's "
@@ -112,8 +113,7 @@ static enum fs_status take_stream(struct listing *listing, const char *folder)
     rows[store->stream_count++] = (struct gate_stream){
         .account = listing->account,
         .name = ready_text(&store->texts, path_name(folder)),
-        .config = status == ST_OK ? ready_text(&store->texts, config.text) : NULL,
-        .folder_ns = modified_ns(folder, "meta.key")};
+        .config = status == ST_OK ? ready_text(&store->texts, config.text) : NULL};
     store->encrypted_count += status == ST_REFUSED ? 1 : 0;
     strbuf_destroy(&config);
     if (status == ST_IO) {
@@ -157,6 +157,40 @@ static enum fs_status take_account(struct listing *listing, const char *folder)
     return status;
 }
 
+static const char *keep_clean(struct gate_store *store, const char *text)
+{
+    char clean[JSZ_NAME_BYTES];
+    (void)text_clean(clean, sizeof(clean), text, strlen(text));
+    const char *copy = ready_text(&store->texts, clean);
+    return copy != NULL ? copy : "";
+}
+
+static void take_assignment(void *context, const char *account, const char *stream,
+                            struct json_span assignment)
+{
+    struct gate_store *store = context;
+    char group[JSZ_NAME_BYTES] = "", origin[JSZ_NAME_BYTES] = "";
+    struct gate_replica *rows =
+        reallocarray(store->assigned, store->assigned_count + 1, sizeof(*rows));
+    if (rows == NULL) {
+        store->texts.has_failed = true;
+        return;
+    }
+    (void)json_get_text(assignment, "group.name", group, sizeof(group));
+    (void)json_get_text(assignment, "stream.mirror.name", origin, sizeof(origin));
+    store->assigned = rows;
+    struct gate_replica *row = &rows[store->assigned_count++];
+    *row = (struct gate_replica){.name = {keep_clean(store, account), keep_clean(store, stream)},
+                                 .group = keep_clean(store, group),
+                                 .origin = keep_clean(store, origin)};
+    (void)json_get_time(assignment, "created", &row->created_ns);
+    if (strcmp(stream, REPLACED_STREAM) == 0) {
+        struct json_span entries = replaced_read(json_get(assignment, "stream"));
+        strbuf_reset(&store->record);
+        strbuf_put_bytes(&store->record, entries.length > 0 ? entries.text : "", entries.length);
+    }
+}
+
 enum fs_status gate_store_read(struct gate_store *store, const char *key, struct err *err)
 {
     struct listing listing = {.store = store, .key = key, .err = err};
@@ -168,12 +202,21 @@ enum fs_status gate_store_read(struct gate_store *store, const char *key, struct
             : path_join(path, sizeof(path), store->meta, "peers.idx", NULL) == ST_OK &&
                   file_read(path, FILE_ANY, PEERS_BYTES_MOST, &store->peers, NULL) == ST_OK &&
                   store->peers.length > 0;
-    return status;
+    if (status == ST_OK && store->meta_ns != 0) {
+        store->is_meta_unreadable =
+            store_read_streams(store->meta, key, take_assignment, store, NULL) != ST_OK;
+        gate_sort(store->assigned, store->assigned_count, sizeof(*store->assigned));
+    }
+    return status == ST_OK && (store->texts.has_failed || store->record.has_failed)
+               ? err_set(err, ST_NO_MEMORY, "out of memory")
+               : status;
 }
 
 void gate_store_end(struct gate_store *store)
 {
     free(store->streams);
+    free(store->assigned);
+    strbuf_destroy(&store->record);
     strbuf_destroy(&store->peers);
     ready_facts_end(&store->texts);
     *store = (struct gate_store){0};
@@ -191,72 +234,4 @@ bool gate_store_is_placed_in(const struct gate_store *store, const char *region)
         is_named = is_named || cluster.length > 0;
     }
     return is_named;
-}
-
-/* A stream that only moved keeps its creation time, and may still have a replica in this region. */
-static bool is_replaced_by(const struct gate_stream *stream, const struct ready_stream *other)
-{
-    int64_t created_ns = 0;
-    if (json_get_time(json_span_text(stream->config), "Created", &created_ns)) {
-        return other->created_ns > created_ns;
-    }
-    return other->created_ns > stream->folder_ns + SKEW_NS;
-}
-
-static const struct ready_stream *find_owner(const struct gate_stream *stream, const char *account,
-                                             const struct ready_stream *namesake,
-                                             const struct ready_facts *others)
-{
-    const struct ready_stream *const skip[2] = {namesake, NULL};
-    const struct ready_stream *owner = NULL;
-    char subject[1024];
-    for (struct json_list subjects = json_list(json_span_text(stream->config), "subjects");
-         owner == NULL && json_list_string(&subjects);) {
-        if (json_get_text(subjects.item, "", subject, sizeof(subject))) {
-            owner = ready_find_overlap(others, account, subject, skip);
-        }
-    }
-    return owner;
-}
-
-static const struct gate_mirror *find_mirror(const struct gate_replies *replies,
-                                             const struct ready_stream *origin)
-{
-    for (size_t i = 0; i < replies->mirror_count; i++) {
-        const struct gate_mirror *mirror = &replies->mirrors[i];
-        if (strcmp(mirror->origin, origin->name) == 0 &&
-            strcmp(mirror->account, origin->account) == 0) {
-            return mirror;
-        }
-    }
-    return NULL;
-}
-
-static void compare_stream(struct gate_stream *stream, const struct gate_replies *replies)
-{
-    char account[JSZ_NAME_BYTES], name[JSZ_NAME_BYTES];
-    (void)text_clean(account, sizeof(account), stream->account, strlen(stream->account));
-    (void)text_clean(name, sizeof(name), stream->name, strlen(stream->name));
-    const struct ready_stream *namesake = ready_find_stream(&replies->others, account, name);
-    bool is_replaced = namesake != NULL && is_replaced_by(stream, namesake);
-    stream->mirror = is_replaced ? find_mirror(replies, namesake) : NULL;
-    stream->successor =
-        is_replaced ? namesake : find_owner(stream, account, namesake, &replies->others);
-    stream->fate = is_replaced                 ? GATE_REPLACED
-                   : stream->successor != NULL ? GATE_FENCED
-                                               : GATE_CURRENT;
-}
-
-bool gate_store_compare(struct gate_store *store, const struct gate_replies *replies)
-{
-    bool is_stale = false;
-    for (size_t i = 0; i < store->stream_count; i++) {
-        compare_stream(&store->streams[i], replies);
-        is_stale = is_stale || store->streams[i].fate != GATE_CURRENT;
-    }
-    /* The mirror's creation is in the meta log, so a server that knows of it has written since. */
-    for (size_t i = 0; i < replies->mirror_count && store->meta_ns != 0; i++) {
-        is_stale = is_stale || replies->mirrors[i].created_ns > store->meta_ns + NS_PER_S;
-    }
-    return is_stale;
 }

@@ -1,5 +1,5 @@
 /*
- * gate_store.h - the folders of one server's JetStream store, and which of them are out of date.
+ * gate_store.h - the folders of one server's JetStream store, and what its meta state knows.
  *
  * Nothing here changes a file.
  */
@@ -11,17 +11,18 @@
 
 enum gate_fate {
     GATE_CURRENT,
-    GATE_REPLACED, /* another region has a newer stream of its name */
-    GATE_FENCED,   /* a stream in another region has its subjects */
+    GATE_REPLACED, /* a failover deleted it, and another region has its name */
+    GATE_FENCED,   /* a failover fenced it, and may have deleted it */
 };
 
 struct gate_stream {
     const char *account, *name; /* as the folders are called; not cleaned */
     const char *config;         /* meta.inf; NULL if it is missing or cannot be decrypted */
-    int64_t folder_ns;          /* without a config: about when the stream was created; 0 unknown */
     enum gate_fate fate;
-    const struct ready_stream *successor; /* unless GATE_CURRENT; borrowed from the replies */
-    const struct gate_mirror *mirror;     /* of GATE_REPLACED; may be NULL; borrowed too */
+    bool may_be_deleted; /* of GATE_FENCED: a failover was about to replace it */
+    const struct ready_stream
+        *successor;                   /* borrowed from the replies; may be NULL unless replaced */
+    const struct gate_mirror *mirror; /* may be NULL; borrowed too */
 };
 
 struct gate_store {
@@ -33,6 +34,12 @@ struct gate_store {
     struct strbuf peers;         /* the meta group's peers.idx; empty for a single server */
     bool are_peers_known;
     bool has_raft_folder;
+    /* The meta state. */
+    bool is_meta_unreadable;
+    struct gate_replica *assigned; /* every version of each stream that it has, sorted */
+    size_t assigned_count;
+    struct strbuf record; /* its last version of the record of replaced origins */
+    bool is_foreign;      /* gate_compare() found that the replies are another deployment's */
     struct gate_stream *streams;
     size_t stream_count;
     size_t encrypted_count; /* streams whose config needs the key, or another one */
@@ -52,11 +59,5 @@ void gate_store_end(struct gate_store *store);
 
 /* True if a stream's placement names this region, and none names another. */
 bool gate_store_is_placed_in(const struct gate_store *store, const char *region);
-
-/*
- * Set each stream's fate. Returns true if the meta state is out of date: a stream is superseded, or
- * the region was failed over since the server last ran. A stream in memory leaves no other trace.
- */
-bool gate_store_compare(struct gate_store *store, const struct gate_replies *replies);
 
 #endif

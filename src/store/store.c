@@ -35,6 +35,8 @@ enum fs_status store_read_config(const char *folder, const char *account, const 
 
 struct group_walk {
     void (*take)(void *context, const char *account, const char *stream, const char *group);
+    void (*take_stream)(void *context, const char *account, const char *stream,
+                        struct json_span assignment); /* if set, instead of take */
     void *context;
     struct strbuf inflated;
 };
@@ -47,6 +49,12 @@ static void take_assignment(const struct group_walk *walk, struct json_span assi
           json_get_text(assignment, "client.acc", account, sizeof(account))) ||
         !(json_get_text(assignment, "stream.name", stream, sizeof(stream)) ||
           json_get_text(assignment, "stream", stream, sizeof(stream)))) {
+        return;
+    }
+    if (walk->take_stream != NULL) {
+        if (json_has(assignment, "stream.name")) {
+            walk->take_stream(walk->context, account, stream, assignment);
+        }
         return;
     }
     if (json_get_text(assignment, "group.name", group, sizeof(group))) {
@@ -98,12 +106,9 @@ static bool take_entry(void *context, enum store_entry_kind kind, struct store_b
     return json_is_valid(store_bytes_json(data));
 }
 
-enum fs_status store_read_groups(const char *meta_folder, const char *key,
-                                 void (*take)(void *context, const char *account,
-                                              const char *stream, const char *group),
-                                 void *context, struct err *err)
+static enum fs_status walk_meta_state(const char *meta_folder, const char *key,
+                                      struct group_walk walk, struct err *err)
 {
-    struct group_walk walk = {.take = take, .context = context};
     strbuf_init(&walk.inflated, alloc_heap());
     enum fs_status status = store_raft_visit(
         meta_folder, "_meta_", key,
@@ -111,4 +116,22 @@ enum fs_status store_read_groups(const char *meta_folder, const char *key,
         err);
     strbuf_destroy(&walk.inflated);
     return status;
+}
+
+enum fs_status store_read_groups(const char *meta_folder, const char *key,
+                                 void (*take)(void *context, const char *account,
+                                              const char *stream, const char *group),
+                                 void *context, struct err *err)
+{
+    return walk_meta_state(meta_folder, key, (struct group_walk){.take = take, .context = context},
+                           err);
+}
+
+enum fs_status store_read_streams(const char *meta_folder, const char *key,
+                                  void (*take)(void *context, const char *account,
+                                               const char *stream, struct json_span assignment),
+                                  void *context, struct err *err)
+{
+    return walk_meta_state(meta_folder, key,
+                           (struct group_walk){.take_stream = take, .context = context}, err);
 }

@@ -9,6 +9,7 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_decode.h"
 
 /*
  * Append a stream folder's meta.inf to out, as JSON text: the stream's config, and "Created".
@@ -30,6 +31,13 @@ enum fs_status store_read_groups(const char *meta_folder, const char *key,
                                  void (*take)(void *context, const char *account,
                                               const char *stream, const char *group),
                                  void *context, struct err *err);
+
+/* The same for each assignment or update of a stream, oldest first. An assignment has "created",
+ * "group" and the config "stream", and is valid until take returns. */
+enum fs_status store_read_streams(const char *meta_folder, const char *key,
+                                  void (*take)(void *context, const char *account,
+                                               const char *stream, struct json_span assignment),
+                                  void *context, struct err *err);
 
 /* True if the bytes of a Raft group's peers.idx list the server of this name. */
 bool store_has_peer(const struct strbuf *peers, const char *name);

@@ -20,7 +20,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         gate_replies_take(&replies, line, length);
         at += length + 1;
     }
-    ready_facts_settle(&replies.others);
+    gate_replies_settle(&replies);
+    (void)gate_replies_list_replaced(&replies, (struct gate_name){"SHOP", "ORDERS"});
     bool has_news = gate_replies_count_others(&replies) > 0;
     FS_ASSERT(has_news || !gate_replies_are_complete(&replies, true));
     FS_ASSERT(has_news || !gate_replies_have_quorum(&replies));

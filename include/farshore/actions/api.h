@@ -22,6 +22,8 @@
 #include "farshore/actions/permit.h"
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_decode.h"
+#include "farshore/core/stream_ref.h"
 #include "farshore/net/nats_conn.h"
 
 #define API_WAIT_NS (5 * INT64_C(1000000000)) /* default reply timeout */
@@ -57,6 +59,7 @@ struct api_reply {
     bool is_unsent;
     bool is_confirmed;   /* is_seen or the reply showed that the change was applied */
     bool is_denied;      /* with is_unsent: the login lacks a permission, so do not retry */
+    bool is_namesake;    /* nothing was sent: the name is now another stream's */
     int status;          /* of the answer's error or header: 400, 503 …; 0 if none */
     int64_t code;        /* the server's err_code; 0 if none */
     uint64_t stored_seq; /* sequence of the message that a direct get returned */
@@ -130,6 +133,9 @@ struct api_right {
     struct lock *lock;
     struct journal *journal;
     const char *step; /* id of the plan step */
+    /* UTC. A stream that was created after this is not the one that was meant, and is not changed.
+     * 0: the caller changes only streams that it has just created or read. */
+    int64_t planned_ns;
     /* Crash point for tests, called with "intent" and "sent". May be NULL. */
     void (*reached)(void *context, const char *point);
     /* Called once the intent is on the disk. Unless ST_OK, nothing is sent. NULL: no wait. */
@@ -142,12 +148,34 @@ struct api_right {
  * Send a change, and journal its intent and its result.
  *
  * Returns  ST_OK: the request was attempted, and reply has the outcome. Otherwise nothing was sent:
- *          ST_REFUSED without permit or lock, ST_IO if the intent cannot be journaled. If only the
- *          result cannot be journaled: ST_OK, and journal_error() is set.
+ *          ST_REFUSED without permit or lock, or with reply->is_namesake; ST_IO if the intent cannot
+ *          be journaled. If only the result cannot be journaled: ST_OK, and journal_error() is set.
  */
 enum fs_status api_change(struct api *api, const struct api_right *right,
                           const struct api_request *request, struct api_reply *reply,
                           struct err *err);
+
+/* ---- which stream a name means (api_identity.c) ---- */
+
+#define API_ANY_STREAM INT64_MAX
+
+/*
+ * For a name whose stream the run creates: replace api_right's planned_ns by since_ns, or suspend the
+ * proof with API_ANY_STREAM. The stream whose creation time is created_ns passes in any case; with 0,
+ * that is the one that was last read. Returns that creation time; 0 if it is unknown.
+ */
+int64_t api_mean_stream(struct api *api, const char *region, const char *stream, int64_t since_ns,
+                        int64_t created_ns);
+
+/* The servers were read for a plan at this UTC time, which spares its first steps another look. */
+void api_trust_plan(struct api *api, int64_t planned_ns);
+
+/* True if the subject creates or restores a stream, whose name is then in `stream`. NULL does not. */
+bool api_creates_stream(const char *subject, char stream[STREAM_NAME_BYTES]);
+
+/* Was the stream of this STREAM.INFO, requested at asked_ns, created after since_ns? Both are UTC by
+ * this machine's clock. */
+bool api_is_younger(struct json_span info, int64_t asked_ns, int64_t since_ns);
 
 /*
  * Publish a run's journal copy or state (run_copy.h). This writes only to farshore's own streams

@@ -39,6 +39,7 @@ struct journal_step {
     size_t sent, refused;         /* requests sent, and how many of them were refused */
     int64_t code;                 /* of the last answer; 0 if none */
     int64_t took_ms, ended_at_ns; /* of the last outcome; 0 if none */
+    int64_t undone_at_ns;         /* of the last rollback; 0 if none */
     const char *text;             /* the last message about the step; NULL if none */
     struct journal_value values[PLAN_VALUES_MOST]; /* read at this step */
     size_t value_count;

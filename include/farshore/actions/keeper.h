@@ -4,7 +4,7 @@
  * A server before 2.9.12 that returns and catches up from a snapshot keeps the subjects that a
  * stream had before the outage, so the old origin accepts writes alongside the promoted stream. The
  * same update does apply if it is sent again after the snapshot. The watchdog therefore waits for
- * the region's first sign of life, then sends each fence every half second. Finally it reports the
+ * the region's servers to catch up, then sends each missing fence every half second. It reports the
  * last sequence before the outage of each stream that accepted writes.
  *
  * Thread  the caller's, which blocks.

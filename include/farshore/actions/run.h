@@ -107,6 +107,7 @@ struct run_options {
     size_t parallel; /* streams at a time; up to 1: all steps in their order, on this thread */
     size_t parallel_moves; /* streams that the servers move at a time, beside those; 0 is 1 */
     struct run_moves moves;
+    int64_t planned_ns; /* UTC: when the servers were read for a new run's plan; 0 is now */
     const struct journal_state
         *logged;                    /* an interrupted run's, of the same steps; NULL: a new one */
     const atomic_bool *is_stopping; /* set it to stop after the steps in progress; may be NULL */

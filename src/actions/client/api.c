@@ -154,6 +154,7 @@ void api_close(struct api *api)
         pool->first.next = handle->next;
         free(handle);
     }
+    free(pool->streams.rows);
     pthread_cond_destroy(&pool->changed);
     pthread_mutex_destroy(&pool->mutex);
     free(pool);
@@ -344,6 +345,7 @@ enum fs_status api_send(struct api *api, const struct api_request *request, stru
         .request = request, .queue = nats_queue_open(api->pool->client), .reply = reply};
     enum fs_status status = ST_OK;
     struct err undeclared = {0};
+    const struct api_moment sent = api_begin_request(api);
     api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
     if (api_check_subject(api, request->subject, &undeclared) != ST_OK) {
@@ -355,6 +357,7 @@ enum fs_status api_send(struct api *api, const struct api_request *request, stru
         status = await_outcome(&pending, wait_ns);
     }
     nats_queue_close(pending.queue);
+    api_end_request(api, request, reply, sent);
     api_note_denial(api, reply->is_denied ? reply->text : NULL);
     reply->took_ns = clock_mono_ns() - begin_ns;
     return status != ST_OK || reply->body.has_failed

@@ -1,8 +1,8 @@
 /*
  * api_gate.c - the gate that every change passes, whether it is a NATS request or not.
  *
- * How:   check the permit and the lock, journal the intent, and check both again once it is on
- *        disk. Then send the request once, and journal its result.
+ * How:   check the permit and the lock, journal the intent, and prove the stream's identity
+ *        once that is on disk. Check both again, send the request once, and journal its result.
  * See:   include/farshore/actions/api.h; tests/unit/actions/client/test_api.c
  */
 #include "api_impl.h"
@@ -62,7 +62,11 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
     api_reach(right, "intent");
     bool is_copied = right->await_copy == NULL ||
                      (status = right->await_copy(right->context, right->needs_copy, err)) == ST_OK;
-    status = is_copied ? check_passing(right, passing, err) : status;
+    reply->is_namesake = false;
+    if (is_copied && passing->prove != NULL) {
+        status = passing->prove(passing->context, reply, err);
+    }
+    status = status == ST_OK ? check_passing(right, passing, err) : status;
     if (status == ST_OK) {
         status = passing->send(passing->context, reply, err);
         api_reach(right, "sent");
@@ -76,7 +80,8 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
         answer = (struct journal_answer){
             .outcome = OUTCOME_REFUSED,
             .text =
-                is_copied
+                reply->is_namesake ? "nothing was sent: the stream was created again since the plan"
+                : is_copied
                     ? "nothing was sent: the lock was lost, or the confirmation is no longer valid"
                     : "nothing was sent: the journal's copy did not get the intent"};
     }
@@ -88,8 +93,21 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
 
 struct request {
     struct api *api;
+    const struct api_right *right;
     const struct api_request *request;
 };
+
+static enum fs_status prove_request(void *context, struct api_reply *reply, struct err *err)
+{
+    const struct request *request = context;
+    enum fs_status status = api_prove_stream(request->api, request->right, request->request, err);
+    if (status != ST_OK) {
+        api_reply_end(reply);
+        reply->outcome = OUTCOME_REFUSED;
+        reply->is_namesake = status == ST_REFUSED;
+    }
+    return status;
+}
 
 static enum fs_status send_request(void *context, struct api_reply *reply, struct err *err)
 {
@@ -101,12 +119,13 @@ enum fs_status api_change(struct api *api, const struct api_right *right,
                           const struct api_request *request, struct api_reply *reply,
                           struct err *err)
 {
-    struct request context = {api, request};
+    struct request context = {api, right, request};
     const struct api_passing passing = {.region = request->region,
                                         .needs_own_lock = api_has_domains(api),
                                         .subject = request->subject,
                                         .body = request->body,
                                         .send = send_request,
+                                        .prove = prove_request,
                                         .context = &context,
                                         .is_nats = true};
     return api_pass(right, &passing, reply, err);

@@ -55,6 +55,15 @@ struct api_inbox {
 
 struct api_flight;
 struct pair_request;
+struct api_stream;
+
+/* What api_identity.c knows of the streams. Times are of clock_boot_ns(). */
+struct api_streams {
+    struct api_stream *rows; /* a hash table */
+    size_t count, capacity;
+    int64_t listed_ns;             /* when all running servers were asked for their streams */
+    int64_t active_ns, stalled_ns; /* a step's last request; the end of the last gap between two */
+};
 
 struct api_pool {
     struct nats_client *client;
@@ -65,6 +74,7 @@ struct api_pool {
     struct api_flight *flights;         /* shared reads that have not ended */
     struct pair_request *pair_requests; /* of pair_store.c */
     struct api_inbox inboxes[NATS_DELIVERY_INBOXES];
+    struct api_streams streams;
     bool has_domains;
     struct api first;   /* the other handles are listed after it */
     struct api nowhere; /* a handle that matches no account and sends nothing */
@@ -88,6 +98,8 @@ enum fs_status api_send_shared(struct api *api, const struct api_request *reques
 struct api_passing {
     const char *region, *subject, *body;
     enum fs_status (*send)(void *context, struct api_reply *reply, struct err *err);
+    /* Called between the intent and the send, which only ST_OK allows. May be NULL. */
+    enum fs_status (*prove)(void *context, struct api_reply *reply, struct err *err);
     void *context;
     bool is_nats; /* subject and body are a NATS request; a limited permit allows no other kind */
     bool
@@ -110,6 +122,20 @@ void api_parse_reply(struct api_reply *reply, const char *body, size_t length);
 
 /* True if the subject is a known read-only request. */
 bool api_is_reading(const char *subject);
+
+/* ---- api_identity.c ---- */
+
+struct api_moment {
+    int64_t boot_ns, wall_ns;
+};
+
+/* Around each request, to note what its reply shows of a stream. */
+struct api_moment api_begin_request(struct api *api);
+void api_end_request(struct api *api, const struct api_request *request,
+                     const struct api_reply *reply, struct api_moment sent);
+/* ST_REFUSED if the request would change a later stream than the one that was meant. It may read. */
+enum fs_status api_prove_stream(struct api *api, const struct api_right *right,
+                                const struct api_request *request, struct err *err);
 
 /* ---- api_step.c ---- */
 

@@ -359,6 +359,7 @@ static enum fs_status check_followed(struct lock *lock, struct err *err)
 {
     struct lock_view view;
     int64_t now = clock_boot_ns();
+    uint64_t revision = lock->revision;
     enum fs_status status = read_followed(lock, &view, err);
     if (status != ST_OK) {
         return status == ST_NOT_FOUND ? ST_REFUSED : status;
@@ -368,8 +369,11 @@ static enum fs_status check_followed(struct lock *lock, struct err *err)
     /* A domain that was dead during the run still has an earlier run's value. Run ids sort by time. */
     bool is_earlier = api_has_domains(lock->api) && lock->confirmed_ns == 0 && !view.is_held &&
                       strcmp(view.run, lock->run) < 0;
-    if (view.epoch != lock->epoch && !is_own && !is_earlier &&
-        (was_away || !leaves_fences(view.run))) {
+    /* A run that was taken for dead may only have been paused, and keeps its epoch. */
+    bool has_woken = view.revision != revision && !leaves_fences(view.run);
+    if (!is_own && !is_earlier &&
+        (view.epoch != lock->epoch ? was_away || !leaves_fences(view.run) : has_woken)) {
+        lock->epoch = view.epoch == lock->epoch ? 0 : lock->epoch; /* until lock_follow_on() */
         return err_set(err, ST_REFUSED, "the lock was taken by %s on %s, run %s", view.operator_,
                        view.host, view.run);
     }

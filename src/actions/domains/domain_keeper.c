@@ -28,11 +28,14 @@
 #define QUIET_NS (500 * NS_PER_MS)
 #define ANSWER_NS NS_PER_S
 #define LIST_NS (10 * NS_PER_S)
-#define SKEW_NS (10 * NS_PER_S) /* between the clocks of the run and of the servers */
+#define SKEW_NS (10 * NS_PER_S) /* between this machine's clock and that of a promotion's record */
 
 struct pair {
     char account_key[STREAM_NAME_BYTES], origin[STREAM_NAME_BYTES], successor[STREAM_NAME_BYTES];
     int64_t replaced_ns; /* UTC */
+    /* UTC: a stream that was created after this is not the origin. It advances while the origin is seen
+     * fenced, because servers before 2.15 may report an earlier restart as the creation time. */
+    int64_t known_ns;
     bool is_forgotten, was_fenced;
     char reported[ERR_TEXT_BYTES / 2]; /* the last obstacle, so that it is logged once */
 };
@@ -55,7 +58,7 @@ static struct pair *add_pair(struct watch *watch, const char *account_key, int64
     }
     watch->pairs = pairs;
     struct pair *pair = &pairs[watch->count++];
-    *pair = (struct pair){.replaced_ns = replaced_ns};
+    *pair = (struct pair){.replaced_ns = replaced_ns, .known_ns = replaced_ns};
     text_copy(pair->account_key, sizeof(pair->account_key), account_key);
     return pair;
 }
@@ -98,6 +101,7 @@ static void take_promoted(struct watch *watch, const char *account_key, struct j
     }
     struct pair *pair = add_pair(watch, account_key, record.at_ns);
     if (pair != NULL) {
+        pair->known_ns += SKEW_NS;
         text_copy(pair->origin, sizeof(pair->origin), record.origin);
         (void)json_get_text(info, "config.name", pair->successor, sizeof(pair->successor));
     }
@@ -181,12 +185,11 @@ static bool query_stream(const struct watch *watch, const struct pair *pair, boo
 }
 
 /* True if this stream is not the origin that was replaced, but a later one of its name. */
-static bool is_newer(const struct watch *watch, const struct pair *pair, struct json_span info)
+static bool is_newer(const struct watch *watch, const struct pair *pair, struct json_span info,
+                     int64_t asked_ns)
 {
     struct promoted record;
-    int64_t created_ns = 0;
-    (void)json_get_time(info, "created", &created_ns);
-    return created_ns - SKEW_NS > pair->replaced_ns ||
+    return api_is_younger(info, asked_ns, pair->known_ns) ||
            (pair_store_find_promotion(api_in_account(watch->options->api, pair->account_key),
                                       watch->options->from, info, &record, NULL) == ST_OK &&
             record.at_ns > pair->replaced_ns);
@@ -242,6 +245,7 @@ static void fence(const struct watch *watch, struct pair *pair, struct json_span
     struct err err = {0};
     struct strbuf body;
     right.step = DOMAIN_KEEPER_STEP;
+    right.planned_ns = pair->known_ns;
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", pair->origin);
     strbuf_init(&body, alloc_heap());
     enum fs_status status = put_fenced(pair, config, &body, &err);
@@ -290,12 +294,13 @@ static void fence_if_replaced(const struct watch *watch, struct pair *pair, stru
 static bool watch_pair(const struct watch *watch, struct pair *pair)
 {
     struct api_reply reply = {0};
+    int64_t asked_ns = clock_wall_ns();
     bool is_read = query_stream(watch, pair, true, &reply);
     struct json_span info = json_span_buf(&reply.body), config = json_get(info, "config");
     bool is_fenced = is_read && config_is_fenced(config.text, config.length);
     if (is_read && json_has(config, "mirror")) {
         forget(watch, pair, "it is a mirror");
-    } else if (is_read && is_newer(watch, pair, info)) {
+    } else if (is_read && is_newer(watch, pair, info, asked_ns)) {
         forget(watch, pair, "it was created or promoted after it had been replaced");
     } else if (is_read && !is_fenced && config.length > 0) {
         fence_if_replaced(watch, pair, config);
@@ -315,6 +320,7 @@ static bool watch_all(const struct watch *watch)
     struct api_reply fenced = {0};
     const char *account = NULL;
     bool is_quiet = true, has_leader = false;
+    int64_t asked_ns = clock_wall_ns();
     for (size_t i = 0; i < watch->count && !options->is_over(options->context); i++) {
         struct pair *pair = &watch->pairs[i];
         if (pair->is_forgotten) {
@@ -328,6 +334,7 @@ static bool watch_all(const struct watch *watch)
         }
         bool is_listed = has_leader &&
                          step_lists(json_get(json_span_buf(&fenced.body), "streams"), pair->origin);
+        pair->known_ns = is_listed && asked_ns > pair->known_ns ? asked_ns : pair->known_ns;
         is_quiet = has_leader && (is_listed || watch_pair(watch, pair)) && is_quiet;
     }
     api_reply_end(&fenced);

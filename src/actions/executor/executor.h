@@ -48,6 +48,7 @@ struct executor {
     struct run_lane *lanes;
     struct move_space *space; /* during run_stages(); else NULL */
     size_t rescue;            /* the plan's rescue step; RUN_NONE */
+    int64_t planned_ns;       /* as in struct api_right */
     atomic_bool has_sent;     /* this run sent a request, possibly before it was resumed */
     atomic_bool
         rereads_origins;       /* resumed run: reread origins' configs, until one does not reply */
@@ -69,7 +70,9 @@ struct executor {
     int64_t announced_ns; /* time of the last announcement; 0 if not by this process */
 
     pthread_mutex_t moves_mutex;
-    bool has_records; /* this run's move records are stored on the servers */
+    bool has_records;            /* this run's move records are stored on the servers */
+    bool is_replaced_settled;    /* the gates' record is stored, or was refused */
+    struct err replaced_refusal; /* why it was refused; else empty */
 
     pthread_mutex_t rescue_mutex;
     int64_t rescued_ns; /* when the meta group's quorum was rescued; 0 if unknown */
@@ -145,6 +148,24 @@ bool run_is_skipped(const struct run_options *options, size_t index);
 enum fs_status run_store_moves(void *executor, struct err *err);
 /* After the last step: drop the records of the streams that need nothing more. */
 void run_close_moves(const struct executor *exec);
+
+/* ---- run_replaced.c ---- */
+
+/* Before an origin is deleted: make sure that the gates can see which origins this run replaces.
+ * ST_TIMEOUT: trying again may help. */
+enum fs_status run_record_replaced(struct executor *exec, struct err *err);
+/* After the last step: drop the entries of the streams that are back in their region. */
+void run_close_replaced(const struct executor *exec);
+/* Add to the report's text if the record was refused. */
+void run_report_replaced(const struct executor *exec);
+
+/* ---- run_identity.c ---- */
+
+/* Tell the API client which streams the run means: those of its plan, and those that it created. */
+void run_identity_begin(struct executor *exec);
+/* Around each step. One that creates a stream decides by itself whether an existing one will do. */
+void run_identity_open(const struct step_ctx *ctx);
+void run_identity_close(const struct step_ctx *ctx, bool is_done);
 
 /* ---- run_fetch.c ---- */
 

@@ -4,9 +4,9 @@
  * How:   poll the region's servers with JSZ every second, including stream configs while they
  *        return. A fence that a server lacks is resent without waiting for a reply; the next poll
  *        shows the result. The watchdog keeps waiting for servers that are down.
- * Rules: nothing is sent without a meta quorum. After a run that may have undone fences, nothing is
- *        sent until the meta group has reported which remain. An undone fence is never reapplied,
- *        and limits that were raised since the fence are preserved.
+ * Rules: nothing is sent without a meta quorum. A fence is resent only while the meta group still has
+ *        it, so an undone fence is never reapplied, and api_change() refuses a later stream of the
+ *        name. It carries the config of servers that have caught up with the meta group, or waits.
  * See:   include/farshore/actions/keeper.h; docs/OPERATIONS.md "The fence watchdog"
  */
 #include "farshore/actions/keeper.h"
@@ -18,35 +18,40 @@
 #include "actions/steps/step.h"
 #include "actions/stream/stream_end.h"
 #include "farshore/actions/lock.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/jsz.h"
 #include "farshore/core/listed.h"
 
 #define GATHER_NS (300 * NS_PER_MS)
 #define RESEND_NS (200 * NS_PER_MS) /* plus GATHER_NS: resend every half second */
 #define QUIET_NS NS_PER_S
-#define UNSETTLED_NS NS_PER_MINUTE /* every poll reads configs for this long after a change */
-#define RETURN_NS (20 * NS_PER_S)
+#define UNSETTLED_NS NS_PER_MINUTE   /* every poll reads configs for this long after a change */
 #define COUNT_NS (5 * NS_PER_MINUTE) /* time limit for finding the split-brain writes */
 #define QUIET_POLLS 30               /* otherwise only every Nth poll reads the large configs */
 
 /* What the region's servers report about one fenced stream. */
 struct fence_status {
     uint32_t fenced, open;
-    bool is_gone;      /* the fence was undone, permanently */
-    uint64_t last_seq; /* the stream's last message; last_ns is its timestamp */
+    uint32_t current, current_open; /* the replicas on servers that have caught up */
+    bool is_gone;                   /* the fence was undone, permanently */
+    uint64_t last_seq;              /* the stream's last message; last_ns is its timestamp */
     int64_t last_ns;
     bool is_end_reported; /* found_end() was called for it */
-    struct strbuf config; /* as last reported; if empty, the fence step's is used */
+    struct strbuf config; /* of those replicas, with the highest of their limits */
 };
 
 struct keeper {
     const struct keeper_options *options;
     struct fence_status *shown; /* one for each fence */
     uint32_t alive;             /* servers of the region that answer */
+    struct api_reply leader;    /* the meta leader's JSZ, from before the last poll */
+    bool is_server_current;     /* the server whose reply is being read */
     uint32_t polls;
     int64_t changed_ns; /* when `alive` last changed */
     int64_t count_until_ns;
@@ -71,16 +76,43 @@ static uint32_t replicas_of(const struct plan_step *fence)
     return count > 1 ? (uint32_t)count : 1;
 }
 
-/* A server that shows the fence also has every earlier update, so its config is used. An unfenced
- * server may have been down alone and have old limits, so its config is used only if all replicas
- * are unfenced. */
-static void note_config(struct fence_status *shown, uint32_t replicas, bool is_fenced,
-                        const char *config, size_t length)
+/* Append `config` with each limit raised to the one in `other`. 0 and -1 mean no limit. */
+static void put_raised(struct json_span config, struct json_span other, struct strbuf *out)
 {
-    if (is_fenced ? shown->fenced == 1 : shown->fenced == 0 && shown->open >= replicas) {
-        strbuf_reset(&shown->config);
-        strbuf_put_bytes(&shown->config, config, length);
+    static const char *const limits[] = {"max_age", "max_msgs", "max_bytes", "max_msg_size",
+                                         "max_msgs_per_subject"};
+    char numbers[ARRAY_COUNT(limits)][NUMBER_TEXT_BYTES];
+    struct edit edits[ARRAY_COUNT(limits)];
+    size_t count = 0;
+    for (size_t i = 0; i < ARRAY_COUNT(limits); i++) {
+        int64_t own = 0, most = 0;
+        if (json_get_i64(config, limits[i], &own) && json_get_i64(other, limits[i], &most) &&
+            own > 0 && (most <= 0 || most > own)) {
+            number_print_i64(numbers[count], most);
+            edits[count] = (struct edit){limits[i], numbers[count]};
+            count++;
+        }
     }
+    (void)edit_object(config.text, config.length, edits, count, out, NULL);
+}
+
+/* A server that missed the fence may have missed other updates too. So the config of one that shows
+ * the fence is preferred, and no limit is lower than a replica or the missed fence has it. */
+static void note_config(struct fence_status *shown, const struct plan_step *fence, bool is_fenced,
+                        struct json_span config)
+{
+    bool is_first = shown->current == 0;
+    struct json_span known = !is_first   ? json_span_buf(&shown->config)
+                             : is_fenced ? config
+                                         : json_span_text(fence->body);
+    bool is_preferred = is_first || is_fenced;
+    struct strbuf merged;
+    strbuf_init(&merged, alloc_heap());
+    put_raised(is_preferred ? config : known, is_preferred ? known : config, &merged);
+    strbuf_destroy(&shown->config);
+    shown->config = merged;
+    shown->current++;
+    shown->current_open += is_fenced ? 0 : 1;
 }
 
 static void note_numbers(struct fence_status *shown, const struct listed_config *row)
@@ -107,12 +139,27 @@ static void count_stream(void *context, const struct listed_config *row)
             keeper->shown[i].open += is_fenced ? 0 : 1;
             note_numbers(&keeper->shown[i], row);
             keeper->is_unsure = keeper->is_unsure || is_mirror;
-            if (!is_mirror) {
-                note_config(&keeper->shown[i], replicas_of(fence), is_fenced, row->config,
-                            row->length);
+            if (!is_mirror && keeper->is_server_current) {
+                note_config(&keeper->shown[i], fence, is_fenced,
+                            json_span(row->config, row->length));
             }
         }
     }
+}
+
+/* A server that has just started runs its streams with the configs that they had when it stopped. */
+static bool has_caught_up(const struct keeper *keeper, struct json_span answer)
+{
+    struct json_span leader = json_span_buf(&keeper->leader.body);
+    char name[JSZ_NAME_BYTES] = "";
+    (void)json_get_text(answer, "server.name", name, sizeof(name));
+    for (struct json_list peers = json_list(leader, "data.meta_cluster.replicas");
+         json_list_object(&peers);) {
+        if (json_is_text(peers.item, "name", name)) {
+            return json_is_true(peers.item, "current") && json_u64(peers.item, "lag") == 0;
+        }
+    }
+    return json_is_text(leader, "server.name", name);
 }
 
 static void read_answer(struct keeper *keeper, struct json_span answer)
@@ -122,6 +169,7 @@ static void read_answer(struct keeper *keeper, struct json_span answer)
     }
     struct json_span data = json_get(answer, "data");
     keeper->alive++;
+    keeper->is_server_current = has_caught_up(keeper, answer);
     listed_configs(data.text, data.length, count_stream, keeper);
 }
 
@@ -161,6 +209,7 @@ static bool poll_servers(struct keeper *keeper)
     keeper->polls++;
     for (size_t i = 0; i < options->fence_count; i++) {
         keeper->shown[i].fenced = keeper->shown[i].open = 0;
+        keeper->shown[i].current = keeper->shown[i].current_open = 0;
     }
     if (!body.has_failed && api_read(options->api, &request, &reply, NULL) == ST_OK &&
         reply.body.length > 0) {
@@ -170,6 +219,7 @@ static bool poll_servers(struct keeper *keeper)
     }
     strbuf_destroy(&body);
     api_reply_end(&reply);
+    api_reply_end(&keeper->leader); /* a server may restart before the next poll */
     keeper->changed_ns = keeper->alive != before ? clock_mono_ns() : keeper->changed_ns;
     return with_configs;
 }
@@ -188,18 +238,35 @@ static bool has_quorum(const struct keeper *keeper)
     return step_ops_rescue.check(&ctx) == STEP_CHECK_YES;
 }
 
+/* The next poll trusts the servers that are current now: by then they have applied their log. */
+static void query_meta_leader(struct keeper *keeper)
+{
+    const struct api_request request = {.region = keeper->options->fences[0].region,
+                                        .is_system = true,
+                                        .subject = "$SYS.REQ.SERVER.PING.JSZ",
+                                        .body = "{\"leader_only\":true}",
+                                        .wait_ns = QUIET_NS};
+    (void)api_read(keeper->options->api, &request, &keeper->leader, NULL);
+}
+
+/* Does the meta group still have this fence? A stream that was deleted or unfenced does not. */
+static enum step_check query_fence(struct keeper *keeper, size_t index)
+{
+    const struct plan_step *fence = &keeper->options->fences[index];
+    struct step_ctx ctx = {.api = api_of(keeper, fence), .step = fence, .body = fence->body};
+    enum step_check checked =
+        keeper->shown[index].is_gone ? STEP_CHECK_NO : step_check_assigned(&ctx);
+    keeper->shown[index].is_gone = checked == STEP_CHECK_NO;
+    return checked;
+}
+
 /* Query the meta group for the fences that remain. False if it does not respond yet. */
 static bool query_remaining_fences(struct keeper *keeper)
 {
     for (size_t i = 0; i < keeper->options->fence_count; i++) {
-        const struct plan_step *fence = &keeper->options->fences[i];
-        struct step_ctx ctx = {.api = api_of(keeper, fence), .step = fence, .body = fence->body};
-        enum step_check checked =
-            keeper->shown[i].is_gone ? STEP_CHECK_NO : step_check_assigned(&ctx);
-        if (checked == STEP_CHECK_NO_RESPONSE) {
+        if (query_fence(keeper, i) == STEP_CHECK_NO_RESPONSE) {
             return false;
         }
-        keeper->shown[i].is_gone = checked == STEP_CHECK_NO;
     }
     return true;
 }
@@ -239,56 +306,57 @@ static bool is_shown_by_all(const struct keeper *keeper)
     return true;
 }
 
-/* Resend a fence, preserving the stream's current limits. */
-static enum fs_status send_fence(const struct keeper *keeper, size_t index)
+/* Resend a fence with the stream's present config. False if no more should be sent now. */
+static bool send_fence(struct keeper *keeper, size_t index)
 {
     const struct plan_step *fence = &keeper->options->fences[index];
-    const struct strbuf *reported = &keeper->shown[index].config;
+    struct fence_status *shown = &keeper->shown[index];
     struct api_reply reply = {0};
     struct api_right right = *keeper->options->right;
     struct strbuf body;
+    enum fs_status status = ST_OK;
     strbuf_init(&body, alloc_heap());
     right.step = fence->id;
-    bool is_fresh = reported->length > 0 && !reported->has_failed &&
-                    plan_renew_subjects(reported->text, reported->length, fence->body,
-                                        strlen(fence->body), &body, NULL) == ST_OK;
-    const struct api_request request = {.region = fence->region,
-                                        .subject = fence->subject,
-                                        .body = is_fresh ? body.text : fence->body,
-                                        .is_unanswered = true};
-    enum fs_status status = api_change(api_of(keeper, fence), &right, &request, &reply, NULL);
+    if (plan_renew_subjects(shown->config.text, shown->config.length, fence->body,
+                            strlen(fence->body), &body, NULL) == ST_OK) {
+        const struct api_request request = {.region = fence->region,
+                                            .subject = fence->subject,
+                                            .body = body.text,
+                                            .expects_silence = true,
+                                            .is_unanswered = true};
+        status = api_change(api_of(keeper, fence), &right, &request, &reply, NULL);
+    }
+    shown->is_gone = reply.is_namesake;
     api_reply_end(&reply);
     strbuf_destroy(&body);
-    return status;
+    return status == ST_OK || shown->is_gone;
 }
 
 /*
- * Resend each fence that a server lacks. Shortly after a server returns, also resend those that not
- * all replicas report yet: a fence that directly follows the server's startup snapshot applies
- * before the stream accepts writes. Returns true if any fence was due. A refusal shows at the next
- * poll.
+ * Resend each fence that a server still lacks after it has caught up. The config must be known from a
+ * majority of the replicas; with fewer, the stream accepts no writes. Returns true if any server lacks
+ * a fence. A refusal shows at the next poll.
  */
-static bool fence_again(const struct keeper *keeper)
+static bool fence_again(struct keeper *keeper)
 {
     const struct keeper_options *options = keeper->options;
-    bool is_any = false;
-    bool is_fresh = clock_mono_ns() - keeper->changed_ns < RETURN_NS;
+    bool is_any_open = false, is_first = true, may_send = true;
     for (size_t i = 0; i < options->fence_count; i++) {
-        const struct plan_step *fence = &options->fences[i];
-        bool is_reported = keeper->shown[i].fenced >= replicas_of(fence);
-        if (keeper->shown[i].is_gone ||
-            (keeper->shown[i].open == 0 && (is_reported || !is_fresh))) {
+        const struct fence_status *shown = &keeper->shown[i];
+        is_any_open = is_any_open || (!shown->is_gone && shown->open > 0);
+        if (!may_send || shown->is_gone || shown->current_open == 0 ||
+            shown->current <= replicas_of(&options->fences[i]) / 2) {
             continue;
         }
-        if (!is_any && !has_quorum(keeper)) {
-            return true;
-        }
-        is_any = true;
-        if (send_fence(keeper, i) != ST_OK) {
-            break;
-        }
+        may_send = !is_first || has_quorum(keeper);
+        is_first = false;
+        enum step_check checked = may_send ? query_fence(keeper, i) : STEP_CHECK_NO_RESPONSE;
+        may_send = checked == STEP_CHECK_YES ? send_fence(keeper, i) : checked == STEP_CHECK_NO;
     }
-    return is_any;
+    if (is_any_open) {
+        query_meta_leader(keeper);
+    }
+    return is_any_open;
 }
 
 /* ---- split-brain writes ---- */
@@ -384,13 +452,13 @@ static bool work_once(struct keeper *keeper, enum keeper_end *end, char *text)
         return true;
     }
     if (has_read || !wants_configs(keeper)) { /* else a server just returned: poll again at once */
-        bool is_sent = status == ST_OK && has_read && fence_again(keeper);
+        bool is_due = status == ST_OK && has_read && fence_again(keeper);
         const char *error = journal_error(keeper->options->right->journal);
         if (error != NULL) { /* permanent: nothing can be sent without a journal */
             text_copy(text, ERR_TEXT_BYTES, error);
             return true;
         }
-        pause_for(keeper, is_sent ? RESEND_NS : QUIET_NS);
+        pause_for(keeper, is_due ? RESEND_NS : QUIET_NS);
     }
     return false;
 }
@@ -413,5 +481,6 @@ enum keeper_end keeper_work(const struct keeper_options *options, char *text)
         strbuf_destroy(&keeper.shown[i].config);
     }
     free(keeper.shown);
+    api_reply_end(&keeper.leader);
     return end;
 }

@@ -72,6 +72,7 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
         FS_ASSERT(options->logged->step_count == options->step_count);
         load_journal_state(exec, options->logged);
     }
+    run_identity_begin(exec);
     return true;
 }
 
@@ -116,9 +117,14 @@ static void end(struct executor *exec)
     struct journal *journal = exec->options->journal;
     run_withdraw(exec);
     run_close_moves(exec);
-    if (!run_report_unfinished(exec)) {
-        report->result = RESULT_DONE;
+    run_close_replaced(exec);
+    bool is_unfinished = run_report_unfinished(exec);
+    if (!is_unfinished) {
         run_report_done(exec);
+    }
+    run_report_replaced(exec);
+    if (!is_unfinished) {
+        report->result = RESULT_DONE;
         (void)journal_end(journal, true, report->text, NULL);
     } else if (exec->has_sent || exec->skipped > 0) {
         report->result = RESULT_STOPPED;

@@ -130,6 +130,9 @@ static void execute_step(struct step_ctx *ctx, const struct step_ops *ops,
     struct err err = {0};
     enum fs_status status =
         step_kind_has(ctx->step->kind, STEP_NEEDS_RECORD) ? step_await_record(ctx, &err) : ST_OK;
+    if (status == ST_OK && step_kind_has(ctx->step->kind, STEP_DELETES_ORIGIN)) {
+        status = run_record_replaced(ctx->executor, &err);
+    }
     status = status == ST_OK ? (ops->execute != NULL ? ops->execute : step_send)(ctx, &reply, &err)
                              : status;
     outcome->code = reply.code;
@@ -216,6 +219,7 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
                                        .lock = options->lock,
                                        .journal = options->journal,
                                        .step = step->id,
+                                       .planned_ns = exec->planned_ns,
                                        .reached = options->hooks.reached,
                                        .await_copy = is_awaited ? options->hooks.await_copy : NULL,
                                        .needs_copy = is_call,
@@ -533,7 +537,9 @@ void run_step(struct executor *exec, size_t index, struct run_step_result *out)
     if (step_kind_has(step->kind, STEP_DELETES_ORIGIN)) {
         run_withdraw(exec); /* only the steps before this one needed the announcements */
     }
+    run_identity_open(ctx);
     try_with_retries(&attempt);
+    run_identity_close(ctx, outcome->outcome == OUTCOME_OK);
     step_end(ctx);
     if (was_interrupted(&attempt)) {
         char seen[ERR_TEXT_BYTES];

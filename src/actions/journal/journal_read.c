@@ -233,7 +233,8 @@ static void take_value(struct journal_step *step, const struct line *line)
 {
     size_t at = 0;
     if (strcmp(line->name.text, JOURNAL_UNDONE) == 0) {
-        *step = (struct journal_step){.plan = step->plan, .state = STEP_NOT_STARTED};
+        *step = (struct journal_step){
+            .plan = step->plan, .state = STEP_NOT_STARTED, .undone_at_ns = line->at_ns};
         return;
     }
     while (at < step->value_count && strcmp(step->values[at].name, line->name.text) != 0) {

@@ -238,6 +238,8 @@ const struct step_subjects step_subjects_of_run = {
          OWN(SOMETIMES, DIRECT_GET "KV_FARSHORE_STATE.$KV.FARSHORE_STATE.ends"),
          OWN(SOMETIMES, "$KV.FARSHORE_STATE.moves"), OWN(SOMETIMES, "farshore.journal.*"),
          OWN(SOMETIMES, "$JS.API.STREAM.MSG.GET.FARSHORE_JOURNAL"),
+         OWN(SOMETIMES, "$JS.API.STREAM.INFO.FARSHORE_JOURNAL"),
+         OWN(SOMETIMES, "$JS.API.STREAM.UPDATE.FARSHORE_JOURNAL"),
          OWN(SOMETIMES, DIRECT_GET "FARSHORE_JOURNAL.farshore.journal.*")),
     .failover = MIRROR};
 

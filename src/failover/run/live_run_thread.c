@@ -286,6 +286,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .parallel = parallel->is_given ? (size_t)parallel->value : choose_parallel(&live->judged),
         .parallel_moves = choose_parallel_moves(live->order.options),
         .moves = list_moves(live),
+        .planned_ns = live->order.canary == NULL ? live->plan->made_ns : 0,
         .skips = live->order.options->skip.rows,
         .skip_count = live->order.options->skip.count,
         .is_aborting = live->order.options->abort,

@@ -1,6 +1,8 @@
 """`farshore gate` before the start of real servers.
 
-usage: gate.py FARSHORE
+usage: gate.py FARSHORE STOP_AT
+
+With FARSHORE_RELEASED set to the program of an earlier release, that one fails over in the part `released`.
 """
 import glob
 import json
@@ -13,7 +15,8 @@ import time
 
 import parts
 from deployment import ORIGINS, Deployment, check, server_version
-from guards import AFTER_LOSS, AFTER_RESTART
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from namesakes import recreate
 from operator_mode import retry
 from servers import TERM, die_with_parent, wait_for_port
 
@@ -127,12 +130,77 @@ def kept_names(farshore):
         check_tail(site)
 
 
+def record(site):
+    return site.info("FARSHORE_JOURNAL")["config"].get("metadata", {}).get("farshore.replaced")
+
+
+def released(farshore):
+    """Earlier releases left a record only on the recreated mirror."""
+    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+        strand(site)
+        site.program = (os.environ.get("FARSHORE_RELEASED", "").split() or [farshore])[0]
+        site.finish("failover", waive=["G4", "G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
+        site.program = farshore
+        site.ask("STREAM.UPDATE.FARSHORE_JOURNAL", {**site.info("FARSHORE_JOURNAL")["config"], "metadata": {}})
+        pass_gates(site)
+        start_cut_off(site)
+        site.finish("reconcile", *export(site), retry_on=AFTER_RESTART)
+        check_tail(site)
+
+
+def stopped_run(farshore):
+    """The run dies after the origin's delete, or once the name is back but the mirror is not."""
+    for step, finding in (("erase.ORDERS", "unfinished failover"), ("remove.ORDERS_MIRROR", "ORDERS was replaced")):
+        with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+            strand(site)
+            kill = {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}"', "FS_STOP_WHERE": "behind"}
+            result = site.act("failover", waive=["G4", "G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART, env=kill)
+            check(f"the run is killed after {step}", result["returncode"] == -signal.SIGKILL, result)
+            done = gate(site, "east-n1")
+            check("the gate recognizes the run", done.returncode == 0 and finding in done.stdout, done)
+            start_cut_off(site)
+            with open(export(site)[1], encoding="utf-8") as file:
+                lines = [json.loads(line) for line in file]
+            check("the export has the unreplicated messages", lines[-1].get("messages") == 21, lines[-1:])
+
+
+def second_outage(farshore):
+    """A failback removes the record, and the next failover writes it again."""
+    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+        site.wait_until_observed()
+        for _ in range(2):
+            site.lose("east")
+            site.finish("failover", waive=["G4", "G13", "G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
+            check("the failover leaves a record", record(site))
+            pass_gates(site)
+            site.start("east")
+            site.finish("failback", *export(site), waive=["G13"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+            check("the failback removes it", record(site) is None)
+            site.wait_until_mirrored()
+            site.servers.signal("east-n1", TERM)
+            done = gate(site, "east-n1")
+            check("a restart at home changes nothing", "no stream of this server was superseded" in done.stdout, done)
+            site.start("east")
+            site.wait_for_meta_leader()
+            site.plan("switchover", retry_on=AFTER_RESTART + BEFORE_MOVE)  # both regions are healthy again
+
+
+def namesake(farshore):
+    """No failover: an administrator creates the stream again in another region, while its server is down."""
+    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+        site.lose("east")
+        recreate(site, "ORDERS", subjects=["orders.>"])
+        before = files(site, "east-n1")
+        done = gate(site, "east-n1")
+        check("the gate changes no file", done.returncode == 0 and files(site, "east-n1") == before, done)
+
+
 def encrypted(farshore):
     """Replicated streams, whose Raft groups are found with the key. The last server's gate has none."""
     with Deployment(farshore, origins=ORDERS, has_tails=False, servers=2, jetstream='cipher: chachapoly, key: "a test key"') as site:
         site.env["JS_KEY"] = "a test key"
         strand(site)
-        site.finish("failover", waive=["G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
+        site.finish("failover", waive=["G4", "G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
         for name, options, warnings in (("east-n1", ("--key-env", "JS_KEY"), 0), ("east-n2", (), 2)):
             done = gate(site, name, *options)
             groups = glob.glob(os.path.join(site.dir, name, "set-aside/streams/*/ORDERS/*/raft/*"))
@@ -146,7 +214,7 @@ def encrypted(farshore):
 def fenced(farshore):
     with Deployment(farshore, origins=ORDERS, has_tails=False, keeps_names=False) as site:
         strand(site)
-        site.finish("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
+        site.finish("failover", waive=["G4"], retry_on=AFTER_LOSS + AFTER_RESTART)
         pass_gates(site)
         start_cut_off(site)
         retry("the fenced origin", lambda: local_subjects(site, "east-n1").get("ORDERS") == ["_FENCED.ORDERS.>"])
@@ -158,7 +226,7 @@ def in_memory(farshore):
     """Only the meta state knows of the stream."""
     with Deployment(farshore, origins={"ORDERS": {"subjects": ["orders.>"], "storage": "memory"}}) as site:
         strand(site)
-        site.finish("failover", waive=["G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
+        site.finish("failover", waive=["G4", "G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
         pass_gates(site)
         start_cut_off(site)
 
@@ -211,7 +279,7 @@ def cold_start(farshore):
         check_tail(site)
 
         site.lose("east")
-        site.finish("failover", waive=["G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
+        site.finish("failover", waive=["G4", "G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
         site.kill("arbiter")
         retry("the loss of the quorum", lambda: not site.monitor("west-n1", "jsz")["meta_cluster"].get("leader"))
         before = files(site, "east-n1/jetstream")
@@ -225,7 +293,7 @@ def main():
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    for part in parts.select([kept_names, encrypted, fenced, in_memory, frozen, cold_start]):
+    for part in parts.select([kept_names, released, stopped_run, second_outage, namesake, encrypted, fenced, in_memory, frozen, cold_start]):
         part(sys.argv[1])
 
 

@@ -1,1 +1,1 @@
-fs_test(gate ONE_THREAD WRAP rename)
+fs_test(gate ONE_THREAD WRAP rename store_read_streams)

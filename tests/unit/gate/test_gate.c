@@ -12,7 +12,9 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/replaced.h"
 #include "gate/gate_aside.h"
+#include "gate/gate_compare.h"
 #include "gate/gate_process.h"
 
 #define OLD "2026-01-01T00:00:00Z"
@@ -25,6 +27,22 @@
            "\"mirror\":{\"name\":\"ORDERS\"},\"metadata\":{"                                       \
            "\"farshore.home\":\"{\\\"cluster\\\":\\\"east\\\"}\","                                 \
            "\"farshore.tail\":\"{\\\"after_seq\\\":41,\\\"lost_at_least\\\":0}\"}")
+#define HOME "\"farshore.home\":\"{\\\"cluster\\\":\\\"east\\\"}\""
+/* As 0.2.0 recreates it; NEW_MIRROR is what 0.3.0 and later leave. */
+#define BARE_MIRROR                                                                                \
+    STREAM("ORDERS_MIRROR", NEW, "\"mirror\":{\"name\":\"ORDERS\"},\"metadata\":{" HOME "}")
+/* Lists SHOP/ORDERS of east. The entry is stored on servers, so it never changes. */
+#define RECORD "\"metadata\":{\"farshore.replaced\":\"v9hOwY\"}"
+#define JOURNAL(config) STREAM("FARSHORE_JOURNAL", OLD, config)
+#define RUNNING_ORDERS(created, more)                                                              \
+    "{\"name\":\"ORDERS\",\"created\":\"" created "\",\"stream_raft_group\":\"S-R3F-new\"," more   \
+    "\"config\":{\"subjects\":[\"orders.>\"]}}"
+#define ASSIGNED(name, created, config)                                                            \
+    "{\"created\":\"" created "\",\"stream\":{\"name\":\"" name "\"" config "}}"
+#define OWN_STREAMS                                                                                \
+    ASSIGNED("ORDERS", OLD, "")                                                                    \
+    "," ASSIGNED("JOBS_MIRROR", OLD,                                                               \
+                 ",\"mirror\":{\"name\":\"JOBS\"}") "," ASSIGNED("FARSHORE_JOURNAL", OLD, "")
 #define PROMOTED_JOBS STREAM("JOBS_MIRROR", OLD, "\"subjects\":[\"jobs.*\"]")
 #define PEER(name, active) "{\"name\":\"" name "\",\"active\":" active "}"
 #define EAST_2_ID "prDk1ikP"
@@ -40,7 +58,29 @@ struct scene {
 
 static int renames_left = -1; /* until one fails; negative: none does */
 
+static const char *meta_state; /* a JSON array of SHOP's assignments; NULL if it is encrypted */
+
+typedef void take_stream(void *context, const char *account, const char *stream,
+                         struct json_span assignment);
+
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+enum fs_status __wrap_store_read_streams(const char *folder, const char *key, take_stream *take,
+                                         void *context, struct err *err);
+enum fs_status __wrap_store_read_streams(const char *folder, const char *key, take_stream *take,
+                                         void *context, struct err *err)
+{
+    char name[64];
+    (void)folder;
+    (void)key;
+    (void)err;
+    for (struct json_list rows = json_list(json_span_text(meta_state), "");
+         json_list_object(&rows);) {
+        assert_true(json_get_text(rows.item, "stream.name", name, sizeof(name)));
+        take(context, "SHOP", name, rows.item);
+    }
+    return meta_state != NULL ? ST_OK : ST_REFUSED;
+}
+
 int __real_rename(const char *from, const char *to);
 int __wrap_rename(const char *from, const char *to);
 int __wrap_rename(const char *from, const char *to)
@@ -101,10 +141,10 @@ static void fill_store(const struct scene *scene)
 static bool compare(struct scene *scene)
 {
     gate_store_end(&scene->store);
-    ready_facts_settle(&scene->replies.others);
+    gate_replies_settle(&scene->replies);
     assert_int_equal(gate_store_locate(&scene->store, scene->dir, NULL), ST_OK);
     assert_int_equal(gate_store_read(&scene->store, NULL, NULL), ST_OK);
-    return gate_store_compare(&scene->store, &scene->replies);
+    return gate_compare(&scene->store, &scene->replies);
 }
 
 static enum fs_status set_aside(const struct scene *scene)
@@ -127,6 +167,7 @@ static int begin(void **state)
     assert_non_null(mkdtemp(scene->dir));
     gate_replies_begin(&scene->replies, "east", "east-1");
     fill_store(scene);
+    meta_state = "[" OWN_STREAMS "]";
     *state = scene;
     return 0;
 }
@@ -189,17 +230,120 @@ static void mirrors_moves_and_the_own_region_supersede_nothing(void **state)
     assert_false(compare(scene));
 }
 
-static void a_failover_since_the_last_write_outdates_the_meta_state(void **state)
+/* The fate of SHOP/ORDERS if west-1 has these streams. */
+static enum gate_fate fate_beside(struct scene *scene, const char *streams)
+{
+    gate_replies_end(&scene->replies);
+    gate_replies_begin(&scene->replies, "east", "east-1");
+    reply(scene, "west-1", "", "", streams);
+    bool is_stale = compare(scene);
+    for (size_t i = 0; is_stale && i < scene->store.stream_count; i++) {
+        const struct gate_stream *stream = &scene->store.streams[i];
+        if (text_equal(stream->account, "SHOP") && text_equal(stream->name, "ORDERS")) {
+            return stream->fate;
+        }
+    }
+    return GATE_CURRENT;
+}
+
+static void only_a_record_makes_a_namesake_a_replacement(void **state)
 {
     struct scene *scene = *state;
-    reply(scene, "west-1", "", "", NEW_MIRROR(NEW));
-    assert_false(compare(scene));
-    gate_replies_end(&scene->replies);
-    gate_replies_begin(&scene->replies, "east", NULL);
-    reply(scene, "west-1", "", "", NEW_MIRROR("2200-01-01T00:00:00Z"));
-    assert_true(compare(scene));
+    assert_memory_equal(replaced_entry_of("SHOP", "ORDERS", "east").text, "v9hOwY",
+                        REPLACED_ENTRY_BYTES);
+    assert_int_equal(fate_beside(scene, NEW_ORDERS "," JOURNAL("")), GATE_CURRENT);
+    assert_int_equal(
+        fate_beside(scene, NEW_ORDERS
+                    "," JOURNAL("\"metadata\":{\"farshore.replaced\":\"------zzzzzz\"}")),
+        GATE_CURRENT);
+    assert_int_equal(
+        fate_beside(scene, NEW_ORDERS
+                    "," JOURNAL("\"metadata\":{\"farshore.replaced\":\"------v9hOwYzzzzzz\"}")),
+        GATE_REPLACED);
+    /* The standby's clock may be behind. */
+    assert_int_equal(
+        fate_beside(scene, RUNNING_ORDERS("2020-01-01T00:00:00Z", "") "," JOURNAL(RECORD)),
+        GATE_REPLACED);
+}
+
+static void the_mirrors_of_released_versions_are_records(void **state)
+{
+    struct scene *scene = *state;
+    assert_int_equal(fate_beside(scene, NEW_ORDERS "," BARE_MIRROR "," JOURNAL("")), GATE_REPLACED);
+    assert_int_equal(fate_beside(scene, NEW_ORDERS "," NEW_MIRROR(NEW) "," JOURNAL("")),
+                     GATE_REPLACED);
+    assert_int_equal(
+        fate_beside(scene, NEW_ORDERS "," STREAM("FARSHORE_HOME_ORDERS", NEW,
+                                                 "\"metadata\":{" HOME "}") "," JOURNAL("")),
+        GATE_REPLACED);
+}
+
+static void a_replica_of_the_running_stream_stays_whatever_the_records_say(void **state)
+{
+    struct scene *scene = *state;
+    const char *restarted = RUNNING_ORDERS(NEW, "") "," JOURNAL(RECORD);
+    const char *moving = RUNNING_ORDERS(OLD, "") "," BARE_MIRROR "," JOURNAL(RECORD);
+    assert_int_equal(fate_beside(scene, moving), GATE_CURRENT);
+    put(scene, "SHOP/streams/ORDERS/meta.inf",
+        "{\"Created\":\"2026-01-05T00:00:00Z\"}"); /* as by 2.12 */
+    assert_int_equal(fate_beside(scene, moving), GATE_CURRENT);
+    meta_state = NULL;
+    put(scene, "SHOP/streams/ORDERS/meta.inf", "encrypted");
+    assert_int_equal(fate_beside(scene, restarted), GATE_CURRENT);
+    const char *led =
+        RUNNING_ORDERS(NEW, "\"cluster\":{\"leader\":\"west-1\"},") "," JOURNAL(RECORD);
+    assert_int_equal(fate_beside(scene, led), GATE_REPLACED);
+    put(scene, "SYS/_js_/S-R3F-new/peers.idx", "");
+    assert_int_equal(fate_beside(scene, led), GATE_CURRENT);
+}
+
+static void another_deployment_with_the_same_names_replaces_nothing(void **state)
+{
+    struct scene *scene = *state;
+    assert_int_equal(fate_beside(scene, NEW_ORDERS
+                                 "," NEW_MIRROR(NEW) "," STREAM("FARSHORE_JOURNAL", NEW, RECORD)),
+                     GATE_CURRENT);
+    assert_true(scene->store.is_foreign);
+}
+
+static void only_its_own_mirror_fences_an_origin(void **state)
+{
+    struct scene *scene = *state;
+    const char *promoted = STREAM("COPY", OLD, "\"subjects\":[\"orders.new\"]") "," JOURNAL("");
+    assert_int_equal(fate_beside(scene, promoted), GATE_CURRENT);
+    meta_state = "[" OWN_STREAMS "," ASSIGNED("COPY", OLD, ",\"mirror\":{\"name\":\"ORDERS\"}") "]";
+    assert_int_equal(fate_beside(scene, promoted), GATE_FENCED);
+    assert_int_equal(
+        fate_beside(
+            scene,
+            STREAM(
+                "COPY_DR", NEW,
+                "\"subjects\":[\"orders.>\"],\"sources\":[{\"name\":\"COPY\"}]") "," JOURNAL("")),
+        GATE_FENCED);
+}
+
+static void an_origin_that_may_be_deleted_is_fenced_and_linked(void **state)
+{
+    struct scene *scene = *state;
+    meta_state = "[" OWN_STREAMS "," ASSIGNED("FARSHORE_JOURNAL", OLD, "," RECORD) "]";
+    assert_int_equal(fate_beside(scene, JOURNAL(RECORD)), GATE_CURRENT); /* it has run since */
+    meta_state = "[" OWN_STREAMS "]";
+    assert_int_equal(fate_beside(scene, JOURNAL(RECORD)), GATE_FENCED);
     assert_int_equal(set_aside(scene), ST_OK);
-    assert_true(has(scene, "jetstream/SHOP/streams/ORDERS/meta.inf"));
+    assert_true(has(scene, "jetstream/SHOP/streams/ORDERS/msgs/1.blk"));
+    assert_false(has(scene, "jetstream/SHOP/streams/ORDERS/meta.inf"));
+    assert_true(has(scene, "set-aside/streams/SHOP/ORDERS"));
+    assert_false(compare(scene));
+}
+
+static void a_replaced_stream_without_a_folder_outdates_the_meta_state(void **state)
+{
+    struct scene *scene = *state;
+    assert_int_equal(dir_remove_tree(scene->dir, "jetstream", NULL), ST_OK);
+    put(scene, "SYS/_js_/_meta_/msgs/1.blk", "");
+    reply(scene, "west-1", "", "", NEW_ORDERS "," JOURNAL(RECORD));
+    assert_true(compare(scene));
+    meta_state = "[" OWN_STREAMS "," ASSIGNED("ORDERS", NEW, "") "]";
     assert_false(compare(scene));
 }
 
@@ -250,7 +394,7 @@ static void a_gate_that_ends_at_any_rename_is_finished_by_the_next(void **state)
 static void a_store_from_a_backup_overwrites_nothing(void **state)
 {
     struct scene *scene = *state;
-    reply(scene, "west-1", "", "", NEW_ORDERS);
+    reply(scene, "west-1", "", "", NEW_ORDERS "," JOURNAL(RECORD));
     assert_true(compare(scene));
     assert_int_equal(gate_link_aside(&scene->store, NULL, NULL), ST_OK);
     assert_true(has(scene, "jetstream/SHOP/streams/ORDERS/msgs/1.blk"));
@@ -300,7 +444,7 @@ static void a_process_with_an_open_file_is_found(void **state)
     assert_int_equal(waitpid(child, NULL, 0), child);
 }
 
-/* west-1 has a newer ORDERS. Returns whether the gate would set the store's own aside. */
+/* west-1 has replaced ORDERS. Returns whether the gate would set the store's own aside. */
 static bool is_superseded_by(struct scene *scene, const char *domain, const char *leader)
 {
     char text[1024];
@@ -313,7 +457,7 @@ static bool is_superseded_by(struct scene *scene, const char *domain, const char
         "{\"server\":{\"name\":\"west-1\",\"cluster\":\"west\",\"domain\":\"%s\"},\"data\":{"
         "\"meta_cluster\":{\"leader\":\"%s\",\"cluster_size\":3},"
         "\"account_details\":[{\"name\":\"SHOP\",\"id\":\"SHOP\",\"stream_detail\":[%s]}]}}",
-        domain, leader, NEW_ORDERS);
+        domain, leader, NEW_ORDERS "," JOURNAL(RECORD));
     gate_replies_take(&scene->replies, text, (size_t)length);
     return compare(scene);
 }
@@ -324,7 +468,7 @@ static void another_domain_supersedes_nothing(void **state)
     put(scene, "SYS/_js_/_meta_/peers.idx", EAST_2_ID);
     assert_false(is_superseded_by(scene, "WEST", "west-1"));
     assert_true(scene->replies.has_other_domain);
-    assert_true(is_superseded_by(scene, "", "west-1"));
+    assert_false(is_superseded_by(scene, "", "west-1")); /* a leaf cluster without a domain name */
     assert_int_equal(dir_remove_tree(scene->store.root, "SYS", NULL), ST_OK); /* a single server */
     assert_false(is_superseded_by(scene, "WEST", "west-1"));
 }
@@ -338,6 +482,20 @@ static void a_super_cluster_may_have_a_domain(void **state)
     assert_true(is_superseded_by(scene, "HUB", "west-2"));
 }
 
+static void servers_that_joined_since_are_known_by_their_leader(void **state)
+{
+    struct scene *scene = *state;
+    put(scene, "SYS/_js_/_meta_/peers.idx", EAST_2_ID);
+    (void)compare(scene);
+    scene->replies.own_peers = &scene->store.peers;
+    reply(scene, "north-2", "north-1", "", "");
+    reply(scene, "north-1", "north-1", PEER("east-2", "1000"), "");
+    assert_int_equal(gate_replies_count_others(&scene->replies), 1);
+    scene->replies.own_leader = "north-1";
+    reply(scene, "north-2", "north-1", "", "");
+    assert_int_equal(gate_replies_count_others(&scene->replies), 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -349,7 +507,14 @@ int main(void)
         TEST(another_domain_supersedes_nothing),
         TEST(a_super_cluster_may_have_a_domain),
         TEST(mirrors_moves_and_the_own_region_supersede_nothing),
-        TEST(a_failover_since_the_last_write_outdates_the_meta_state),
+        TEST(servers_that_joined_since_are_known_by_their_leader),
+        TEST(only_a_record_makes_a_namesake_a_replacement),
+        TEST(the_mirrors_of_released_versions_are_records),
+        TEST(a_replica_of_the_running_stream_stays_whatever_the_records_say),
+        TEST(another_deployment_with_the_same_names_replaces_nothing),
+        TEST(only_its_own_mirror_fences_an_origin),
+        TEST(an_origin_that_may_be_deleted_is_fenced_and_linked),
+        TEST(a_replaced_stream_without_a_folder_outdates_the_meta_state),
         TEST(a_gate_that_ends_at_any_rename_is_finished_by_the_next),
         TEST(a_store_from_a_backup_overwrites_nothing),
         TEST(the_placements_tell_the_region_only_if_they_agree),

@@ -28,6 +28,10 @@ struct happening {
     const char *run; /* takes the lock; "" gives it back; NULL: something else happens */
     const char *unfenced;
     const char *rebuilt; /* as a mirror of its successor */
+    const char *deleted; /* and created again elsewhere, with its own subjects */
+    bool is_beat;        /* the lock's holder renews it */
+    bool is_namesake;    /* api_change() finds a later stream from now on */
+    int behind_s;        /* so long the region's servers have not caught up with the meta group */
     int alive;           /* so many servers of the region return, and know nothing */
     int max_age;         /* of both streams, set by somebody: those that live hear of it */
     int sleep_s;         /* so long the machine sleeps */
@@ -45,7 +49,8 @@ static struct world {
     bool is_fenced[STREAMS];         /* as the meta group has it */
     bool is_shown[SERVERS][STREAMS]; /* as the region's servers have it */
     int max_age[SERVERS][STREAMS];   /* one digit each */
-    bool is_mirror[STREAMS];
+    bool is_mirror[STREAMS], is_namesake;
+    int64_t behind_until_ns;
     int alive;
     int strays;
     int64_t mute_until_ns;
@@ -161,7 +166,12 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
         put_names(&reply->body, request->body);
     } else if (strstr(request->body, "leader_only") != NULL) {
         strbuf_put(&reply->body, "{\"server\":{\"name\":\"b\"},\"data\":{\"meta_cluster\":{");
-        strbuf_put(&reply->body, "\"leader\":\"b\",\"cluster_size\":1,\"replicas\":[]}}}\n");
+        strbuf_put(&reply->body, "\"leader\":\"b\",\"cluster_size\":1,\"replicas\":[");
+        for (int i = 0; i < world.alive; i++) {
+            strbuf_printf(&reply->body, "%s{\"name\":\"a%d\",\"current\":%s}", i > 0 ? "," : "", i,
+                          world.now_ns < world.behind_until_ns ? "false" : "true");
+        }
+        strbuf_put(&reply->body, "]}}}\n");
     } else {
         struct json_span body = json_span_text(request->body);
         /* Without a limit, servers list only the first 1,024 accounts. */
@@ -177,7 +187,10 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
                                  struct err *err)
 {
     (void)api;
-    (void)reply;
+    reply->is_namesake = world.is_namesake;
+    if (world.is_namesake) {
+        return ST_REFUSED;
+    }
     world.has_trouble = world.has_trouble || world.is_full;
     enum fs_status status = world.has_trouble ? ST_IO : lock_check(right->lock, err);
     int i = strcmp(request->subject, "update.A") == 0 ? 0 : 1;
@@ -209,6 +222,12 @@ static void happen(const struct happening *what)
     for (int i = 0; i < STREAMS && what->unfenced != NULL; i++) {
         world.is_fenced[i] = world.is_fenced[i] && strcmp(what->unfenced, names[i]) != 0;
     }
+    for (int i = 0; i < STREAMS && what->deleted != NULL; i++) {
+        world.is_fenced[i] = world.is_fenced[i] && strcmp(what->deleted, names[i]) != 0;
+    }
+    world.revision += what->is_beat ? 1 : 0;
+    world.is_namesake = world.is_namesake || what->is_namesake;
+    world.behind_until_ns += what->behind_s > 0 ? world.now_ns + what->behind_s * NS_PER_S : 0;
     for (int i = 0; i < STREAMS && what->rebuilt != NULL; i++) {
         world.is_mirror[i] = world.is_mirror[i] || strcmp(what->rebuilt, names[i]) == 0;
     }
@@ -422,6 +441,40 @@ static void a_stream_that_became_a_mirror_stays_one(void **state)
     assert_true(world.sent[1] > 0);
 }
 
+/* The run is silent for longer than its lock lasts, and then deletes the origin. */
+static void it_ends_when_a_paused_run_wakes_and_deletes_the_origin(void **state)
+{
+    const struct happening happenings[] = {{.at_s = 3, .run = "2-failover_reclaim-b"},
+                                           {.at_s = 30, .is_beat = true, .deleted = "A"},
+                                           {.at_s = 32, .run = ""},
+                                           {0}};
+    (void)state;
+    assert_int_equal(keep(1, happenings), KEEPER_TAKEN);
+    assert_true(world.now_ns < 40 * NS_PER_S);
+}
+
+static void a_stale_copy_makes_it_fence_no_namesake(void **state)
+{
+    const struct happening deleted[] = {{.at_s = 3, .deleted = "A"}, {.at_s = 9, .alive = 3}, {0}};
+    const struct happening fenced_too[] = {{.at_s = 9, .alive = 3, .is_namesake = true}, {0}};
+    (void)state;
+    assert_int_equal(keep(2, deleted), KEEPER_DONE);
+    assert_int_equal(world.sent[0], 0);
+    assert_true(world.sent[1] > 0);
+    assert_int_equal(keep(2, fenced_too), KEEPER_TAKEN);
+}
+
+/* The limit was raised during the outage, and the servers learn of it when they catch up. */
+static void it_sends_no_config_of_servers_that_are_behind(void **state)
+{
+    const struct happening happenings[] = {
+        {.at_s = 9, .alive = 3, .behind_s = 6}, {.at_s = 15, .max_age = 7}, {0}};
+    (void)state;
+    assert_int_equal(keep(1, happenings), KEEPER_DONE);
+    assert_true(world.first_ns[0] >= 15 * NS_PER_S);
+    assert_int_equal(world.max_age[0][0], 7);
+}
+
 /* Its journal takes nothing any more, also when there is room again. */
 static void it_does_not_outlive_its_journal(void **state)
 {
@@ -447,6 +500,9 @@ int main(void)
         cmocka_unit_test(an_unfence_that_died_is_waited_for_no_longer_than_its_lock),
         cmocka_unit_test(who_was_away_asks_what_is_left),
         cmocka_unit_test(a_stream_that_became_a_mirror_stays_one),
+        cmocka_unit_test(it_ends_when_a_paused_run_wakes_and_deletes_the_origin),
+        cmocka_unit_test(a_stale_copy_makes_it_fence_no_namesake),
+        cmocka_unit_test(it_sends_no_config_of_servers_that_are_behind),
         cmocka_unit_test(it_does_not_outlive_its_journal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,193 @@
+/*
+ * run_replaced.c - keep the record of replaced origins, by which a gate knows what to set aside.
+ *
+ * How:   one update before the first delete adds all origins that the run will delete. A run that has
+ *        moved streams into a region removes that region's entries for them at its end.
+ * Rules: a delete waits while the update has no result. If it is refused, the failover continues and
+ *        reports that: the recreated mirrors are records too, but only from the end of the run.
+ * See:   include/farshore/core/replaced.h; tests/integration/keep_names/gate.py
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/client/api_impl.h"
+#include "executor.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/text.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/replaced.h"
+
+#define RECORD_STEP "record-replaced" /* in the journal; it is no step of the plan */
+#define ANSWER_NS (2 * NS_PER_S)
+#define RETRY_NS (250 * NS_PER_MS)
+#define LAST_NS (15 * NS_PER_S) /* a failback's last steps move the record's stream */
+#define RECONFIGURING 10226
+
+static int compare(const void *left, const void *right)
+{
+    return memcmp(left, right, REPLACED_ENTRY_BYTES);
+}
+
+static void sort(struct strbuf *entries)
+{
+    if (entries->length > 0) {
+        qsort(entries->text, entries->length / REPLACED_ENTRY_BYTES, REPLACED_ENTRY_BYTES, compare);
+    }
+}
+
+/* The entries of the origins that the run deletes, or of the streams that it has moved. */
+static void list_own(const struct executor *exec, bool is_moved, struct strbuf *out)
+{
+    for (size_t i = 0; i < exec->options->step_count; i++) {
+        const struct plan_step *step = &exec->options->steps[i];
+        char region[STREAM_NAME_BYTES] = "";
+        if (!is_moved && step_kind_has(step->kind, STEP_DELETES_ORIGIN) &&
+            !run_is_skipped(exec->options, i)) {
+            (void)json_get_text(json_span_text(plan_step_value(step, "home")), "", region,
+                                sizeof(region));
+        } else if (is_moved && step_kind_has(step->kind, STEP_MOVES_STREAM) &&
+                   exec->lanes[exec->graph.nodes[i].lane].stopped > i) {
+            text_copy(region, sizeof(region), step->expect);
+        }
+        if (region[0] != '\0') {
+            struct replaced_entry entry =
+                replaced_entry_of(plan_step_key(step), step->stream, region);
+            strbuf_put_bytes(out, entry.text, sizeof(entry.text));
+        }
+    }
+    sort(out);
+}
+
+/* The stored entries without the run's own, or with them. If all do not fit, the old ones go. */
+static void merge(struct json_span stored, const struct strbuf *own, bool is_moved,
+                  struct strbuf *out)
+{
+    for (size_t at = 0; at < stored.length; at += REPLACED_ENTRY_BYTES) {
+        struct replaced_entry entry;
+        memcpy(entry.text, stored.text + at, sizeof(entry.text));
+        if (!replaced_has(json_span_buf(own), entry)) {
+            strbuf_put_bytes(out, entry.text, sizeof(entry.text));
+        }
+    }
+    if (!is_moved) {
+        if (out->length + own->length > (size_t)REPLACED_MOST * REPLACED_ENTRY_BYTES) {
+            strbuf_reset(out);
+        }
+        strbuf_put_bytes(out, own->text, own->length);
+        sort(out);
+    }
+}
+
+static enum fs_status check_reply(const struct api_reply *reply, struct err *err)
+{
+    bool may_pass = reply->outcome == OUTCOME_UNKNOWN || (reply->is_unsent && !reply->is_denied) ||
+                    reply->code == API_LEADERLESS || reply->code == RECONFIGURING;
+    return reply->outcome == OUTCOME_OK ? ST_OK
+                                        : err_set(err, may_pass ? ST_TIMEOUT : ST_UNSUPPORTED,
+                                                  REPLACED_STREAM ": %.300s", reply->text);
+}
+
+static enum fs_status store(const struct run_options *options, struct json_span config,
+                            const struct strbuf *entries, struct err *err)
+{
+    const struct api_right right = {.permit = options->permit,
+                                    .lock = options->lock,
+                                    .journal = options->journal,
+                                    .step = RECORD_STEP};
+    struct api_reply reply = {0};
+    struct strbuf value, body;
+    strbuf_init(&value, alloc_heap());
+    strbuf_init(&body, alloc_heap());
+    strbuf_put_json(&value, entries->text);
+    const struct edit edits[] = {{"_nats.ver", NULL},
+                                 {"_nats.level", NULL},
+                                 {REPLACED_KEY, entries->length > 0 ? value.text : NULL}};
+    enum fs_status status = value.has_failed || entries->has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : edit_metadata(config.text, config.length, edits, 3, &body, err);
+    const struct api_request request = {.region = api_route_to(options->api, options->moves.region),
+                                        .subject = "$JS.API.STREAM.UPDATE." REPLACED_STREAM,
+                                        .body = body.text};
+    status = status == ST_OK ? api_change(options->api, &right, &request, &reply, err) : status;
+    status = status == ST_OK ? check_reply(&reply, err) : status;
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    strbuf_destroy(&value);
+    return status;
+}
+
+/* ST_TIMEOUT: trying again may help. ST_UNSUPPORTED: the servers refuse it. */
+static enum fs_status update(const struct executor *exec, bool is_moved, struct err *err)
+{
+    const struct run_options *options = exec->options;
+    struct api_reply info = {0};
+    struct strbuf own, merged;
+    strbuf_init(&own, alloc_heap());
+    strbuf_init(&merged, alloc_heap());
+    list_own(exec, is_moved, &own);
+    enum fs_status status = own.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    if (status == ST_OK && own.length > 0) {
+        const struct api_request request = {.region =
+                                                api_route_to(options->api, options->moves.region),
+                                            .subject = "$JS.API.STREAM.INFO." REPLACED_STREAM,
+                                            .wait_ns = ANSWER_NS};
+        status = api_read(options->api, &request, &info, err);
+        status = status == ST_OK ? check_reply(&info, err) : status;
+    }
+    if (status == ST_OK && own.length > 0) {
+        struct json_span config = json_get(json_span_buf(&info.body), "config");
+        struct json_span stored = replaced_read(config);
+        merge(stored, &own, is_moved, &merged);
+        if (merged.length != stored.length ||
+            (stored.length > 0 && memcmp(merged.text, stored.text, stored.length) != 0)) {
+            status = store(options, config, &merged, err);
+        }
+    }
+    api_reply_end(&info);
+    strbuf_destroy(&merged);
+    strbuf_destroy(&own);
+    return status;
+}
+
+enum fs_status run_record_replaced(struct executor *exec, struct err *err)
+{
+    struct err why = {0};
+    enum fs_status status = ST_OK;
+    pthread_mutex_lock(&exec->moves_mutex);
+    if (exec->options->moves.run != NULL && !exec->is_replaced_settled) {
+        status = update(exec, false, &why);
+        if (status == ST_UNSUPPORTED) {
+            exec->replaced_refusal = why;
+            status = ST_OK;
+        }
+        exec->is_replaced_settled = status == ST_OK;
+    }
+    pthread_mutex_unlock(&exec->moves_mutex);
+    return status == ST_OK
+               ? ST_OK
+               : err_set(err, status == ST_TIMEOUT ? ST_TIMEOUT : ST_REFUSED,
+                         "cannot store the record for the gates first: %.350s", why.text);
+}
+
+void run_close_replaced(const struct executor *exec)
+{
+    int64_t until_ns = clock_mono_ns() + LAST_NS;
+    while (exec->options->moves.run != NULL && exec->has_sent &&
+           update(exec, true, NULL) == ST_TIMEOUT && clock_mono_ns() < until_ns &&
+           !run_is_stopping(exec)) {
+        clock_sleep_ns(RETRY_NS);
+    }
+}
+
+void run_report_replaced(const struct executor *exec)
+{
+    char *text = exec->report->text;
+    size_t length = strlen(text);
+    if (exec->replaced_refusal.text[0] != '\0') {
+        (void)snprintf(text + length, sizeof(exec->report->text) - length,
+                       "; the gates recognize only streams whose mirrors were recreated, because "
+                       "their record was refused (%.200s)",
+                       exec->replaced_refusal.text);
+    }
+}

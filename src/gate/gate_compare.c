@@ -1,0 +1,212 @@
+/*
+ * gate_compare.c - prove that a failover has replaced or fenced a stream of this store.
+ *
+ * How:   a stream is replaced if a run has recorded that for its name and region, another region runs a
+ *        stream of that name, and the folder is no replica of that one. The record is the list of
+ *        replaced origins (core/replaced.h), or the metadata of the recreated mirror, which is all that
+ *        older releases wrote. A failover that keeps no names deletes nothing; its trace is the origin's
+ *        own mirror with the origin's subjects.
+ * Rules: creation times and Raft groups are only compared for equality, so no clock matters. A mismatch
+ *        of times alone proves nothing: before 2.15, meta.inf may have the time of a restart.
+ * See:   docs/RETURN.md; tests/unit/gate/test_gate.c
+ */
+#include "gate_compare.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "farshore/core/replaced.h"
+
+struct replicas {
+    const struct gate_replica *rows;
+    size_t count;
+};
+
+static struct replicas find_running(const struct gate_replies *replies, struct gate_name name)
+{
+    struct replicas found;
+    found.rows = gate_find(replies->replicas, replies->replica_count, sizeof(*found.rows), name,
+                           &found.count);
+    return found;
+}
+
+static struct replicas find_assigned(const struct gate_store *store, struct gate_name name)
+{
+    struct replicas found;
+    found.rows =
+        gate_find(store->assigned, store->assigned_count, sizeof(*found.rows), name, &found.count);
+    return found;
+}
+
+static const struct gate_mirror *find_mirror(const struct gate_replies *replies,
+                                             struct gate_name origin)
+{
+    size_t count = 0;
+    return gate_find(replies->mirrors, replies->mirror_count, sizeof(*replies->mirrors), origin,
+                     &count);
+}
+
+static bool is_recorded(const struct gate_replies *replies, struct gate_name name)
+{
+    return find_mirror(replies, name) != NULL || gate_replies_list_replaced(replies, name);
+}
+
+/* Was the record written after this server's last contact with the meta group? */
+static bool is_newly_listed(const struct gate_store *store, const struct gate_replies *replies,
+                            struct gate_name name)
+{
+    return !store->is_meta_unreadable && gate_replies_list_replaced(replies, name) &&
+           !replaced_has(json_span_buf(&store->record),
+                         replaced_entry_of(name.account, name.stream, replies->region));
+}
+
+/* Does the local meta state have the very stream that is running? */
+static bool is_assigned(const struct gate_store *store, const struct gate_replica *running)
+{
+    struct replicas assigned = find_assigned(store, running->name);
+    for (size_t i = 0; i < assigned.count; i++) {
+        const struct gate_replica *own = &assigned.rows[i];
+        if ((own->created_ns != 0 && own->created_ns == running->created_ns) ||
+            (own->group[0] != '\0' && strcmp(own->group, running->group) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_raft_log(const struct gate_store *store, const char *group)
+{
+    char groups[FILE_PATH_BYTES], path[FILE_PATH_BYTES];
+    path_parent(groups, store->meta);
+    return store->meta[0] != '\0' && group[0] != '\0' &&
+           path_join(path, sizeof(path), groups, group, NULL) == ST_OK && access(path, F_OK) == 0;
+}
+
+/* Could the folder hold the stream that another region runs, as it does during a move? */
+static bool may_be_replica(const struct gate_store *store, const struct gate_stream *stream,
+                           struct replicas running)
+{
+    int64_t created_ns = 0;
+    bool is_dated = json_get_time(json_span_text(stream->config), "Created", &created_ns);
+    /* The meta log may have the replacement without the server having applied it. */
+    bool is_origin =
+        is_dated && stream->mirror != NULL && stream->mirror->origin_created_ns == created_ns;
+    bool has_leader = false;
+    for (size_t i = 0; i < running.count; i++) {
+        const struct gate_replica *other = &running.rows[i];
+        if (other->is_elsewhere &&
+            ((is_dated && other->created_ns == created_ns) || has_raft_log(store, other->group) ||
+             (!is_origin && is_assigned(store, other)))) {
+            return true;
+        }
+        has_leader = has_leader || (other->is_elsewhere && other->has_leader);
+    }
+    /* Without the key, only a leader shows that the stream is not waiting for this replica. */
+    return store->is_meta_unreadable && !is_dated && !has_leader;
+}
+
+static const struct ready_stream *find_owner(const struct gate_stream *stream, const char *account,
+                                             const struct ready_stream *namesake,
+                                             const struct ready_facts *others)
+{
+    const struct ready_stream *const skip[2] = {namesake, NULL};
+    const struct ready_stream *owner = NULL;
+    char subject[1024];
+    for (struct json_list subjects = json_list(json_span_text(stream->config), "subjects");
+         owner == NULL && json_list_string(&subjects);) {
+        if (json_get_text(subjects.item, "", subject, sizeof(subject))) {
+            owner = ready_find_overlap(others, account, subject, skip);
+        }
+    }
+    return owner;
+}
+
+static bool was_mirror_of(const struct gate_store *store, const char *mirror,
+                          struct gate_name origin)
+{
+    struct replicas assigned =
+        find_assigned(store, (struct gate_name){origin.account, mirror != NULL ? mirror : ""});
+    for (size_t i = 0; i < assigned.count; i++) {
+        if (strcmp(assigned.rows[i].origin, origin.stream) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Is the owner of the origin's subjects its promoted mirror, or a stream that sources that mirror? A
+ * gate that was killed has already moved the meta state that showed this. */
+static bool is_promoted(const struct gate_store *store, const struct ready_stream *owner,
+                        struct gate_name origin)
+{
+    return store->assigned_count == 0 || was_mirror_of(store, owner->name, origin) ||
+           was_mirror_of(store, owner->sources, origin);
+}
+
+static void compare_stream(const struct gate_store *store, const struct gate_replies *replies,
+                           struct gate_stream *stream)
+{
+    char account[JSZ_NAME_BYTES], clean[JSZ_NAME_BYTES];
+    (void)text_clean(account, sizeof(account), stream->account, strlen(stream->account));
+    (void)text_clean(clean, sizeof(clean), stream->name, strlen(stream->name));
+    const struct gate_name name = {account, clean};
+    const struct ready_stream *namesake = ready_find_stream(&replies->others, account, clean);
+    stream->mirror = find_mirror(replies, name);
+    if (namesake != NULL && is_recorded(replies, name) &&
+        !may_be_replica(store, stream, find_running(replies, name))) {
+        stream->fate = GATE_REPLACED;
+        stream->successor = namesake;
+        stream->may_be_deleted = false;
+        return;
+    }
+    const struct ready_stream *owner = find_owner(stream, account, namesake, &replies->others);
+    stream->may_be_deleted =
+        namesake == NULL && stream->config != NULL && is_newly_listed(store, replies, name);
+    stream->successor = owner != NULL && is_promoted(store, owner, name) ? owner : NULL;
+    stream->fate = stream->successor != NULL || stream->may_be_deleted ? GATE_FENCED : GATE_CURRENT;
+}
+
+/* Has a failover replaced this stream of the meta state, or begun to? */
+static bool is_outdated(const struct gate_store *store, const struct gate_replies *replies,
+                        struct gate_name name)
+{
+    struct replicas running = find_running(replies, name);
+    bool is_elsewhere = false;
+    for (size_t i = 0; i < running.count; i++) {
+        if (running.rows[i].is_elsewhere && is_assigned(store, &running.rows[i])) {
+            return false;
+        }
+        is_elsewhere = is_elsewhere || running.rows[i].is_elsewhere;
+    }
+    return is_elsewhere ? is_recorded(replies, name) : is_newly_listed(store, replies, name);
+}
+
+/* Two deployments may have the same names for their servers, regions and streams. */
+static bool is_same_deployment(const struct gate_store *store, const struct gate_replies *replies)
+{
+    bool is_same = store->assigned_count == 0;
+    for (size_t i = 0; i < replies->replica_count && !is_same; i++) {
+        is_same = is_assigned(store, &replies->replicas[i]);
+    }
+    for (size_t i = 0; i < replies->mirror_count && !is_same; i++) {
+        const struct gate_mirror *mirror = &replies->mirrors[i];
+        is_same = is_assigned(
+            store, &(struct gate_replica){
+                       .name = mirror->name, .group = "", .created_ns = mirror->origin_created_ns});
+    }
+    return is_same;
+}
+
+bool gate_compare(struct gate_store *store, const struct gate_replies *replies)
+{
+    bool is_stale = false;
+    for (size_t i = 0; i < store->stream_count; i++) {
+        compare_stream(store, replies, &store->streams[i]);
+        is_stale = is_stale || store->streams[i].fate != GATE_CURRENT;
+    }
+    for (size_t i = 0; i < store->assigned_count && !is_stale; i++) {
+        is_stale = is_outdated(store, replies, store->assigned[i].name);
+    }
+    store->is_foreign = is_stale && !is_same_deployment(store, replies);
+    return is_stale && !store->is_foreign;
+}

@@ -1,0 +1,15 @@
+/*
+ * gate_compare.h - decide which of a store's streams a failover has superseded. It changes no file.
+ */
+#ifndef FARSHORE_GATE_GATE_COMPARE_H
+#define FARSHORE_GATE_GATE_COMPARE_H
+
+#include "gate_store.h"
+
+/*
+ * Set each stream's fate, from settled replies. Returns true if the meta state is out of date: a stream
+ * is superseded, perhaps one that is in memory or on another server.
+ */
+bool gate_compare(struct gate_store *store, const struct gate_replies *replies);
+
+#endif
