@@ -7,6 +7,8 @@
  *        waiver. The consumers' notes are in G25.
  * See:   docs/CLIENTS.md "Declaring streams and consumers"; tests/unit/core/guard/test_guard_declarations.c
  */
+#include <string.h>
+
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/estimate.h"
@@ -157,6 +159,9 @@ static void find_mirror_settings(struct guard_ctx *ctx, const struct plan_stream
 {
     static const struct difference fixed = {
         "fixed-setting", "fails", "create the mirror again with its origin's settings, or " BIND};
+    static const struct difference placed = {"mirror-placement", "may move the stream",
+                                             "give the mirror its origin's placement, or " BIND};
+    static const struct difference sourced = {"loses-sources", "may copy messages again", BIND};
     const struct plan_naming *naming = &stream->naming;
     uint32_t at = plan_mirror_row(ctx->model, stream);
     const char *mirror = at != ROW_NONE ? ctx->model->streams[at].raw_config : NULL;
@@ -167,6 +172,16 @@ static void find_mirror_settings(struct guard_ctx *ctx, const struct plan_stream
     if (setting != NULL) {
         NOTE_DIFFERENCE(ctx, &fixed, stream, "keeps its mirror's ", setting,
                         ", which no update can change");
+    }
+    struct json_span wanted = json_get(config, "placement");
+    struct json_span has = json_get(json_span_text(mirror), "placement");
+    if (is_in_place && mirror != NULL && wanted.length > 0 &&
+        (has.length != wanted.length || memcmp(has.text, wanted.text, has.length) != 0) &&
+        placement_fit_in(config, ctx->plan->to, ctx->facts->room.servers, 1) == PLACEMENT_KEPT) {
+        NOTE_DIFFERENCE(ctx, &placed, stream, "keeps its mirror's placement");
+    }
+    if (naming->has_name && naming->emptied == EMPTY_NOT_CHOSEN && json_has(config, "sources")) {
+        NOTE_DIFFERENCE(ctx, &sourced, stream, "loses its sources");
     }
 }
 

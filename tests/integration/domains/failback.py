@@ -260,7 +260,7 @@ PARTS = {
     "queues": (switch_queues, {}),
     "accident": (undo_accident, {}),
     "renamed": (rename, {}),
-    "killed": (kill_failbacks, {"steps": ("copy.MAIL", "remove.MAIL", "mirror.NEWS", "fence.MAIL.back", "unmirror.MAIL.back",
+    "killed": (kill_failbacks, {"steps": ("copy.MAIL", "remove.MAIL", "mirror.MAIL", "fence.MAIL.back", "unmirror.MAIL.back",
                                           "handover.NEWS.back", "promote.ORDERS.back", "remove.MAIL.back")}),
     "resumed": (kill_failbacks, {"steps": ("unmirror.MAIL.back",), "is_resumed": True}),
 }

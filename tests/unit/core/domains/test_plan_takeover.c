@@ -213,10 +213,46 @@ static void a_setting_of_the_mirror_that_cannot_change_is_noted(void **state)
     }
 }
 
+static void the_owners_config_is_planned_except_for_what_is_noted(void **state)
+{
+    struct guard_report report;
+    size_t notes = 0;
+    (void)state;
+    begin("ORDERS");
+    const struct wired_server *server = &wired.servers[origin->leader];
+    world_post(
+        &wired.world,
+        &(struct event){
+            .type = EVT_STREAM_CONFIG,
+            .u.stream_config = {
+                .server = server->name,
+                .cluster = server->region,
+                .account = "APP",
+                .stream = "ORDERS",
+                .subjects = "orders.>",
+                .replicas = 1,
+                .raw = "{\"name\":\"ORDERS\",\"subjects\":[\"orders.>\"],\"max_msgs\":500,"
+                       "\"num_replicas\":1,\"placement\":{\"cluster\":\"inland\"},\"sources\":"
+                       "[{\"name\":\"A\"}],\"metadata\":{\"farshore.promoted\":\"{}\"}}"}});
+    lose_harbor();
+    (void)make((struct plan_request){.verb = VERB_FAILOVER});
+    assert_string_equal(
+        step_of("promote.ORDERS")->body,
+        "{\"name\":\"ORDERS\",\"subjects\":[\"orders.>\"],\"max_msgs\":500,\"num_replicas\":1}");
+    guard_evaluate(wired.world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    for (uint32_t i = 0; i < report.count; i++) {
+        notes += strstr(report.rows[i].text, "keeps its mirror's placement") != NULL;
+        notes += report.rows[i].is_note && strstr(report.rows[i].text, "loses its sources") != NULL;
+    }
+    assert_int_equal(notes, 2);
+    guard_report_end(&report);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_failover_changes_only_the_standby, end),
+        cmocka_unit_test_teardown(the_owners_config_is_planned_except_for_what_is_noted, end),
         cmocka_unit_test_teardown(a_setting_of_the_mirror_that_cannot_change_is_noted, end),
         cmocka_unit_test_teardown(a_mirror_with_another_name_is_copied_to_keep_the_name, end),
         cmocka_unit_test_teardown(an_unopened_stream_is_finished_from_its_record, end),
