@@ -22,6 +22,7 @@
 #include "farshore/core/permission.h"
 
 #define LEADER_NS (10 * NS_PER_S) /* for the election of a new stream, or after a server's death */
+#define RECONFIGURING 10226       /* err_code: the servers are still applying the previous update */
 #define PAUSE_NS (50 * NS_PER_MS)
 
 /* The changes of one call. Guarded by the pool's mutex. */
@@ -148,7 +149,8 @@ static enum fs_status send_request(struct update *update, const char *subject, c
         return status;
     }
     bool may_pass = reply->outcome == OUTCOME_UNKNOWN || reply->code == API_LEADERLESS ||
-                    reply->code == API_NAME_IN_USE || (reply->is_unsent && !reply->is_denied);
+                    reply->code == API_NAME_IN_USE || reply->code == RECONFIGURING ||
+                    (reply->is_unsent && !reply->is_denied);
     return err_set(&update->err,
                    reply->code == API_SUBJECTS_OVERLAP ? ST_AGAIN
                    : may_pass                          ? ST_TIMEOUT

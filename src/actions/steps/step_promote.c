@@ -416,11 +416,18 @@ enum fs_status step_send_reserving(struct step_ctx *ctx,
             return ST_OK;
         }
         enum fs_status status = is_fenced ? ST_OK : send(ctx, reply, err);
-        if (!is_fenced && (status != ST_OK || reply->outcome != OUTCOME_OK)) {
+        if (!is_fenced && (status != ST_OK || reply->outcome == OUTCOME_REFUSED)) {
             return status;
         }
+        if (!is_fenced && reply->outcome == OUTCOME_UNKNOWN && !reply->is_confirmed) {
+            continue;
+        }
+        clock_sleep_ns(is_fenced && tries_left < OVERLAPS_MOST ? RETRY_NS : 0);
         pair_store_change(ctx->api, &ctx->right, ctx->step->region, &change, 1);
         tries_left = change.status != ST_AGAIN ? 0 : is_fenced ? tries_left - 1 : OVERLAPS_MOST;
+    }
+    if (reply->outcome == OUTCOME_UNKNOWN && !reply->is_confirmed) {
+        return ST_OK;
     }
     return err_set(err, ST_REFUSED,
                    "applications keep updating %.100s in %.64s, which undoes its fence before the "

@@ -434,9 +434,7 @@ static void take_naming_across(struct plan_ctx *ctx, struct plan_stream *stream,
     stream->successor = naming->has_name ? stream->origin : stream->mirror;
     if (naming->is_copied) {
         take_size(ctx, stream, raws->own);
-    } else if (is_same) {
-        naming->differences = find_differences(ctx->plan, raws);
-    } else if (verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)) {
+    } else if (!is_same && verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)) {
         take_lost_name(ctx, stream, raws);
     }
     if (!naming->is_left && verb_has(ctx->plan->verb, VERB_RECREATES_CONSUMERS)) {

@@ -99,7 +99,8 @@ def check_next(site, region, number):
 def create_again(farshore, **layout):
     """No update repairs a config here. The mirror of ORDERS has a consumer of its own, which must stay in west."""
     with open_site(farshore, **layout) as site:
-        site.ask("CONSUMER.DURABLE.CREATE.ORDERS.local", {"stream_name": "ORDERS", "config": {"durable_name": "local", "ack_policy": "explicit"}})
+        local = {"stream_name": "ORDERS", "config": {"durable_name": "local", "ack_policy": "explicit"}}
+        site.ask("CONSUMER.DURABLE.CREATE.ORDERS.local", local)
         for region in ("west", "east"):
             site.finish("switchover", waive=MOVE_WAIVERS, retry_on=BEFORE_MOVE)
             check_creates(site, region)
