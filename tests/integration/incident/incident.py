@@ -189,8 +189,8 @@ def parse_field(word):
 
 PLAIN = {"dead_observer": False, "delay_s": 0}
 PARTS = {
-    "quick": pick_schedule(1, fault="lost_machine", verb="failover", step="erase.JOBS", tail_s=1, tail_mirrors=False, meta_leader="west",
-                           **PLAIN),
+    "quick": pick_schedule(1, fault="lost_machine", verb="failover", step="fence.KV_PREFS_MIRROR", tail_s=1, tail_mirrors=False,
+                           meta_leader="west", **PLAIN),
     "switchover": pick_schedule(1, story="switchover", fault="none", tail_mirrors=True),
     **{f"seed-{seed}": pick_schedule(seed) for seed in range(1, 9)},
     **{f"domains-{seed}": pick_schedule(seed, "domains") for seed in range(1, 4)},
