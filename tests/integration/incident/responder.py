@@ -17,7 +17,8 @@ WAIVERS = {
     "G23": "a queue delivers messages again; the auditor checks the number",
     "G37": "a queue has no mirror while it moves",
 }
-REFUSALS = (*guards.AFTER_LOSS, *guards.BEFORE_MOVE)  # NEXT, the plan and the run each look at the servers for themselves
+NO_LIST = "no stream list from"  # a server was slow, and the message asks for a retry
+REFUSALS = (*guards.AFTER_LOSS, *guards.BEFORE_MOVE, NO_LIST)  # NEXT, the plan and the run each look at the servers for themselves
 REFUSALS_AFTER_FAULT = (*guards.AFTER_RESTART, *guards.AFTER_KILLED_RUN)
 
 
@@ -52,7 +53,7 @@ class Responder:
     def refuse(self, command):
         """Ends the incident, unless each reason is listed. A listed waiver may have become necessary since the plan."""
         paragraphs = re.findall(r"^\s*(?:STOP|REFUSED) .*(?:\n {4,}\S.*)*", command.text, re.MULTILINE)
-        reasons = set(re.findall(r"\bG\d+", " ".join(paragraphs))) or {guards.NO_GUARD}
+        reasons = set(re.findall(r"\bG\d+", " ".join(paragraphs))) or {NO_LIST if NO_LIST in command.text else guards.NO_GUARD}
         self.site.note(f"refused for {sorted(reasons)}: {command.title}: {' '.join(' '.join(paragraphs or [command.text]).split())}")
         if unlisted := reasons - {*REFUSALS, *self.waivers, *(REFUSALS_AFTER_FAULT if self.struck else ())}:
             sys.exit(f"a refusal for reasons that are not listed, {sorted(unlisted)}: {command.title}\n{command.text}")
