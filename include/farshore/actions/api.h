@@ -22,6 +22,7 @@
 #include "farshore/actions/permit.h"
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/drop.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/net/nats_conn.h"
@@ -141,6 +142,7 @@ struct api_right {
     /* Called once the intent is on the disk. Unless ST_OK, nothing is sent. NULL: no wait. */
     enum fs_status (*await_copy)(void *context, bool is_required, struct err *err);
     bool needs_copy;
+    struct drop drop; /* why the change may remove messages */
     void *context;
 };
 

@@ -358,6 +358,7 @@ enum fs_status api_send(struct api *api, const struct api_request *request, stru
     }
     nats_queue_close(pending.queue);
     api_end_request(api, request, reply, sent);
+    api_note_stream(api, request, reply);
     api_note_denial(api, reply->is_denied ? reply->text : NULL);
     reply->took_ns = clock_mono_ns() - begin_ns;
     return status != ST_OK || reply->body.has_failed

@@ -1,12 +1,14 @@
 /*
  * api_gate.c - the gate that every change passes, whether it is a NATS request or not.
  *
- * How:   check the permit and the lock, journal the intent, and prove the stream's identity
- *        once that is on disk. Check both again, send the request once, and journal its result.
+ * How:   check the permit and the lock, and journal the intent. Once that is on disk, prove the
+ *        stream's identity, and that the request removes no message that it must not. Check the
+ *        permit and the lock again, send the request once, and journal its result.
  * See:   include/farshore/actions/api.h; tests/unit/actions/client/test_api.c
  */
 #include "api_impl.h"
 #include "farshore/actions/lock.h"
+#include "farshore/base/text.h"
 
 enum fs_status api_check_request(const struct api_right *right, const char *subject,
                                  const char *body, struct err *err)
@@ -60,13 +62,19 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
         return status;
     }
     api_reach(right, "intent");
-    bool is_copied = right->await_copy == NULL ||
-                     (status = right->await_copy(right->context, right->needs_copy, err)) == ST_OK;
+    const char *obstacle = "nothing was sent: the journal's copy did not get the intent";
     reply->is_namesake = false;
-    if (is_copied && passing->prove != NULL) {
+    if (right->await_copy != NULL) {
+        status = right->await_copy(right->context, right->needs_copy, err);
+    }
+    if (status == ST_OK && passing->prove != NULL) {
+        obstacle = reply->text;
         status = passing->prove(passing->context, reply, err);
     }
-    status = status == ST_OK ? check_passing(right, passing, err) : status;
+    if (status == ST_OK) {
+        obstacle = "nothing was sent: the lock was lost, or the confirmation is no longer valid";
+        status = check_passing(right, passing, err);
+    }
     if (status == ST_OK) {
         status = passing->send(passing->context, reply, err);
         api_reach(right, "sent");
@@ -77,13 +85,7 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
                                     .took_ns = reply->took_ns};
     /* from the checks above, never from send() */
     if (status == ST_REFUSED || status == ST_TIMEOUT) {
-        answer = (struct journal_answer){
-            .outcome = OUTCOME_REFUSED,
-            .text =
-                reply->is_namesake ? "nothing was sent: the stream was created again since the plan"
-                : is_copied
-                    ? "nothing was sent: the lock was lost, or the confirmation is no longer valid"
-                    : "nothing was sent: the journal's copy did not get the intent"};
+        answer = (struct journal_answer){.outcome = OUTCOME_REFUSED, .text = obstacle};
     }
     (void)journal_answer(right->journal, number, &answer, NULL);
     return status;
@@ -100,13 +102,19 @@ struct request {
 static enum fs_status prove_request(void *context, struct api_reply *reply, struct err *err)
 {
     const struct request *request = context;
-    enum fs_status status = api_prove_stream(request->api, request->right, request->request, err);
-    if (status != ST_OK) {
-        api_reply_end(reply);
-        reply->outcome = OUTCOME_REFUSED;
-        reply->is_namesake = status == ST_REFUSED;
+    struct err why = {0};
+    enum fs_status status = api_prove_stream(request->api, request->right, request->request, &why);
+    bool is_namesake = status == ST_REFUSED;
+    if (status == ST_OK) {
+        status = api_prove_drop(request->api, &request->right->drop, request->request, &why);
     }
-    return status;
+    if (status == ST_OK) {
+        return ST_OK;
+    }
+    api_reply_end(reply);
+    *reply = (struct api_reply){.outcome = OUTCOME_REFUSED, .is_namesake = is_namesake};
+    text_copy(reply->text, sizeof(reply->text), why.text);
+    return err_set(err, status, "%s", why.text);
 }
 
 static enum fs_status send_request(void *context, struct api_reply *reply, struct err *err)

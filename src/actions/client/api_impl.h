@@ -123,6 +123,16 @@ void api_parse_reply(struct api_reply *reply, const char *body, size_t length);
 /* True if the subject is a known read-only request. */
 bool api_is_reading(const char *subject);
 
+/* ---- api_drop.c ---- */
+
+/* After each request, to remember a STREAM.INFO. */
+void api_note_stream(struct api *api, const struct api_request *request,
+                     const struct api_reply *reply);
+/* ST_REFUSED if the request could remove messages that the claim does not cover; ST_TIMEOUT if the
+ * servers do not show whether it could. */
+enum fs_status api_prove_drop(struct api *api, const struct drop *drop,
+                              const struct api_request *request, struct err *err);
+
 /* ---- api_identity.c ---- */
 
 struct api_moment {

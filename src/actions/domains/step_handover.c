@@ -290,4 +290,5 @@ static enum fs_status execute_handover(struct step_ctx *ctx, struct api_reply *r
     return ST_OK;
 }
 
-const struct step_ops step_ops_handover = {.execute = execute_handover, .render = step_fill_later};
+const struct step_ops step_ops_handover = {
+    .execute = execute_handover, .render = step_fill_later, .drops = DROP_NAMED};

@@ -79,4 +79,5 @@ static enum step_check check_purged(struct step_ctx *ctx)
     return first >= kept ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
-const struct step_ops step_ops_purge = {.check = check_purged, .timeout_ns = 20 * NS_PER_S};
+const struct step_ops step_ops_purge = {
+    .check = check_purged, .timeout_ns = 20 * NS_PER_S, .drops = DROP_NAMED};

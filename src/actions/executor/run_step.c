@@ -214,26 +214,28 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
     struct api *api = api_in_account(options->api, plan_step_key(step));
     bool is_call = step->kind == DO_COMMAND || step->kind == DO_HTTP;
     bool is_awaited = is_call || step_subjects_of(step->kind)->deletes_stream;
-    return (struct step_ctx){.api = api_for_step(api, step->kind),
-                             .right = {.permit = options->permit,
-                                       .lock = options->lock,
-                                       .journal = options->journal,
-                                       .step = step->id,
-                                       .planned_ns = exec->planned_ns,
-                                       .reached = options->hooks.reached,
-                                       .await_copy = is_awaited ? options->hooks.await_copy : NULL,
-                                       .needs_copy = is_call,
-                                       .context = options->hooks.context},
-                             .await_record = run_store_moves,
-                             .executor = exec,
-                             .space = exec->space,
-                             .step = step,
-                             .proof = find_proof(exec, index),
-                             .values = executor_values_of(exec, index),
-                             .is_stopping = options->is_stopping,
-                             .options = options,
-                             .rereads_origins = &exec->rereads_origins,
-                             .silent_ns = &exec->silent_ns};
+    return (struct step_ctx){
+        .api = api_for_step(api, step->kind),
+        .right = {.permit = options->permit,
+                  .lock = options->lock,
+                  .journal = options->journal,
+                  .step = step->id,
+                  .drop = {step_ops_of(step->kind)->drops, step->expect, step_expect_region(step)},
+                  .planned_ns = exec->planned_ns,
+                  .reached = options->hooks.reached,
+                  .await_copy = is_awaited ? options->hooks.await_copy : NULL,
+                  .needs_copy = is_call,
+                  .context = options->hooks.context},
+        .await_record = run_store_moves,
+        .executor = exec,
+        .space = exec->space,
+        .step = step,
+        .proof = find_proof(exec, index),
+        .values = executor_values_of(exec, index),
+        .is_stopping = options->is_stopping,
+        .options = options,
+        .rereads_origins = &exec->rereads_origins,
+        .silent_ns = &exec->silent_ns};
 }
 
 /* Send one ANNOUNCE or WITHDRAW step. False if it was not sent. */

@@ -305,4 +305,4 @@ static enum fs_status execute_fill(struct step_ctx *ctx, struct api_reply *reply
     return status;
 }
 
-const struct step_ops step_ops_fill = {.execute = execute_fill};
+const struct step_ops step_ops_fill = {.execute = execute_fill, .drops = DROP_ACCEPTED};

@@ -274,4 +274,5 @@ static enum fs_status execute_repair(struct step_ctx *ctx, struct api_reply *rep
 }
 
 /* A repair holds the lock that a failover needs, so it does not wait for a silent origin. */
-const struct step_ops step_ops_repair = {.execute = execute_repair, .is_never_retried = true};
+const struct step_ops step_ops_repair = {
+    .execute = execute_repair, .is_never_retried = true, .drops = DROP_ACCEPTED};

@@ -138,6 +138,7 @@ const struct step_ops step_ops_discard = {
     .execute = discard,
     .timeout_ns = 20 * NS_PER_S,
     .is_one_request = true,
+    .drops = DROP_ACCEPTED,
 };
 
 /* ---- REMOVE_PEER ---- */

@@ -67,8 +67,9 @@ struct step_ops {
     enum fs_status (*render)(struct step_ctx *ctx, struct strbuf *out, struct err *err);
     /* Free what ctx->state points to, but not the state itself. May be NULL. */
     void (*cleanup)(struct step_ctx *ctx);
-    size_t state_bytes;   /* size of ctx->state; 0 if the kind has none */
-    int64_t timeout_ns;   /* how long check() may show no progress; then the outcome is UNKNOWN */
+    enum drop_claim drops; /* why its requests may remove messages; the holder is `expect` */
+    size_t state_bytes;    /* size of ctx->state; 0 if the kind has none */
+    int64_t timeout_ns;    /* how long check() may show no progress; then the outcome is UNKNOWN */
     int64_t pause_ns;     /* first pause between two checks, if the goal is never reached at once */
     bool is_one_request;  /* a reply with is_confirmed needs no further check() */
     bool is_checked_once; /* check() does its own waiting, and is not polled */

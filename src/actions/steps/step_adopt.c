@@ -881,4 +881,5 @@ enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct j
 const struct step_ops step_ops_adopt = {
     .execute = execute_adopt,
     .render = step_fill_later,
+    .drops = DROP_NAMED,
 };

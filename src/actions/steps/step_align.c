@@ -134,4 +134,5 @@ static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *repl
     return status;
 }
 
-const struct step_ops step_ops_align = {.execute = execute_align, .is_never_retried = true};
+const struct step_ops step_ops_align = {
+    .execute = execute_align, .is_never_retried = true, .drops = DROP_NAMED};

@@ -431,4 +431,5 @@ const struct step_ops step_ops_clone = {
     .pause_ns = 50 * NS_PER_MS, /* a new mirror connects after 100 ms or more */
     .is_interruptible = true,
     .state_bytes = sizeof(struct step_clone),
+    .drops = DROP_COPY,
 };

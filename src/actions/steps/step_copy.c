@@ -386,4 +386,5 @@ const struct step_ops step_ops_copy = {
     .timeout_ns = 10 * NS_PER_S,
     .cleanup = step_end_copying,
     .state_bytes = sizeof(struct step_copy),
+    .drops = DROP_NAMED,
 };

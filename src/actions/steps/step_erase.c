@@ -229,4 +229,5 @@ const struct step_ops step_ops_erase = {
     .timeout_ns = 20 * NS_PER_S,
     .is_one_request = true,
     .state_bytes = sizeof(struct step_copy),
+    .drops = DROP_ACCEPTED,
 };

@@ -220,6 +220,7 @@ const struct step_ops step_ops_unfence = {
     .execute = execute_unfence,
     .timeout_ns = 20 * NS_PER_S,
     .state_bytes = sizeof(struct step_fence),
+    .drops = DROP_ACCEPTED,
 };
 
 static enum step_check check_announced(struct step_ctx *ctx)

@@ -160,6 +160,7 @@ enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
                                 struct api_reply *reply, struct err *err)
 {
     bool discards_new = json_is_text(json_span_text(ctx->body), "discard", "new");
+    ctx->right.drop.claim = DROP_ACCEPTED; /* the owner's limits */
     enum fs_status status =
         send_limits(ctx, info, discards_new ? FIT_HELD : FIT_PRESENT, NULL, reply, err);
     return status == ST_OK && discards_new && step_is_over_limit(reply)
@@ -283,6 +284,7 @@ const struct step_ops step_ops_configure = {
     .cleanup = drop_info,
     .timeout_ns = 20 * NS_PER_S,
     .state_bytes = sizeof(struct step_configure),
+    .drops = DROP_ACCEPTED,
 };
 
 /* ---- RETAIN ---- */
@@ -309,5 +311,7 @@ static enum fs_status execute_retain(struct step_ctx *ctx, struct api_reply *rep
     return step_update(ctx, plan_renew_retention, reply, err);
 }
 
-const struct step_ops step_ops_retain = {
-    .check = check_retention, .execute = execute_retain, .timeout_ns = 20 * NS_PER_S};
+const struct step_ops step_ops_retain = {.check = check_retention,
+                                         .execute = execute_retain,
+                                         .timeout_ns = 20 * NS_PER_S,
+                                         .drops = DROP_ACCEPTED};

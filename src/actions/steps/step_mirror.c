@@ -344,4 +344,5 @@ const struct step_ops step_ops_mirror = {
     .execute = execute_mirror,
     .render = fill_mirror,
     .timeout_ns = 60 * NS_PER_S,
+    .drops = DROP_COPY,
 };

@@ -200,4 +200,4 @@ static enum fs_status execute_prune(struct step_ctx *ctx, struct api_reply *repl
     return status;
 }
 
-const struct step_ops step_ops_prune = {.execute = execute_prune};
+const struct step_ops step_ops_prune = {.execute = execute_prune, .drops = DROP_NAMED};

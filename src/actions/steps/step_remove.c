@@ -393,4 +393,5 @@ const struct step_ops step_ops_remove = {
     .check = check_removed,
     .execute = execute_remove,
     .timeout_ns = 20 * NS_PER_S,
+    .drops = DROP_COMPARED,
 };

@@ -112,6 +112,7 @@ const struct step_ops step_ops_renew_tail = {
     .check = check_renewed,
     .execute = execute_renew,
     .timeout_ns = 20 * NS_PER_S,
+    .drops = DROP_COPY,
 };
 
 static enum step_check check_detached(struct step_ctx *ctx)
@@ -150,4 +151,5 @@ const struct step_ops step_ops_detach = {
     .check = check_detached,
     .execute = execute_detach,
     .timeout_ns = 20 * NS_PER_S,
+    .drops = DROP_COPY,
 };

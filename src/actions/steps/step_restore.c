@@ -319,6 +319,7 @@ const struct step_ops step_ops_delete = {
     .check = check_deleted,
     .execute = execute_delete,
     .timeout_ns = 20 * NS_PER_S,
+    .drops = DROP_SAVED,
 };
 
 const struct step_ops step_ops_restore = {
@@ -326,4 +327,5 @@ const struct step_ops step_ops_restore = {
     .execute = execute_restore,
     .render = fill_restore,
     .timeout_ns = 60 * NS_PER_S,
+    .drops = DROP_SAVED,
 };

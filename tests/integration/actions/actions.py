@@ -98,6 +98,21 @@ def check_requests(one, two):
     check("a probe that nobody takes", "no responders for" in answer[1], answer)
 
 
+def check_drops(client, two):
+    """A sender that claims nothing can remove no message."""
+    config = create(client, {"name": "KEPT", "subjects": ["kept.>"]})["config"]
+    for _ in range(3):
+        client.request("kept.a", {})
+    for verb, body, words in (("DELETE", "", "accepts writes"), ("PURGE", "{}", "is not purged"),
+                              ("UPDATE", json.dumps({**config, "max_msgs": 2}), "max_msgs would remove"),
+                              ("UPDATE", json.dumps({**config, "retention": "interest"}), "retention would remove")):
+        answer = two.ask("change", f"$JS.API.STREAM.{verb}.KEPT", body)
+        check(f"this {verb} is not sent", answer[0] == REFUSED and words in answer[1], answer)
+    answer = two.ask("change", UPDATE + "KEPT", json.dumps({**config, "max_msgs": 3}))
+    check("a limit that removes nothing is set", answer[1].startswith("OK"), answer)
+    check("the stream has its messages", client.request("$JS.API.STREAM.INFO.KEPT", {})["state"]["messages"] == 3)
+
+
 def check_theft(client, two):
     client.request("$KV.FARSHORE_LOCK.lock", {"is_held": True, "operator": "thief", "host": "x",
                                               "run": "r9", "holding": "1"})
@@ -151,6 +166,7 @@ def main():
                     "allow_rollup_hdrs": True, "storage": "file", "retention": "limits"})
     one, two = check_lock(sys.argv[1], ports[0])
     check_requests(one, two)
+    check_drops(client, two)
     check_theft(client, two)
     check_expiry(sys.argv[1], ports[0], one)
     check_quorum(one)

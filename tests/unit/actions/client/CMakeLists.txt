@@ -11,5 +11,5 @@ fs_test(lock_read WRAP api_read api_route_to)
 fs_test(own_streams WRAP api_read api_send api_route_to api_accounts api_in_account nanosleep
         clock_mono_ns)
 fs_test(permit)
-fs_test(permit_canary WRAP api_send lock_check lock_epoch journal_intent journal_answer)
+fs_test(permit_canary WRAP api_prove_drop api_send lock_check lock_epoch journal_intent journal_answer)
 fs_test(api_shared WRAP api_send)

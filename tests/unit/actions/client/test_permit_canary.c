@@ -15,6 +15,7 @@ static int sent, journaled;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 __typeof__(api_send) __wrap_api_send;
+__typeof__(api_prove_drop) __wrap_api_prove_drop;
 __typeof__(lock_check) __wrap_lock_check;
 __typeof__(lock_epoch) __wrap_lock_epoch;
 __typeof__(journal_intent) __wrap_journal_intent;
@@ -25,6 +26,13 @@ enum fs_status __wrap_api_send(struct api *api, const struct api_request *reques
 {
     (void)api, (void)request, (void)reply, (void)err;
     sent++;
+    return ST_OK;
+}
+
+enum fs_status __wrap_api_prove_drop(struct api *api, const struct drop *drop,
+                                     const struct api_request *request, struct err *err)
+{
+    (void)api, (void)drop, (void)request, (void)err;
     return ST_OK;
 }
 

@@ -1,5 +1,6 @@
 fs_test(account)
 fs_test(copy_compare)
+fs_test(drop)
 fs_test(jsz)
 fs_test(lock_value)
 fs_test(monitor)

@@ -1,0 +1,121 @@
+/*
+ * api_drop.c - read the servers again before a request that can remove messages.
+ *
+ * How:   core/drop.h decides. This file gets it the stream and its holder as they are now. An update
+ *        usually follows its step's own STREAM.INFO, which then serves, so that a failover needs no
+ *        further round trip.
+ * Rules: a stream that does not respond proves nothing, so the request waits. Only the steps for a
+ *        dead region go ahead: the plan has accepted their deletes, and their updates have no limits.
+ * See:   tests/integration/actions/test_actions.c
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "api_impl.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/canary.h"
+#include "farshore/core/move.h"
+#include "farshore/core/rehearsal.h"
+
+#define INFO "$JS.API.STREAM.INFO."
+#define FRESH_NS NS_PER_S
+
+/* This thread's last STREAM.INFO. */
+static _Thread_local struct {
+    const struct api_pool *pool; /* NULL if there is none */
+    char key[ACCOUNT_BYTES], region[STREAM_NAME_BYTES], name[STREAM_NAME_BYTES];
+    int64_t boot_ns;
+    struct drop_stream stream;
+} last;
+
+static const char *region_of(const struct api *api, const char *region)
+{
+    return api->pool->has_domains && region != NULL ? region : "";
+}
+
+void api_note_stream(struct api *api, const struct api_request *request,
+                     const struct api_reply *reply)
+{
+    char name[STREAM_NAME_BYTES];
+    if (strncmp(request->subject, INFO, strlen(INFO)) == 0) {
+        bool is_read = reply->outcome == OUTCOME_OK &&
+                       drop_read_stream(json_span_buf(&reply->body), &last.stream);
+        last.pool = is_read ? api->pool : NULL;
+        last.boot_ns = clock_boot_ns();
+        text_copy(last.key, sizeof(last.key), api->key);
+        text_copy(last.region, sizeof(last.region), region_of(api, request->region));
+        text_copy(last.name, sizeof(last.name), request->subject + strlen(INFO));
+    } else if (drop_request_of(request->subject, name) != DROP_BY_NONE) {
+        last.pool = NULL;
+    }
+}
+
+static bool was_just_read(const struct api *api, const char *region, const char *name)
+{
+    return last.pool == api->pool && text_equal(last.name, name) &&
+           text_equal(last.key, api->key) && text_equal(last.region, region_of(api, region)) &&
+           clock_boot_ns() - last.boot_ns < FRESH_NS;
+}
+
+/* ST_NOT_FOUND, without an error text, if the stream does not exist. */
+static enum fs_status read_stream(struct api *api, const char *region, const char *name,
+                                  struct drop_stream *out, struct err *err)
+{
+    char subject[sizeof(INFO) + STREAM_NAME_BYTES];
+    struct api_reply reply = {0};
+    (void)snprintf(subject, sizeof(subject), INFO "%s", name);
+    const struct api_request request = {.region = region, .subject = subject};
+    enum fs_status status = api_send(api, &request, &reply, err);
+    if (status == ST_OK && reply.code == API_NO_STREAM) {
+        status = ST_NOT_FOUND;
+    } else if (status == ST_OK && !drop_read_stream(json_span_buf(&reply.body), out)) {
+        status = err_set(err, reply.is_denied ? ST_REFUSED : ST_TIMEOUT,
+                         "nothing was sent, because %.200s cannot be read first: %.250s", name,
+                         reply.text);
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+static enum fs_status prove_delete(struct api *api, const struct drop *drop, const char *name,
+                                   const struct drop_stream *stream, struct err *err)
+{
+    struct drop_stream holder;
+    enum fs_status status =
+        drop->holder != NULL && stream->messages > 0 && drop->claim != DROP_SAVED
+            ? read_stream(api, drop->holder_region, drop->holder, &holder, err)
+            : ST_NOT_FOUND;
+    return status == ST_OK || status == ST_NOT_FOUND
+               ? drop_check_delete(drop, name, stream, status == ST_OK ? &holder : NULL, err)
+               : status;
+}
+
+enum fs_status api_prove_drop(struct api *api, const struct drop *drop,
+                              const struct api_request *request, struct err *err)
+{
+    char name[STREAM_NAME_BYTES];
+    struct drop_stream stream = last.stream;
+    struct json_span body = json_span_text(request->body);
+    enum drop_request by = drop_request_of(request->subject, name);
+    /* These streams hold only what farshore has put there for a test. */
+    if (by == DROP_BY_NONE || move_is_trial(name) || canary_is_stream(name) ||
+        rehearsal_hides(name)) {
+        return ST_OK;
+    }
+    bool may_be_dead = request->is_seen != NULL || request->is_unanswered;
+    bool is_read = by == DROP_BY_UPDATE && was_just_read(api, request->region, name);
+    if (may_be_dead && (by == DROP_BY_UPDATE ? !is_read : drop->claim == DROP_ACCEPTED)) {
+        return ST_OK;
+    }
+    enum fs_status status = is_read ? ST_OK : read_stream(api, request->region, name, &stream, err);
+    if (status != ST_OK) {
+        return status == ST_NOT_FOUND ? ST_OK : status;
+    }
+    if (by == DROP_BY_DELETE) {
+        return prove_delete(api, drop, name, &stream, err);
+    }
+    return by == DROP_BY_UPDATE ? drop_check_update(drop, name, &stream, body, clock_wall_ns(), err)
+                                : drop_check_purge(drop, name, &stream, by, body, err);
+}

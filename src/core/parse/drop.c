@@ -1,0 +1,190 @@
+/*
+ * drop.c - decide whether a request may remove a stream's messages.
+ *
+ * Facts: a purge without a sequence above 1 removes all messages of its filter, and one beyond the
+ *        stream's end also those that arrive before it. A first_seq above the first message empties
+ *        the stream at its server's next start.
+ * See:   include/farshore/core/drop.h; tests/unit/core/parse/test_drop.c
+ */
+#include "farshore/core/drop.h"
+
+#include <string.h>
+
+#include "farshore/base/array.h"
+#include "farshore/base/text.h"
+#include "farshore/core/listed.h"
+#include "farshore/core/move.h"
+#include "farshore/core/tail_mirror.h"
+#include "farshore/core/view_coverage.h"
+
+#define API_STREAM "$JS.API.STREAM."
+
+enum drop_request drop_request_of(const char *subject, char stream[STREAM_NAME_BYTES])
+{
+    static const struct {
+        const char *prefix;
+        enum drop_request request;
+    } verbs[] = {{API_STREAM "DELETE.", DROP_BY_DELETE},
+                 {API_STREAM "PURGE.", DROP_BY_PURGE},
+                 {API_STREAM "MSG.DELETE.", DROP_BY_MSG_DELETE},
+                 {API_STREAM "UPDATE.", DROP_BY_UPDATE}};
+    for (size_t i = 0; i < ARRAY_COUNT(verbs); i++) {
+        size_t length = strlen(verbs[i].prefix);
+        if (strncmp(subject, verbs[i].prefix, length) == 0) {
+            text_copy(stream, STREAM_NAME_BYTES, subject + length);
+            return verbs[i].request;
+        }
+    }
+    return DROP_BY_NONE;
+}
+
+bool drop_read_stream(struct json_span info, struct drop_stream *out)
+{
+    struct json_span config = json_get(info, "config"), state = json_get(info, "state");
+    char name[STREAM_NAME_BYTES] = "";
+    (void)json_get_text(config, "name", name, sizeof(name));
+    *out = (struct drop_stream){.is_tail_mirror = tail_mirror_origin(name) != NULL,
+                                .is_held = tail_mirror_is_held(config, NULL),
+                                .is_restored = move_is_half_restored(config),
+                                .is_interest = json_is_text(config, "retention", "interest"),
+                                .messages = json_u64(state, "messages"),
+                                .bytes = json_u64(state, "bytes"),
+                                .first_seq = json_u64(state, "first_seq"),
+                                .last_seq = json_u64(state, "last_seq"),
+                                .max_msgs = json_u64(config, "max_msgs"),
+                                .max_bytes = json_u64(config, "max_bytes"),
+                                .max_age_ns = json_u64(config, "max_age"),
+                                .max_per_subject = json_u64(config, "max_msgs_per_subject"),
+                                .configured_first_seq = json_u64(config, "first_seq")};
+    (void)json_get_time(state, "first_ts", &out->first_ns);
+    (void)json_get_text(config, "mirror.name", out->mirrored, sizeof(out->mirrored));
+    out->accepts_writes = json_has(config, "subjects") && !out->is_restored &&
+                          !config_is_fenced(config.text, config.length) && !coverage_is_own(name);
+    return config.length > 0 && json_has(state, "messages");
+}
+
+/* ---- deletes ---- */
+
+/* Why the holder does not show that it has the stream's messages; NULL if it does. */
+static const char *doubt_holder(const struct drop *drop, const char *name,
+                                const struct drop_stream *stream, const struct drop_stream *holder)
+{
+    if (holder == NULL) {
+        return "does not exist";
+    }
+    if (drop->claim == DROP_COMPARED) {
+        return text_equal(holder->mirrored, name) ? "is only its mirror" : NULL;
+    }
+    if (stream->is_tail_mirror) {
+        return stream->is_held ? "has not received its unreplicated messages" : NULL;
+    }
+    if (!stream->is_restored && !text_equal(stream->mirrored, drop->holder)) {
+        return "is not its origin";
+    }
+    return holder->last_seq < stream->last_seq ? "ends before it" : NULL;
+}
+
+enum fs_status drop_check_delete(const struct drop *drop, const char *name,
+                                 const struct drop_stream *stream, const struct drop_stream *holder,
+                                 struct err *err)
+{
+    if (stream->accepts_writes) {
+        return err_set(err, ST_REFUSED,
+                       "%.200s accepts writes, so it is not deleted. An application may have "
+                       "declared it: plan again",
+                       name);
+    }
+    if (stream->messages == 0 || drop->claim == DROP_ACCEPTED || drop->claim == DROP_SAVED) {
+        return ST_OK;
+    }
+    if ((drop->claim != DROP_COPY && drop->claim != DROP_COMPARED) || drop->holder == NULL) {
+        return err_set(
+            err, ST_REFUSED,
+            "%.200s is not deleted: it has messages, and this step knows of no other copy", name);
+    }
+    const char *doubt = doubt_holder(drop, name, stream, holder);
+    return doubt == NULL
+               ? ST_OK
+               : err_set(err, ST_REFUSED,
+                         "%.130s is not deleted: it may have the only copy of its "
+                         "messages, because %.130s %s. Save it with `nats stream backup`, "
+                         "and delete it yourself",
+                         name, drop->holder, doubt);
+}
+
+/* ---- purges ---- */
+
+static bool has_literal_filter(struct json_span body)
+{
+    char filter[4 * STREAM_NAME_BYTES];
+    return json_get_text(body, "filter", filter, sizeof(filter)) && filter[0] != '\0' &&
+           filter[strcspn(filter, "*>")] == '\0';
+}
+
+enum fs_status drop_check_purge(const struct drop *drop, const char *name,
+                                const struct drop_stream *stream, enum drop_request request,
+                                struct json_span body, struct err *err)
+{
+    uint64_t seq = json_u64(body, "seq");
+    if (drop->claim != DROP_NAMED && drop->claim != DROP_ACCEPTED) {
+        return err_set(err, ST_REFUSED,
+                       "%.200s is not purged: this step has not compared its messages", name);
+    }
+    bool is_bounded = seq > 1 ? seq - 1 <= stream->last_seq || !stream->accepts_writes
+                              : has_literal_filter(body) || stream->is_tail_mirror;
+    return request == DROP_BY_MSG_DELETE || is_bounded
+               ? ST_OK
+               : err_set(err, ST_REFUSED,
+                         "%.200s is not purged: the request could also remove messages that this "
+                         "step has not seen",
+                         name);
+}
+
+/* ---- updates ---- */
+
+/* True if the config lowers this limit to less than `held`. */
+static bool cuts(struct json_span config, const char *limit, uint64_t present, uint64_t held)
+{
+    uint64_t wanted = json_u64(config, limit);
+    return wanted > 0 && (present == 0 || wanted < present) && wanted < held;
+}
+
+/* The member of the config that would remove messages; NULL if none would. */
+static const char *find_cutting(const struct drop_stream *stream, struct json_span config,
+                                int64_t now_ns)
+{
+    bool is_dated = stream->first_ns > 0 && now_ns > stream->first_ns;
+    const struct {
+        const char *name;
+        uint64_t present, held;
+    } limits[] = {
+        {"max_msgs", stream->max_msgs, stream->messages},
+        {"max_bytes", stream->max_bytes, stream->bytes},
+        {"max_age", stream->max_age_ns, is_dated ? (uint64_t)(now_ns - stream->first_ns) : 0},
+        {"max_msgs_per_subject", stream->max_per_subject, stream->messages}};
+    for (size_t i = 0; i < ARRAY_COUNT(limits); i++) {
+        if (cuts(config, limits[i].name, limits[i].present, limits[i].held)) {
+            return limits[i].name;
+        }
+    }
+    return !stream->is_interest && json_is_text(config, "retention", "interest") ? "retention"
+                                                                                 : NULL;
+}
+
+enum fs_status drop_check_update(const struct drop *drop, const char *name,
+                                 const struct drop_stream *stream, struct json_span config,
+                                 int64_t now_ns, struct err *err)
+{
+    uint64_t first_seq = json_u64(config, "first_seq");
+    const char *member = drop->claim != DROP_ACCEPTED ? find_cutting(stream, config, now_ns) : NULL;
+    if (first_seq > stream->first_seq && first_seq != stream->configured_first_seq) {
+        member = "first_seq";
+    }
+    return member == NULL || stream->messages == 0
+               ? ST_OK
+               : err_set(
+                     err, ST_REFUSED,
+                     "%.200s is not updated: the planned %s would remove messages that it holds "
+                     "now. Plan again",
+                     name, member);
+}
