@@ -85,6 +85,7 @@ static void record_stream(struct plan_ctx *ctx, struct plan_stream *stream,
     json_int(&out, "lost_at_least", can_reconcile(stream, raws->own) ? stream->loss.low : 0);
     json_int(&out, "origin_created_ns", origin != NULL ? origin->created_ns : 0);
     json_int(&out, "replicas", naming->replicas);
+    plan_put_placement(ctx, stream, raws->own, &out);
     json_text(&out, "tail", name_of(&names_plan_tail_state, naming->tail));
     json_bool(&out, "lacks_tail_mirror", !naming->has_tail_mirror);
     if (plan_tail_mirror(ctx, stream, &tail_config) != NULL && tail_config != NULL) {

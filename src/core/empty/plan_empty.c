@@ -54,26 +54,33 @@ static struct plan_step *add_request(struct plan_ctx *ctx, const struct plan_str
 
 /* ---- configs ---- */
 
-/* The origin's config, with the standby's placement and replicas. */
+/* Across domains, a request reaches only the standby's servers. */
+static const char *standby_placement(struct plan *plan)
+{
+    return plan->is_across_domains ? NULL
+                                   : JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}");
+}
+
+/* The owner's config, as far as the standby satisfies its placement and replicas. */
 static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
     char replicas[NUMBER_TEXT_BYTES];
     number_print_i64(replicas, stream->naming.replicas);
-    const struct edit edits[] = {
-        {"placement", plan->is_across_domains
-                          ? NULL
-                          : JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}")},
-        {"num_replicas", replicas}};
-    return plan_edit(plan, plan_raws_of(ctx, stream).own, edits, ARRAY_COUNT(edits));
+    const struct edit edits[] = {{"num_replicas", replicas},
+                                 {"placement", standby_placement(plan)}};
+    return plan_edit(plan, plan_raws_of(ctx, stream).own, edits,
+                     plan_keeps_placement(stream) ? 1 : 2);
 }
 
 static const char *closed_config(struct plan *plan, const struct plan_stream *stream,
                                  const char *final)
 {
     const char *subject = plan_quote(plan, JOIN(plan, PLAN_RESTORED, stream->origin, ".>"));
-    const struct edit edits[] = {{"subjects", JOIN(plan, "[", subject, "]")}, {"first_seq", NULL}};
-    return plan_edit(plan, final, edits, ARRAY_COUNT(edits));
+    const struct edit edits[] = {{"subjects", JOIN(plan, "[", subject, "]")},
+                                 {"first_seq", NULL},
+                                 {"placement", standby_placement(plan)}};
+    return plan_edit(plan, final, edits, plan_read_set(plan, final, "placement") != NULL ? 2 : 3);
 }
 
 /* ---- the dead origin ---- */

@@ -199,6 +199,10 @@ void plan_fit_consumers(const struct model *model, const struct plan_stream *str
 /* Write those consumers as the member "consumers" of a reclaim record. */
 void plan_put_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
                         struct json_out *out);
+/* Record whether the standby satisfies the placement of the owner's config, and read that again. */
+void plan_put_placement(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                        const char *config, struct json_out *out);
+bool plan_keeps_placement(const struct plan_stream *stream);
 /* The recorded consumers that are created together with the stream, as a JSON array; NULL if none.
  * serves: as PLAN_SERVES. */
 const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream, bool serves);

@@ -99,6 +99,21 @@ static void put_positions(struct plan_ctx *ctx, const struct plan_stream *stream
                      unconsumed > 0 ? sole_consumer(ctx->model, origin) : NULL);
 }
 
+void plan_put_placement(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                        const char *config, struct json_out *out)
+{
+    json_bool(out, KEEPS_PLACEMENT,
+              placement_fit_in(json_span_text(config), ctx->plan->to, ctx->facts->room.servers,
+                               stream->naming.replicas) == PLACEMENT_KEPT);
+}
+
+bool plan_keeps_placement(const struct plan_stream *stream)
+{
+    struct json_span record = json_span_text(stream->record);
+    return json_type(record, "config.placement") != JSON_OBJECT ||
+           json_is_true(record, KEEPS_PLACEMENT);
+}
+
 void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     const struct plan_naming *naming = &stream->naming;
@@ -110,9 +125,7 @@ void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
     struct json_out out = plan_begin_record(ctx, stream, MOVE_RECLAIM, &text);
     put_positions(ctx, stream, &out);
     json_int(&out, "replicas", naming->replicas);
-    json_bool(&out, KEEPS_PLACEMENT,
-              placement_fit_in(json_span_text(plan_raws_of(ctx, stream).own), ctx->plan->to,
-                               ctx->facts->room.servers, naming->replicas) == PLACEMENT_KEPT);
+    plan_put_placement(ctx, stream, plan_raws_of(ctx, stream).own, &out);
     json_int(&out, "bytes", naming->bytes);
     json_text(&out, "tail", name_of(&names_plan_tail_state, naming->tail));
     if (!naming->has_tail_mirror && naming->tail != PLAN_TAIL_MISSING) {
@@ -239,9 +252,8 @@ static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *
 {
     struct plan *plan = ctx->plan;
     const char *own = plan_read_set(plan, raws->own, "placement");
-    bool is_kept = own == NULL || json_is_true(json_span_text(stream->record), KEEPS_PLACEMENT);
     const struct edit edits[] = {
-        {"placement", is_kept ? own : standby_placement(plan, raws)},
+        {"placement", plan_keeps_placement(stream) ? own : standby_placement(plan, raws)},
         {"num_replicas", print_number(plan, (uint64_t)stream->naming.replicas)},
         {"sources", NULL},
         {"subjects", stream->subjects}};

@@ -201,8 +201,8 @@ static void the_stream_opens_after_its_consumers_and_above_its_old_sequences(voi
     assert_true(json_u64(json_span_text(plan_step_value(create, "first_seq")), "") > 100);
     expect_in(plan_world_step(plan, "consumer.X.w")->body, WORKER);
     assert_string_equal(plan_world_step(plan, "empty-open.X")->body,
-                        CONFIG("\"retention\":\"workqueue\",\"future\":18446744073709551615,"
-                               "\"placement\":{\"cluster\":\"rg2\"}"));
+                        CONFIG("\"retention\":\"workqueue\",\"future\":18446744073709551615"));
+    expect_in(create->body, "\"placement\":{\"cluster\":\"rg2\"}");
     expect_in(plan_world_step(plan, "empty-mark.X")->body,
               "{\\\"cluster\\\":\\\"rg1\\\",\\\"declared\\\":{}}");
     expect("G54:X", GUARD_GO, "messages are lost, and cannot be recovered (--create-empty)");
