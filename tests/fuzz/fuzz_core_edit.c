@@ -12,6 +12,7 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/lifted_limits.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -78,9 +79,27 @@ static void edits_are_there(const struct strbuf *out, const struct edit edits[3]
     }
 }
 
+/* Any note may be read, and a config whose limits were lifted here has none that deletes messages. */
+static void lift_and_restore(struct json_span config)
+{
+    struct lifted note;
+    struct strbuf lifted, restored;
+    strbuf_init(&lifted, alloc_heap());
+    strbuf_init(&restored, alloc_heap());
+    bool had_note = lifted_read(config, &note);
+    if (lifted_put(config, 1, 0, &lifted, NULL) == ST_OK) {
+        config = json_span_buf(&lifted);
+        FS_ASSERT(had_note || json_u64(config, "max_msgs") == 0);
+    }
+    (void)lifted_restore(config, 0, &restored);
+    strbuf_destroy(&restored);
+    strbuf_destroy(&lifted);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const char *text = (const char *)data;
+    lift_and_restore(json_span(text, size));
     for (size_t i = 0; i < sizeof(sets) / sizeof(sets[0]); i++) {
         struct strbuf once;
         struct strbuf twice;

@@ -3,7 +3,8 @@
  *
  * A process that starts after the outage, without an observer, knows a dead origin only as the name in
  * its mirror's config. The meta leader still has the assignments, and lists them once it has flagged the
- * origin's servers offline. Until then the operator can supply the config in a file.
+ * origin's servers offline. Until then the operator can supply the config in a file. An origin whose saved
+ * config is outdated (core/query/saved_config.h) is treated in the same way.
  *
  * Source  docs/OPERATIONS.md "Without an observer"
  */
@@ -45,17 +46,21 @@ struct plan_origin {
     const char *raw;       /* its config; NULL: not listed yet */
     const char *consumers; /* JSON array of its durable consumers' configs; NULL: not listed yet */
     const char *bad_subject; /* a subject in its --stream-config that the stream does not have */
+    const char *created;     /* JSON array of those consumers' creation times; may be NULL */
 };
 
-/* A plan's own copy of that information. All zero for an origin whose config is in the model. */
+/* A plan's own copy of that information. For an origin whose saved config counts, only `is_asked`
+ * and the consumers may be set. */
 struct plan_unseen {
     bool is_unseen;
+    bool is_asked;         /* the meta leader is queried about it */
+    int64_t outdated_ns;   /* its region outlived the saved config by this long; 0 if that counts */
+    bool is_from_outdated; /* the plan's requests are built from that config nevertheless */
     enum tri is_assigned;
-    bool is_listed;        /* the meta leader listed its config: its servers are flagged offline */
-    bool has_file;         /* a --stream-config names it */
-    bool is_from_file;     /* the plan's requests are built from that file */
-    const char *consumers; /* as in struct plan_origin */
-    uint32_t consumer_count;
+    bool is_listed;    /* the meta leader listed its config: its servers are flagged offline */
+    bool has_file;     /* a --stream-config names it */
+    bool is_from_file; /* the plan's requests are built from that file */
+    const char *consumers, *created; /* as in struct plan_origin */
 };
 
 /* The parts of a --stream-config file. The caller initialises and destroys each buffer. */

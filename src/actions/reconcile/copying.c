@@ -30,6 +30,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/lifted_limits.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/step_kind.h"
 #include "farshore/core/tail_mirror.h"
@@ -130,6 +131,9 @@ static bool read_info(const struct strbuf *body, struct stream_info *out)
     if (config.length == 0 || !stream_state_read(json_get(info, "state"), &out->state)) {
         return false;
     }
+    struct strbuf restored;
+    strbuf_init(&restored, alloc_heap());
+    config = lifted_restore(config, 0, &restored);
     if (out->config != NULL) {
         strbuf_reset(out->config);
         strbuf_put_bytes(out->config, config.text, config.length);
@@ -144,6 +148,7 @@ static bool read_info(const struct strbuf *body, struct stream_info *out)
     out->has_sources = json_has(config, "sources");
     out->keeps_all = json_is_text(config, "retention", "limits");
     out->keeps_newest = config_is_bucket(config.text, config.length);
+    strbuf_destroy(&restored);
     return out->config == NULL || !out->config->has_failed;
 }
 

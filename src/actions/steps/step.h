@@ -242,6 +242,8 @@ enum step_check step_check_assigned(struct step_ctx *ctx);
 /* The same for a step whose new subject matches `parked`. All such steps share one request, whose
  * list the stream enters when its update commits. *was_absent starts false, and lasts for the step. */
 enum step_check step_check_parked(struct step_ctx *ctx, const char *parked, bool *was_absent);
+/* As step_send() of an update that is built from a saved config, but without its limits (core/lifted_limits.h). */
+enum fs_status step_send_lifted(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
 /* STREAM.NAMES of the streams that have this subject, a JSON string. */
 enum step_check step_query_owners(struct step_ctx *ctx, struct json_span subject,
                                   struct api_reply *reply);

@@ -36,6 +36,7 @@ static enum step_check check_held(struct step_ctx *ctx)
 }
 
 const struct step_ops step_ops_hold = {.check = check_held,
+                                       .execute = step_send_lifted,
                                        .timeout_ns = 20 * NS_PER_S,
                                        .is_one_request = true,
                                        .state_bytes = sizeof(bool)};

@@ -5,24 +5,35 @@
  *        its config, and STREAM.NAMES with a subject filter shows it in one read.
  * Rules: if the stream is up, its own leader must show the fence too: servers older than 2.9.12 may
  *        return without a fence that the meta group has.
- * See:   core/plan_step.h
+ *        No update lowers a limit. It has the stream's current config if that can be read, and otherwise
+ *        no limits. An unfence restores a lifted limit only if the stream's contents are within it.
+ * See:   core/plan_step.h; core/lifted_limits.h
  */
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/core/lifted_limits.h"
 #include "farshore/core/move.h"
 #include "farshore/core/view_subjects.h"
+#include "farshore/core/wide.h"
 #include "step.h"
 
+#define CODE_NEEDS_BYTES 10113      /* err_code: the account requires max_bytes */
+#define CODE_OFFLINE 10118          /* err_code: all peers of the stream are offline */
+#define CODE_MOVING 10124           /* err_code: stream move already in progress */
+#define ELECTION_NS (10 * NS_PER_S) /* an unfence waits this long for the stream's leader */
+#define RETRY_NS (250 * NS_PER_MS)
+#define EXPIRY_NS (5 * NS_PER_S) /* clock skew, and the delay of a server's expiry timer */
 #define SENDS_MOST 6
-#define CODE_MOVING 10124 /* err_code: stream move already in progress */
 
 struct step_fence {
     bool was_checked; /* check_subjects() has run before */
     bool was_absent;  /* for step_check_parked() */
     bool has_leader;  /* the stream's own leader responded to the last query */
     bool has_run;     /* execute_fence() has, which across domains also reserves the subjects */
+    unsigned lifted;  /* LIFTED_BIT()s of the limits that an unfence did not restore */
 };
 
 enum step_check step_query_owners(struct step_ctx *ctx, struct json_span subject,
@@ -139,6 +150,140 @@ static enum step_check check_subjects(struct step_ctx *ctx)
     return checked == STEP_CHECK_NO ? STEP_CHECK_NO : STEP_CHECK_YES;
 }
 
+static enum step_check check_unfenced(struct step_ctx *ctx)
+{
+    const struct step_fence *fence = ctx->state;
+    enum step_check checked = check_subjects(ctx);
+    if (checked != STEP_CHECK_YES || fence->lifted == 0) {
+        return checked;
+    }
+    struct strbuf names;
+    strbuf_init(&names, alloc_heap());
+    for (enum lifted_limit i = 0; i < LIFTED_LIMITS; i++) {
+        if ((fence->lifted & LIFTED_BIT(i)) != 0) {
+            STRBUF_PUT(&names, names.length > 0 ? ", " : "", lifted_name(i));
+        }
+    }
+    (void)snprintf(
+        ctx->text, sizeof(ctx->text),
+        "%.200s has its subjects, but SET ITS %.120s AGAIN: the fence lifted the limits, "
+        "and the saved ones could delete messages",
+        ctx->step->stream, names.text);
+    strbuf_destroy(&names);
+    return checked;
+}
+
+/* ---- limits ---- */
+
+/* The limit that a refusal does not allow to be lifted, or 0. Before 2.10, retention cannot change. */
+static unsigned find_required(const struct api_reply *reply)
+{
+    if (reply->outcome != OUTCOME_REFUSED || reply->is_unsent || reply->code == CODE_OFFLINE ||
+        reply->code == API_LEADERLESS) {
+        return 0;
+    }
+    return LIFTED_BIT(reply->code == CODE_NEEDS_BYTES ? LIFTED_BYTES : LIFTED_INTEREST);
+}
+
+/* LIFTED_BIT()s of the limits in this config's note. */
+static unsigned find_lifted(struct json_span config)
+{
+    struct lifted lifted;
+    unsigned bits = 0;
+    bool has_note = lifted_read(config, &lifted);
+    for (enum lifted_limit i = 0; has_note && i < LIFTED_LIMITS; i++) {
+        bits |= lifted.limits[i] > 0 ? LIFTED_BIT(i) : 0;
+    }
+    return bits;
+}
+
+static enum fs_status send_lifted(struct step_ctx *ctx, unsigned *lifted, struct api_reply *reply,
+                                  struct err *err)
+{
+    const char *planned = ctx->body;
+    enum fs_status status = ST_OK;
+    unsigned except = 0, required = 0;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    do {
+        except |= required;
+        strbuf_reset(&body);
+        status = lifted_put(json_span_text(planned), clock_wall_ns(), except, &body, err);
+        *lifted = find_lifted(json_span_buf(&body));
+        ctx->body = body.text;
+        status = status == ST_OK ? step_send(ctx, reply, err) : status;
+        required = status == ST_OK ? find_required(reply) & *lifted & ~except : 0;
+    } while (required != 0);
+    ctx->body = planned;
+    strbuf_destroy(&body);
+    return status;
+}
+
+enum fs_status step_send_lifted(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    unsigned lifted = 0;
+    return send_lifted(ctx, &lifted, reply, err);
+}
+
+/* True if no subject of the stream has more than `most` messages; false if that cannot be read. */
+static bool are_subjects_within(struct step_ctx *ctx, struct json_span info, uint64_t most)
+{
+    uint64_t messages = json_u64(info, "state.messages");
+    uint64_t subjects = json_u64(info, "state.num_subjects");
+    if (messages <= most || (subjects <= messages && messages - subjects < most)) {
+        return true; /* even if all other subjects have only one message */
+    }
+    char subject[NATS_SUBJECT_BYTES], body[64];
+    struct api_reply reply = {0};
+    bool is_within = subjects > 0;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", ctx->step->stream);
+    for (uint64_t offset = 0, count = 0; is_within && offset < subjects;) {
+        uint64_t before = offset;
+        (void)snprintf(body, sizeof(body), "{\"subjects_filter\":\">\",\"offset\":%llu}",
+                       (unsigned long long)offset);
+        is_within = step_query(ctx, subject, body, &reply) == STEP_CHECK_YES;
+        struct json_reader in = json_reader(json_get(json_span_buf(&reply.body), "state.subjects"));
+        for (is_within = is_within && json_enter_object(&in); is_within && json_key(&in);
+             offset++) {
+            is_within = json_read_u64(&in, &count) && count <= most;
+        }
+        is_within = is_within && offset > before;
+    }
+    api_reply_end(&reply);
+    return is_within;
+}
+
+/*
+ * LIFTED_BIT()s of the noted limits that the stream's contents exceed. The servers enforced the real
+ * limits until they applied the fence, so such a limit was outdated.
+ */
+static unsigned find_exceeded(struct step_ctx *ctx, struct json_span info)
+{
+    struct lifted lifted;
+    uint64_t messages = json_u64(info, "state.messages");
+    int64_t first_ns = 0;
+    if (!lifted_read(json_get(info, "config"), &lifted) || messages == 0) {
+        return 0;
+    }
+    (void)json_get_time(info, "state.first_ts", &first_ns);
+    const uint64_t *most = lifted.limits;
+    int64_t age_ns = wide_add(wide_add(lifted.at_ns, -wide_count(first_ns)), -EXPIRY_NS);
+    const bool is_exceeded[LIFTED_LIMITS] = {
+        [LIFTED_MSGS] = messages > most[LIFTED_MSGS],
+        [LIFTED_BYTES] = json_u64(info, "state.bytes") > most[LIFTED_BYTES],
+        [LIFTED_AGE] = age_ns > wide_signed(most[LIFTED_AGE]),
+        [LIFTED_PER_SUBJECT] = most[LIFTED_PER_SUBJECT] > 0 &&
+                               !are_subjects_within(ctx, info, most[LIFTED_PER_SUBJECT]),
+        [LIFTED_INTEREST] = json_u64(info, "state.consumer_count") == 0};
+    unsigned bits = 0;
+    for (enum lifted_limit i = 0; i < LIFTED_LIMITS; i++) {
+        bits |= most[i] > 0 && is_exceeded[i] ? LIFTED_BIT(i) : 0;
+    }
+    return bits;
+}
+
+/* ---- the updates ---- */
+
 /* A plan misses a move that had only just begun when the region died. */
 static void advise_cancel(const struct plan_step *step, struct api_reply *reply)
 {
@@ -154,21 +299,43 @@ static void advise_cancel(const struct plan_step *step, struct api_reply *reply)
     strbuf_destroy(&command);
 }
 
+/* Read the stream's current config. After one origin was silent, no fence waits for another. */
+static bool read_config(struct step_ctx *ctx, struct api_reply *info, struct json_span *config)
+{
+    bool is_unfence = ctx->step->kind == DO_UNFENCE;
+    int64_t until_ns = clock_mono_ns() + ELECTION_NS;
+    if (!is_unfence && !*ctx->rereads_origins && plan_step_value(ctx->step, PLAN_INTERIM) == NULL) {
+        return false;
+    }
+    enum fs_status status = step_query_config(ctx, info, config, NULL);
+    while (status == ST_TIMEOUT && is_unfence && *ctx->rereads_origins &&
+           clock_mono_ns() < until_ns) {
+        clock_sleep_ns(RETRY_NS);
+        status = step_query_config(ctx, info, config, NULL);
+    }
+    if (status == ST_TIMEOUT) {
+        *ctx->rereads_origins = false;
+    }
+    return status == ST_OK;
+}
+
 /* Apply the new subjects to the origin's current config if that is read, else to the plan's. */
 static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
+    struct step_fence *fence = ctx->state;
     struct json_span config = {0};
     struct api_reply info = {0};
-    enum fs_status status = ST_TIMEOUT;
-    if (ctx->step->kind == DO_UNFENCE || *ctx->rereads_origins ||
-        plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
-        status = step_query_config(ctx, &info, &config, NULL);
-        if (status == ST_TIMEOUT) {
-            *ctx->rereads_origins = false;
-        }
+    struct strbuf restored;
+    strbuf_init(&restored, alloc_heap());
+    bool is_read = read_config(ctx, &info, &config);
+    if (is_read && ctx->step->kind == DO_UNFENCE) {
+        fence->lifted = find_exceeded(ctx, json_span_buf(&info.body));
+        config = lifted_restore(config, fence->lifted, &restored);
     }
-    status = status == ST_OK ? step_send_renewed(ctx, plan_renew_subjects, config, reply, err)
-                             : step_send(ctx, reply, err);
+    enum fs_status status = is_read
+                                ? step_send_renewed(ctx, plan_renew_subjects, config, reply, err)
+                                : send_lifted(ctx, &fence->lifted, reply, err);
+    strbuf_destroy(&restored);
     api_reply_end(&info);
     if (status == ST_OK && reply->code == CODE_MOVING) {
         advise_cancel(ctx->step, reply);
@@ -216,7 +383,7 @@ const struct step_ops step_ops_fence = {
 };
 
 const struct step_ops step_ops_unfence = {
-    .check = check_subjects,
+    .check = check_unfenced,
     .execute = execute_unfence,
     .timeout_ns = 20 * NS_PER_S,
     .state_bytes = sizeof(struct step_fence),

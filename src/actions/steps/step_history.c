@@ -27,6 +27,8 @@
 struct history {
     struct stream_state state;
     uint64_t subjects;
+    int64_t oldest_ns;      /* the age of its first message; 0 without one */
+    int64_t max_age_ns;     /* 0 if unlimited */
     bool is_full;           /* its limits drop the oldest messages */
     bool keeps_newest;      /* a bucket or rollup stream */
     bool has_limit;         /* max_msgs_per_subject: a new message may push out an old one */
@@ -40,13 +42,10 @@ enum side {
     SUCCESSOR
 };
 
-/* True if the oldest message is within 10 % of max_age. */
-static bool is_aging(struct json_span info)
+/* True if a message of this age is within 10 % of the stream's max_age, or beyond it. */
+static bool is_aging(const struct history *stream, int64_t age_ns)
 {
-    int64_t age_ns = (int64_t)json_u64(info, "config.max_age");
-    int64_t first_ns = 0;
-    return age_ns > 0 && json_get_time(info, "state.first_ts", &first_ns) &&
-           clock_wall_ns() - first_ns >= age_ns - age_ns / 10;
+    return stream->max_age_ns > 0 && age_ns >= stream->max_age_ns - stream->max_age_ns / 10;
 }
 
 static void read_limits(struct json_span info, struct history *out)
@@ -54,10 +53,14 @@ static void read_limits(struct json_span info, struct history *out)
     struct json_span config = json_get(info, "config");
     uint64_t most = json_u64(config, "max_msgs");
     uint64_t most_bytes = json_u64(config, "max_bytes");
+    int64_t first_ns = 0;
+    bool has_first = out->state.messages > 0 && json_get_time(info, "state.first_ts", &first_ns);
+    out->oldest_ns = has_first ? clock_wall_ns() - first_ns : 0;
+    out->max_age_ns = (int64_t)json_u64(config, "max_age");
     out->is_full =
         (most > 0 && out->state.messages >= most) ||
         (most_bytes > 0 && out->state.bytes >= most_bytes / 2) || /* half: a message may be large */
-        (out->state.messages > 0 && is_aging(info));
+        is_aging(out, out->oldest_ns);
     out->keeps_newest =
         config_is_bucket(config.text, config.length) || json_is_true(config, "allow_rollup_hdrs");
     out->has_limit = json_u64(config, "max_msgs_per_subject") > 0;
@@ -154,6 +157,8 @@ static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *e
     struct history origin = {0}, successor = {0};
     enum fs_status status = query_history(ctx, ORIGIN, &origin, err);
     status = status == ST_OK ? query_history(ctx, SUCCESSOR, &successor, err) : status;
+    /* An origin whose limits the fence lifted still has the messages that have expired since. */
+    successor.is_full = successor.is_full || is_aging(&successor, origin.oldest_ns);
     uint64_t first = origin.state.first_seq;
     if (successor.is_full && successor.state.first_seq > first) {
         first = successor.state.first_seq;

@@ -18,6 +18,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
+#include "farshore/core/lifted_limits.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/move.h"
 #include "farshore/core/promoted.h"
@@ -514,9 +515,12 @@ const struct step_ops step_ops_unmirror = PROMOTION_OPS;
 enum fs_status step_keep_config(struct step_ctx *ctx, struct json_span config, struct err *err)
 {
     const char *known = step_value(ctx, STEP_CONFIG);
-    struct strbuf text;
+    struct strbuf text, restored;
     strbuf_init(&text, alloc_heap());
+    strbuf_init(&restored, alloc_heap());
+    config = lifted_restore(config, 0, &restored);
     strbuf_put_bytes(&text, config.text, config.length);
+    strbuf_destroy(&restored);
     enum fs_status status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     if (status == ST_OK && (known == NULL || strcmp(known, text.text) != 0)) {
         status = step_keep(ctx, STEP_CONFIG, text.text, err);

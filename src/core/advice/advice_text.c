@@ -187,7 +187,6 @@ void step_text_flapping(const struct situation *now, const struct step_region *r
 void step_text_suspect(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
-    (void)now;
     if (region->was_apart && region->is_domain) {
         text(out, "confirm from outside the link that the servers of ");
         text(out, region->name);
@@ -208,6 +207,14 @@ void step_text_suspect(const struct situation *now, const struct step_region *re
         text(out, "wait: ");
         text(out, region->name);
         text(out, " does not respond, but too few signals confirm an outage");
+        return;
+    }
+    if (now->dead_observer != NULL && region->is_unseen) { /* each `status` starts the hold again */
+        out->plan = "failover";
+        text(out, "run `farshore plan failover`, which waits for the hold: ");
+        text(out, region->name);
+        text(out, " does not respond, and the observer has stopped");
+        out->left_ns = region->hold_left_ns;
         return;
     }
     text(out, "wait ");
@@ -316,6 +323,17 @@ void step_text_unconfigured(const struct situation *now, const struct step_regio
                             struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(now, region);
+    if (region->outdated > 0) {
+        out->plan = "failover";
+        text(out,
+             "run `farshore plan failover`: no observer ran until the outage, so the config of ");
+        text_names(out, region->unconfigured_name, region->unconfigured);
+        text(out, " is outdated");
+        cost(out, now->is_account_only || region->is_domain
+                      ? "later changes are lost, unless you add --stream-config FILE"
+                      : "the plan gets the config from the meta leader");
+        return;
+    }
     if (loss.unknown - loss.partial == loss.mirrors) {
         step_text_unknown_loss(now, region, out);
         return;
@@ -486,6 +504,16 @@ void step_text_no_lock(const struct situation *now, const struct step_region *re
     cost(out, "the old bucket is stored in ");
     cost(out, now->lock_home);
     cost(out, ", which does not respond: delete it first with `nats kv del FARSHORE_LOCK`");
+}
+
+void step_text_dead_observer(const struct situation *now, const struct step_region *region,
+                             struct step_view *out)
+{
+    (void)region;
+    text(out, "restart the observer on ");
+    text(out, now->dead_observer);
+    text(out, ": it has stopped saving the state");
+    cost(out, "without it, a failover takes longer and redelivers more messages");
 }
 
 void step_text_bare(const struct situation *now, const struct step_region *region,

@@ -62,6 +62,8 @@ void step_text_late(const struct situation *now, const struct step_region *regio
                     struct step_view *out);
 void step_text_no_lock(const struct situation *now, const struct step_region *region,
                        struct step_view *out);
+void step_text_dead_observer(const struct situation *now, const struct step_region *region,
+                             struct step_view *out);
 void step_text_bare(const struct situation *now, const struct step_region *region,
                     struct step_view *out);
 void step_text_clearing(const struct situation *now, const struct step_region *region,

@@ -252,7 +252,7 @@ static bool fits_no_lock(const struct situation *now, const struct step_region *
     return is_down(region) && now->has_lock == TRI_NO;
 }
 
-/* A guard stops the fence of a stream whose config is unknown. */
+/* A guard stops the fence of a stream whose config is unknown or outdated. */
 static bool fits_unconfigured(const struct situation *now, const struct step_region *region)
 {
     (void)now;
@@ -510,6 +510,12 @@ static bool fits_unjudged(const struct situation *now, const struct step_region 
            is_leader_missing;
 }
 
+static bool fits_dead_observer(const struct situation *now, const struct step_region *region)
+{
+    (void)region;
+    return now->dead_observer != NULL;
+}
+
 static bool fits_move(const struct situation *now, const struct step_region *region)
 {
     return region->role == ROLE_PRIMARY && !region->is_domain && now->leader_region != NULL &&
@@ -594,6 +600,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_late, step_text_late},
     {STEP_WATCH, SEV_WARN, fits_bare, step_text_bare},
     {STEP_WAIT, SEV_UNKNOWN, fits_unjudged, step_text_unjudged},
+    {STEP_WATCH, SEV_WARN, fits_dead_observer, step_text_dead_observer},
     {STEP_MOVE_LEADER, SEV_INFO, fits_move, step_text_move},
     {STEP_NOTHING, SEV_OK, fits_healthy, step_text_healthy},
 };
@@ -604,7 +611,8 @@ static bool is_about_region(const struct rule *rule)
     return rule->fits != fits_blind && rule->fits != fits_refilling && rule->fits != fits_healthy &&
            rule->fits != fits_no_quorum && rule->fits != fits_sick && rule->fits != fits_nowhere &&
            rule->fits != fits_spreading && rule->fits != fits_foreign &&
-           rule->fits != fits_blocked_foreign && rule->fits != fits_open;
+           rule->fits != fits_blocked_foreign && rule->fits != fits_open &&
+           rule->fits != fits_dead_observer;
 }
 
 /* True if the advice would start a run, or describes a state that runs cause temporarily. During a

@@ -34,6 +34,7 @@ struct step_region {
     const char *login_fault; /* connected, but the credentials get no reply; else NULL */
     const char *conn_fault;  /* why it never connected; NULL if it did, or has not failed yet */
     int64_t hold_left_ns, clear_left_ns; /* -1 if not running */
+    bool is_unseen;                      /* it never responded to this process */
     bool is_lost;                        /* at this moment; a FLAPPING region may be up or not */
     bool is_starting;                    /* it was lost, and has just returned */
     bool was_apart;                      /* SUSPECT, but other regions lost it while it was alive */
@@ -50,7 +51,8 @@ struct step_region {
     const char *fence_run;       /* the newest known run that left a fence watchdog; NULL none */
     struct total_loss_view loss; /* only if it is DOWN, and there is a model */
     uint32_t servers, servers_up;
-    uint32_t unconfigured; /* origins of mirrors whose own config was never seen */
+    uint32_t unconfigured; /* origins of mirrors whose config is unknown or outdated */
+    uint32_t outdated;     /* those of them whose saved config is outdated */
     uint32_t disabled;     /* servers that have shut JetStream off */
     const char *unconfigured_name;
     uint32_t serves;                     /* streams promoted here that have no copy elsewhere */
@@ -87,6 +89,7 @@ struct situation {
     bool is_link_blind;        /* our own link fails */
     bool is_blind;             /* the same, or all data is stale */
     bool has_jetstream;
+    const char *dead_observer; /* the host of an observer that has stopped saving; NULL none */
     enum tri has_quorum, has_rescue;
     bool is_account_only; /* no system account: no servers are known, and nothing can reopen them */
     int64_t alive, size, quorum;

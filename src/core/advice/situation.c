@@ -10,6 +10,7 @@
 #include "core/health/subject_drift.h"
 #include "core/health/witness_impl.h"
 #include "core/model/model_impl.h"
+#include "core/query/saved_config.h"
 #include "core/readiness/writers.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
@@ -17,6 +18,7 @@
 #include "farshore/core/plan_names.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_dns.h"
+#include "farshore/core/view_kept.h"
 #include "farshore/core/view_return.h"
 #include "farshore/core/view_run.h"
 #include "farshore/core/view_topology.h"
@@ -192,7 +194,9 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
         count_stream(&region->buckets, origin->stream);
     }
     region->has_origins = region->has_origins || !has_moved;
-    if (!has_moved && origin->raw_config == NULL && is_first_away(model, mirror, home)) {
+    if (!has_moved && !saved_config_counts(model, mirror->origin) &&
+        is_first_away(model, mirror, home)) {
+        region->outdated += origin->raw_config != NULL ? 1 : 0;
         region->unconfigured_name =
             region->unconfigured++ == 0 ? origin->stream : region->unconfigured_name;
     }
@@ -494,6 +498,7 @@ static void read_region(const struct model *model, uint32_t index, struct role_p
     view_fence(model, index, &out->fence);
     view_moved(model, index, &out->moved);
     out->is_lost = row->is_lost;
+    out->is_unseen = row->last_mono_ns == NEVER;
     if (out->moved.displaced > 0 && row->verdict != VERDICT_OK) {
         struct return_view back;
         view_return(model, index, &back);
@@ -631,6 +636,9 @@ void situation_read(const struct model *model, struct situation *out)
         model->region_count < SITUATION_REGIONS ? model->region_count : SITUATION_REGIONS;
     struct session_view session;
     view_session(model, &session);
+    struct observer_view observer;
+    view_observer(model, &observer);
+    out->dead_observer = observer.state == OBSERVER_OLD ? observer.host : NULL;
     out->is_refilling = witness_is_refilling(model);
     out->is_link_blind = session.own_link == VERDICT_BLIND;
     out->is_blind = out->is_link_blind || judge_is_deaf(model);

@@ -129,23 +129,6 @@ void consumer_set_add(struct consumer_set *set, const char *name, const char *co
     add_row(set, &(struct consumer_fit){.name = name, .config = config});
 }
 
-void consumer_set_add_listed(struct consumer_set *set, const char *configs)
-{
-    for (struct json_list list = json_list(json_span_text(configs), ""); json_list_object(&list);) {
-        char text[NAME_BYTES];
-        if (!consumer_read_name(list.item, text, sizeof(text))) {
-            continue;
-        }
-        const char *name = texts_keep(set->alloc, &set->texts, text, strlen(text));
-        const char *config = texts_keep(set->alloc, &set->texts, list.item.text, list.item.length);
-        if (name == NULL || config == NULL) {
-            set->has_failed = true;
-            return;
-        }
-        consumer_set_add(set, name, config);
-    }
-}
-
 /*
  * The last sequence that the consumer has processed. A consumer with deliver policy "new" has no
  * ack floor until its first message (seen on 2.15.3), so use its delivered sequence if nothing is
@@ -161,25 +144,74 @@ static uint64_t done_of(const struct consumer_row *row)
     return done == 0 && start > 0 && start <= row->delivered_seq ? start - 1 : done;
 }
 
+static uint32_t first_sampled(const struct consumer_set *set)
+{
+    const struct stream_row *origin =
+        find_row(set->model, set->pair.origin_region, set->pair.account, set->pair.origin);
+    return origin != NULL ? origin->first_consumer : ROW_NONE;
+}
+
+static void add_sampled(struct consumer_set *set, const struct consumer_row *row,
+                        const char *config)
+{
+    add_row(set, &(struct consumer_fit){.name = row->name,
+                                        .config = config,
+                                        .has_position = true,
+                                        .done_seq = done_of(row),
+                                        .created_ns = row->created_ns,
+                                        .deliveries = row->deliveries,
+                                        .delivered_seq = row->delivered_seq,
+                                        .has_backlog = !row->is_from_leader || row->pending > 0 ||
+                                                       row->unacked > 0,
+                                        .is_from_leader = row->is_from_leader});
+    set->age_ns = wide_later(set->age_ns, model_age(set->model, row->mono_ns));
+}
+
 void consumer_set_add_sampled(struct consumer_set *set)
 {
-    const struct model *model = set->model;
-    const struct stream_row *origin =
-        find_row(model, set->pair.origin_region, set->pair.account, set->pair.origin);
-    for (uint32_t at = origin != NULL ? origin->first_consumer : ROW_NONE; at != ROW_NONE;
-         at = model->consumers[at].next) {
-        const struct consumer_row *row = &model->consumers[at];
-        add_row(set, &(struct consumer_fit){.name = row->name,
-                                            .config = row->raw,
-                                            .has_position = true,
-                                            .done_seq = done_of(row),
-                                            .created_ns = row->created_ns,
-                                            .deliveries = row->deliveries,
-                                            .delivered_seq = row->delivered_seq,
-                                            .has_backlog = !row->is_from_leader ||
-                                                           row->pending > 0 || row->unacked > 0,
-                                            .is_from_leader = row->is_from_leader});
-        set->age_ns = wide_later(set->age_ns, model_age(model, row->mono_ns));
+    const struct consumer_row *rows = set->model->consumers;
+    for (uint32_t at = first_sampled(set); at != ROW_NONE; at = rows[at].next) {
+        add_sampled(set, &rows[at], rows[at].raw);
+    }
+}
+
+/*
+ * The sample of this very consumer, or NULL. One that was recreated has a later creation time. The
+ * sampled time may be the later one, because a restarted server reports that of its own files.
+ */
+static const struct consumer_row *find_same(const struct consumer_set *set, const char *name,
+                                            int64_t created_ns)
+{
+    const struct consumer_row *rows = set->model->consumers;
+    uint32_t at = first_sampled(set);
+    while (at != ROW_NONE && strcmp(rows[at].name, name) != 0) {
+        at = rows[at].next;
+    }
+    return at != ROW_NONE && created_ns > 0 && created_ns <= rows[at].created_ns ? &rows[at] : NULL;
+}
+
+void consumer_set_add_listed(struct consumer_set *set, const char *configs, const char *created)
+{
+    struct json_list times = json_list(json_span_text(created), "");
+    for (struct json_list list = json_list(json_span_text(configs), ""); json_list_object(&list);) {
+        char text[NAME_BYTES];
+        int64_t created_ns = 0;
+        bool has_time = json_list_next(&times) && json_get_time(times.item, "", &created_ns);
+        if (!consumer_read_name(list.item, text, sizeof(text))) {
+            continue;
+        }
+        const char *name = texts_keep(set->alloc, &set->texts, text, strlen(text));
+        const char *config = texts_keep(set->alloc, &set->texts, list.item.text, list.item.length);
+        if (name == NULL || config == NULL) {
+            set->has_failed = true;
+            return;
+        }
+        const struct consumer_row *same = has_time ? find_same(set, name, created_ns) : NULL;
+        if (same != NULL) {
+            add_sampled(set, same, config);
+        } else {
+            consumer_set_add(set, name, config);
+        }
     }
 }
 

@@ -45,9 +45,11 @@ void consumer_set_end(struct consumer_set *set);
 
 /* Add the origin's consumers as the model has them. */
 void consumer_set_add_sampled(struct consumer_set *set);
-/* Add consumers whose positions are unknown: a single one, or all in a JSON array of configs. */
+/* Add a consumer whose position is unknown. */
 void consumer_set_add(struct consumer_set *set, const char *name, const char *config);
-void consumer_set_add_listed(struct consumer_set *set, const char *configs);
+/* Add the consumers that the meta leader lists (struct plan_origin), each at its last sampled position if
+ * its creation time proves that the sample is its own. */
+void consumer_set_add_listed(struct consumer_set *set, const char *configs, const char *created);
 
 void consumer_set_fit(struct consumer_set *set);
 

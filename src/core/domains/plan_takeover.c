@@ -49,7 +49,8 @@ static void record_stream(struct plan_ctx *ctx, struct plan_stream *stream)
     json_text(&out, "successor", stream->successor);
     json_uint(&out, "replicated_seq", replicated);
     json_bool(&out, "was_caught_up",
-              origin != ROW_NONE && model->streams[origin].last_seq > 0 &&
+              origin != ROW_NONE && stream->unseen.outdated_ns == 0 &&
+                  model->streams[origin].last_seq > 0 &&
                   model->streams[origin].last_seq <= replicated);
     json_bool(&out, "keeps_jobs", plan_keeps_finished_jobs(model, stream));
     if (stream->retention != NULL && !text_equal(stream->retention, "limits")) {

@@ -3,6 +3,7 @@
  */
 #include "core/plan/plan_accounts.h"
 #include "core/plan/plan_unseen.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "guard_impl.h"
 
@@ -37,12 +38,19 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
     }
 }
 
-/* True if the run may skip this stream. Not if the operator named it or gave its config file. */
+static bool is_outdated(const struct plan_stream *stream)
+{
+    return stream->unseen.outdated_ns > 0 && stream->unseen.is_assigned != TRI_NO &&
+           text_equal(stream->lack, PLAN_NEVER_SEEN);
+}
+
+/* True if the run may skip this stream. Not if the operator named it or gave its config file, or if
+ * the meta leader only has to list it. */
 static bool may_leave_out(const struct plan *plan, const struct plan_stream *stream,
                           bool has_others)
 {
     return has_others && plan->asked == NULL && !stream->unseen.is_from_file &&
-           !verb_has(plan->verb, VERB_AFTER_FAILOVER);
+           !is_outdated(stream) && !verb_has(plan->verb, VERB_AFTER_FAILOVER);
 }
 
 static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, bool has_others)
@@ -54,7 +62,9 @@ static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, b
                 stream->is_left_out ? ""
                 : may_continue      ? " is left out: "
                                     : ": ",
-                stream->lack);
+                is_outdated(stream)
+                    ? "its saved config is outdated, because no observer ran until the outage"
+                    : stream->lack);
     if (stream->is_left_out) {
         guard_day(ctx)->remedy = NULL; /* `coverage` has the remedy of its fate */
     } else if (plan_lacks_login(ctx->model, &ctx->facts->logins, stream->account)) {
@@ -71,11 +81,25 @@ static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, b
     }
 }
 
+static void find_outdated(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    char age[DURATION_TEXT_BYTES];
+    (void)duration_print_age(age, stream->unseen.outdated_ns);
+    FIND_REASON(
+        ctx, "outdated", stream->account, stream->origin, GUARD_WARN, stream->config_age_ns,
+        stream->name, ": its config was saved ", age,
+        " before the outage, when the observer stopped: subjects and settings that changed ",
+        "since are lost. It gets the mirror's limits where those are higher, and no ",
+        "interest retention");
+    SET_REMEDY(ctx, "Add --stream-config FILE with the stream's latest config. Or accept it with ",
+               "--waive G7, and have the stream's owner update it after the run.");
+}
+
 static void check_configs(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     struct ready_number count, files;
-    int64_t lacking = 0, from_files = 0, age_ns = -1;
+    int64_t lacking = 0, outdated = 0, from_files = 0, age_ns = -1;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         age_ns = stream->config_age_ns > age_ns ? stream->config_age_ns : age_ns;
@@ -85,9 +109,12 @@ static void check_configs(struct guard_ctx *ctx)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan->streams[i].lack != NULL) {
             find_lack(ctx, &plan->streams[i], lacking < plan->stream_count);
+        } else if (plan->streams[i].unseen.is_from_outdated) {
+            find_outdated(ctx, &plan->streams[i]);
+            outdated++;
         }
     }
-    if (lacking == 0) {
+    if (lacking == 0 && outdated == 0) {
         FIND(ctx, GUARD_GO, age_ns, ready_print(&count, plan->stream_count),
              plan->stream_count == 1 ? " stream has a known config"
                                      : " streams have a known config",
@@ -106,13 +133,15 @@ const struct guard guard_configs = {
     .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES |
               VERB_REPAIRS | VERB_ONLY_FLAGS,
     .waiver = WAIVE_WARN,
-    .accepts = "that some streams are left out",
+    .accepts = "that some streams are left out, or get an outdated config",
     .remedy = "Correct what the plan lists for the stream, or name only the other streams with "
               "--streams.",
-    .go = "Each origin's config was observed, is listed by the meta leader, or is in a "
-          "`--stream-config` file. A mirror's config is read again when it is promoted.",
+    .go = "Each origin's config was observed until the outage, is listed by the meta leader, or is "
+          "in a `--stream-config` file. A mirror's config is read again when it is promoted.",
     .warn = "A stream is left out, and the others can move: it is sealed, deleted or only has "
-            "sources, its config was never seen, or no step can be planned for it.",
-    .stop = "The same for every stream, for one that `--streams` names, or in a failback; or a "
-            "`--stream-config` file is out of date.",
+            "sources, its config was never seen, or no step can be planned for it. Or an outdated "
+            "config is used, because no meta leader can be asked.",
+    .stop = "Every stream is left out, or one that `--streams` names, or any in a failback; the "
+            "meta leader has not yet replaced an outdated config; or a `--stream-config` file is "
+            "out of date.",
 };

@@ -5,6 +5,7 @@
  */
 #include "core/consumer/consumer_text.h"
 #include "core/plan/plan_impl.h"
+#include "farshore/base/duration.h"
 #include "farshore/core/wide.h"
 #include "guard_impl.h"
 
@@ -24,10 +25,10 @@ static void find_unlisted(struct guard_ctx *ctx, const struct plan_stream *strea
                "crash.");
 }
 
-static void find_unknown_floors(struct guard_ctx *ctx, const struct plan_stream *stream)
+static void find_unknown_floors(struct guard_ctx *ctx, const struct plan_stream *stream,
+                                uint32_t count)
 {
     struct ready_number number;
-    uint32_t count = stream->unseen.consumer_count;
     bool is_skipping = ctx->plan->floors == FLOORS_SKIP;
     FIND_REASON(ctx, "unknown-floors", stream->account, stream->origin, GUARD_WARN, -1,
                 stream->name, ": the ack floor of ", ready_print(&number, count),
@@ -66,25 +67,55 @@ static void find_unsampled(struct guard_ctx *ctx, const struct plan_stream *stre
     }
 }
 
+/* Report positions from long before the outage, and a list of consumers that is as old. */
+static void find_old_floors(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    char age[DURATION_TEXT_BYTES];
+    bool is_listed = stream->unseen.consumers != NULL;
+    (void)duration_print_age(age, stream->unseen.outdated_ns);
+    FIND_REASON(ctx, "old-floors", stream->account, stream->origin, GUARD_WARN, -1, stream->name,
+                is_listed ? ": the ack floors" : ": the consumers", " were saved ", age,
+                " before the outage: messages acknowledged since are delivered again",
+                is_listed ? "" : ", newer consumers are missing, and deleted ones come back");
+    SET_REMEDY(ctx, "Accept it with --waive G25",
+               is_listed ? "." : ", and create or delete those consumers after the run.");
+}
+
 /* Report missing information about the stream's consumers. Returns true if nothing is missing. */
 static bool check_consumers_known(struct guard_ctx *ctx, const struct plan_stream *stream,
-                                  uint32_t known)
+                                  const struct consumer_set *set)
 {
+    const struct plan_unseen *unseen = &stream->unseen;
     const char *server = NULL;
-    if (!stream->unseen.is_unseen) {
-        if (consumers_are_sampled(ctx->model, stream->origin_region, stream->account,
-                                  stream->origin, &server)) {
-            return true;
-        }
-        find_unsampled(ctx, stream, server, known);
-    } else if (stream->unseen.consumers == NULL) {
+    uint32_t unknown = 0;
+    if (unseen->consumers == NULL && unseen->is_unseen) {
         find_unlisted(ctx, stream);
-    } else if (stream->unseen.consumer_count > 0 && stream->naming.emptied == EMPTY_NOT_CHOSEN) {
-        find_unknown_floors(ctx, stream);
-    } else {
+        return false;
+    }
+    if (unseen->consumers == NULL && unseen->outdated_ns > 0) {
+        find_old_floors(ctx, stream);
+        return false;
+    }
+    if (unseen->consumers == NULL &&
+        !consumers_are_sampled(ctx->model, stream->origin_region, stream->account, stream->origin,
+                               &server)) {
+        find_unsampled(ctx, stream, server, set->count);
+        return false;
+    }
+    if (stream->naming.emptied != EMPTY_NOT_CHOSEN) {
         return true;
     }
-    return false;
+    for (uint32_t i = 0; i < set->count; i++) {
+        unknown += set->rows[i].has_position ? 0 : 1;
+    }
+    bool has_old = unseen->outdated_ns > 0 && unknown < set->count;
+    if (unknown > 0) {
+        find_unknown_floors(ctx, stream, unknown);
+    }
+    if (has_old) {
+        find_old_floors(ctx, stream);
+    }
+    return unknown == 0 && !has_old;
 }
 
 /* Report the consumers that have this issue. Returns true if that is a WARN. */
@@ -122,7 +153,7 @@ static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream
     struct consumer_set set;
     bool keeps_policies = stream->naming.is_reclaimed || ctx->plan->is_across_domains;
     plan_fit_consumers(ctx->model, stream, ctx->report->alloc, &set);
-    tally->is_all_ok = check_consumers_known(ctx, stream, set.count) && tally->is_all_ok;
+    tally->is_all_ok = check_consumers_known(ctx, stream, &set) && tally->is_all_ok;
     for (enum consumer_issue issue = 0; issue < CONSUMER_ISSUES; issue++) {
         /* For renamed streams, CONSUMER_POLICY is reported once, in the summary. */
         if (issue != CONSUMER_POLICY || keeps_policies) {
@@ -192,8 +223,8 @@ const struct guard guard_consumers = {
     .note = "A setting is lowered, so that the servers refuse an application that declares the old "
             "one.",
     .warn = "A consumer is left out, may get other messages than on its origin, or cannot keep its "
-            "deliver policy on a stream that keeps its name; an ack floor "
-            "is unknown (see `--unknown-floors`) or comes from a follower; or a stream has "
-            "consumers that were not sampled or are not listed yet.",
+            "deliver policy on a stream that keeps its name; an ack floor is unknown (see "
+            "`--unknown-floors`), comes from a follower, or was saved long before the outage; or a "
+            "stream has consumers that were not sampled or are not listed yet.",
     .not_checked = "A stream's consumers were not sampled on all of its servers.",
 };

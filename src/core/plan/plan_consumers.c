@@ -181,8 +181,8 @@ void plan_fit_consumers(const struct model *model, const struct plan_stream *str
     const struct consumer_pair pair = pair_of(stream);
     consumer_set_begin(out, model, &pair, alloc);
     if (stream->unseen.consumers != NULL) {
-        consumer_set_add_listed(out, stream->unseen.consumers);
-    } else {
+        consumer_set_add_listed(out, stream->unseen.consumers, stream->unseen.created);
+    } else if (!stream->unseen.is_unseen) {
         consumer_set_add_sampled(out);
     }
     consumer_set_fit(out);

@@ -98,7 +98,7 @@ static const char *add_name(struct plan *plan, const char *list, const char *nam
 static const char *name_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
                                   uint32_t *count)
 {
-    const struct stream_row *origin = origin_of(ctx, stream);
+    const struct stream_row *origin = stream->unseen.is_unseen ? NULL : origin_of(ctx, stream);
     const char *list = NULL;
     if (stream->unseen.consumers != NULL) {
         struct json_list configs = json_list(json_span_text(stream->unseen.consumers), "");
@@ -203,9 +203,9 @@ const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *str
     const struct stream_row *row =
         existing(ctx, model_find_stream(ctx->model, stream->account, name));
     const struct plan_origin *listed = plan_find_listed(ctx->facts, stream->account, name);
-    *config = row != NULL && row->raw_config != NULL ? row->raw_config
-              : listed != NULL                       ? listed->raw
-                                                     : NULL;
+    *config = listed != NULL && listed->raw != NULL ? listed->raw
+              : row != NULL                         ? row->raw_config
+                                                    : NULL;
     bool is_there = row != NULL ? row->region == ctx->from : listed != NULL && listed->is_assigned;
     return is_there ? plan_keep(ctx->plan, name) : NULL;
 }

@@ -91,15 +91,19 @@ struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stre
     }
     struct kept_config origin = {.age_ns = -1};
     struct kept_config copy = {.age_ns = -1};
-    (void)view_kept_config_in(ctx->model, stream->origin_region, stream->account, stream->origin,
-                              &origin);
-    const char *now = find_config(facts, stream->origin_region, stream->account, stream->origin);
-    struct plan_raws raws = {.now = now != NULL ? now : origin.raw};
-    origin.age_ns = now != NULL ? 0 : origin.age_ns;
-    if (raws.now == NULL) {
-        raws.now = plan_listed_config(ctx, stream);
-        origin.age_ns = 0;
+    struct plan_raws raws = {0};
+    if (stream->mirror != NULL) {
+        (void)view_kept_config_in(ctx->model, stream->mirror_region, stream->account,
+                                  stream->mirror, &copy);
+        const char *read =
+            find_config(facts, stream->mirror_region, stream->account, stream->mirror);
+        raws.copy = read != NULL ? read : copy.raw;
+        copy.age_ns = read != NULL ? 0 : copy.age_ns;
     }
+    plan_read_origin(ctx, stream, raws.copy, &origin);
+    const char *now = find_config(facts, stream->origin_region, stream->account, stream->origin);
+    raws.now = now != NULL ? now : origin.raw;
+    origin.age_ns = now != NULL ? 0 : origin.age_ns;
     const char *file = plan_file_config(ctx, stream);
     raws.now = raws.now != NULL ? raws.now : file;
     raws.own = !config_is_parked(raws.now) ? raws.now : origin.before;
@@ -108,13 +112,6 @@ struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stre
     }
     raws.own = raws.own != NULL ? raws.own : plan_recorded_config(ctx, stream);
     raws.own = raws.own != NULL ? raws.own : file;
-    if (stream->mirror != NULL) {
-        (void)view_kept_config_in(ctx->model, stream->mirror_region, stream->account,
-                                  stream->mirror, &copy);
-        now = find_config(facts, stream->mirror_region, stream->account, stream->mirror);
-        raws.copy = now != NULL ? now : copy.raw;
-        copy.age_ns = now != NULL ? 0 : copy.age_ns;
-    }
     if (raws.own == NULL && raws.now != NULL && ctx->plan->is_across_domains) {
         raws.own = with_subjects_of(ctx->plan, raws.now,
                                     config_is_parked(raws.copy) ? copy.before : raws.copy);

@@ -1,10 +1,10 @@
 /*
- * plan_unseen.c - plan with origins that farshore never saw alive, and the verb `offline`.
+ * plan_unseen.c - plan with origins whose config is unknown or outdated, and the verb `offline`.
  *
  * Facts: the meta leader lists a dead stream once its servers are flagged offline. A server's SHUTDOWN
  *        event sets that flag at once, whoever publishes it, and the server's next STATSZ clears it.
- * Rules: a config that the model has outranks the meta leader's list, and that outranks a file. A plan
- *        whose origins were all seen is not changed by anything here.
+ * Rules: the meta leader's list outranks a saved config that counts, and that outranks a file. An outdated
+ *        config is used last, and only where no meta leader can be asked.
  * See:   plan_unseen.h; tests/unit/core/plan/test_plan_unseen.c
  */
 #include "plan_unseen.h"
@@ -12,7 +12,10 @@
 #include <string.h>
 
 #include "core/health/hold_served.h"
+#include "core/health/judge.h"
+#include "core/query/saved_config.h"
 #include "farshore/base/text.h"
+#include "farshore/core/lifted_limits.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
@@ -111,42 +114,99 @@ const struct plan_origin *plan_find_listed(const struct plan_facts *facts, const
     return NULL;
 }
 
-const char *plan_listed_config(const struct plan_ctx *ctx, const struct plan_stream *stream)
+static const char *listed_config(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct plan_origin *row = plan_find_listed(ctx->facts, stream->account, stream->origin);
     return row != NULL ? row->raw : NULL;
 }
 
-static uint32_t count_objects(const char *list)
+/* True if the meta leader has flagged every server of `from`, so that it lists their streams at once. */
+static bool are_all_offline(const struct plan_ctx *ctx)
 {
-    uint32_t count = 0;
-    for (struct json_list items = json_list(json_span_text(list), ""); json_list_object(&items);) {
-        count++;
+    const struct claim *claim = hold_leader_claim(ctx->model);
+    if (!judge_is_dying(&ctx->model->regions[ctx->from]) || !plan_has_offline_peer(ctx)) {
+        return false;
     }
-    return count;
+    for (uint32_t i = 0; claim != NULL && i < claim->peer_count; i++) {
+        const struct peer_row *peer = &claim->peers[i];
+        if (!peer->is_offline && peer->name != NULL &&
+            hold_may_be_in(ctx->model, ctx->from, peer->name)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,
                       const struct plan_raws *raws)
 {
-    struct kept_config kept = {0};
-    if (view_kept_config_in(ctx->model, stream->origin_region, stream->account, stream->origin,
-                            &kept)) {
-        return;
-    }
+    struct plan_unseen *unseen = &stream->unseen;
+    uint32_t origin = plan_origin_row(ctx->model, stream);
     const struct plan_origin *row = plan_find_listed(ctx->facts, stream->account, stream->origin);
     const char *file = plan_file_config(ctx, stream);
-    bool has_consumers = row != NULL && row->consumers != NULL;
-    stream->unseen = (struct plan_unseen){
-        .is_unseen = true,
-        .is_assigned = row == NULL        ? TRI_UNKNOWN
-                       : row->is_assigned ? TRI_YES
-                                          : TRI_NO,
-        .is_listed = row != NULL && row->raw != NULL,
-        .has_file = file != NULL,
-        .is_from_file = file != NULL && (raws->now == file || raws->own == file),
-        .consumers = has_consumers ? plan_keep(ctx->plan, row->consumers) : NULL,
-        .consumer_count = has_consumers ? count_objects(row->consumers) : 0};
+    if (row != NULL && row->consumers != NULL) {
+        unseen->consumers = plan_keep(ctx->plan, row->consumers);
+        unseen->created = row->created != NULL ? plan_keep(ctx->plan, row->created) : NULL;
+    }
+    if (saved_config_counts(ctx->model, origin)) {
+        /* It may have changed after the last sample. */
+        unseen->is_asked =
+            verb_has(ctx->plan->verb, VERB_RECREATES_CONSUMERS) && are_all_offline(ctx);
+        return;
+    }
+    unseen->outdated_ns = saved_config_outdated_ns(ctx->model, origin);
+    unseen->is_from_file = file != NULL && (raws->now == file || raws->own == file);
+    if (unseen->outdated_ns > 0 && !saved_config_is_replaceable(ctx->model)) {
+        unseen->is_from_outdated = !unseen->is_from_file;
+        return;
+    }
+    unseen->is_unseen = unseen->is_asked = true;
+    unseen->is_assigned = row == NULL ? TRI_UNKNOWN : row->is_assigned ? TRI_YES : TRI_NO;
+    unseen->is_listed = row != NULL && row->raw != NULL;
+    unseen->has_file = file != NULL;
+}
+
+/* An outdated config, without the settings that would delete messages which the mirror holds. */
+static const char *widen_to_mirror(struct plan *plan, const char *config, const char *mirror)
+{
+    struct edit edits[LIFTED_LIMITS];
+    size_t count = 0;
+    for (enum lifted_limit i = LIFTED_MSGS; i <= LIFTED_PER_SUBJECT; i++) {
+        const char *name = lifted_name(i);
+        int64_t own = plan_read_number(config, name), other = plan_read_number(mirror, name);
+        if (own > 0 && (other <= 0 || other > own)) {
+            edits[count++] = (struct edit){name, plan_read_set(plan, mirror, name)};
+        }
+    }
+    if (plan_read_number(mirror, lifted_name(LIFTED_PER_SUBJECT)) <= 0) {
+        edits[count++] = (struct edit){lifted_name(LIFTED_DISCARD_PER_SUBJECT), NULL};
+    }
+    if (json_is_text(json_span_text(config), "retention", "interest")) {
+        edits[count++] = (struct edit){"retention", "\"limits\""};
+    }
+    return plan_edit(plan, config, edits, count);
+}
+
+void plan_read_origin(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                      const char *mirror, struct kept_config *out)
+{
+    const char *listed = listed_config(ctx, stream);
+    (void)view_kept_config_in(ctx->model, stream->origin_region, stream->account, stream->origin,
+                              out);
+    if (saved_config_outdated_ns(ctx->model, plan_origin_row(ctx->model, stream)) > 0) {
+        bool is_needed =
+            !saved_config_is_replaceable(ctx->model) && plan_file_config(ctx, stream) == NULL;
+        /* A fenced stream's subjects cannot have changed, so those from before the fence still count. */
+        out->before = is_needed || config_is_parked(listed) ? out->before : NULL;
+        out->raw = !is_needed       ? NULL
+                   : mirror != NULL ? widen_to_mirror(ctx->plan, out->raw, mirror)
+                                    : out->raw;
+    }
+    if (config_is_parked(listed) && out->before == NULL && !config_is_parked(out->raw)) {
+        out->before = out->raw;
+    }
+    out->raw = listed != NULL ? listed : out->raw;
+    out->age_ns = listed != NULL || out->raw == NULL ? 0 : out->age_ns;
 }
 
 const char *plan_obstacle_of_unseen(const struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -217,10 +277,9 @@ static bool has_unseen_config(const struct plan_ctx *ctx)
     const struct model *model = ctx->model;
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        struct kept_config kept = {0};
         if (row->stream != NULL && (row->first_mirror != ROW_NONE || row->successor != NULL) &&
             (row->region == ctx->from || row->region == ROW_NONE) &&
-            !view_kept_config_in(model, NULL, row->account, row->stream, &kept)) {
+            !saved_config_counts(model, i)) {
             return true;
         }
     }

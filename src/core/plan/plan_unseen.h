@@ -1,5 +1,5 @@
 /*
- * plan_unseen.h - plan with origins that farshore never saw alive (core/plan_origin.h).
+ * plan_unseen.h - plan with origins whose config is unknown or outdated (core/plan_origin.h).
  */
 #ifndef FARSHORE_CORE_PLAN_UNSEEN_H
 #define FARSHORE_CORE_PLAN_UNSEEN_H
@@ -17,9 +17,12 @@ void plan_check_files(struct plan_ctx *ctx);
 const struct plan_origin *plan_find_listed(const struct plan_facts *facts, const char *account,
                                            const char *stream);
 
-/* The origin's config from the meta leader's list, or from a --stream-config file. NULL if there is
- * none. */
-const char *plan_listed_config(const struct plan_ctx *ctx, const struct plan_stream *stream);
+/* The origin's config as the meta leader lists it, else as it was saved, if that may be used. `mirror` is
+ * its mirror's config, or NULL. Without either, out->raw is NULL. */
+void plan_read_origin(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                      const char *mirror, struct kept_config *out);
+
+/* The origin's config from a --stream-config file, or NULL. */
 const char *plan_file_config(const struct plan_ctx *ctx, const struct plan_stream *stream);
 
 void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,

@@ -26,6 +26,9 @@ static bool is_unlisted(const struct plan *plan, const struct plan_stream *strea
         verb_has(plan->verb, VERB_ONLY_RESCUES)) {
         return false;
     }
+    if (unseen->outdated_ns > 0 && !plan->has_offline_peer) {
+        return false; /* G7 stops the plan at once, says why, and names `offline` */
+    }
     bool wants_consumers = verb_has(plan->verb, VERB_RECREATES_CONSUMERS) &&
                            !(verb_has(plan->verb, VERB_PROMOTES) && unseen->has_file);
     return text_equal(stream->lack, PLAN_NEVER_SEEN) ||

@@ -108,8 +108,10 @@ void view_observer(const struct model *model, struct observer_view *out)
     bool is_by_drill =
         bucket != NULL &&
         (bucket->msgs == 1 || (bucket->msgs == 2 && row->is_asked && row->host == NULL));
+    /* The heartbeat is read every 10 s. If it is overdue, another process has written to the bucket. */
+    bool is_overdue = row->host != NULL && age_ns > OBSERVER_OLD_NS;
     if (bucket != NULL && bucket->last_seq > 0 && bucket->last_ts_ns > 0 && !is_by_run &&
-        !is_by_drill) {
+        !is_by_drill && !is_overdue) {
         int64_t written_ns = wide_count(wide_add(model->at_ns, -bucket->last_ts_ns));
         age_ns = age_ns < 0 || written_ns < age_ns ? written_ns : age_ns;
     }

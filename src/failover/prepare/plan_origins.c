@@ -1,5 +1,5 @@
 /*
- * plan_origins.c - query the meta leader about origins that farshore never saw alive.
+ * plan_origins.c - query the meta leader about dead origins.
  *
  * Facts: STREAM.NAMES and CONSUMER.NAMES answer from the assignments at once. STREAM.LIST and
  *        CONSUMER.LIST do so only for a stream whose peers are all flagged offline; for any other dead
@@ -13,6 +13,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/lifted_limits.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
@@ -101,7 +102,7 @@ static void take_configs(struct rows *rows, const char *account, struct json_lis
     struct plan_live_facts *received = rows->received;
     while (json_list_object(list)) {
         char name[STREAM_NAME_BYTES];
-        struct strbuf raw;
+        struct strbuf raw, restored;
         struct json_span config = json_get(list->item, "config");
         if (json_has(list->item, "cluster.leader") ||
             !json_get_text(config, "name", name, sizeof(name))) {
@@ -109,9 +110,12 @@ static void take_configs(struct rows *rows, const char *account, struct json_lis
         }
         struct plan_origin *row = find_row(received, received->origin_count, account, name);
         strbuf_init(&raw, alloc_heap());
+        strbuf_init(&restored, alloc_heap());
+        config = lifted_restore(config, 0, &restored);
         if (row != NULL && plan_read_config(config.text, config.length, &raw, NULL) == ST_OK) {
             row->raw = ready_text(&received->texts, raw.text);
         }
+        strbuf_destroy(&restored);
         strbuf_destroy(&raw);
     }
 }
@@ -138,7 +142,7 @@ static bool query_pages(struct api *api, const struct plan *plan, bool is_list, 
     return is_answered;
 }
 
-/* Query the account of plan->streams[first], which is that account's first unseen origin. */
+/* Query the account of plan->streams[first], which is that account's first origin to ask about. */
 static void query_account(struct api *root, const struct plan *plan, uint32_t first,
                           struct rows *rows)
 {
@@ -167,7 +171,7 @@ static void query_account(struct api *root, const struct plan *plan, uint32_t fi
 /* ---- each origin ---- */
 
 struct answer {
-    char *consumers, *bad_subject; /* as in struct plan_origin */
+    char *consumers, *created, *bad_subject; /* as in struct plan_origin */
 };
 
 struct each_context {
@@ -175,37 +179,47 @@ struct each_context {
     struct answer *answers; /* one for each stream of the plan */
 };
 
-static int compare_texts(const void *a, const void *b)
+struct listed_consumer {
+    char *config;
+    struct json_span created;
+};
+
+static int compare_configs(const void *a, const void *b)
 {
-    return strcmp(*(char *const *)a, *(char *const *)b);
+    return strcmp(((const struct listed_consumer *)a)->config,
+                  ((const struct listed_consumer *)b)->config);
 }
 
-/* Join the configs into a JSON array, sorted because old servers list consumers in any order. Each
+/* Join the consumers into JSON arrays, sorted because old servers list them in any order. Each
  * config starts with its name, so this sorts by name. */
-static char *join_sorted(char **configs, size_t count)
+static void join_sorted(struct listed_consumer *rows, size_t count, struct answer *answer)
 {
-    struct strbuf list;
-    strbuf_init(&list, alloc_heap());
-    qsort((void *)configs, count, sizeof(*configs), compare_texts);
-    strbuf_put_char(&list, '[');
+    struct strbuf configs, times;
+    strbuf_init(&configs, alloc_heap());
+    strbuf_init(&times, alloc_heap());
+    qsort(rows, count, sizeof(*rows), compare_configs);
+    strbuf_put_char(&configs, '[');
+    strbuf_put_char(&times, '[');
     for (size_t i = 0; i < count; i++) {
-        strbuf_put(&list, i > 0 ? "," : "");
-        strbuf_put(&list, configs[i]);
+        STRBUF_PUT(&configs, i > 0 ? "," : "", rows[i].config);
+        strbuf_put(&times, i > 0 ? "," : "");
+        strbuf_put_bytes(&times, rows[i].created.text, rows[i].created.length);
     }
-    strbuf_put_char(&list, ']');
-    char *text = list.has_failed ? NULL : strdup(list.text);
-    strbuf_destroy(&list);
-    return text;
+    strbuf_put_char(&configs, ']');
+    strbuf_put_char(&times, ']');
+    answer->consumers = configs.has_failed ? NULL : strdup(configs.text);
+    answer->created = times.has_failed ? NULL : strdup(times.text);
+    strbuf_destroy(&times);
+    strbuf_destroy(&configs);
 }
 
-/* The durable consumers' configs from a result of api_list_consumers(), as a JSON array. Returns
- * NULL if any consumer's config is missing. */
-static char *durable_configs(const struct strbuf *list)
+/* Take the durable consumers from a result of api_list_consumers(), unless any config is missing. */
+static void take_durables(const struct strbuf *list, struct answer *answer)
 {
     size_t count = 0;
-    char **configs =
-        (char **)calloc(list->length / strlen("{\"created\":0}") + 1, sizeof(*configs));
-    bool is_whole = configs != NULL;
+    struct listed_consumer *rows =
+        calloc(list->length / strlen("{\"created\":0}") + 1, sizeof(*rows));
+    bool is_whole = rows != NULL;
     struct json_list infos = json_list(json_span_buf(list), "");
     while (is_whole && json_list_object(&infos)) {
         struct json_span config = json_get(infos.item, "config");
@@ -213,17 +227,19 @@ static char *durable_configs(const struct strbuf *list)
         if (is_whole && consumer_outlives_client(config) && !consumer_is_of_mirror(config)) {
             struct strbuf raw;
             strbuf_init(&raw, alloc_heap());
+            rows[count].created = json_get(infos.item, "created");
             is_whole = plan_read_config(config.text, config.length, &raw, NULL) == ST_OK &&
-                       (configs[count++] = strdup(raw.text)) != NULL;
+                       (rows[count++].config = strdup(raw.text)) != NULL;
             strbuf_destroy(&raw);
         }
     }
-    char *text = is_whole ? join_sorted(configs, count) : NULL;
-    for (size_t i = 0; i < count; i++) {
-        free(configs[i]);
+    if (is_whole) {
+        join_sorted(rows, count, answer);
     }
-    free((void *)configs);
-    return text;
+    for (size_t i = 0; i < count; i++) {
+        free(rows[i].config);
+    }
+    free(rows);
 }
 
 static bool query_consumers(struct api *api, const struct plan *plan, const struct plan_origin *row,
@@ -240,7 +256,7 @@ static bool query_consumers(struct api *api, const struct plan *plan, const stru
         answer->consumers = strdup("[]");
     } else if (is_answered && row->raw != NULL &&
                api_list_consumers(api, plan->to, row->stream, &list, &is_named, NULL) == ST_OK) {
-        answer->consumers = durable_configs(&list);
+        take_durables(&list, answer);
     }
     strbuf_destroy(&list);
     api_reply_end(&reply);
@@ -286,7 +302,7 @@ static bool query_origin(struct plan_each *each, uint32_t at)
     const struct plan_origin *row = find_row(context->received, context->received->origin_count,
                                              stream->account, stream->origin);
     struct answer *answer = &context->answers[at];
-    if (!stream->unseen.is_unseen || row == NULL || !row->is_assigned ||
+    if (!stream->unseen.is_asked || row == NULL || !row->is_assigned ||
         (row->raw == NULL && !stream->unseen.has_file)) {
         return true;
     }
@@ -313,25 +329,27 @@ static void query_origins(struct api *api, const struct plan *plan,
             find_row(received, received->origin_count, stream->account, stream->origin);
         if (row != NULL) {
             row->consumers = ready_text(&received->texts, context.answers[i].consumers);
+            row->created = ready_text(&received->texts, context.answers[i].created);
             row->bad_subject = ready_text(&received->texts, context.answers[i].bad_subject);
         }
         free(context.answers[i].consumers);
+        free(context.answers[i].created);
         free(context.answers[i].bad_subject);
     }
     free(context.answers);
 }
 
 /* The streams of an account need not be adjacent: failover.priority moves some to the front. */
-static bool is_first_unseen(const struct plan *plan, uint32_t at)
+static bool is_first_asked(const struct plan *plan, uint32_t at)
 {
     const struct plan_stream *stream = &plan->streams[at];
-    for (uint32_t i = at; stream->unseen.is_unseen && i-- > 0;) {
-        if (plan->streams[i].unseen.is_unseen &&
+    for (uint32_t i = at; stream->unseen.is_asked && i-- > 0;) {
+        if (plan->streams[i].unseen.is_asked &&
             strcmp(plan->streams[i].account, stream->account) == 0) {
             return false;
         }
     }
-    return stream->unseen.is_unseen;
+    return stream->unseen.is_asked;
 }
 
 void plan_fetch_origins(struct api *api, const struct plan *plan, struct plan_live_facts *received)
@@ -339,7 +357,7 @@ void plan_fetch_origins(struct api *api, const struct plan *plan, struct plan_li
     struct rows rows = {.received = received};
     /* Across domains, the standby's meta leader knows nothing about the origins. */
     for (uint32_t i = 0; i < plan->stream_count && !plan->is_across_domains; i++) {
-        if (is_first_unseen(plan, i) && plan_live_facts_has_login(received, &plan->streams[i])) {
+        if (is_first_asked(plan, i) && plan_live_facts_has_login(received, &plan->streams[i])) {
             query_account(api, plan, i, &rows);
         }
     }

@@ -17,6 +17,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
+#include "farshore/core/lifted_limits.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/mqtt.h"
 #include "farshore/core/promoted.h"
@@ -224,12 +225,12 @@ static bool is_origin_wanted(const struct jsz *jsz, const struct jsz_stream *str
             context->is_origin(context->origin_context, jsz->account, stream->name));
 }
 
-static void put_config(const struct jsz *jsz, const struct jsz_stream *stream)
+static void put_config(const struct jsz *jsz, const struct jsz_stream *stream, struct json_span raw)
 {
     char subjects[DECODE_SUBJECTS_BYTES];
     char sources[DECODE_SUBJECTS_BYTES];
     struct jsz_config config;
-    if (stream->config.length == 0 || !jsz_decode_config(stream->config, &config)) {
+    if (raw.length == 0 || !jsz_decode_config(raw, &config)) {
         return;
     }
     bool has_oldest = stream->state.messages > 0 && jsz_is_leader(stream, jsz->server);
@@ -251,7 +252,7 @@ static void put_config(const struct jsz *jsz, const struct jsz_stream *stream)
             .oldest_seq = has_oldest ? stream->state.first_seq : 0,
             .oldest_ts_ns = has_oldest ? stream->state.first_ns : 0,
             .sources = join_names(json_list(config.sources, ""), json_list_object, "name", sources),
-            .raw = has_raw ? decode_raw(jsz->decode, stream->config) : NULL,
+            .raw = has_raw ? decode_raw(jsz->decode, raw) : NULL,
         }};
     decode_put(jsz->decode, &event);
 }
@@ -338,7 +339,10 @@ static void report_stream(struct jsz *jsz, const struct jsz_stream *stream)
                                           .stream = stream->name};
         decode_sources(jsz->decode, stream->sources, &shared);
     }
-    put_config(jsz, stream);
+    struct strbuf restored; /* the model knows a fenced stream by its owner's limits */
+    strbuf_init(&restored, alloc_heap());
+    put_config(jsz, stream, lifted_restore(stream->config, 0, &restored));
+    strbuf_destroy(&restored);
     if (wants_consumers) {
         put_consumers(jsz, stream);
     }

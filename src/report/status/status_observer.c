@@ -1,6 +1,8 @@
 /*
  * status_observer.c - the observer in `status`.
  */
+#include <stdio.h>
+
 #include "farshore/core/view_kept.h"
 #include "section.h"
 
@@ -44,8 +46,23 @@ static void metrics_observer(const struct status_input *in, struct strbuf *out)
                 (struct prom_sample){observer.host != NULL, false, (int64_t)observer.recording});
 }
 
+/* Runs and consoles write to the bucket too, so only a heartbeat proves that there was an observer. */
+static void evaluate_observer(const struct model *model, struct judgement *out)
+{
+    char what[VIEW_REASON_BYTES * 2];
+    struct observer_view observer;
+    view_observer(model, &observer);
+    if (observer.state == OBSERVER_OLD && observer.host != NULL) {
+        (void)snprintf(what, sizeof(what),
+                       "the observer on %.64s has stopped saving the state: restart it",
+                       observer.host);
+        status_raise(out, STATUS_WARNING, what, "");
+    }
+}
+
 const struct status_section section_observer = {
     .json = json_observer,
     .text = text_observer,
     .metrics = metrics_observer,
+    .judge = evaluate_observer,
 };

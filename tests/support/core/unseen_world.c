@@ -6,15 +6,15 @@
 #include <stdio.h>
 
 static const struct plan_origin origins[] = {
-    {"APP", "AUDIT", true, "{\"name\":\"AUDIT\",\"subjects\":[\"audit.>\"]}", NULL, NULL},
+    {"APP", "AUDIT", true, "{\"name\":\"AUDIT\",\"subjects\":[\"audit.>\"]}", NULL, NULL, NULL},
     {"APP", "JOBS", true,
-     "{\"name\":\"JOBS\",\"subjects\":[\"jobs.>\"],\"retention\":\"workqueue\"}", "[]", NULL},
-    {"APP", "JOBS_MIRROR", true, NULL, NULL, NULL},
+     "{\"name\":\"JOBS\",\"subjects\":[\"jobs.>\"],\"retention\":\"workqueue\"}", "[]", NULL, NULL},
+    {"APP", "JOBS_MIRROR", true, NULL, NULL, NULL, NULL},
     {"APP", "ORDERS", true, UNSEEN_ORDERS,
      "[{\"durable_name\":\"live\",\"deliver_policy\":\"new\"},"
      "{\"durable_name\":\"worker\",\"deliver_policy\":\"by_start_sequence\",\"opt_start_seq\":7}]",
-     NULL},
-    {"APP", "ORDERS_MIRROR", true, NULL, NULL, NULL}};
+     NULL, NULL},
+    {"APP", "ORDERS_MIRROR", true, NULL, NULL, NULL, NULL}};
 
 const struct plan_facts unseen_world_listed = {
     .is_dry = true,

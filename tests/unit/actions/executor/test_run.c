@@ -271,11 +271,11 @@ static void an_origin_that_lives_keeps_the_limits_of_now(void **state)
     assert_int_equal(go_on(DO_FENCE, 7), 7);
 }
 
-static void a_dead_one_has_those_of_the_plan(void **state)
+static void a_dead_origin_gets_no_limits(void **state)
 {
     (void)state;
-    assert_int_equal(go_on(DO_UNFENCE, 0), 1);
-    assert_int_equal(go_on(DO_FENCE, 0), 1);
+    assert_int_equal(go_on(DO_UNFENCE, 0), 0);
+    assert_int_equal(go_on(DO_FENCE, 0), 0);
 }
 
 static int told_undone; /* steps that whoever listens was told of as never made */
@@ -504,7 +504,7 @@ int main(void)
         cmocka_unit_test(what_a_leader_made_is_not_refused_by_a_server_without_one),
         cmocka_unit_test(without_any_leader_the_run_is_refused),
         cmocka_unit_test(an_origin_that_lives_keeps_the_limits_of_now),
-        cmocka_unit_test(a_dead_one_has_those_of_the_plan),
+        cmocka_unit_test(a_dead_origin_gets_no_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

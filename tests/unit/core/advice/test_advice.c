@@ -67,8 +67,11 @@ static void seconds_of(unsigned seconds, uint64_t rate)
     config_of("EVENTS");
 }
 
+static int64_t silent_ns; /* since the mirrors had contact */
+
 static void kill_rg1(void)
 {
+    silent_ns = NS_PER_S;
     world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = false;
     world_conn(&world, "rg1", CONN_LOST);
 }
@@ -77,8 +80,9 @@ static void dead_seconds(unsigned seconds)
 {
     for (unsigned i = 0; i < seconds; i++) {
         world_second(&world);
-        stream_is_at("AGENTESE", "AGENTESE_MIRROR", seq, (i + 2) * NS_PER_S);
-        stream_is_at("EVENTS", "EVENTS_MIRROR", seq, (i + 2) * NS_PER_S);
+        silent_ns += NS_PER_S;
+        stream_is_at("AGENTESE", "AGENTESE_MIRROR", seq, silent_ns);
+        stream_is_at("EVENTS", "EVENTS_MIRROR", seq, silent_ns);
     }
 }
 

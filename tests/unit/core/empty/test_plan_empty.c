@@ -300,7 +300,7 @@ static void a_stream_whose_config_is_unknown_is_not_deleted(void **state)
 
 static void a_stream_that_only_the_meta_leader_lists_can_be_emptied(void **state)
 {
-    const struct plan_origin listed = {"APP", "X", true, QUEUE, "[" WORKER "]", NULL};
+    const struct plan_origin listed = {"APP", "X", true, QUEUE, "[" WORKER "]", NULL, NULL};
     (void)state;
     kill_primary();
     facts.origins = &listed;

@@ -268,8 +268,8 @@ static void peers_without_names_stop_the_fence_until_a_file_names_them(void **st
 static void a_guard_with_two_findings_is_waived_once(void **state)
 {
     static const struct plan_origin mixed[] = {
-        {"APP", "JOBS", true, "{\"subjects\":[\"j\"]}", NULL, NULL},
-        {"APP", "ORDERS", true, UNSEEN_ORDERS, "[{\"durable_name\":\"a\"}]", NULL}};
+        {"APP", "JOBS", true, "{\"subjects\":[\"j\"]}", NULL, NULL, NULL},
+        {"APP", "ORDERS", true, UNSEEN_ORDERS, "[{\"durable_name\":\"a\"}]", NULL, NULL}};
     const struct plan_facts facts = unlisted(mixed);
     struct plan_waiver waivers[4];
     (void)state;

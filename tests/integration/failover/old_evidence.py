@@ -1,0 +1,124 @@
+#!/usr/bin/env python3
+"""Configs change after farshore has seen them for the last time, and no message is dropped because of that.
+
+usage: old_evidence.py FARSHORE
+"""
+import base64
+import json
+import subprocess
+
+import parts
+from night import FARSHORE, Night, check
+from operator_mode import retry
+from servers import KILL
+
+HOUR = 3600 * 10**9
+MESSAGES = 6
+DEATH = ("--assert-death", "a test")
+
+
+class Site(Night):
+    def call(self, subject, body=None, region="east"):
+        return self.api("ORDERS", region, subject, body)
+
+    def update(self, stream, **changes):
+        self.call("STREAM.UPDATE." + stream, {**self.call("STREAM.INFO." + stream)["config"], **changes})
+
+    def add_consumer(self, stream, name):
+        self.call(f"CONSUMER.DURABLE.CREATE.{stream}.{name}", {"stream_name": stream, "config": {"durable_name": name, "ack_policy": "explicit"}})
+
+    def write(self, *subjects):
+        for subject in subjects * (MESSAGES // len(subjects)):
+            retry("an ack", lambda subject=subject: self.publish("ORDERS", "east", subject).get("seq"))
+
+    def carry_out(self, *words):
+        def planned():
+            plan = self.farshore("plan", *words)
+            return plan if plan.returncode in (0, 1) else print(plan.stdout[:600], flush=True)
+        return self.paste(retry("a plan of " + words[0], planned))
+
+    def read_state(self, key):
+        reply = self.call("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
+        return base64.b64decode(reply["message"].get("data", ""))
+
+    def status(self):
+        return json.loads(self.farshore("status", "--json").stdout)
+
+
+def raised_limits():
+    """A fence and an unfence from outdated files. The files of KEPT and TOPIC are up to date."""
+    outdated = {"MSGS": {"max_msgs": 2}, "BYTES": {"max_bytes": 100}, "AGE": {"max_age": 10**9, "duplicate_window": 10**9},
+                "KEYS": {"max_msgs_per_subject": 2}}
+    current = {"KEPT": {"description": "Orders", "max_msgs": 50, "max_bytes": 10**6, "max_age": HOUR, "max_msgs_per_subject": 3},
+               "TOPIC": {"retention": "interest"}}
+    with Site() as nats:
+        if not nats.monitor("west-n1", "varz")["version"].startswith("2.9."):  # which cannot change a retention
+            outdated["ACKED"] = {"retention": "interest"}
+        files, configs = [], {}
+        for name, limits in {**outdated, **current}.items():
+            nats.add_stream("ORDERS", "east", name, subjects=[name + ".>"], **current.get(name, {}))
+            if name == "TOPIC":
+                nats.add_consumer(name, "reader")
+            nats.write(name + ".a", name + ".b")
+            nats.add_stream("ORDERS", "west", name + "_MIRROR", mirror={"name": name})
+            info = nats.call("STREAM.INFO." + name)
+            configs[name] = info["config"]
+            files += ["--stream-config", nats.save(name + ".json", {**info, "config": {**info["config"], **limits}})]
+        nats.lose_east(KILL)
+        nats.carry_out("reopen", *files, *DEATH)
+        nats.stop_keepers()  # the watchdog would resend the fence with the returning server's own config
+        nats.start("east")
+
+        def read(is_fenced):
+            infos = {name: nats.call("STREAM.INFO." + name) for name in configs}
+            return all(info["config"]["subjects"][0].startswith("_FENCED.") == is_fenced for info in infos.values()) and infos
+        for verb, is_fenced in (("the fence", True), ("the unfence", False)):
+            if not is_fenced:
+                lines = nats.carry_out("unfence", "--from", "east", "--to", "west")
+            infos = retry(verb, lambda is_fenced=is_fenced: read(is_fenced))
+            counts = {name: info["state"]["messages"] for name, info in infos.items()}
+            check(verb + " deletes no message", set(counts.values()) == {MESSAGES}, counts)
+        for name, limits in outdated.items():
+            text = next(line["text"] for line in reversed(lines) if line.get("step") == "unfence." + name)
+            check(f"the unfence names the limit that {name} lacks", f"SET ITS {next(iter(limits))} AGAIN" in text, text)
+        for name in current:
+            retry(f"the original config of {name}", lambda name=name: nats.call("STREAM.INFO." + name)["config"] == configs[name], 20)
+
+
+def dead_observer():
+    with Site() as nats:
+        nats.add_stream("ORDERS", "east", "ORDERS", subjects=["orders.>"], max_msgs=2)
+        nats.add_stream("ORDERS", "west", "ORDERS_MIRROR", mirror={"name": "ORDERS"})
+        for name in ("kept", "deleted"):
+            nats.add_consumer("ORDERS", name)
+        nats.init()
+        check("setup creates the buckets", nats.farshore("setup", "--yes").returncode == 0)
+        with subprocess.Popen([FARSHORE, "--config", nats.config, "observe"], env=nats.env, stdout=subprocess.DEVNULL) as observer:
+            try:
+                retry("the saved consumers", lambda: b"deleted" in nats.read_state("consumers"))
+            finally:
+                observer.kill()
+        nats.update("ORDERS", max_msgs=100, subjects=["orders.>", "refunds.>"])
+        nats.call("CONSUMER.DELETE.ORDERS.deleted")
+        nats.add_consumer("ORDERS", "added")
+        nats.write("orders")
+        status = retry("a dead observer", lambda: (found := nats.status())["observer"]["state"] == "OLD" and found)
+        check("a dead observer is a warning", status["exit_code"] == 1 and "observer" in status["summary"], status["summary"])
+
+        nats.kill("east")
+        nats.wait_for_meta_leader()
+        retry("a command in NEXT", lambda: "plan failover" in (nats.status()["next"]["command"] or ""))
+        plan = nats.farshore("plan", "failover", *DEATH)
+        check("the plan stops, and names offline", plan.returncode == 2 and "farshore plan offline" in plan.stdout, plan.stdout)
+        nats.carry_out("offline", *DEATH)
+        nats.carry_out("failover", "--keep-names", *DEATH)
+        info = nats.call("STREAM.INFO.ORDERS", region="west")
+        check("the stream has its messages and its latest config",
+              (info["state"]["messages"], info["config"]["max_msgs"], len(info["config"]["subjects"])) == (MESSAGES, 100, 2), info)
+        names = nats.call("CONSUMER.NAMES.ORDERS", region="west")["consumers"]
+        check("it has its latest consumers", sorted(names) == ["added", "kept"], names)
+
+
+if __name__ == "__main__":
+    for part in parts.select([raised_limits, dead_observer]):
+        part()
