@@ -468,7 +468,7 @@ static void explain_overlap(struct step_ctx *ctx, struct api_reply *reply)
         if (is_found && json_get_text(list.item, "", subject, sizeof(subject))) {
             (void)snprintf(reply->text, sizeof(reply->text),
                            "%.100s captures %.100s, and subjects must not overlap. If that stream "
-                           "is the origin, fence it. "
+                           "is the origin, fence it, and stop the applications that update it. "
                            "Otherwise remove the subject from it (`nats stream edit`)",
                            owner, subject);
             return;
