@@ -131,7 +131,7 @@ fs_lab_test(switchover failback/switchover.py 100 RUNS farshore stop_at PARTS DE
 
 fs_lab_test(keep_names keep_names/reclaim.py 150 RUNS farshore PARTS DEFAULT release:applications release:tail TIMEOUT 3600)
 fs_lab_test(keep_names_matrix keep_names/matrix.py 200 RUNS farshore PARTS DEFAULT release:quick HEAVY seed-* TIMEOUT 9000)
-fs_lab_test(incident incident/incident.py 150 RUNS farshore stop_at PARTS TIMEOUT 9000)
+fs_lab_test(incident incident/incident.py 150 RUNS farshore stop_at PARTS DEFAULT release:quick release:switchover TIMEOUT 9000)
 fs_lab_test(keep_names_declaring keep_names/declaring.py 90 RUNS farshore stop_at DEFAULT release)
 fs_lab_test(keep_names_takeover keep_names/takeover.py 250 RUNS farshore stop_at PARTS TIMEOUT 9000)
 fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore stop_at PARTS TIMEOUT 3600)
