@@ -248,6 +248,32 @@ static void the_owners_config_is_planned_except_for_what_is_noted(void **state)
     guard_report_end(&report);
 }
 
+static void an_outdated_config_is_a_warning_and_lowers_no_limit(void **state)
+{
+    (void)state;
+    begin("ORDERS");
+    const struct wired_server *server = &wired.servers[origin->leader];
+    struct event config = {
+        .type = EVT_STREAM_CONFIG,
+        .u.stream_config = {.server = server->name,
+                            .cluster = server->region,
+                            .account = "APP",
+                            .stream = "ORDERS",
+                            .subjects = "orders.>",
+                            .raw = "{\"name\":\"ORDERS\",\"subjects\":[\"orders.>\"],"
+                                   "\"max_msgs\":5,\"retention\":\"interest\"}"}};
+    world_post(&wired.world, &config);
+    wired.names_domains = false; /* no config is reported for a minute */
+    wired_seconds(&wired, 60);
+    lose_harbor();
+    (void)make((struct plan_request){.verb = VERB_FAILOVER});
+    assert_int_equal(state_of("G7"), GUARD_WARN);
+    assert_int_equal(state_of("G25"), GUARD_WARN);
+    struct json_span record = json_span_text(plan->streams[0].record);
+    assert_int_equal(json_u64(record, "config.max_msgs"), 0);
+    assert_true(json_is_text(record, "config.retention", "limits"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -257,6 +283,7 @@ int main(void)
         cmocka_unit_test_teardown(a_mirror_with_another_name_is_copied_to_keep_the_name, end),
         cmocka_unit_test_teardown(an_unopened_stream_is_finished_from_its_record, end),
         cmocka_unit_test_teardown(the_verbs_of_a_shared_meta_group_are_refused, end),
+        cmocka_unit_test_teardown(an_outdated_config_is_a_warning_and_lowers_no_limit, end),
         cmocka_unit_test_teardown(a_fence_leaves_one_writer, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
