@@ -133,7 +133,7 @@ const struct guard guard_configs = {
     .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES |
               VERB_REPAIRS | VERB_ONLY_FLAGS,
     .waiver = WAIVE_WARN,
-    .accepts = "that some streams are left out, or get an outdated config",
+    .accepts = "that streams are left out or get an outdated config",
     .remedy = "Correct what the plan lists for the stream, or name only the other streams with "
               "--streams.",
     .go = "Each origin's config was observed until the outage, is listed by the meta leader, or is "
