@@ -34,6 +34,7 @@
 #define UNSETTLED_NS NS_PER_MINUTE   /* every poll reads configs for this long after a change */
 #define COUNT_NS (5 * NS_PER_MINUTE) /* time limit for finding the split-brain writes */
 #define QUIET_POLLS 30               /* otherwise only every Nth poll reads the large configs */
+#define UNLISTED_POLLS 10            /* divides QUIET_POLLS */
 
 /* What the region's servers report about one fenced stream. */
 struct fence_status {
@@ -271,6 +272,17 @@ static bool query_remaining_fences(struct keeper *keeper)
     return true;
 }
 
+/* A stream that no server of the returning region lists may have been deleted without a run. */
+static void query_unlisted_fences(struct keeper *keeper)
+{
+    for (size_t i = 0; i < keeper->options->fence_count; i++) {
+        if (keeper->shown[i].fenced + keeper->shown[i].open == 0 &&
+            query_fence(keeper, i) == STEP_CHECK_NO_RESPONSE) {
+            return;
+        }
+    }
+}
+
 /* ST_OK: the remaining fences may be resent. ST_TIMEOUT: not yet. */
 static enum fs_status check_lock(struct keeper *keeper, struct err *err)
 {
@@ -438,6 +450,9 @@ static bool work_once(struct keeper *keeper, enum keeper_end *end, char *text)
     if (status == ST_NOT_FOUND) {
         text_copy(text, ERR_TEXT_BYTES, err.text);
         return true;
+    }
+    if (status == ST_OK && has_read && keeper->polls % UNLISTED_POLLS == 0) {
+        query_unlisted_fences(keeper);
     }
     if (count_left(keeper) == 0) {
         *end = KEEPER_TAKEN;
