@@ -171,10 +171,10 @@ def open_queues(farshore, **layout):
 def switch_queues(farshore, _stop_at, **layout):
     with open_queues(farshore, **layout) as site:
         prepare_queues(site)
-        site.finish("switchover", waive=["G13", "G37:*", "G63"], retry_on=BEFORE_MOVE)
+        site.finish("switchover", waive=["G13"], retry_on=BEFORE_MOVE)
         check_roles(site, "west")
         check_queues(site)
-        site.finish("switchover", waive=["G13", "G37:*", "G63"], retry_on=BEFORE_MOVE)
+        site.finish("switchover", waive=["G13"], retry_on=BEFORE_MOVE)
         check_roles(site, "east")
         jobs = site.payloads("MAIL", "east")
         check("the work queue has only its open jobs again", jobs == ["7", "3", "5", "9"], jobs)

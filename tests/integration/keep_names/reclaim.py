@@ -168,7 +168,8 @@ def returned(farshore):
         plan = site.plan("failover", "--keep-names", "--waive", "G23:JOBS", retry_on=AFTER_LOSS + AFTER_RESTART)
         check("each stream without a tail mirror needs its own waiver",
               all(f"G33:{name}" in plan["confirm"] for name in ORIGINS), plan["confirm"])
-        site.finish("failover", "--waive", "G23:JOBS", "--streams", "ORDERS,JOBS,KV_PREFS", retry_on=AFTER_LOSS + AFTER_RESTART)
+        site.finish("failover", "--waive", "G23:JOBS", "--streams", "ORDERS,JOBS,KV_PREFS", waive=["G16"],
+                    retry_on=AFTER_LOSS + AFTER_RESTART)
         site.publish("$KV.PREFS.both", ["newer"])
         wait_for_return(site)
         site.finish("reclaim", waive=["G23:JOBS"], retry_on=AFTER_RESTART)
