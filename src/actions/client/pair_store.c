@@ -298,7 +298,7 @@ void pair_store_change(struct api *api, const struct api_right *right, const cha
         pthread_cond_broadcast(&pool->changed);
     }
     struct pair_request **at = &pool->pair_requests;
-    while (*at != &own) {
+    while (*at != NULL && *at != &own) {
         at = &(*at)->next;
     }
     *at = own.next;

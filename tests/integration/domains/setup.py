@@ -12,7 +12,7 @@ import sys
 import time
 
 import parts
-from leaf_deployment import ACCOUNT, DOMAINS, ORIGINS, REPLICATION, Domains, check, other_of, require_domains, server_version
+from leaf_deployment import ACCOUNT, DOMAINS, ORIGINS, PAIRS, REPLICATION, Domains, check, other_of, require_domains, server_version
 from operator_mode import Certificates, retry, write_context, write_private
 from servers import Client, Servers, free_ports, wait_for_port
 
@@ -44,7 +44,8 @@ def check_mirrors(site):
     has_queue = server_version() >= (2, 15)
     wanted = set(site.origins) - (set() if has_queue else {"JOBS"})
     check("each region has the buckets, and west has the mirrors",
-          (names_in(site, "east"), names_in(site, "west")) == (BUCKETS | set(site.origins), BUCKETS | wanted), names_in(site, "west"))
+          (names_in(site, "east"), names_in(site, "west")) == (BUCKETS | set(site.origins), BUCKETS | wanted | {PAIRS}),
+          names_in(site, "west"))
     for name in wanted:
         config = site.info(name)["config"]
         check(f"{name} mirrors its namesake through the domain's API", config["mirror"]["name"] == name and not config.get("subjects")
@@ -89,6 +90,7 @@ def mirrors():
         check("a second setup finds nothing to do", code == 0 and "\ncreated" not in said and "have a mirror" in said, said)
         check_refusals(site)
         check_users(site)
+        site.drop_reservations()
         site.ask("STREAM.UPDATE.ORDERS", {"name": "ORDERS", "num_replicas": 2, **ORIGINS["ORDERS"]})
         code, said = run(site, "setup", "--mirrors", "--yes")
         check("a promoted mirror is reported, and left alone", code == 2 and "not a mirror" in said and site.payloads("ORDERS"), said)
@@ -305,7 +307,7 @@ def check_discovery(site):
     code, said, regions = init(site, contexts=[f"{user}-{region}" for region in site.regions for user in ("sys", "app")])
     check("config init finds both domains, and no third", code == 0 and regions == pair, (said, regions))
     code, said = run(site, "setup", "--mirrors", "--yes")
-    check("setup works with that file", code == 0 and said.count("\ncreated ") == 9, said)
+    check("setup works with that file", code == 0 and said.count("\ncreated ") == 12, said)
     code, said, regions = init(site, contexts=("sys-west", "app-west"))
     check("contexts of one region: the other is named", code == 0 and "add contexts of the JetStream domain EAST" in said, said)
     code, said, regions = init(site, contexts=("sys-west", "app-west", "app-east"))
@@ -318,6 +320,7 @@ def check_discovery(site):
 
 
 def check_denial(site):
+    site.ask("west", "STREAM.DELETE." + PAIRS, {})  # so that only the permission protects the mirror
     for prefix in ("$JS.API", "$JS.WEST.API", "$JS.EAST.API"):
         client = site.client("west", "limited")
         body = json.dumps({"name": "ORDERS", **ORIGINS["ORDERS"]})
