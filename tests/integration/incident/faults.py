@@ -7,7 +7,6 @@ import time
 
 from deployment import check
 from on_call import REFUSED
-from workload import stream
 
 # ---- during a run: each gets the responder, and the run, which is held at a step ----
 
@@ -78,8 +77,8 @@ def change_configs_unobserved(site):
     workload.kill()  # a pod of the old version would undo the change
     if site.info("ORDERS")["state"]["last_seq"] >= OLD_LIMIT:
         sys.exit("ORDERS has reached its limit before the limit was raised")
-    orders.update(stream("ORDERS", 3, "limits", "worker", "auditor"), declare=orders["declare"],
-                  config={**orders["config"], "max_msgs": 100 * OLD_LIMIT, "subjects": ["orders.>", "refunds.>"]})
+    orders["config"].update(max_msgs=100 * OLD_LIMIT, subjects=["orders.>", "refunds.>"])
+    orders["consumers"].append("auditor")
     workload.deploy("east")
     site.ask("STREAM.UPDATE.ORDERS_MIRROR", {**site.info("ORDERS_MIRROR")["config"], "max_msgs": 100 * OLD_LIMIT})
     site.start_applications()

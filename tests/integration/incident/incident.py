@@ -132,9 +132,7 @@ class Story:
         self.outage = Outage(time.time())
         site.note("east has crashed")
         self.outage.replicated = self.workload.read("west", site.suffix)
-        # Without an observer, each `status` starts the hold anew, so NEXT never gets beyond "wait".
-        first = f"farshore --config {site.config} plan failover" if schedule.dead_observer else None
-        self.responder.follow(FAILED_OVER, *[HOME] * (schedule.fault == "region_returns"), first=first)
+        self.responder.follow(FAILED_OVER, *[HOME] * (schedule.fault == "region_returns"))
         self.outage.failed_over_at = time.time()
         if site.observer.poll() is not None:
             site.start_observer()

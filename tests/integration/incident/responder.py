@@ -60,14 +60,16 @@ class Responder:
         self.refusals.update(reasons)
 
     def paste(self, line):
-        """A command of NEXT or of the runbook. Returns the words of the run that it led to, unless that was refused."""
+        """A command of NEXT or of the runbook. Returns whether it led to a run that was not refused."""
         plan = {}
         if "plan" in shlex.split(line):
             text, data = self.machine.paste(line), self.machine.paste(line + " --json")
             plan, data.summary = data.wait().json(), "(the same plan)"
             if not (line := self.machine.printed_run(text.wait())):
+                if "`farshore plan offline`" in text.text and " plan offline" not in text.title:  # the remedy for outdated configs
+                    return self.paste(f"farshore --config {self.site.config} plan offline")
                 self.refuse(text)
-                return None
+                return False
         words = shlex.split(line)
         for waived in (words[at + 1] for at, word in enumerate(words) if word == "--waive"):
             if unlisted := {guard.partition(":")[0] for guard in waived.split(",")} - self.waivers:
@@ -75,12 +77,12 @@ class Responder:
         run = self.start(line, plan).wait()
         if run.code == REFUSED:
             self.refuse(run)
-            return None
+            return False
         self.site.note(f"run {words[words.index('run') + 1]} exits with {run.code}" if "run" in words else line)
         check_resume_hint(run)
         if run.code != DONE and not self.struck:
             sys.exit(f"a run has stopped without a fault: {run.title}\n{run.text}")
-        return words
+        return True
 
     def start(self, line, plan):
         """Starts the run. If the trap is for its verb, holds it at a step for the fault."""
@@ -123,8 +125,8 @@ class Responder:
             if time.monotonic() > min(until, self.progressed + 60) or tries[line] >= 4:
                 sys.exit(f"NEXT does not lead to {goals[0]}: {step}; what is wrong: {found}")
             try:
-                if line and (words := self.paste(line)):
-                    first, self.progressed = first if "offline" in words else None, time.monotonic()  # that run only prepares a plan
+                if line and self.paste(line):
+                    first, self.progressed = None, time.monotonic()
                     tries[line] += not is_disturbed
                     continue
             except Interrupted:
