@@ -20,6 +20,8 @@
 #include "farshore/core/wide.h"
 #include "step.h"
 
+#define CODE_NO_MEMORY 10028        /* err_code: insufficient memory resources */
+#define CODE_NO_STORAGE 10047       /* err_code: insufficient storage resources */
 #define CODE_NEEDS_BYTES 10113      /* err_code: the account requires max_bytes */
 #define CODE_OFFLINE 10118          /* err_code: all peers of the stream are offline */
 #define CODE_MOVING 10124           /* err_code: stream move already in progress */
@@ -167,7 +169,7 @@ static enum step_check check_unfenced(struct step_ctx *ctx)
     (void)snprintf(
         ctx->text, sizeof(ctx->text),
         "%.200s has its subjects, but SET ITS %.120s AGAIN: the fence lifted the limits, "
-        "and the saved ones could delete messages",
+        "and the saved ones could delete messages or were refused",
         ctx->step->stream, names.text);
     strbuf_destroy(&names);
     return checked;
@@ -319,23 +321,41 @@ static bool read_config(struct step_ctx *ctx, struct api_reply *info, struct jso
     return status == ST_OK;
 }
 
+/* Writes matter more than max_bytes, which a meta leader without that much space of its own refuses. */
+static enum fs_status send_restored(struct step_ctx *ctx, struct json_span info,
+                                    struct api_reply *reply, struct err *err)
+{
+    struct step_fence *fence = ctx->state;
+    struct json_span config = json_get(info, "config");
+    enum fs_status status = ST_OK;
+    unsigned refused = 0;
+    struct strbuf restored;
+    strbuf_init(&restored, alloc_heap());
+    fence->lifted = find_exceeded(ctx, info);
+    do {
+        fence->lifted |= refused;
+        strbuf_reset(&restored);
+        status = step_send_renewed(ctx, plan_renew_subjects,
+                                   lifted_restore(config, fence->lifted, &restored), reply, err);
+        bool lacks_space =
+            status == ST_OK && (reply->code == CODE_NO_STORAGE || reply->code == CODE_NO_MEMORY);
+        refused = lacks_space ? LIFTED_BIT(LIFTED_BYTES) & find_lifted(config) & ~fence->lifted : 0;
+    } while (refused != 0);
+    strbuf_destroy(&restored);
+    return status;
+}
+
 /* Apply the new subjects to the origin's current config if that is read, else to the plan's. */
 static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct step_fence *fence = ctx->state;
     struct json_span config = {0};
     struct api_reply info = {0};
-    struct strbuf restored;
-    strbuf_init(&restored, alloc_heap());
-    bool is_read = read_config(ctx, &info, &config);
-    if (is_read && ctx->step->kind == DO_UNFENCE) {
-        fence->lifted = find_exceeded(ctx, json_span_buf(&info.body));
-        config = lifted_restore(config, fence->lifted, &restored);
-    }
-    enum fs_status status = is_read
-                                ? step_send_renewed(ctx, plan_renew_subjects, config, reply, err)
-                                : send_lifted(ctx, &fence->lifted, reply, err);
-    strbuf_destroy(&restored);
+    enum fs_status status = !read_config(ctx, &info, &config)
+                                ? send_lifted(ctx, &fence->lifted, reply, err)
+                            : ctx->step->kind == DO_UNFENCE
+                                ? send_restored(ctx, json_span_buf(&info.body), reply, err)
+                                : step_send_renewed(ctx, plan_renew_subjects, config, reply, err);
     api_reply_end(&info);
     if (status == ST_OK && reply->code == CODE_MOVING) {
         advise_cancel(ctx->step, reply);
