@@ -97,21 +97,23 @@ static void put_raised(struct json_span config, struct json_span other, struct s
     (void)edit_object(config.text, config.length, edits, count, out, NULL);
 }
 
-/* A server that missed the fence may have missed other updates too. So the config of one that shows
- * the fence is preferred, and no limit is lower than a replica or the missed fence has it. */
+/* A server that missed the fence may have missed other updates too, so its config counts only if no
+ * server shows the fence. No limit is then lower than a replica or the fence itself has it. */
 static void note_config(struct fence_status *shown, const struct plan_step *fence, bool is_fenced,
                         struct json_span config)
 {
-    bool is_first = shown->current == 0;
-    struct json_span known = !is_first   ? json_span_buf(&shown->config)
+    bool has_fenced = shown->current > shown->current_open;
+    bool is_first = is_fenced ? !has_fenced : shown->current == 0;
+    struct json_span other = !is_first   ? json_span_buf(&shown->config)
                              : is_fenced ? config
                                          : json_span_text(fence->body);
-    bool is_preferred = is_first || is_fenced;
-    struct strbuf merged;
-    strbuf_init(&merged, alloc_heap());
-    put_raised(is_preferred ? config : known, is_preferred ? known : config, &merged);
-    strbuf_destroy(&shown->config);
-    shown->config = merged;
+    if (is_fenced || !has_fenced) {
+        struct strbuf merged;
+        strbuf_init(&merged, alloc_heap());
+        put_raised(config, other, &merged);
+        strbuf_destroy(&shown->config);
+        shown->config = merged;
+    }
     shown->current++;
     shown->current_open += is_fenced ? 0 : 1;
 }
