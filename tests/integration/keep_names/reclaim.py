@@ -246,7 +246,7 @@ def kinds(farshore):
         site.wait_until_observed('sealed\\":true')
         site.kill("east", TERM)  # after a shutdown, servers refuse to update its streams
         site.wait_for_meta_leader()
-        site.finish("failover", waive=["G23:*", "G25", "G33:OLD"], retry_on=AFTER_LOSS)
+        site.finish("failover", waive=["G23:EVENTS", "G23:TASKS", "G33:TASKS"], retry_on=AFTER_LOSS)
         check_names(site, configs, "west")
         for (stream, name), had in taken.items():
             wanted = {"a": range(0, 10, 2), "b": range(1, 10, 2), "odd": range(1, 10, 2)}.get(name, range(10))
