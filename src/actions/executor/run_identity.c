@@ -33,6 +33,17 @@ static bool was_recreated(const struct journal_step *step)
     return step->undone_at_ns != 0 && step_subjects_of(step->plan.kind)->deletes_stream;
 }
 
+/* No run is older than its lock bucket, whose creation time the journal has as `cluster`. */
+static bool has_wrong_clock(const struct journal_state *logged)
+{
+    char quoted[64];
+    int64_t bucket_ns = 0;
+    (void)snprintf(quoted, sizeof(quoted), "\"%.40s\"",
+                   logged->head.cluster != NULL ? logged->head.cluster : "");
+    return json_get_time(json_span_text(quoted), "", &bucket_ns) &&
+           bucket_ns > logged->begun_at_ns + SKEW_NS;
+}
+
 void run_identity_begin(struct executor *exec)
 {
     const struct run_options *options = exec->options;
@@ -40,6 +51,10 @@ void run_identity_begin(struct executor *exec)
     if (logged == NULL) {
         exec->planned_ns = options->planned_ns != 0 ? options->planned_ns : clock_wall_ns();
         api_trust_plan(options->api, exec->planned_ns);
+        return;
+    }
+    if (has_wrong_clock(logged)) { /* its times prove nothing, so only later streams are refused */
+        exec->planned_ns = clock_wall_ns();
         return;
     }
     exec->planned_ns = logged->begun_at_ns;
