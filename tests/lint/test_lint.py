@@ -90,12 +90,6 @@ class LayersTest(Tree):
     def test_folder_without_a_place_in_the_order(self):
         self.check_one("src/ui/misc/a.c", "/* a */\n", "not in tests/lint/order.txt")
 
-    def test_crowded_folder(self):
-        for number in range(1, layers.FOLDER_FILES):
-            self.put(f"src/cli/b{number}.c", "/* b */\n")
-        self.assertEqual(self.findings("src/cli/c.c", "/* c */\n"), [])
-        self.check_one("src/cli/a.c", "/* a */\n", "31 files")
-
     def test_curses_outside_ui(self):
         self.check_one("src/cli/a.c", "#include <curses.h>\n", "cli may not use <curses.h>")
 

@@ -142,6 +142,10 @@ struct api_right {
     /* Called once the intent is on the disk. Unless ST_OK, nothing is sent. NULL: no wait. */
     enum fs_status (*await_copy)(void *context, bool is_required, struct err *err);
     bool needs_copy;
+    /* Called directly before the request is sent, for another change that must precede it without a
+     * wait for the disk in between. Unless ST_OK, nothing is sent. May be NULL. */
+    enum fs_status (*lead)(void *context, struct err *err);
+    void *lead_context;
     struct drop drop; /* why the change may remove messages */
     void *context;
 };

@@ -78,6 +78,17 @@ bool move_is_half_restored(struct json_span config);
 /* True if that subject is the one of a FILL step: the stream is whole, and still has to be promoted. */
 bool move_is_being_filled(struct json_span config);
 
+/*
+ * A fenced interim stream also has a reserving subject until its successor has all its messages. No
+ * client uses it, but it overlaps one of the wildcards that the stream has given up, so the servers
+ * refuse every update that would give those to another stream. A stream without wildcards gets a
+ * reserving subject that overlaps nothing, and only shows that its drain has not ended.
+ *
+ * subjects  the JSON array of the subjects that the stream gives up.
+ */
+void move_put_reserving(struct json_span subjects, const char *stream, struct strbuf *out);
+bool move_is_reserving(struct json_span config);
+
 /* region: where the new target belongs. */
 enum move_stage move_stage_of(const struct move_side *target, const struct move_side *source,
                               const char *source_name, const char *region);

@@ -16,7 +16,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/json_decode.h"
 #include "farshore/core/model.h"
 
 #define SUBJECT_TOKEN "farshore-probe"
@@ -59,17 +58,11 @@ uint64_t view_subjects_revision(const struct model *model);
 /* Is this a subject that a fence gives a stream? It does not reveal the original subjects. */
 bool subject_is_parking(const char *subject, size_t length);
 
-/*
- * A fenced interim stream also has a reserving subject until its successor has all its messages. No
- * client uses it, but it overlaps one of the wildcards that the stream has given up, so the servers
- * refuse every update that would give those to another stream. A stream without wildcards gets a
- * reserving subject that overlaps nothing, and only shows that its drain has not ended.
- *
- * subjects  the JSON array of the subjects that the stream gives up.
- */
-void subject_put_reserving(struct json_span subjects, const char *stream, struct strbuf *out);
+/* The token of a reserving subject (core/move.h), which also counts as parking. */
+#define SUBJECT_RESERVING "_FENCED_"
 bool subject_is_reserving(const char *subject, size_t length);
-bool config_is_reserving(struct json_span config);
+/* The subject with that token in place of each wildcard. False if it has none, or is unfit. */
+bool subject_reserve(const char *subject, char out[SUBJECT_BYTES]);
 
 /*
  * The subject to probe for a config's subjects, joined by blanks as in EVT_STREAM_CONFIG.

@@ -71,6 +71,10 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
         obstacle = reply->text;
         status = passing->prove(passing->context, reply, err);
     }
+    if (status == ST_OK && right->lead != NULL) {
+        obstacle = "nothing was sent: the request before it failed";
+        status = right->lead(right->lead_context, err);
+    }
     if (status == ST_OK) {
         obstacle = "nothing was sent: the lock was lost, or the confirmation is no longer valid";
         status = check_passing(right, passing, err);

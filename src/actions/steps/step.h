@@ -276,6 +276,14 @@ enum fs_status step_find_boundary(struct step_ctx *ctx, bool is_successor, uint6
 /* Refuse if the successor has less than its origin had at the promotion. */
 enum fs_status step_check_history(struct step_ctx *ctx, struct err *err);
 
+/* ---- step_clone.c ---- */
+
+/* Send the first create of a later CLONE step of the stream, with `lead` (api_right) directly before
+ * it. The step itself does the rest, and reports a refusal. */
+enum fs_status step_clone_early(const struct step_ctx *ctx, const struct plan_step *clone,
+                                enum fs_status (*lead)(void *context, struct err *err),
+                                void *context, struct err *err);
+
 /* ---- step_unreserve.c ---- */
 
 /* Did the successor of an interim stream get interest retention before its consumers, and drop their

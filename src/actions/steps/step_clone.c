@@ -363,25 +363,70 @@ static enum fs_status grow(struct step_ctx *ctx, uint64_t first_seq, struct api_
     return status == ST_OK ? create_whole(ctx, first_seq, reply, err) : status;
 }
 
-static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+/* Read where the clone starts, and size it. is_single: it should begin with one replica. */
+static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *is_single,
+                              struct err *err)
 {
     struct stream_state origin = {0};
-    uint64_t first_seq = 0;
-    if (!read_first_seq(ctx, &first_seq) ||
+    if (!read_first_seq(ctx, first_seq) ||
         step_query_state(ctx, ctx->step->expect, &origin) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, "%.255s did not respond: %.200s", ctx->step->expect,
                        ctx->text);
     }
     state_of(ctx)->max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
-                                              first_seq <= origin.first_seq ? origin.bytes : 0);
-    if ((first_seq > 1 || origin.first_seq > 1) &&
-        json_u64(json_span_text(ctx->step->body), "num_replicas") > 1) {
-        enum fs_status status = send_create(ctx, first_seq, true, reply, err);
+                                              *first_seq <= origin.first_seq ? origin.bytes : 0);
+    *is_single = (*first_seq > 1 || origin.first_seq > 1) &&
+                 json_u64(json_span_text(ctx->step->body), "num_replicas") > 1;
+    return ST_OK;
+}
+
+static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    uint64_t first_seq = 0;
+    bool is_single = false;
+    enum fs_status status = prepare(ctx, &first_seq, &is_single, err);
+    if (status == ST_OK && is_single) {
+        status = send_create(ctx, first_seq, true, reply, err);
         if (status != ST_OK || reply->outcome != OUTCOME_REFUSED) {
             return status == ST_OK ? grow(ctx, first_seq, reply, err) : status;
         }
     }
-    return create_whole(ctx, first_seq, reply, err);
+    return status == ST_OK ? create_whole(ctx, first_seq, reply, err) : status;
+}
+
+enum fs_status step_clone_early(const struct step_ctx *ctx, const struct plan_step *clone,
+                                enum fs_status (*lead)(void *context, struct err *err),
+                                void *context, struct err *err)
+{
+    struct step_clone state = {0};
+    struct step_ctx own = {.api = api_for_step(ctx->api, clone->kind),
+                           .right = ctx->right,
+                           .step = clone,
+                           .values = ctx->values,
+                           .state = &state};
+    struct api_reply reply = {0};
+    struct strbuf body;
+    uint64_t first_seq = 0;
+    bool is_single = false;
+    strbuf_init(&body, alloc_heap());
+    own.right.step = clone->id;
+    own.right.await_copy = NULL;
+    own.right.lead = lead;
+    own.right.lead_context = context;
+    enum fs_status status = prepare(&own, &first_seq, &is_single, err);
+    status = status == ST_OK ? put_config(&own, first_seq, is_single, &body, err) : status;
+    own.body = body.text;
+    status = status == ST_OK ? step_send(&own, &reply, err) : status;
+    own.right.lead = NULL;
+    /* Before 2.12, the name stays taken until the meta leader has applied its delete. */
+    for (int64_t pause_ns = NS_PER_MS;
+         status == ST_OK && reply.code == API_NAME_IN_USE && pause_ns < NS_PER_S; pause_ns *= 2) {
+        clock_sleep_ns(pause_ns);
+        status = step_send(&own, &reply, err);
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    return status;
 }
 
 /* True if the source has grown so much that the clone is about to hit its max_bytes. */

@@ -26,7 +26,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/move.h"
 #include "step_state.h"
 
 #define STILL_NS (500 * NS_PER_MS) /* between the two reads */
@@ -261,7 +261,7 @@ static enum step_check query_held(struct step_ctx *ctx, enum side side, struct h
         checked = STEP_CHECK_NO_RESPONSE;
     }
     out->is_mirror = json_has(info, "config.mirror");
-    out->is_reserving = config_is_reserving(json_get(info, "config"));
+    out->is_reserving = move_is_reserving(json_get(info, "config"));
     out->keeps_all = checked == STEP_CHECK_YES && json_is_text(info, "config.retention", "limits");
     out->replaces = out->keeps_all && (json_u64(info, "config.max_msgs_per_subject") > 0 ||
                                        json_is_true(info, "config.allow_rollup_hdrs"));

@@ -18,8 +18,10 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/stream_limits.h"
 #include "step_state.h"
 
+#define ORDER_NS (2 * NS_PER_MS) /* a meta leader works on several requests at once */
 #define PING_NS (250 * NS_PER_MS)
 #define SILENT_NS (500 * NS_PER_MS) /* how long an unanswered ping serves all streams */
 
@@ -41,11 +43,13 @@ const struct step_ops step_ops_hold = {.check = check_held,
                                        .is_one_request = true,
                                        .state_bytes = sizeof(bool)};
 
-/* Without an interim stream that has the subjects, an application may create the stream at once. */
+/* The name may be taken again at once: by this step, or by an application if no interim stream has
+ * the subjects. */
 static bool is_recreated(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    bool is_so = ctx->step->expect == NULL &&
+    const struct step_copy *copy = ctx->state;
+    bool is_so = (ctx->step->expect == NULL || copy->has_cloned || ctx->was_sent) &&
                  step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_YES &&
                  json_is_text(json_span_buf(&reply.body), "cluster.name", ctx->step->region);
     api_reply_end(&reply);
@@ -200,6 +204,47 @@ static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, s
 
 /* ---- ERASE ---- */
 
+static enum fs_status send_unanswered(void *context, struct err *err)
+{
+    struct step_ctx *ctx = context;
+    struct api_reply reply = {0};
+    const struct api_request request = {.region = ctx->step->region,
+                                        .subject = ctx->step->subject,
+                                        .expects_silence = true,
+                                        .is_unanswered = true};
+    enum fs_status status = api_change(ctx->api, &ctx->right, &request, &reply, err);
+    api_reply_end(&reply);
+    clock_sleep_ns(ORDER_NS);
+    return status;
+}
+
+/*
+ * A watcher ends for good if it reconnects while no stream has its bucket's name, and it tries every
+ * 10 s. So the create of the next step follows the delete at once, without a round trip or a write
+ * to the disk in between. The servers refuse the create while the origin exists.
+ */
+static enum fs_status delete_origin(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct step_copy *copy = ctx->state;
+    const struct plan_step *next = ctx->step + 1;
+    if (!stream_is_bucket(ctx->step->stream) || copy->has_cloned ||
+        next >= ctx->options->steps + ctx->options->step_count || next->kind != DO_CLONE ||
+        plan_step_value(next, PLAN_PRESETS) != NULL) {
+        return step_send(ctx, reply, err);
+    }
+    enum fs_status status = step_clone_early(ctx, next, send_unanswered, ctx, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    copy->has_cloned = true;
+    reply->outcome = OUTCOME_UNKNOWN; /* the check reads it back */
+    char subject[STEP_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", ctx->step->stream);
+    return step_query_listed(ctx, subject) == STEP_CHECK_YES && !is_recreated(ctx)
+               ? err_set(err, ST_TIMEOUT, "the servers have not deleted %.255s", ctx->step->stream)
+               : ST_OK;
+}
+
 static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct run_hooks *hooks = &ctx->options->hooks;
@@ -220,7 +265,7 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
         /* Retry: a region that the guards see as alive may respond in a moment. */
         status = status == ST_REFUSED ? ST_TIMEOUT : status;
     }
-    return status == ST_OK ? step_send(ctx, reply, err) : status;
+    return status == ST_OK ? delete_origin(ctx, reply, err) : status;
 }
 
 const struct step_ops step_ops_erase = {

@@ -45,8 +45,8 @@ static enum step_check check_removed(struct step_ctx *ctx)
     return checked;
 }
 
-/* Another process ran the drain. A stream is promoted only after a drain, so it is enough to
- * identify it: it must have the same first message, and reach at least as far as the origin. */
+/* Another process ran the drain. The successor must have the same first message, and reach at least
+ * as far as the origin with the same last one. */
 static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *found, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -63,6 +63,13 @@ static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *fou
         enum fs_status status = step_find_boundary(ctx, false, &copied, err);
         if (status != ST_OK) {
             return status;
+        }
+    } else if (checked == STEP_CHECK_YES && found->messages > 0 && copied >= found->last_seq) {
+        /* An application may have promoted it early, and written other messages at those sequences. */
+        checked = step_is_copied(ctx, found->last_seq);
+        if (checked == STEP_CHECK_NO) {
+            checked = STEP_CHECK_YES;
+            copied = found->last_seq - 1;
         }
     }
     if (checked == STEP_CHECK_YES && copied < found->last_seq) {
@@ -83,10 +90,7 @@ static enum fs_status read_found(struct step_ctx *ctx, struct stream_state *foun
     struct json_span json = json_span_text(step_value(ctx, STEP_DRAINED));
     if (json.text == NULL && (plan_step_value(step, PLAN_INTERIM) != NULL ||
                               plan_step_value(step, PLAN_COMPARES) != NULL)) {
-        enum fs_status status = compare_now(ctx, found, err);
-        /* An application may have promoted the copy before its drain. */
-        *successor_seq = plan_step_value(step, PLAN_INTERIM) != NULL ? found->last_seq : 0;
-        return status;
+        return compare_now(ctx, found, err);
     }
     if (json.text == NULL) {
         return err_set(err, ST_REFUSED, "this run has not compared %s with %s", step->stream,

@@ -19,6 +19,7 @@ struct step_drain {
 struct step_copy {
     struct copying *copying; /* the comparison so far; NULL before the first */
     bool has_saved_refused;  /* this process saved the refused messages to a file */
+    bool has_cloned;         /* ERASE: it has sent the create of the next step */
     bool was_fenced;         /* ERASE: the meta leader has listed the origin as fenced */
 };
 

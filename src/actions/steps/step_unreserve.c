@@ -3,7 +3,7 @@
  *
  * Why:   an application's create-or-update promotes the copy as soon as the servers allow it, and a
  *        promoted stream copies nothing more. So the interim stream's fence keeps a reserving subject
- *        (core/view_subjects.h) until the drain has ended.
+ *        (core/move.h) until the drain has ended.
  * How:   normally this step only removes that subject. But nothing can reserve subjects without
  *        wildcards, and runs of older versions reserved none. If the copy was promoted before its
  *        drain, the messages that only the interim stream has are published to it first.
@@ -18,7 +18,6 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/text.h"
 #include "farshore/core/move.h"
-#include "farshore/core/view_subjects.h"
 #include "step_state.h"
 
 /* ---- messages that interest retention has dropped ---- */
@@ -100,7 +99,7 @@ static enum fs_status find_mirrored(struct step_ctx *ctx, struct json_span inter
                                     struct json_span successor, uint64_t *out, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    if (!config_is_reserving(json_get(interim, "config")) &&
+    if (!move_is_reserving(json_get(interim, "config")) &&
         !json_is_text(successor, "config.retention", "limits")) {
         *out = json_u64(interim, "state.last_seq");
         return ST_OK;
@@ -195,7 +194,7 @@ static enum step_check check_unreserved(struct step_ctx *ctx)
     if (checked != STEP_CHECK_YES) {
         return STEP_CHECK_NO_RESPONSE;
     }
-    if (config_is_reserving(json_get(json_span_buf(&ctx->info.body), "config")) ||
+    if (move_is_reserving(json_get(json_span_buf(&ctx->info.body), "config")) ||
         step_value(ctx, STEP_DRAINED) == NULL) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s still reserves the subjects",
                        ctx->step->stream);

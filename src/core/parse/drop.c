@@ -12,10 +12,10 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/home_marker.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/move.h"
 #include "farshore/core/tail_mirror.h"
-#include "farshore/core/view_coverage.h"
 
 #define API_STREAM "$JS.API.STREAM."
 
@@ -43,6 +43,7 @@ bool drop_read_stream(struct json_span info, struct drop_stream *out)
     struct json_span config = json_get(info, "config"), state = json_get(info, "state");
     char name[STREAM_NAME_BYTES] = "";
     (void)json_get_text(config, "name", name, sizeof(name));
+    bool is_own = tail_mirror_origin(name) != NULL || home_marker_origin(name) != NULL;
     *out = (struct drop_stream){.is_tail_mirror = tail_mirror_origin(name) != NULL,
                                 .is_held = tail_mirror_is_held(config, NULL),
                                 .is_restored = move_is_half_restored(config),
@@ -59,7 +60,7 @@ bool drop_read_stream(struct json_span info, struct drop_stream *out)
     (void)json_get_time(state, "first_ts", &out->first_ns);
     (void)json_get_text(config, "mirror.name", out->mirrored, sizeof(out->mirrored));
     out->accepts_writes = json_has(config, "subjects") && !out->is_restored &&
-                          !config_is_fenced(config.text, config.length) && !coverage_is_own(name);
+                          !config_is_fenced(config.text, config.length) && !is_own;
     return config.length > 0 && json_has(state, "messages");
 }
 

@@ -11,6 +11,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/view_subjects.h"
 
 static const char *const kind_names[] = {[MOVE_RECLAIM] = "reclaim",
                                          [MOVE_RELOCATE] = "relocate",
@@ -69,6 +70,29 @@ bool move_is_being_filled(struct json_span config)
     return move_is_half_restored(config) && json_list_string(&subjects) &&
            json_get_text(subjects.item, "", subject, sizeof(subject)) &&
            text_equal(strchr(subject + strlen(PLAN_RESTORED), '.'), PLAN_FILLED ">");
+}
+
+void move_put_reserving(struct json_span subjects, const char *stream, struct strbuf *out)
+{
+    char subject[SUBJECT_BYTES], reserving[SUBJECT_BYTES];
+    for (struct json_list list = json_list(subjects, ""); json_list_string(&list);) {
+        if (json_get_text(list.item, "", subject, sizeof(subject)) &&
+            subject_reserve(subject, reserving)) {
+            strbuf_put(out, reserving);
+            return;
+        }
+    }
+    STRBUF_PUT(out, SUBJECT_RESERVING ".", stream);
+}
+
+bool move_is_reserving(struct json_span config)
+{
+    for (struct json_list list = json_list(config, "subjects"); json_list_string(&list);) {
+        if (subject_is_reserving(list.item.text + 1, list.item.length - 2)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool is_mirror(const struct move_side *side)

@@ -28,7 +28,6 @@
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
-#include "farshore/core/view_subjects.h"
 #include "farshore/core/wide.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
@@ -93,10 +92,12 @@ static void put_positions(struct plan_ctx *ctx, const struct plan_stream *stream
         json_int(out, "origin_created_ns", origin->created_ns);
     }
     json_uint(out, "first_seq", plan_first_copied(ctx, stream, plan_raws_of(ctx, stream).own));
+    /* Both let the run leave messages out, so they need a sample from the time of the outage. */
+    bool is_current = origin != NULL && stream->unseen.outdated_ns == 0;
     json_bool(out, "was_caught_up",
-              origin != NULL && origin->last_seq > 0 && origin->last_seq <= replicated);
+              is_current && origin->last_seq > 0 && origin->last_seq <= replicated);
     json_text_if_any(out, "sole_consumer",
-                     unconsumed > 0 ? sole_consumer(ctx->model, origin) : NULL);
+                     is_current && unconsumed > 0 ? sole_consumer(ctx->model, origin) : NULL);
 }
 
 void plan_put_placement(const struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -502,7 +503,7 @@ static struct plan_stream reversed(struct plan *plan, const struct plan_stream *
     return pair;
 }
 
-/* STREAM.UPDATE that removes the interim stream's reserving subject (core/view_subjects.h). If an
+/* STREAM.UPDATE that removes the interim stream's reserving subject (core/move.h). If an
  * application has promoted the new stream early, the messages that it lacks are copied first. */
 DEFINE_STEP_KIND(unreserve, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES);
@@ -531,7 +532,7 @@ static const char *reserving_config(struct plan *plan, const struct plan_stream 
 {
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
-    subject_put_reserving(json_span_text(stream->subjects), stream->mirror, &text);
+    move_put_reserving(json_span_text(stream->subjects), stream->mirror, &text);
     const char *reserving = plan_quote(plan, plan_keep_end(plan, &text));
     const struct edit edit = {
         "subjects",

@@ -9,13 +9,12 @@
 #include "farshore/core/view_subjects.h"
 
 #define PARKING "_FENCED."
-#define RESERVING "_FENCED_" /* a token of a reserving subject */
 
 bool subject_is_reserving(const char *subject, size_t length)
 {
-    size_t token = sizeof(RESERVING) - 1;
+    size_t token = sizeof(SUBJECT_RESERVING) - 1;
     for (size_t at = 0; at + token <= length; at++) {
-        if (subject[at] == '_' && memcmp(subject + at, RESERVING, token) == 0 &&
+        if (subject[at] == '_' && memcmp(subject + at, SUBJECT_RESERVING, token) == 0 &&
             (at == 0 || subject[at - 1] == '.') &&
             (at + token == length || subject[at + token] == '.')) {
             return true;
@@ -30,16 +29,6 @@ bool subject_is_parking(const char *subject, size_t length)
     const char *end = memchr(subject, ' ', length);
     return (length >= prefix && memcmp(subject, PARKING, prefix) == 0) ||
            subject_is_reserving(subject, end != NULL ? (size_t)(end - subject) : length);
-}
-
-bool config_is_reserving(struct json_span config)
-{
-    for (struct json_list list = json_list(config, "subjects"); json_list_string(&list);) {
-        if (subject_is_reserving(list.item.text + 1, list.item.length - 2)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Printable ASCII without a backslash, which excludes cleaned and truncated texts. */
@@ -88,17 +77,9 @@ static bool derive(const char *subject, size_t length, const char *literal, char
     return true;
 }
 
-void subject_put_reserving(struct json_span subjects, const char *stream, struct strbuf *out)
+bool subject_reserve(const char *subject, char out[SUBJECT_BYTES])
 {
-    char subject[SUBJECT_BYTES], derived[SUBJECT_BYTES];
-    for (struct json_list list = json_list(subjects, ""); json_list_string(&list);) {
-        if (json_get_text(list.item, "", subject, sizeof(subject)) &&
-            derive(subject, strlen(subject), RESERVING, derived) && strcmp(subject, derived) != 0) {
-            strbuf_put(out, derived);
-            return;
-        }
-    }
-    STRBUF_PUT(out, RESERVING ".", stream);
+    return derive(subject, strlen(subject), SUBJECT_RESERVING, out) && strcmp(subject, out) != 0;
 }
 
 enum subject_lack subject_of_probe(const char *subjects, char out[SUBJECT_BYTES])

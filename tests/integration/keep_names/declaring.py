@@ -23,9 +23,11 @@ OWNERS = {
     "SHARED": {"subjects": ["shared.*"], "retention": "workqueue"},
     "MEMORY": {"subjects": ["memory.>"]},
     "NEWER": {"subjects": ["newer.>"], "deny_purge": True, "max_msgs": 20},
+    "KV_WATCHED": {"subjects": ["$KV.WATCHED.>"], "max_msgs_per_subject": 1},
     "DROPPED": {"subjects": ["dropped.>"], "retention": "interest"},
 }
-CONSUMERS = {(name, "worker"): {"ack_wait": 600 * 10**9} for name in OWNERS}
+WORKED = [name for name in OWNERS if not name.startswith("KV_")]
+CONSUMERS = {(name, "worker"): {"ack_wait": 600 * 10**9} for name in WORKED}
 CONSUMERS["MEMORY", "worker"]["mem_storage"] = True
 CONSUMERS["SHARED", "worker"]["filter_subject"] = "shared.new"
 CONSUMERS["SHARED", "idle"] = {"filter_subject": "shared.idle"}
@@ -153,6 +155,14 @@ def newer_config(site):
     site.verify("NEWER", SENT - ACKED + 30)
 
 
+def bucket_keeps_its_name(site):
+    """A watcher ends for good if it reconnects while no stream has the name."""
+    def reconnect():
+        info = site.request("$JS.API.STREAM.INFO.KV_WATCHED")
+        check("the bucket exists as soon as its origin is deleted", info.get("cluster", {}).get("name") == "west", info)
+    site.fail_over("KV_WATCHED", "erase.KV_WATCHED", reconnect)
+
+
 def interest_before_the_consumer(site):
     """What a killed run of an older version can leave behind."""
     run = site.machine().begin("failover", "--streams", "DROPPED", stop=site.killed_at("promote.DROPPED_MIRROR"))
@@ -170,16 +180,16 @@ def main():
     skip_old_servers()
     with Site(sys.argv[1], sys.argv[2], servers=1, origins=OWNERS, consumers=CONSUMERS) as site:
         site.publish("shared.idle", ["idle"], "east")
-        for name in OWNERS:
+        for name in WORKED:
             site.publish(name.lower() + ".new", bodies("old", 1, SENT), "east")
         site.wait_until_mirrored()
-        for name in OWNERS:
+        for name in WORKED:
             site.take(name, ACKED, "east")
         site.add_consumer("LIFTED", "sentinel")  # a sample that has it has the final positions
         site.wait_until_observed("sentinel")
         site.lose("east")
         for situation in (lifted_fence, reserved_subjects, early_promotion, early_promotion_of_a_queue, consumer_during_the_copy,
-                          consumer_created_first, newer_config, interest_before_the_consumer):
+                          consumer_created_first, newer_config, bucket_keeps_its_name, interest_before_the_consumer):
             situation(site)
 
 

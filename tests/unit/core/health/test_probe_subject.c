@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "farshore/core/move.h"
 #include "farshore/core/view_subjects.h"
 #include "support/core/world.h"
 
@@ -21,7 +22,7 @@ static void reserves(const char *subjects, const char *wanted)
 {
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
-    subject_put_reserving(json_span_text(subjects), "M", &text);
+    move_put_reserving(json_span_text(subjects), "M", &text);
     assert_string_equal(text.text, wanted);
     assert_true(subject_is_reserving(text.text, text.length));
     assert_true(subject_is_parking(text.text, text.length));

@@ -7,7 +7,6 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/core/guard_accepted.h"
-#include "farshore/core/view_subjects.h"
 #include "support/core/plan_world.h"
 
 #define ORIGIN(name, more) "{\"name\":\"" name "\",\"subjects\":[\"s." name "\"]," more "}"
@@ -348,8 +347,8 @@ static void a_consumer_with_a_history_is_created_with_its_stream(void **state)
     make(VERB_FAILOVER, true);
     assert_non_null(strstr(value_of("mirror.X", PLAN_PRESETS), "\"ack_seq\":90"));
     assert_string_equal(value_of("mirror.X", PLAN_SERVES), "true");
-    assert_true(config_is_reserving(body_of("fence.X_M")));
-    assert_false(config_is_reserving(body_of("unreserve.X_M")));
+    assert_true(move_is_reserving(body_of("fence.X_M")));
+    assert_false(move_is_reserving(body_of("unreserve.X_M")));
 }
 
 static void a_bucket_serves_nothing_while_it_copies(void **state)
