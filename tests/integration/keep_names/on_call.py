@@ -169,15 +169,15 @@ class Machine:
             command = self.paste(line).wait()
         check_resume_hint(command)
 
-    def follow_next(self, *goals, beside=None, needs_regions=False, seconds=420):
+    def follow_next(self, *goals, needs_regions=False, seconds=420):
         """Does what `status` says and nothing else, until one of the goals is reached.
 
-        beside is another operator's run. needs_regions also waits until every region is OK, and pastes nothing.
+        needs_regions also waits until every region is OK, and pastes nothing.
         """
         site, until = self.site, time.monotonic() + seconds
         tries, progressed, restarted = collections.Counter(), time.monotonic(), time.monotonic()
         while True:
-            is_disturbed = site.timers or (beside and beside.code is None)
+            is_disturbed = bool(site.timers)
             status = self.status()
             step, line = status["next"]["step"], status["next"].get("command")
             found = [] if is_disturbed else min((site.problems(goal) + status_problems(status, goal) for goal in goals), key=len)
