@@ -24,7 +24,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: observer
-          image: farshore:0.3.0
+          image: farshore:0.4.0
           args: [observe, --config, /etc/farshore/farshore.yaml, --listen, "0.0.0.0:9464"]
           env:
             - {name: XDG_CONFIG_HOME, value: /config}
