@@ -51,7 +51,8 @@ static enum step_check query_old(struct step_ctx *ctx, struct api_reply *reply)
     return step_query(ctx, subject, NULL, reply);
 }
 
-/* A consumer without pending acks is done with everything that it delivered. */
+/* A consumer without pending acks is done with everything that it delivered. A new leader reports
+ * none until it has read its state, so the acknowledged deliveries are counted too. */
 bool step_read_done(struct json_span info, uint64_t *out)
 {
     if (!json_has(info, "ack_floor") || !json_has(info, "delivered")) {
@@ -59,7 +60,10 @@ bool step_read_done(struct json_span info, uint64_t *out)
     }
     uint64_t acked = json_u64(info, "ack_floor.stream_seq");
     uint64_t given = json_u64(info, "delivered.stream_seq");
-    *out = json_u64(info, "num_ack_pending") == 0 && given > acked ? given : acked;
+    bool is_settled =
+        json_u64(info, "num_ack_pending") == 0 &&
+        json_u64(info, "ack_floor.consumer_seq") >= json_u64(info, "delivered.consumer_seq");
+    *out = is_settled && given > acked ? given : acked;
     return true;
 }
 

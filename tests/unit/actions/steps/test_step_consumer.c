@@ -7,6 +7,7 @@
 #include "support/cmocka_all.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -134,11 +135,31 @@ static void one_that_somebody_made_stays_and_stops_no_failover(void **state)
     assert_int_equal(step_ops_consumer.check(&ctx), STEP_CHECK_NO);
 }
 
+static uint64_t done_of(unsigned acked_deliveries)
+{
+    char info[192];
+    uint64_t done = 0;
+    (void)snprintf(info, sizeof(info),
+                   "{\"delivered\":{\"consumer_seq\":5,\"stream_seq\":20},\"num_ack_pending\":0,"
+                   "\"ack_floor\":{\"consumer_seq\":%u,\"stream_seq\":12}}",
+                   acked_deliveries);
+    assert_true(step_read_done(json_span_text(info), &done));
+    return done;
+}
+
+static void a_delivery_counts_as_done_only_with_its_ack(void **state)
+{
+    (void)state;
+    assert_int_equal(done_of(5), 20);
+    assert_int_equal(done_of(3), 12);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_server_that_has_the_stream_is_asked_once),
         cmocka_unit_test(behind_a_restore_it_is_made_until_its_server_has_the_stream),
+        cmocka_unit_test(a_delivery_counts_as_done_only_with_its_ack),
         cmocka_unit_test(in_the_end_one_is_there_all_the_same),
         cmocka_unit_test(one_that_somebody_made_stays_and_stops_no_failover),
     };
