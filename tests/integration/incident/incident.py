@@ -23,6 +23,7 @@ sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folde
 
 import parts  # noqa: E402
 from audit import Evidence, Outage, audit, summarize  # noqa: E402
+from deployment import server_version  # noqa: E402
 from faults import OLD_LIMIT, RUN_FAULTS, Schedule, change_configs_unobserved, pick_schedule  # noqa: E402
 from mid_move import play_mid_move  # noqa: E402
 from on_call import FAILED_OVER, HOME, SWITCHED, skip_old_servers  # noqa: E402
@@ -166,7 +167,7 @@ class Story:
 
 def play(farshore, stop_at, schedule):
     print(" ".join(f"{key}={value}" for key, value in dataclasses.asdict(schedule).items()), flush=True)
-    began, streams = time.monotonic(), pick_streams(random.Random(f"streams {schedule.seed}"))
+    began, streams = time.monotonic(), pick_streams(random.Random(f"streams {schedule.seed}"), server_version())
     if schedule.dead_observer:
         streams[0]["config"]["max_msgs"] = OLD_LIMIT
     options = {"has_pods": schedule.pods, "keep": os.environ.get("FARSHORE_TEST_KEEP")}

@@ -24,15 +24,19 @@ def bucket(name, replicas, history=1, is_lock=False):
             "bucket": {"bucket": name, "num_replicas": replicas, "history": history}}
 
 
-def pick_streams(dice):
+def pick_streams(dice, version):
     """No config has a placement, or a setting that makes a failback wait 185 s for the compaction of a Raft log.
 
     An update by a pod repairs a config that a run left changed, so some streams are only ever created.
+    Before nats-server 2.15, `setup` mirrors no work queue, and no interest stream with several replicas.
     """
     streams = [stream("ORDERS", 3, "limits", "worker", metadata={"team": "shop"}), stream("LOGS", 1, "limits", "shipper"),
                stream("JOBS", 3, "workqueue", "runner"), stream("MAIL", 1, "workqueue", "sender"),
                stream("NEWS", 3, "interest", "reader", offline=["indexer"]), stream("ALERTS", 1, "interest", "pager"),
                bucket("PREFS", 1), bucket("LOCKS", 3, history=10, is_lock=True)]
+    if version < (2, 15):
+        streams = [entry for entry in streams if entry["name"] not in ("JOBS", "MAIL")]
+        next(entry for entry in streams if entry["name"] == "NEWS")["config"]["num_replicas"] = 1
     for entry, declare in zip(dice.sample(streams, len(streams)), itertools.cycle(DECLARE)):
         entry["declare"] = declare
     return streams
