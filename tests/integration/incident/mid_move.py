@@ -10,6 +10,7 @@ import sys
 import time
 
 from deployment import check
+from guards import BEFORE_MOVE
 from on_call import HOME, STREAMS, SWITCHED, Hold, Incident, check_resume_hint
 from operator_mode import ApiError, retry
 
@@ -66,7 +67,7 @@ def play_mid_move(farshore, stop_at, seed):
         write_to_all(site, written, "east")
         site.wait_until_mirrored()
         site.wait_until_observed()
-        run = machine.begin("switchover", "--to", "west", hold=hold)
+        run = machine.begin("switchover", "--to", "west", waive=["G13", "G37:*"], retry_on=BEFORE_MOVE, hold=hold)
         check(f"the run reaches {step}", run.code is None, run.text)
         hold.release()
         site.pause(delay)

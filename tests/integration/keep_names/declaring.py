@@ -9,6 +9,7 @@ import json
 import sys
 
 from deployment import ACCOUNT, check
+from guards import AFTER_LOSS
 from matrix_client import Connection
 from on_call import KILLED, Hold, Incident, skip_old_servers
 from operator_mode import retry
@@ -69,7 +70,7 @@ class Site(Incident):
     def fail_over(self, name, step=None, action=None):
         """Runs the stream's failover, and calls action once the step is done."""
         machine, hold = self.machine(), step and Hold(self, step)
-        run = machine.begin("failover", "--streams", name, hold=hold)
+        run = machine.begin("failover", "--streams", name, waive=["G23:" + name, "G33:SHARED"], retry_on=AFTER_LOSS, hold=hold)
         if hold:
             check(f"the run reaches {step}", run.code is None, run.text)
             action()
@@ -165,7 +166,7 @@ def bucket_keeps_its_name(site):
 
 def interest_before_the_consumer(site):
     """What a killed run of an older version can leave behind."""
-    run = site.machine().begin("failover", "--streams", "DROPPED", stop=site.killed_at("promote.DROPPED_MIRROR"))
+    run = site.machine().begin("failover", "--streams", "DROPPED", waive=["G23:DROPPED"], stop=site.killed_at("promote.DROPPED_MIRROR"))
     check("the run is killed", run.code == KILLED, run.text)
     site.expire_lock()
     site.ask("CONSUMER.DELETE.DROPPED.worker")

@@ -3,7 +3,7 @@
     with Incident(farshore, stop_at) as site:
         site.start_load()
         site.lose_primary()
-        site.machine().begin("failover", stop=site.killed_at("erase.JOBS"))
+        site.machine().begin("failover", waive=["G23:JOBS"], stop=site.killed_at("erase.JOBS"))
         site.machine().follow_next(FAILED_OVER)         # another state folder
         site.check_ledger()
 
@@ -24,6 +24,7 @@ import sys
 import threading
 import time
 
+import guards
 from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment, check, server_version
 from operator_mode import ApiError, retry
 from servers import KILL, Client, die_with_parent, wait_for_port
@@ -79,6 +80,13 @@ class Command:
         """The last object that it printed, or {}."""
         return json.loads(["{}", *(line for line in self.text.splitlines() if line.startswith("{"))][-1])
 
+    def refusal(self):
+        """As guards.refusal(), of a run that has ended, with or without --json."""
+        if self.code != REFUSED:
+            return {}
+        text = self.json().get("text") or re.split(r"^\s*REFUSED\W*", self.text, flags=re.MULTILINE)[-1]
+        return guards.refusal({"result": "REFUSED", "text": text})
+
     def wait(self, seconds=600):
         until = time.monotonic() + seconds
         while self.code is None:
@@ -103,8 +111,11 @@ class Machine:
     def paste(self, line, env=None):
         return Command(self, line, env)
 
+    def start(self, *words, env=None):
+        return self.paste(shlex.join(["farshore", "--config", self.site.config, *words]), env)
+
     def farshore(self, *words, env=None):
-        return self.paste(shlex.join(["farshore", "--config", self.site.config, *words]), env).wait()
+        return self.start(*words, env=env).wait()
 
     def status(self):
         command = self.farshore("status", "--json")
@@ -117,9 +128,9 @@ class Machine:
         """As JSON."""
         command = self.farshore("plan", verb, *options, "--json")
         plan = command.json()
-        guards = [f"{guard['state']} {guard['id']} {guard['text']}" for guard in plan.get("guards", ()) if guard["state"] != "GO"]
+        flagged = [f"{guard['state']} {guard['id']} {guard['text']}" for guard in plan.get("guards", ()) if guard["state"] != "GO"]
         if plan:
-            command.summary = "\n".join([plan.get("lack") or " ".join(step["id"] for step in plan["steps"]), *guards])
+            command.summary = "\n".join([plan.get("lack") or " ".join(step["id"] for step in plan["steps"]), *flagged])
         return plan
 
     @staticmethod
@@ -127,26 +138,25 @@ class Machine:
         """The command that the text of a plan ends with, or None."""
         return [None, *re.findall(r"^\s*(farshore .*\brun\b.* --confirm .*)$", plan.text, re.MULTILINE)][-1]
 
-    def begin(self, verb, *options, more="", stop=None, hold=None):
-        """Plans the verb and pastes the plan's command, until a run is not refused. Returns it once it has ended or is held."""
-        def attempt():
-            plan = self.farshore("plan", verb, *options)
-            if not (line := self.printed_run(plan)):
-                raise ApiError(plan.text)
-            run = self.paste(f"{line} {more}".strip(), hold.env if hold else stop)
-            if not (hold and hold.catches(run)) and run.wait().code == REFUSED:
-                raise ApiError(run.text)
-            return run
-        return retry(f"a run of {verb}", attempt)
+    def begin(self, verb, *options, waive=(), retry_on=(), more=(), stop=None, hold=None):
+        """Plans the verb and runs it with more options. Returns the run once it has ended or is held, and is no refusal.
 
-    def resume(self, run, *options, stop=None):
-        """Again while it is refused, as when the lock has no leader."""
-        def attempt():
-            command = self.farshore("run", "--resume", run, "--reason", "a test", *options, env=stop)
-            if command.code == REFUSED:
-                raise ApiError(command.text)
-            return command
-        return retry(f"a resume of {run}", attempt, 45)
+        support/guards.py explains waive and retry_on.
+        """
+        retries = guards.Retries(f"the {verb}", retry_on)
+        while True:
+            words = self.site.run_words(verb, retries.plan(lambda: self.plan(verb, *options), waive), *options, waive=waive)
+            run = self.start(*words, *more, env=hold.env if hold else stop)
+            if (hold and hold.catches(run)) or not retries.are_needed(run.wait().refusal(), waive):
+                return run
+
+    def resume(self, run, *options, waive=(), retry_on=(), stop=None):
+        """Returns the resumed run once it has ended, and is no refusal. waive has whole ids, which are all passed."""
+        retries, waivers = guards.Retries(f"the resume of {run}", retry_on), [word for guard in waive for word in ("--waive", guard)]
+        while True:
+            command = self.farshore("run", "--resume", run, "--reason", "a test", *waivers, *options, env=stop)
+            if not retries.are_needed(command.refusal()):
+                return command
 
     def last_run(self):
         journals = glob.glob(os.path.join(self.state, "farshore", "runs", "*.jsonl"))
@@ -323,7 +333,7 @@ class Incident(Deployment):
         self.kill("east")
         self.outage = time.time()
         self.wait_for_meta_leader()
-        for stream in self.plan("failover")["streams"]:
+        for stream in self.plan("failover", retry_on=guards.AFTER_LOSS)["streams"]:
             check(f"the plan states the loss of {stream['stream']}", stream["loss"]["high"] is not None, stream)
             self.stated_loss[stream["stream"]] = stream["loss"]["high"]
 

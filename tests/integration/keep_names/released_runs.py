@@ -17,6 +17,7 @@ import sys
 from pathlib import Path
 
 from deployment import ACCOUNT, check
+from guards import AFTER_LOSS, AFTER_RESTART
 from on_call import DONE, KILLED, OWN_STREAMS, STREAMS, TAIL, Incident
 from operator_mode import retry, write_private
 from servers import Client, die_with_parent
@@ -26,6 +27,7 @@ HOST = "ops-1"  # journals store the host name
 LAB = {"servers": 1, "origins": {name: STREAMS[name] for name in ("ORDERS", "JOBS")}}
 SUBJECTS = {"ORDERS": "orders.new", "JOBS": "jobs.mail"}
 MESSAGES = [f"before-{number}" for number in range(10)]
+WAIVERS = ("G23:JOBS", "G37:JOBS")
 KILLED_AT = {"failover": "erase.JOBS", "failback": "delete-mirror.JOBS"}
 
 
@@ -116,7 +118,8 @@ def store_in_stream(site, _machine, run, lines):
 
 def kill_and_save(site, verb):
     machine = site.machine()
-    command = machine.begin(verb, more="--parallel 1", stop={**site.killed_at(KILLED_AT[verb]), "FS_STOP_WHERE": "behind"})
+    command = machine.begin(verb, waive=WAIVERS, retry_on=AFTER_LOSS + AFTER_RESTART, more=("--parallel", "1"),
+                            stop={**site.killed_at(KILLED_AT[verb]), "FS_STOP_WHERE": "behind"})
     check(f"the {verb} is killed after {KILLED_AT[verb]}", command.code == KILLED, command.text)
     shutil.copyfile(Path(machine.state, "farshore", "runs", machine.last_run() + ".jsonl"), FIXTURES / f"{verb}.journal")
     machine.lose()
@@ -145,7 +148,7 @@ def main():
         kill_and_save(site, "failover")
     with Incident(*sys.argv[1:], **LAB) as site:
         prepare_outage(site)
-        command = site.machine().begin("failover")
+        command = site.machine().begin("failover", waive=WAIVERS, retry_on=AFTER_LOSS)
         check("the failover is DONE", command.code == DONE, command.text)
         site.return_primary()
         kill_and_save(site, "failback")

@@ -11,7 +11,7 @@ import sys
 import parts
 import released_runs
 from deployment import ACCOUNT, check
-from guards import AFTER_LOSS, BEFORE_MOVE
+from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 from on_call import DONE, FAILED_OVER, HOME, KILLED, STOPPED, STREAMS, SWITCHED, Hold, Incident, skip_old_servers, unfinished
 from operator_mode import ApiError, retry, write_private
 
@@ -22,6 +22,11 @@ KINDS = {  # of steps, which each verb must have been killed at
     "failover": {"fence", "promote", "hold", "trial", "erase", "mirror", "drain", "consumer", "remove"},
     "failback": {"copy", *MOVE_KINDS},
     "switchover": {"mark", "follow", *MOVE_KINDS},
+}
+GUARDS = {
+    "failover": {"waive": ["G23:JOBS"], "retry_on": AFTER_LOSS + AFTER_KILLED_RUN},
+    "failback": {"waive": ["G13", "G37:JOBS"], "retry_on": AFTER_RESTART + BEFORE_MOVE},
+    "switchover": {"waive": ["G13", "G37:JOBS"], "retry_on": BEFORE_MOVE + AFTER_KILLED_RUN},
 }
 DIRECTION = {"switchover": ("--from", "east", "--to", "west")}  # once all streams have moved, the verb alone means the way back
 ALARMED = ("erase.JOBS", "delete-mirror.JOBS")  # after which the work queue is gone, or has no mirror
@@ -65,7 +70,8 @@ def by_resume(site, verb, _goal):
     plan = site.plan(verb, *options, retry_on=AFTER_LOSS + BEFORE_MOVE)
     while stop := next_stop(plan, killed):
         machine, env = site.machine(), site.killed_at(*stop)
-        command = machine.resume(run, *IN_ORDER, stop=env) if run else machine.begin(verb, *options, more=shlex.join(IN_ORDER), stop=env)
+        command = (machine.resume(run, *IN_ORDER, stop=env) if run
+                   else machine.begin(verb, *options, **GUARDS[verb], more=IN_ORDER, stop=env))
         run = run or machine.last_run()
         after_kill(site, machine, command, stop)
         if stop[0] in ALARMED and stop[1] == "outcome":
@@ -94,7 +100,7 @@ def by_plan(site, verb, goal):
             return killed
         if not (stop := next_stop(plan, killed)):
             break
-        command = machine.begin(verb, *options, more=shlex.join(IN_ORDER), stop=site.killed_at(*stop))
+        command = machine.begin(verb, *options, **GUARDS[verb], more=IN_ORDER, stop=site.killed_at(*stop))
         run = machine.last_run()
         after_kill(site, machine, command, stop)
         site.purge_journal(run)
@@ -104,7 +110,7 @@ def by_plan(site, verb, goal):
             check_alarm(site, "JOBS")
             if options:
                 check("without a direction, the plan goes the same way", site.machine().plan(verb).get("to") == "west")
-    command = machine.begin(verb, *options)
+    command = machine.begin(verb, *options, **GUARDS[verb])
     check(f"the last plan finishes the {verb}", command.code == DONE, command.text)
     return killed
 
@@ -166,7 +172,7 @@ def custom_steps(start):
         site.start_load()
         site.lose_primary()
         machine, stop = site.machine(), ("custom.first", "outcome")
-        command = machine.begin("failover", stop=site.killed_at(*stop))
+        command = machine.begin("failover", retry_on=AFTER_LOSS, stop=site.killed_at(*stop))
         run = machine.last_run()
         after_kill(site, machine, command, stop)
         machine = site.machine()
@@ -194,7 +200,7 @@ def refused_trial(start):
         site.start_load()
         site.lose_primary()
         hold = Hold(site, "verify.ORDERS")
-        run = site.machine().begin("failover", more=shlex.join((*IN_ORDER, "--json")), hold=hold)
+        run = site.machine().begin("failover", **GUARDS["failover"], more=(*IN_ORDER, "--json"), hold=hold)
         check("the run reaches verify.ORDERS", run.code is None, run.text)
         site.add_stream(ACCOUNT, "west", "FILLER", subjects=["filler"], max_bytes=1500 << 20)  # each server has 2 GiB
         hold.release()
@@ -230,7 +236,7 @@ def resume_after(site, _verb, run):
 
 def plan_after(site, verb, run):
     site.purge_journal(run)
-    return site.machine().begin(verb)
+    return site.machine().begin(verb, **GUARDS[verb])
 
 
 def outdated(start, finish):
@@ -255,7 +261,7 @@ def outdated(start, finish):
             if verb == "failback":
                 bring_back(site)
             machine = site.machine()
-            command = machine.begin(verb, more=shlex.join(IN_ORDER), stop=site.killed_at(step))
+            command = machine.begin(verb, **GUARDS[verb], more=IN_ORDER, stop=site.killed_at(step))
             check(f"the {verb} is killed at {step}", command.code == KILLED, command.text)
             run = machine.last_run()
             site.expire_lock()
