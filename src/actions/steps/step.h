@@ -188,6 +188,8 @@ enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
 enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct json_span consumers,
                               struct err *err);
 
+/* ---- adopt_presets.c ---- */
+
 /* As step_send() of a STREAM.CREATE, but the stream also gets the consumers in PLAN_PRESETS. */
 enum fs_status step_send_with_presets(struct step_ctx *ctx, struct api_reply *reply,
                                       struct err *err);

@@ -3,8 +3,7 @@
  *
  * Why:   servers refuse an application's CreateOrUpdateConsumer if the deliver policy differs, so a
  *        consumer that was recreated by_start_sequence keeps such an application from starting.
- * How:   most consumers are preset: the stream is created by restoring a snapshot that has no
- *        messages, and has them at their floors, so no application can create one first. Any other
+ * How:   most consumers come with their stream, at their floors (adopt_presets.c). Any other
  *        is created with its own policy, and closed to its clients: a pull consumer refuses all but
  *        very short requests, and a push consumer delivers to a subject without subscribers. It is
  *        then reset to its floor (from 2.14 on), or its old messages are fetched and acknowledged. A
@@ -14,13 +13,14 @@
  *        messages. No message after the floor is ever acknowledged here.
  * See:   core/plan_step.h; docs/OPERATIONS.md "Keeping stream names"
  */
+#include "step_adopt.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "actions/stream/consumer_skip.h"
 #include "actions/stream/consumer_start.h"
-#include "actions/stream/empty_snapshot.h"
 #include "actions/stream/stored_message.h"
 #include "actions/stream/stream_reader.h"
 #include "farshore/base/array.h"
@@ -36,9 +36,6 @@
 
 #define NO_CONSUMER 10014
 #define MARK "farshore: being moved to its ack floor" /* description while it is closed */
-#define PRESET_MARK "farshore: waiting for its stream's messages"
-#define NAME_TAKEN 10130
-#define CLOSING_EDITS 4
 #define SETTLE_NS (5 * NS_PER_S)
 #define POLL_NS (20 * NS_PER_MS)
 
@@ -47,23 +44,6 @@ enum closure {
     NOT_CLOSED,
     CLOSED_MOVING, /* by an interrupted run, which may have fetched and not acknowledged messages */
     CLOSED_PRESET,
-};
-
-struct adoption {
-    struct step_ctx *ctx;
-    char interim[STREAM_NAME_BYTES];
-    const char *name;
-    struct json_span config;
-    struct json_span start;    /* PLAN_START, if the floor of 0 is not where it started */
-    uint64_t floor;            /* the consumer's ack floor */
-    struct stream_state state; /* of the new stream */
-    bool is_queue, is_in_memory;
-    bool is_parked; /* the stream has no subjects yet, so no message arrives meanwhile */
-    bool replaces;  /* the stream has max_msgs_per_subject */
-    bool is_open;   /* its clients may be pulling, so it must not be deleted */
-    bool may_reuse; /* sequences may be reused: the newest messages may have expired uncopied */
-    struct api_reply *reply;
-    struct err *err;
 };
 
 /* ---- requests ---- */
@@ -100,8 +80,8 @@ static enum fs_status send_request(const struct adoption *adoption, const char *
     return status;
 }
 
-static enum fs_status send_to_stream(struct step_ctx *ctx, const char *verb, const char *body,
-                                     struct api_reply *reply, struct err *err)
+enum fs_status adopt_send_to_stream(struct step_ctx *ctx, const char *verb, const char *body,
+                                    struct api_reply *reply, struct err *err)
 {
     char subject[STEP_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%.255s", verb, ctx->step->stream);
@@ -153,9 +133,8 @@ static enum fs_status pause_again(const struct adoption *adoption)
     return status == ST_REFUSED && adoption->reply->is_denied ? ST_END : status;
 }
 
-/* List the edits that close the consumer to its clients. Returns their number. */
-static size_t list_closing(const struct adoption *adoption, const char *mark,
-                           char expires[NUMBER_TEXT_BYTES], struct edit out[CLOSING_EDITS])
+size_t adopt_list_closing(const struct adoption *adoption, const char *mark,
+                          char expires[NUMBER_TEXT_BYTES], struct edit out[CLOSING_EDITS])
 {
     out[0] = (struct edit){"description", mark};
     if (is_push(adoption)) {
@@ -173,7 +152,7 @@ static enum fs_status put_closed(const struct adoption *adoption)
 {
     char expires[NUMBER_TEXT_BYTES];
     struct edit edits[CLOSING_EDITS + 1];
-    size_t count = list_closing(adoption, "\"" MARK "\"", expires, edits);
+    size_t count = adopt_list_closing(adoption, "\"" MARK "\"", expires, edits);
     if (must_unpause(adoption)) {
         edits[count++] = (struct edit){"pause_until", NULL};
     }
@@ -470,9 +449,10 @@ static enum fs_status purge_filter(const struct adoption *adoption, struct json_
         json_raw_span(&out, "filter", filter);
     }
     json_close(&out, '}');
-    enum fs_status status = body.has_failed ? err_set(adoption->err, ST_NO_MEMORY, "out of memory")
-                                            : send_to_stream(adoption->ctx, "PURGE", body.text,
-                                                             adoption->reply, adoption->err);
+    enum fs_status status = body.has_failed
+                                ? err_set(adoption->err, ST_NO_MEMORY, "out of memory")
+                                : adopt_send_to_stream(adoption->ctx, "PURGE", body.text,
+                                                       adoption->reply, adoption->err);
     strbuf_destroy(&body);
     return status;
 }
@@ -527,8 +507,7 @@ static enum fs_status lower_floor(struct adoption *adoption)
     return status == ST_END ? ST_OK : status;
 }
 
-/* Correct the recorded floor by what the interim stream, and its consumer of that name, show. */
-static enum fs_status find_floor(struct adoption *adoption, bool is_of_mirror)
+enum fs_status adopt_find_floor(struct adoption *adoption, bool is_of_mirror)
 {
     struct step_ctx *ctx = adoption->ctx;
     struct api_reply reply = {0};
@@ -647,7 +626,7 @@ static enum fs_status adopt(struct adoption *adoption)
     struct api_reply info = {0};
     enum fs_status status = read_stream(adoption);
     if (status == ST_OK) {
-        status = find_floor(adoption, is_reader(adoption->ctx->step, adoption->name));
+        status = adopt_find_floor(adoption, is_reader(adoption->ctx->step, adoption->name));
     }
     status = status == ST_OK ? place(adoption, &info) : status;
     if (status == ST_OK) {
@@ -658,133 +637,6 @@ static enum fs_status adopt(struct adoption *adoption)
     }
     api_reply_end(&info);
     return status;
-}
-
-/* ---- presets ---- */
-
-/* List the edits of a preset consumer's config. ADOPT undoes them, for which it needs the mark. */
-static size_t list_presetting(const struct adoption *adoption, char expires[NUMBER_TEXT_BYTES],
-                              struct edit out[CLOSING_EDITS + 2])
-{
-    struct step_ctx *ctx = adoption->ctx;
-    size_t count = list_closing(adoption, "\"" PRESET_MARK "\"", expires, out);
-    bool is_open = json_is_true(json_span_text(plan_step_value(ctx->step, PLAN_SERVES)), "") &&
-                   !json_is_true(adoption->config, "mem_storage") &&
-                   !json_is_text(json_span_text(ctx->body), "storage", "memory");
-    count = is_open ? 1 : count;
-    if (json_u64(adoption->config, "num_replicas") > 1) { /* the copy may begin with one replica */
-        out[count++] = (struct edit){"num_replicas", "0"};
-    }
-    if (json_has(adoption->config, "durable_name") &&
-        json_u64(adoption->config, "inactive_threshold") > 0) { /* it may have no clients yet */
-        out[count++] = (struct edit){"inactive_threshold", NULL};
-    }
-    return is_open && count == 1 ? 0 : count;
-}
-
-/* Add a recorded consumer to the snapshot. */
-static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
-                                 struct strbuf *snapshot, struct err *err)
-{
-    char name[STREAM_NAME_BYTES] = "", expires[NUMBER_TEXT_BYTES];
-    struct edit edits[CLOSING_EDITS + 3];
-    struct strbuf created, config;
-    int64_t created_ns = 0;
-    struct adoption adoption = {.ctx = ctx,
-                                .name = name,
-                                .config = json_get(row, "config"),
-                                .start = json_get(row, PLAN_START),
-                                .floor = json_u64(row, "ack_seq"),
-                                .may_reuse =
-                                    json_is_true(json_span_text(ctx->body), "allow_msg_ttl"),
-                                .err = err};
-    (void)json_get_text(row, "name", name, sizeof(name));
-    text_copy(adoption.interim, sizeof(adoption.interim), ctx->step->expect);
-    strbuf_init(&created, alloc_heap());
-    strbuf_init(&config, alloc_heap());
-    size_t count = list_presetting(&adoption, expires, edits);
-    /* The next failover may derive its start from this time. */
-    char time[DURATION_TEXT_BYTES];
-    (void)json_get_i64(row, "created_ns", &created_ns);
-    (void)time_print_iso(time, created_ns > 0 ? created_ns : NS_PER_S);
-    strbuf_put_json(&created, time);
-    edits[count++] = (struct edit){"Created", created.text};
-    /* The interim stream's consumer of that name may be a reader, so it is ignored until ADOPT. */
-    enum fs_status status = find_floor(&adoption, true);
-    if (status == ST_OK) {
-        status =
-            edit_object(adoption.config.text, adoption.config.length, edits, count, &config, err);
-    }
-    if (status == ST_OK) {
-        empty_snapshot_add_consumer(snapshot, name, json_span_buf(&config), adoption.floor);
-    }
-    strbuf_destroy(&config);
-    strbuf_destroy(&created);
-    return status;
-}
-
-/* A restore that did not finish leaves the name taken, by no stream. Delete that leftover, once a
- * stream that another client may be creating would have appeared. */
-static enum fs_status free_name(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
-{
-    clock_sleep_ns(restore_dropped_ns(0));
-    bool is_leftover = step_query_stream(ctx, ctx->step->stream, reply) == STEP_CHECK_NO &&
-                       reply->code == API_NO_STREAM;
-    return is_leftover ? send_to_stream(ctx, "DELETE", NULL, reply, err) : ST_OK;
-}
-
-/* Returns ST_END if the servers do not restore the snapshot. */
-static enum fs_status restore(struct step_ctx *ctx, const struct strbuf *snapshot,
-                              struct api_reply *reply, struct err *err)
-{
-    char subject[NATS_SUBJECT_BYTES];
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    strbuf_printf(&body, "{\"config\":%s,\"state\":{}}", ctx->body);
-    enum fs_status status = body.has_failed || snapshot->has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : send_to_stream(ctx, "RESTORE", body.text, reply, err);
-    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code == NAME_TAKEN) {
-        status = free_name(ctx, reply, err);
-        status = status == ST_OK ? send_to_stream(ctx, "RESTORE", body.text, reply, err) : status;
-    }
-    strbuf_destroy(&body);
-    if (status != ST_OK || reply->outcome != OUTCOME_OK) {
-        return status == ST_OK && reply->outcome == OUTCOME_REFUSED ? ST_END : status;
-    }
-    ctx->was_sent = true;
-    status = json_get_text(json_span_buf(&reply->body), "deliver_subject", subject, sizeof(subject))
-                 ? empty_snapshot_send(ctx->api, &ctx->right, ctx->step->region, subject, snapshot,
-                                       reply, err)
-                 : ST_REFUSED;
-    if (status == ST_REFUSED || (status == ST_OK && reply->outcome == OUTCOME_REFUSED)) {
-        err_reset(err);
-        status = free_name(ctx, reply, err);
-        return status == ST_OK ? ST_END : status;
-    }
-    return status;
-}
-
-enum fs_status step_send_with_presets(struct step_ctx *ctx, struct api_reply *reply,
-                                      struct err *err)
-{
-    const char *presets = plan_step_value(ctx->step, PLAN_PRESETS);
-    struct strbuf snapshot;
-    enum fs_status status = presets != NULL ? ST_OK : ST_END;
-    strbuf_init(&snapshot, alloc_heap());
-    for (struct json_list rows = json_list(json_span_text(presets), "");
-         status == ST_OK && json_list_object(&rows);) {
-        status = add_preset(ctx, rows.item, &snapshot, err);
-    }
-    if (status == ST_OK) {
-        empty_snapshot_finish(&snapshot, ctx->step->stream);
-        status = restore(ctx, &snapshot, reply, err);
-    } else if (status == ST_REFUSED) { /* a consumer must not keep the stream from being created */
-        err_reset(err);
-        status = ST_END;
-    }
-    strbuf_destroy(&snapshot);
-    return status == ST_END ? step_send(ctx, reply, err) : status;
 }
 
 /* ---- the step ---- */

@@ -9,27 +9,26 @@
  *        created during the move gets random servers of both regions, and never moves.
  *        An update without a placement neither starts nor stops a move. One with only tags moves the stream
  *        to its sender's region. From 2.15 on, the retention can change neither with a move nor during one.
- *        Before 2.15 an update can harm a move in two ways: see "anchors" and "one replica" below.
+ *        Before 2.15 an update can harm a move in two ways: see relocate_old_servers.c.
  * Rules: applications may update the stream at any moment, so only its replicas show where it is.
  *        A move is cancelled only while the old replicas are known to have every acknowledged message:
  *        the last leader that this step saw was one of them. And only if a region is silent: busy servers
  *        can leave a move without a leader for long, and a cancel resets the consumers that have moved.
  * See:   src/core/plan/plan_relocate.c; docs/OPERATIONS.md "Switchover"
  */
+#include "step_relocate.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "actions/stream/move_space.h"
 #include "farshore/actions/run.h"
-#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
 #include "farshore/core/edit.h"
-#include "farshore/core/json_out.h"
-#include "farshore/core/listed.h"
 #include "farshore/core/move.h"
 #include "farshore/core/placement.h"
 #include "farshore/core/relocate.h"
@@ -38,49 +37,24 @@
 #include "farshore/core/wide.h"
 #include "step.h"
 
-#define NAME_BYTES 256
 #define POLL_NS (100 * NS_PER_MS)
-#define QUERY_LEAST_NS (500 * NS_PER_MS) /* a query that meets a handover gets no reply */
 #define QUERY_MOST_NS (2 * NS_PER_S)
 #define GATHER_FIRST_NS (100 * NS_PER_MS) /* four times as long while too few servers reply */
 #define GATHER_MOST_NS (1600 * NS_PER_MS)
 #define SERVERS_MOST 256 /* of a region, whose free space is compared */
 #define SPACE_POLL_NS NS_PER_S
-#define FREED_NS (3 * NS_PER_S) /* until the servers report the space that a move has freed */
-#define REPORT_NS (2 * NS_PER_S)
+#define FREED_NS (3 * NS_PER_S)       /* until the servers report the space that a move has freed */
 #define LEADERLESS_NS (20 * NS_PER_S) /* longer than an election */
 #define STALLED_NS (180 * NS_PER_S)
 #define LOSSES_MOST 120             /* leader losses, which take about 5 s each */
 #define HANDOVER_NS (30 * NS_PER_S) /* for an old replica to hand over after the copy */
-#define RELEASE_NS (3 * NS_PER_S)   /* for the old replicas to leave after the handover */
 #define RESTING_NS (10 * NS_PER_S)  /* for an accepted update to show as a move */
 #define STARTS_MOST 5               /* accepted updates, if other clients keep undoing them */
 #define MOVE_AND_SCALE 10123 /* err_code: the update also changes the retention or replicas */
 #define MOVE_IN_PROGRESS 10124
 #define DISRUPTIONS_MOST 2
-#define QUIET_KEY "farshore.quiet"
-#define QUIET_NS (5 * NS_PER_S) /* without another client's update, before one replica may move */
-#define QUIET_TRIES 6
-#define ANCHOR_PREFIX "FARSHORE_MOVE_"
-#define ANCHORS 12 /* each lands on half of the servers, so 1 in 4096 servers gets none */
-#define ANCHOR_IDLE_NS (60 * NS_PER_MINUTE) /* then the servers delete those of a dead run */
-#define SILENT_NS NS_PER_S                  /* until the servers are asked why a move is silent */
-#define REJOIN_NS (60 * NS_PER_S)           /* for a disrupted stream and its consumers to elect */
 
 /* ---- where a stream is ---- */
-
-struct position {
-    char region[NAME_BYTES], leader[NAME_BYTES]; /* region is that of the responding server */
-    char status[NAME_BYTES];                     /* what the move waits for; from 2.15 on */
-    char placed[NAME_BYTES];                     /* the cluster that the config names, or "" */
-    bool is_placed;                              /* that cluster is the step's region */
-    bool is_moving, has_quorum, is_in_memory, is_over_limit;
-    bool has_desired;  /* from 2.15 on, where the servers also move new consumers */
-    uint64_t replicas; /* as configured */
-    bool keeps_newest; /* only a client can remove its newest message in the next hour */
-    uint64_t last_seq, max_bytes;
-    uint64_t messages, bytes, missing; /* missing: the largest lag of a replica */
-};
 
 static void read_text(struct json_span from, const char *path, char out[NAME_BYTES])
 {
@@ -127,8 +101,7 @@ static void read_position(const struct step_ctx *ctx, struct json_span info, str
     out->has_quorum = 2 * current > peers;
 }
 
-/* STEP_CHECK_YES: the stream's leader has reported its position. Else out is a follower's, or zeroed. */
-static enum step_check query_position(struct step_ctx *ctx, struct position *out)
+enum step_check relocate_query_position(struct step_ctx *ctx, struct position *out)
 {
     struct api_reply reply = {0};
     *out = (struct position){0};
@@ -144,8 +117,7 @@ static enum step_check query_position(struct step_ctx *ctx, struct position *out
     return checked;
 }
 
-/* The step's declared placement (relocate.h); empty if it has none. */
-static struct json_span declared_of(const struct step_ctx *ctx)
+struct json_span relocate_declared_of(const struct step_ctx *ctx)
 {
     return json_span_text(plan_step_value(ctx->step, RELOCATE_DECLARED));
 }
@@ -159,12 +131,12 @@ static bool is_cancelled(const struct step_ctx *ctx, const struct position *at)
            !text_equal(at->region, ctx->step->expect);
 }
 
-static bool is_stopping(const struct step_ctx *ctx)
+bool relocate_is_stopping(const struct step_ctx *ctx)
 {
     return ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
 }
 
-static void report_status(const struct step_ctx *ctx, const char *text)
+void relocate_report_status(const struct step_ctx *ctx, const char *text)
 {
     if (ctx->on_status != NULL) {
         ctx->on_status(ctx->listener, text);
@@ -218,7 +190,7 @@ static enum fs_status query_servers(struct step_ctx *ctx, const char *region, bo
         if (json_is_text(jsz, "server.cluster", region) && out->count < SERVERS_MOST) {
             add_server(out, free_bytes_of(jsz, is_in_memory));
             out->tagged += placement_matches_tags(json_get(jsz, "server.tags"),
-                                                  json_get(declared_of(ctx), "tags"))
+                                                  json_get(relocate_declared_of(ctx), "tags"))
                                ? 1
                                : 0;
         }
@@ -234,7 +206,7 @@ static enum fs_status query_servers(struct step_ctx *ctx, const char *region, bo
  * the same tags, or enough servers in the step's region do. Otherwise it keeps the planned one. */
 static bool moves_by_tags(struct step_ctx *ctx, const struct position *at)
 {
-    struct json_span tags = json_get(declared_of(ctx), "tags");
+    struct json_span tags = json_get(relocate_declared_of(ctx), "tags");
     struct json_span planned = json_get(json_span_text(ctx->body), "placement.tags");
     struct servers servers;
     return tags.length > 0 &&
@@ -247,7 +219,8 @@ static bool moves_by_tags(struct step_ctx *ctx, const struct position *at)
 /* True if the stream still has the placement that moved it, although its owner declares none. */
 static bool has_stray_placement(const struct step_ctx *ctx, const struct position *at)
 {
-    return at->is_placed && declared_of(ctx).length > 0 && !json_has(declared_of(ctx), "tags");
+    return at->is_placed && relocate_declared_of(ctx).length > 0 &&
+           !json_has(relocate_declared_of(ctx), "tags");
 }
 
 /* True if the stream is in the step's region, and no other move has to follow. */
@@ -257,21 +230,19 @@ static bool is_in_region(struct step_ctx *ctx, const struct position *at)
            (at->is_placed ? !moves_by_tags(ctx, at) : at->placed[0] == '\0');
 }
 
-/* True for a stream with one replica before 2.15; see "one replica" below. */
-static bool is_fragile(const struct step_ctx *ctx)
+bool relocate_is_fragile(const struct step_ctx *ctx)
 {
     return text_equal(plan_step_value(ctx->step, RELOCATE_OLD_SERVERS), "1");
 }
 
-/* True for a stream whose repair is only half done. */
-static bool is_doubled(const struct step_ctx *ctx, const struct position *at)
+bool relocate_is_doubled(const struct step_ctx *ctx, const struct position *at)
 {
-    return is_fragile(ctx) && at->replicas == 2;
+    return relocate_is_fragile(ctx) && at->replicas == 2;
 }
 
 static bool has_arrived(struct step_ctx *ctx, const struct position *at)
 {
-    return at->has_quorum && !has_stray_placement(ctx, at) && !is_doubled(ctx, at) &&
+    return at->has_quorum && !has_stray_placement(ctx, at) && !relocate_is_doubled(ctx, at) &&
            is_in_region(ctx, at);
 }
 
@@ -304,7 +275,7 @@ static enum step_check check_apart(struct step_ctx *ctx)
 static enum step_check check_moved(struct step_ctx *ctx)
 {
     struct position at;
-    enum step_check checked = query_position(ctx, &at);
+    enum step_check checked = relocate_query_position(ctx, &at);
     if (checked != STEP_CHECK_YES) {
         return is_cancelled(ctx, &at) ? STEP_CHECK_NO : checked;
     }
@@ -383,10 +354,10 @@ static enum fs_status await_space(struct step_ctx *ctx, const struct position *a
     if (status != ST_REFUSED || ctx->space == NULL) {
         return status;
     }
-    report_status(ctx, "not enough free space: waiting for the other moves");
+    relocate_report_status(ctx, "not enough free space: waiting for the other moves");
     move_space_count_waiting(ctx->space, 1);
     for (int64_t until_ns = clock_mono_ns() + FREED_NS;
-         status == ST_REFUSED && !is_stopping(ctx) && clock_mono_ns() < until_ns;) {
+         status == ST_REFUSED && !relocate_is_stopping(ctx) && clock_mono_ns() < until_ns;) {
         if (move_space_may_grow(ctx->space)) {
             until_ns = INT64_MAX;
         } else if (until_ns == INT64_MAX) {
@@ -401,25 +372,6 @@ static enum fs_status await_space(struct step_ctx *ctx, const struct position *a
 }
 
 /* ---- waiting for the servers ---- */
-
-struct watch {
-    int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led_ns: a leader's last response */
-    int64_t regions_ns;  /* when both regions last responded while the stream had no leader */
-    int64_t query_ns;    /* the timeout of the next query */
-    int64_t waiting_ns;  /* since when an old replica has led with nothing left to copy */
-    int64_t held_ns;     /* since when a new replica has led, and the old ones have stayed */
-    int64_t resting_ns;  /* since when the stream has not been moving, outside the region */
-    int64_t unplaced_ns; /* when the removal of a stray placement was last sent */
-    int64_t probed_ns;   /* when the servers were last asked for a silent stream's config */
-    uint64_t first_copied, copied; /* messages */
-    unsigned losses;               /* times that the stream lost its leader */
-    bool is_begun, has_leader;
-    bool is_disrupted;       /* another client has updated the moving stream's one replica */
-    bool is_inbound;         /* the move is known to go to the step's region */
-    bool is_led_from_source; /* the last leader was an old replica */
-    bool is_held;            /* for longer than RELEASE_NS */
-    char holder[NAME_BYTES]; /* a consumer in the old region that must not be deleted; "" if none */
-};
 
 static void report_progress(struct step_ctx *ctx, const struct watch *watch,
                             const struct position *at)
@@ -441,7 +393,7 @@ static void report_progress(struct step_ctx *ctx, const struct watch *watch,
         (void)snprintf(text, sizeof(text), "moving %s, leader %.100s%s%.200s", all, at->leader,
                        at->status[0] != '\0' ? ": " : "", at->status);
     }
-    report_status(ctx, text);
+    relocate_report_status(ctx, text);
 }
 
 static void note_position(struct step_ctx *ctx, struct watch *watch, const struct position *at)
@@ -541,80 +493,6 @@ static void force_handover(struct step_ctx *ctx, struct watch *watch, const stru
     api_reply_end(&reply);
 }
 
-/* ---- anchors ---- */
-
-/*
- * Before 2.15, an application's update can restore the retention by interest during a move. The
- * consumers move long before the messages, and an old replica that has lost its last consumer then
- * purges itself, before the new ones have copied it. A consumer that is created during a move stays
- * where it lands, so some of those keep the messages until a new replica leads.
- */
-static bool needs_anchors(const struct step_ctx *ctx)
-{
-    return plan_step_value(ctx->step, RELOCATE_OLD_SERVERS) != NULL &&
-           json_has(json_span_text(ctx->body), "retention");
-}
-
-/* The consumers begin to leave within a second, so no reply is awaited. */
-static void create_anchors(struct step_ctx *ctx)
-{
-    for (int i = 1; i <= ANCHORS; i++) {
-        char name[NAME_BYTES], subject[STEP_SUBJECT_BYTES];
-        struct api_reply reply = {0};
-        struct strbuf body;
-        (void)snprintf(name, sizeof(name), ANCHOR_PREFIX "%d", i);
-        (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.DURABLE.CREATE.%s.%s",
-                       ctx->step->stream, name);
-        strbuf_init(&body, alloc_heap());
-        struct json_out out = json_out_object(&body);
-        json_text(&out, "stream_name", ctx->step->stream);
-        json_open(&out, "config", '{');
-        json_text(&out, "durable_name", name);
-        json_text(&out, "ack_policy", "explicit");
-        json_int(&out, "inactive_threshold", ANCHOR_IDLE_NS);
-        json_close(&out, '}');
-        json_close(&out, '}');
-        const struct api_request request = {.region = ctx->step->region,
-                                            .subject = subject,
-                                            .body = body.text,
-                                            .is_unanswered = true};
-        if (!body.has_failed) {
-            (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
-        }
-        api_reply_end(&reply);
-        strbuf_destroy(&body);
-    }
-}
-
-static void delete_consumer(struct step_ctx *ctx, const char *name)
-{
-    char subject[STEP_SUBJECT_BYTES];
-    struct api_reply reply = {0};
-    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.DELETE.%s.%s", ctx->step->stream,
-                   name);
-    const struct api_request request = {
-        .region = ctx->step->region, .subject = subject, .wait_ns = NS_PER_S};
-    (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
-    api_reply_end(&reply);
-}
-
-/* Call it only while a replica that has all messages leads in the step's region, or nothing moves. */
-static void delete_anchors(struct step_ctx *ctx)
-{
-    struct api_reply reply = {0};
-    char subject[STEP_SUBJECT_BYTES], name[NAME_BYTES];
-    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.NAMES.%s", ctx->step->stream);
-    if (needs_anchors(ctx) && step_query(ctx, subject, NULL, &reply) == STEP_CHECK_YES) {
-        for (int i = 1; i <= ANCHORS; i++) {
-            (void)snprintf(name, sizeof(name), ANCHOR_PREFIX "%d", i);
-            if (step_lists(json_get(json_span_buf(&reply.body), "consumers"), name)) {
-                delete_consumer(ctx, name);
-            }
-        }
-    }
-    api_reply_end(&reply);
-}
-
 /* ---- consumers that hold the old replicas ---- */
 
 /* The config that client libraries give an ordered consumer, which also serves KV watchers and
@@ -642,7 +520,7 @@ static void delete_if_stranded(struct step_ctx *ctx, struct watch *watch, struct
     if (json_list_object(&peers)) { /* with a peer, it is moving */
         return;
     }
-    delete_consumer(ctx, name);
+    relocate_delete_consumer(ctx, name);
 }
 
 /* Delete the ordered consumers that were created on an old replica during the move. Each read of an
@@ -660,7 +538,7 @@ static void release_old_replicas(struct step_ctx *ctx, struct watch *watch,
     }
     struct strbuf list;
     bool is_named = false;
-    delete_anchors(ctx);
+    relocate_delete_anchors(ctx);
     strbuf_init(&list, alloc_heap());
     if (api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &list, &is_named,
                            NULL) == ST_OK) {
@@ -679,12 +557,13 @@ static enum fs_status stop_waiting(const struct step_ctx *ctx, const struct watc
                                    const char *source, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    if (is_stopping(ctx) || !watch->is_held) {
+    if (relocate_is_stopping(ctx) || !watch->is_held) {
         return err_set(err, ST_REFUSED,
                        "%.100s has not arrived in %.100s%s. The servers continue the move; "
                        "--resume waits for it",
                        step->stream, step->expect,
-                       is_stopping(ctx) ? " yet" : ", and nothing was copied for 3 minutes");
+                       relocate_is_stopping(ctx) ? " yet"
+                                                 : ", and nothing was copied for 3 minutes");
     }
     return err_set(err, ST_REFUSED,
                    "%.60s is led from %.40s, but keeps its old replicas while a consumer is in "
@@ -702,7 +581,7 @@ static enum step_check poll_position(struct step_ctx *ctx, struct watch *watch,
     int64_t begun_ns = clock_mono_ns();
     ctx->step = routed;
     ctx->query_wait_ns = wide_clamp(watch->query_ns, QUERY_LEAST_NS, QUERY_MOST_NS);
-    enum step_check checked = query_position(ctx, out);
+    enum step_check checked = relocate_query_position(ctx, out);
     ctx->query_wait_ns = 0;
     ctx->step = step;
     watch->query_ns = 2 * (clock_mono_ns() - begun_ns);
@@ -753,183 +632,6 @@ static enum fs_status remove_stray_placement(struct step_ctx *ctx, struct watch 
     return status;
 }
 
-/* ---- one replica ---- */
-
-/*
- * Before 2.15, any update of a moving stream with one replica detaches it from its Raft group, and
- * the next one attaches it again. Its two servers diverge, and it may never respond or arrive. An
- * update to two replicas ends the move, and one back to a single replica keeps the leader's copy.
- * That is too slow for a client that keeps updating, so the move begins only while none does.
- */
-
-static enum fs_status refuse_fragile(const struct step_ctx *ctx, const struct position *at,
-                                     struct err *err)
-{
-    return err_set(err, ST_REFUSED,
-                   "%.100s stays in %.60s: another client keeps updating it, and before 2.15 "
-                   "nats-server can lose a stream with one replica that is updated while it moves. "
-                   "Stop that application, and resume the run",
-                   ctx->step->stream, at->region);
-}
-
-/* value: that of QUIET_KEY, or "" to remove it. */
-static enum fs_status renew_quiet(const char *config, size_t config_bytes, const char *value,
-                                  size_t value_bytes, struct strbuf *out, struct err *err)
-{
-    const struct edit edits[] = {
-        {"_nats.ver", NULL}, {"_nats.level", NULL}, {QUIET_KEY, value_bytes > 0 ? value : NULL}};
-    return edit_metadata(config, config_bytes, edits, ARRAY_COUNT(edits), out, err);
-}
-
-/* Wait until no client updates the stream any more. Each update replaces the whole config, so a
- * metadata key that is still there after some seconds shows that there was none. */
-static enum fs_status await_quiet(struct step_ctx *ctx, const struct position *at,
-                                  struct api_reply *reply, struct err *err)
-{
-    const char *planned = ctx->body;
-    enum fs_status status = ST_OK;
-    bool is_quiet = false;
-    for (int i = 0; i < QUIET_TRIES && !is_quiet && !(i > 0 && is_stopping(ctx)); i++) {
-        struct json_span config = {0};
-        struct api_reply info = {0};
-        ctx->body = "\"true\"";
-        status = step_update(ctx, renew_quiet, reply, err);
-        if (status == ST_OK && reply->outcome != OUTCOME_REFUSED) {
-            ctx->was_sent = true;
-            report_status(ctx, "checking that no application is updating the stream");
-            clock_sleep_ns(QUIET_NS);
-            status = step_query_config(ctx, &info, &config, err);
-            is_quiet = json_member(json_get(config, "metadata"), QUIET_KEY).length > 0;
-            ctx->body = "";
-            status = is_quiet ? step_send_renewed(ctx, renew_quiet, config, reply, err) : status;
-        }
-        api_reply_end(&info);
-        ctx->body = planned;
-        if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
-            return status;
-        }
-    }
-    return is_quiet ? ST_OK : refuse_fragile(ctx, at, err);
-}
-
-struct config_search {
-    const struct plan_step *step;
-    struct strbuf *config;
-    bool is_found;
-};
-
-static void take_unplaced(void *context, const struct listed_config *row)
-{
-    struct config_search *search = context;
-    const struct plan_step *step = search->step;
-    if (listed_is_stream(row, step->account_key, step->account, step->stream) &&
-        !json_has(json_span(row->config, row->length), "placement")) {
-        search->is_found = true;
-        strbuf_reset(search->config);
-        strbuf_put_bytes(search->config, row->config, row->length);
-    }
-}
-
-static enum fs_status renew_replicas(const char *config, size_t config_bytes, const char *count,
-                                     size_t count_bytes, struct strbuf *out, struct err *err)
-{
-    (void)count_bytes;
-    const struct edit edit = {"num_replicas", count};
-    struct strbuf read;
-    strbuf_init(&read, out->alloc);
-    enum fs_status status = plan_read_config(config, config_bytes, &read, err);
-    status = status == ST_OK ? edit_object(read.text, read.length, &edit, 1, out, err) : status;
-    strbuf_destroy(&read);
-    return status;
-}
-
-/* If an update has removed the placement of a moving stream, end the move. A detached stream does
- * not respond, so its config comes from the servers' JSZ. at is NULL if it did not respond. */
-static bool halt_if_disrupted(struct step_ctx *ctx, struct watch *watch, const struct position *at)
-{
-    int64_t quiet_ns = clock_mono_ns() - wide_later(watch->led_ns, watch->probed_ns);
-    if (!is_fragile(ctx) || (at != NULL ? !at->is_moving || at->has_desired || at->is_placed ||
-                                              json_has(declared_of(ctx), "tags")
-                                        : quiet_ns < SILENT_NS)) {
-        return false;
-    }
-    struct api_reply reply = {0};
-    struct strbuf config;
-    struct config_search search = {.step = ctx->step, .config = &config};
-    size_t holders = 0;
-    strbuf_init(&config, alloc_heap());
-    (void)step_query_servers(ctx, NULL, QUERY_LEAST_NS, &reply);
-    for (const char *line = reply.body.text; line != NULL && *line != '\0';) {
-        struct json_span jsz = json_span(line, strcspn(line, "\n")), data = json_get(jsz, "data");
-        search.is_found = false;
-        listed_configs(data.text, data.length, take_unplaced, &search);
-        holders += search.is_found ? 1 : 0;
-        line += jsz.length + (line[jsz.length] != '\0' ? 1 : 0);
-    }
-    watch->is_disrupted = holders > 1 && !config.has_failed;
-    if (watch->is_disrupted) {
-        const char *planned = ctx->body;
-        ctx->body = "2";
-        (void)step_send_renewed(ctx, renew_replicas, json_span_buf(&config), &reply, NULL);
-        ctx->body = planned;
-    }
-    watch->probed_ns = clock_mono_ns();
-    api_reply_end(&reply);
-    strbuf_destroy(&config);
-    return watch->is_disrupted;
-}
-
-/* True if each consumer has a leader, and its state on all of its replicas. */
-static bool are_consumers_current(struct step_ctx *ctx)
-{
-    struct strbuf list;
-    strbuf_init(&list, alloc_heap());
-    bool is_current = api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &list,
-                                         NULL, NULL) == ST_OK;
-    for (struct json_list rows = json_list(json_span_buf(&list), "");
-         is_current && json_list_object(&rows);) {
-        is_current = json_has(rows.item, "cluster.leader");
-        for (struct json_list peers = json_list(rows.item, "cluster.replicas");
-             is_current && json_list_object(&peers);) {
-            is_current = json_is_true(peers.item, "current");
-        }
-    }
-    strbuf_destroy(&list);
-    return is_current;
-}
-
-/* Give a halted stream its one replica back, once its consumers can follow without being reset. */
-static enum fs_status finish_halt(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
-{
-    struct position at;
-    report_status(ctx, "another client's update has disrupted the move: repairing the stream");
-    for (int64_t until_ns = clock_mono_ns() + REJOIN_NS;;) {
-        clock_sleep_ns(REPORT_NS);
-        enum step_check checked = query_position(ctx, &at);
-        bool is_late = clock_mono_ns() >= until_ns;
-        if (checked == STEP_CHECK_YES && !at.is_moving && !is_doubled(ctx, &at)) {
-            return ST_OK;
-        }
-        if (checked == STEP_CHECK_YES && is_doubled(ctx, &at) &&
-            (is_late || (at.has_quorum && are_consumers_current(ctx)))) {
-            const char *planned = ctx->body;
-            ctx->body = "1";
-            enum fs_status status = step_update(ctx, renew_replicas, reply, err);
-            ctx->body = planned;
-            if (status == ST_OK && reply->outcome != OUTCOME_REFUSED && !is_late) {
-                continue;
-            }
-        }
-        if (is_late) {
-            return err_set(err, ST_REFUSED,
-                           "%.100s has not recovered from another client's update during its move, "
-                           "which nats-server cannot handle for one replica before 2.15. Stop that "
-                           "application, and resume the run",
-                           ctx->step->stream);
-        }
-    }
-}
-
 /* ---- the wait ---- */
 
 /* True once the stream has rested for so long that only another update can bring it to its goal. */
@@ -955,10 +657,10 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
         enum step_check checked = poll_position(ctx, watch, &routed, &at);
         /* While its replica is updated, a fragile stream may answer once as if it had arrived. */
         arrivals = checked == STEP_CHECK_YES && has_arrived(ctx, &at) ? arrivals + 1 : 0;
-        if (arrivals > (is_fragile(ctx) ? 1 : 0)) {
+        if (arrivals > (relocate_is_fragile(ctx) ? 1 : 0)) {
             return ST_OK;
         }
-        if (halt_if_disrupted(ctx, watch, checked == STEP_CHECK_YES ? &at : NULL)) {
+        if (relocate_halt_if_disrupted(ctx, watch, checked == STEP_CHECK_YES ? &at : NULL)) {
             return ST_END;
         }
         if (checked == STEP_CHECK_YES) {
@@ -983,9 +685,10 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
                 return cancel_move(ctx, watch, source, err);
             }
             watch->regions_ns = now_ns;
-            report_status(ctx, "the stream has no leader; waiting, because both regions are up");
+            relocate_report_status(
+                ctx, "the stream has no leader; waiting, because both regions are up");
         }
-        if (is_stopping(ctx) || now_ns - watch->progress_ns >= STALLED_NS) {
+        if (relocate_is_stopping(ctx) || now_ns - watch->progress_ns >= STALLED_NS) {
             return stop_waiting(ctx, watch, source, err);
         }
     }
@@ -1012,10 +715,10 @@ static enum fs_status await_compaction(struct step_ctx *ctx, const struct positi
             text, sizeof(text),
             "waiting %d s until the servers have compacted the Raft log of the failover's copy",
             (int)(left_ns / NS_PER_S) + 1);
-        report_status(ctx, text);
+        relocate_report_status(ctx, text);
     }
     for (int64_t until_ns = clock_mono_ns() + left_ns; clock_mono_ns() < until_ns;) {
-        if (is_stopping(ctx)) {
+        if (relocate_is_stopping(ctx)) {
             return err_set(err, ST_REFUSED, "the run was stopped before %.200s began to move",
                            ctx->step->stream);
         }
@@ -1092,7 +795,8 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     }
     enum fs_status status = await_compaction(ctx, at, err);
     status = status == ST_OK && *claim == NULL ? await_space(ctx, at, claim, err) : status;
-    status = status == ST_OK && is_fragile(ctx) ? await_quiet(ctx, at, reply, err) : status;
+    status = status == ST_OK && relocate_is_fragile(ctx) ? relocate_await_quiet(ctx, at, reply, err)
+                                                         : status;
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
         return status;
     }
@@ -1106,7 +810,7 @@ static enum fs_status check_kept(struct step_ctx *ctx, const struct position *be
                                  struct err *err)
 {
     struct position now;
-    if (before->messages == 0 || query_position(ctx, &now) != STEP_CHECK_YES ||
+    if (before->messages == 0 || relocate_query_position(ctx, &now) != STEP_CHECK_YES ||
         (now.last_seq >= before->last_seq && (now.messages > 0 || !before->keeps_newest))) {
         return ST_OK;
     }
@@ -1123,7 +827,7 @@ static enum fs_status refuse(const struct step_ctx *ctx, enum step_check checked
 
 static enum fs_status require_position(struct step_ctx *ctx, struct position *out, struct err *err)
 {
-    enum step_check checked = query_position(ctx, out);
+    enum step_check checked = relocate_query_position(ctx, out);
     return checked == STEP_CHECK_YES || is_cancelled(ctx, out) ? ST_OK : refuse(ctx, checked, err);
 }
 
@@ -1139,10 +843,10 @@ static enum fs_status check_setbacks(const struct step_ctx *ctx, const struct po
 {
     const char *stream = ctx->step->stream;
     if (setbacks->disruptions >= DISRUPTIONS_MOST) {
-        return refuse_fragile(ctx, at, err);
+        return relocate_refuse_fragile(ctx, at, err);
     }
     if (setbacks->crossed_ns != 0 &&
-        (is_stopping(ctx) || clock_mono_ns() - setbacks->crossed_ns >= STALLED_NS)) {
+        (relocate_is_stopping(ctx) || clock_mono_ns() - setbacks->crossed_ns >= STALLED_NS)) {
         return err_set(err, ST_REFUSED,
                        "%.100s has not begun to move, because another client keeps changing its "
                        "retention or placement. Stop that application, and resume the run",
@@ -1177,8 +881,8 @@ static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
     }
     struct watch watch = {.is_led_from_source = !text_equal(at->region, ctx->step->expect),
                           .is_inbound = is_needed || at->is_placed};
-    if (needs_anchors(ctx) && watch.is_led_from_source) {
-        create_anchors(ctx);
+    if (relocate_needs_anchors(ctx) && watch.is_led_from_source) {
+        relocate_create_anchors(ctx);
     }
     ctx->was_sent = true;
     setbacks->starts += is_needed ? 1 : 0;
@@ -1186,11 +890,11 @@ static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
     status = await_move(ctx, &watch, err);
     if (watch.is_disrupted) {
         setbacks->disruptions++;
-        status = finish_halt(ctx, reply, err);
+        status = relocate_finish_halt(ctx, reply, err);
         status = status == ST_OK ? ST_END : status;
     }
     if (status == ST_OK || status == ST_END) {
-        delete_anchors(ctx);
+        relocate_delete_anchors(ctx);
     } else {
         *claim = NULL; /* the servers may continue the move, so its space stays claimed */
     }
@@ -1205,8 +909,8 @@ static enum fs_status pursue_move(struct step_ctx *ctx, struct position at,
     for (;;) {
         api_reply_end(reply);
         reply->outcome = OUTCOME_OK;
-        bool is_halted = is_doubled(ctx, &at);
-        enum fs_status status = is_halted ? finish_halt(ctx, reply, err)
+        bool is_halted = relocate_is_doubled(ctx, &at);
+        enum fs_status status = is_halted ? relocate_finish_halt(ctx, reply, err)
                                           : try_move(ctx, &at, &setbacks, claim, reply, err);
         if (status != (is_halted ? ST_OK : ST_END)) {
             return status;
