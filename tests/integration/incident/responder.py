@@ -1,7 +1,8 @@
 """The operator of an incident, who pastes the command that NEXT names, and then the one that its plan prints.
 
 The responder waives only what WAIVERS lists, tries again only after the refusals in REFUSALS, and accepts a stopped run only
-after a fault. To teach the responder something that NEXT asks for in words, add a function to CHORES.
+after a fault, or if it asks to stop the pods.
+To teach the responder something that NEXT asks for in words, add a function to CHORES.
 """
 import collections
 import re
@@ -20,6 +21,7 @@ WAIVERS = {
 NO_LIST = "no stream list from"  # a server was slow, and the message asks for a retry
 REFUSALS = (*guards.AFTER_LOSS, *guards.BEFORE_MOVE, NO_LIST)  # NEXT, the plan and the run each look at the servers for themselves
 REFUSALS_AFTER_FAULT = (*guards.AFTER_RESTART, *guards.AFTER_KILLED_RUN)
+STOP_PODS = "Stop that application, and resume the run"  # before 2.15, a stream with one replica cannot move while it is updated
 
 
 def import_exports(responder, step, line):
@@ -47,6 +49,7 @@ class Responder:
     def __init__(self, site, on_plan, waivers=()):
         self.site, self.on_plan, self.waivers = site, on_plan, {*WAIVERS, *waivers}
         self.machine, self.progressed, self.refusals = site.machine(), time.monotonic(), collections.Counter()
+        self.stopped_pods = []  # their names, until the goal is reached
         self.trap = None  # (verb, a function that picks a step from their ids, the fault)
         self.struck = None  # the run that the fault hit, until its goal is reached
 
@@ -80,7 +83,11 @@ class Responder:
             return False
         self.site.note(f"run {words[words.index('run') + 1]} exits with {run.code}" if "run" in words else line)
         check_resume_hint(run)
-        if run.code != DONE and not self.struck:
+        if run.code != DONE and STOP_PODS in run.text and not self.stopped_pods:
+            self.site.note("the pods are stopped, as the run asks")
+            self.stopped_pods = self.site.workload.names("pod")
+            self.site.workload.kill("pod")
+        elif run.code != DONE and not self.struck:
             sys.exit(f"a run has stopped without a fault: {run.title}\n{run.text}")
         return True
 
@@ -114,6 +121,8 @@ class Responder:
             found = min((site.problems(goal) + status_problems(status, goal) for goal in goals), key=len)
             if not found and not is_disturbed and not first:
                 self.struck = None
+                while self.stopped_pods:
+                    site.workload.spawn(self.stopped_pods.pop().split("-")[1], "pod")
                 return
             line = first or step.get("command")
             if line and " plan return" in line:  # the harness plays the region's return
