@@ -472,9 +472,18 @@ static void check_detached(struct guard_ctx *ctx)
         const struct plan_stream *stream = &plan->streams[i];
         const struct stream_row *rows = ctx->model->streams;
         uint32_t origin = plan_origin_row(ctx->model, stream);
-        bool is_fragile = is_old && stream->is_relocated && stream->lack == NULL &&
-                          origin != ROW_NONE &&
-                          json_u64(json_span_text(rows[origin].raw_config), "num_replicas") == 1;
+        bool is_single = stream->is_relocated && stream->lack == NULL && origin != ROW_NONE &&
+                         json_u64(json_span_text(rows[origin].raw_config), "num_replicas") == 1;
+        bool is_fragile = is_old && is_single;
+        if (is_single && !is_old && versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) == TRI_NO) {
+            FIND_REASON(ctx, "updated", stream->account, stream->origin, GUARD_GO, 0,
+                        stream->origin,
+                        " has one replica, which a server before 2.15 can lose if an application "
+                        "updates it during the move. The run stops while one keeps doing so");
+            guard_set_note(ctx);
+            SET_REMEDY(ctx, "Do not restart the applications that call CreateOrUpdateStream or "
+                            "CreateOrUpdateKeyValue until the run has ended.");
+        }
         const char *risk = " has one replica, which a busy server before 2.12 can lose in a move";
         if (is_fragile && !stream->is_detached) {
             FIND_BY_STREAM(ctx, "one-replica", stream, GUARD_WARN, stream->origin, risk);
@@ -508,7 +517,9 @@ const struct guard guard_detached = {
     .remedy = "Accept it for each stream with --waive G37:STREAM. "
               "With `nats stream backup`, first save a stream with one replica, and a mirror whose "
               "consumed messages you need.",
-    .go = "No mirror is deleted for a move. Nothing is reported then.",
+    .go =
+        "No mirror is deleted for a move. Before 2.15, a note names each stream with one replica, "
+        "which must not be updated while it moves.",
     .warn = "A work queue or interest stream can drop messages if it moves "
             "while it is mirrored. So its mirror is deleted first, and created again afterwards. "
             "Or a stream with one replica moves while a server is older than 2.12.",

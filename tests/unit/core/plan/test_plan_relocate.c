@@ -259,6 +259,29 @@ static void before_2_12_the_move_of_one_replica_needs_a_waiver(void **state)
     guard_report_end(&report);
 }
 
+static size_t count_notes_on_one_replica(const char *version)
+{
+    struct guard_report report;
+    size_t found = 0;
+    world.version = version;
+    world_round(&world);
+    put_pair(RG1, JOBS("\"num_replicas\":1," IN_RG1), RG2, COPY(IN_RG2));
+    make(VERB_SWITCHOVER, true, NULL);
+    guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
+    for (uint32_t i = 0; i < report.count; i++) {
+        found += report.rows[i].is_note && strstr(report.rows[i].text, "one replica") != NULL;
+    }
+    guard_report_end(&report);
+    return found;
+}
+
+static void before_2_15_the_move_of_one_replica_has_a_note(void **state)
+{
+    (void)state;
+    assert_int_equal(count_notes_on_one_replica("2.12.15"), 1);
+    assert_int_equal(count_notes_on_one_replica("2.15.3"), 0);
+}
+
 static void a_new_plan_finishes_a_half_moved_pair(void **state)
 {
     (void)state;
@@ -485,6 +508,7 @@ int main(void)
         TEST(no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket),
         TEST(a_work_queue_moves_without_its_mirrors),
         TEST(before_2_12_the_move_of_one_replica_needs_a_waiver),
+        TEST(before_2_15_the_move_of_one_replica_has_a_note),
         TEST(a_new_plan_finishes_a_half_moved_pair),
         TEST(an_origin_that_is_on_its_way_keeps_its_recorded_placement),
         TEST(a_switchover_says_why_it_cannot_move_a_stream),
