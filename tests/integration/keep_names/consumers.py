@@ -131,7 +131,7 @@ def main():
         site.lose("east")
         guards = site.plan("failover", retry_on=AFTER_LOSS)["guards"]
         warnings = [guard["text"] for guard in guards if guard["id"] == "G25" and guard["state"] == "WARN"]
-        site.finish("failover", waive=["G23:*", "G25"], retry_on=AFTER_LOSS)
+        site.finish("failover", waive=["G4", "G23:*", "G25", "G33"], retry_on=AFTER_LOSS)  # G4 and G33: the purge of TRIMMED_MIRROR
         for stream, rows in tables.items():
             verify(site, stream, rows, before[stream], warnings)
 

@@ -18,7 +18,8 @@ from reclaim import check_names, check_recovered, check_working, start, strand, 
 # Each stop is at a line of the journal: after an intent, nothing was sent yet; before an outcome, it all was.
 KILLS = (("hold.JOBS", "intent"), ("hold.ORDERS", "outcome"), ("erase.KV_PREFS", "outcome"), ("mirror.KV_PREFS", "outcome"),
          ("promote.KV_PREFS_MIRROR", "outcome"), ("erase.JOBS", "intent"), ("mirror.JOBS", "intent"), ("fence.JOBS_MIRROR", "outcome"),
-         ("promote.JOBS_MIRROR", "intent"), ("drain.ORDERS_MIRROR", "outcome"), ("consumer.ORDERS.worker", "second intent"),
+         ("promote.JOBS_MIRROR", "intent"), ("drain.ORDERS_MIRROR", "outcome"), ("unreserve.ORDERS_MIRROR", "outcome"),
+         ("consumer.ORDERS.worker", "intent"),  # the request that opens it to its clients
          ("remove.JOBS_MIRROR", "intent"), ("mirror.JOBS_MIRROR", "intent"), ("remove.ORDERS_MIRROR", "outcome"))
 IN_ORDER = ("--parallel", "1")
 PHASES = ("erase.JOBS", "erase.ORDERS", "mirror.KV_PREFS", "drain.ORDERS_MIRROR", "remove.JOBS_MIRROR")
@@ -26,9 +27,6 @@ PHASES = ("erase.JOBS", "erase.ORDERS", "mirror.KV_PREFS", "drain.ORDERS_MIRROR"
 
 def stopping(site, step, line):
     """The environment of a run that stops at that line."""
-    if line == "second intent":  # of a consumer: the one that opens it to its clients
-        text = f'"step":"{step}","epoch":'
-        return {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": text, "FS_STOP_WHERE": "behind", "FS_STOP_SKIP": "1"}
     text = f'"step":"{step}","epoch":' if line == "intent" else f'"kind":"outcome","step":"{step}"'
     return {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": text, "FS_STOP_WHERE": "behind" if line == "intent" else "before"}
 
