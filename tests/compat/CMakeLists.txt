@@ -1,4 +1,4 @@
-# Compatibility with the released version: test_released.py opens tests/fixtures/0.1.0.
+# Compatibility with the released versions: test_released.py opens tests/fixtures/0.1.0 and 7597419c.
 add_executable(compat_print_bucket print_bucket.c)
 target_link_libraries(compat_print_bucket PRIVATE fs_test_flags fs_feeds)
 target_include_directories(compat_print_bucket PRIVATE ${CMAKE_SOURCE_DIR}/src/feeds/kv)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Today's program opens what version 0.1.0 stored, and still has its keys, metrics, commands and flags. Needs no server.
+"""Today's program opens what earlier versions stored, and still has 0.1.0's keys, metrics, commands and flags. Needs no server.
 
 Usage: test_released.py FARSHORE PRINT_BUCKET RESUME_JOURNAL [unittest arguments]
 """
@@ -61,6 +61,14 @@ class Recording(Case):
     def test_its_csv_has_the_released_rows(self):
         today = output_of(FARSHORE, "export", RECORDING, "--format", "csv", "--every", "60s")
         self.assert_in_order(today, (FIXTURES / "failover.csv").read_text())
+
+
+class SetAside(Case):
+    def test_the_folders_of_version_0_3_0_give_its_export(self):
+        fixtures = TESTS / "fixtures" / "7597419c"
+        today = output_of(FARSHORE, "gate", "export", "--store", fixtures).splitlines()
+        for line, old in zip(today, (fixtures / "export.jsonl").read_text().splitlines(), strict=True):
+            self.assert_has(json.loads(line), json.loads(old))
 
 
 class Journal(Case):

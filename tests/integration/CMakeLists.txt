@@ -134,6 +134,7 @@ fs_lab_test(keep_names_matrix keep_names/matrix.py 200 RUNS farshore PARTS DEFAU
 fs_lab_test(incident incident/incident.py 150 RUNS farshore stop_at PARTS DEFAULT release:quick release:switchover TIMEOUT 9000)
 fs_lab_test(keep_names_declaring keep_names/declaring.py 90 RUNS farshore stop_at DEFAULT release)
 fs_lab_test(keep_names_takeover keep_names/takeover.py 250 RUNS farshore stop_at PARTS TIMEOUT 9000)
+fs_lab_test(released_continued released/continued.py 45 RUNS farshore stop_at PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore stop_at PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_fan_in keep_names/fan_in.py 180 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_move keep_names/move.py 210 RUNS farshore PARTS TIMEOUT 3600)

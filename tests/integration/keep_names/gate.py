@@ -293,7 +293,8 @@ def main():
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    for part in parts.select([kept_names, released, stopped_run, second_outage, namesake, encrypted, fenced, in_memory, frozen, cold_start]):
+    for part in parts.select([kept_names, released, stopped_run, second_outage, namesake, encrypted, fenced, in_memory, frozen,
+                              cold_start]):
         part(sys.argv[1])
 
 

@@ -90,12 +90,16 @@ def journal_for(site, verb):
     created = datetime.datetime.fromisoformat(site.info("KV_FARSHORE_LOCK")["created"])
     text = text.replace(f'"cluster":"{begin["cluster"]}"', f'"cluster":"{created:%FT%T}.{created.microsecond // 1000:03}Z"')
     text = text.replace(read_state(verb)["account_key"], site.accounts[ACCOUNT].key)
+    return begin["run"], seal(text.splitlines())
+
+
+def seal(edited):
     lines, chain = [], "0" * 64
-    for line in text.splitlines():
+    for line in edited:
         body = line.rpartition(',"chain":"')[0]
         chain = hashlib.sha256((chain + body).encode()).hexdigest()
         lines.append(f'{body},"chain":"{chain}"}}\n')
-    return begin["run"], lines
+    return lines
 
 
 def store_in_file(_site, machine, run, lines):
@@ -105,11 +109,15 @@ def store_in_file(_site, machine, run, lines):
 def store_in_stream(site, _machine, run, lines):
     """No step of that release waited for the copy, so it lacks the last request."""
     last = max(number for number, line in enumerate(lines) if json.loads(line)["kind"] == "intent")
+    copy_to_stream(site, run, lines[:last])
+
+
+def copy_to_stream(site, run, lines):
     client = Client(site.ports["west-n1"]["client"], creds=site.accounts[ACCOUNT].creds, ca=site.ca, headers=True)
-    for number, line in enumerate(lines[:last], 1):
+    for number, line in enumerate(lines, 1):
         header = f"NATS/1.0\r\nNats-Msg-Id: {run}:{number}\r\n\r\n"
         client.send(f"HPUB farshore.journal.{run} {len(header)} {len((header + line).encode())}\r\n{header}{line}\r\n")
-    retry("the journal's copy", lambda: site.info("FARSHORE_JOURNAL")["state"]["messages"] >= last)
+    retry("the journal's copy", lambda: site.info("FARSHORE_JOURNAL")["state"]["messages"] >= len(lines))
     client.close()
 
 

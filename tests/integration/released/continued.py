@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""This version continues what 0.3.0 began: tests/fixtures/7597419c.
+
+The requests in that release's journal are sent again, up to the step at which the run is to have died. That leaves the servers as
+the release left them, and the journal's lines up to there are what a killed run leaves.
+
+Usage: continued.py FARSHORE STOP_AT
+"""
+import datetime
+import json
+import os
+import re
+import sys
+import time
+
+from story import ACKED, CONSUMERS, FIXTURES, MESSAGES, ORIGINS, STRANDED, SUBJECTS, fill, identities, take
+
+# isort: split
+import parts
+from gate import pass_gates
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from leaf_deployment import ACCOUNT, PAIRS, Domains, check, server_version
+from on_call import DONE, FAILED_OVER, HOME, Incident
+from operator_mode import retry, write_private
+from released_runs import copy_to_stream, seal, store_in_file
+
+
+def spellings(created):
+    """Of a server's time: its own, in nanoseconds since 1970, and as a journal has it."""
+    seconds, _, fraction = created.rstrip("Z").partition(".")
+    fraction = fraction.ljust(9, "0")
+    return created, f"{datetime.datetime.fromisoformat(seconds + 'Z').timestamp():.0f}{fraction}", f"{seconds}.{fraction[:3]}Z"
+
+
+class Release:
+    """The fixtures, with this deployment's account key and creation times. Create it while both regions run."""
+
+    def __init__(self, site, name, regions):
+        self.site, self.name = site, name
+        old, own = json.loads((FIXTURES / f"{name}.json").read_text(encoding="utf-8")), identities(site, regions)
+        self.words = {old["account_key"]: own["account_key"]}
+        for stream, created in old["created"].items():
+            self.words.update(zip(spellings(created), spellings(own["created"][stream]), strict=True))
+
+    def read(self, file):
+        text = (FIXTURES / file).read_text(encoding="utf-8")
+        return re.sub("|".join(map(re.escape, self.words)), lambda match: self.words[match[0]], text)
+
+    def send(self, subject, body):
+        client = self.site.client(ACCOUNT, "west")
+        client.send(f"PUB {subject} _INBOX.unread {len(body.encode())}\r\n{body}\r\n")
+        client.request("$JS.API.INFO", {})  # so that it has arrived
+        client.close()
+
+    def replay(self, last_step=None):
+        """Up to that step's outcome. Returns the run's id and its journal, with today's times."""
+        texts, lines = self.read(f"{self.name}.journal").splitlines(), []
+        is_answered = {line["request"]: line["outcome"] == "OK" for line in map(json.loads, texts) if line["kind"] == "answer"}
+        for text in texts:
+            text = re.sub(r'(?<=\\"at\\\\\\":)\d+', str(time.time_ns()), text)  # in the record of a promotion
+            line = json.loads(text)
+            lines.append(text.replace(line["at"], f"{datetime.datetime.now(datetime.UTC):%FT%T.%f}"[:-3] + "Z", 1))
+            if line["kind"] == "intent" and is_answered[line["request"]]:
+                self.site.ask(line["subject"].removeprefix("$JS.API."), json.loads(line["body"]) if line.get("body") else None)
+            elif line["kind"] == "intent":  # for a dead stream: the meta group applies it, and no server responds
+                self.send(line["subject"], line.get("body", ""))
+            elif line.get("name") == "drained":
+                name = line["step"].removeprefix("drain.").removesuffix("_MIRROR")
+                retry(f"the copy of {name}", lambda name=name: self.site.info(name)["state"]["last_seq"] == len(MESSAGES))
+            elif line["kind"] == "outcome" and line["step"] == last_step:
+                break
+        return json.loads(texts[0])["run"], seal(lines)
+
+
+def texts_of(site, name, region="west"):
+    return [json.loads(payload) for payload in site.payloads(name, region)]
+
+
+def lose_east(site):
+    site.lose("east")
+    site.plan("failover", retry_on=AFTER_LOSS)  # the release could not have begun earlier
+
+
+def by_resume(site, run, lines):
+    machine = site.machine()
+    store_in_file(site, machine, run, lines)
+    return machine.resume(run)
+
+
+def by_plan(site, _run, _lines):
+    return site.machine().begin("reclaim", waive=["G13", "G23:JOBS"])
+
+
+def killed(farshore, stop_at, step, finish):
+    """After the release has died, each stream gets one more message."""
+    with Incident(farshore, stop_at, servers=1, origins=ORIGINS) as site:
+        fill(site)
+        site.remember_configs()
+        release = Release(site, "failover", ["west"])
+        lose_east(site)
+        for subject, body in json.loads(release.read("failover.json"))["moves"].items():
+            release.send(subject, body)
+        run, lines = release.replay(step)
+        copy_to_stream(site, run, lines)
+        written = {name: [] if step == f"fence.{name}_MIRROR" else ["after"] for name in ORIGINS}
+        for name, bodies in written.items():
+            site.publish(SUBJECTS[name], bodies)
+        command = finish(site, run, lines)
+        check("this version finishes the failover", command.code == DONE, command.text)
+        site.check_goal(FAILED_OVER)
+        for name, kept in (("ORDERS", MESSAGES), ("JOBS", MESSAGES[ACKED:])):
+            check(f"{name} has each message once", texts_of(site, name) == kept + written[name], texts_of(site, name))
+            check(f"its consumer resumes after message {ACKED}", take(site, name, 1) == [ACKED + 1])
+            check(f"{name} accepts writes", site.publish(SUBJECTS[name], ["later"])["stream"] == name)
+
+
+def exported(farshore, stop_at):
+    """The release has finished. The stranded messages are only in its gate's export."""
+    with Incident(farshore, stop_at, servers=1, origins=ORIGINS) as site:
+        fill(site)
+        site.remember_configs()
+        release = Release(site, "failover", ["west"])
+        lose_east(site)
+        release.replay()
+        site.check_goal(FAILED_OVER)
+        pass_gates(site)
+        site.start("east")
+        export = write_private(os.path.join(site.dir, "export.jsonl"), release.read("export.jsonl"))
+        site.finish("failback", "--import", export, waive=["G13", "G37:JOBS"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        site.check_goal(HOME)
+        check("each stranded message is back once", texts_of(site, "ORDERS") == MESSAGES + STRANDED, texts_of(site, "ORDERS"))
+
+
+def across_domains(farshore, _stop_at):
+    """The journal is lost, so only the promoted streams' metadata has the boundaries."""
+    with Domains(farshore, origins=ORIGINS) as site:
+        fill(site)
+        release = Release(site, "domains", ["east", "west"])
+        for region in filter(site.has_pairs, ("east", "west")):  # the release had no such stream
+            site.ask("STREAM.DELETE." + PAIRS, region=region)
+        site.stall_link()
+        site.publish("orders.new", STRANDED, "east")
+        lose_east(site)
+        release.replay()
+        site.heal_link()  # not earlier, or the relay would still deliver what it holds
+        site.publish("orders.new", ["after"])
+        check("a watchdog starts", (started := site.farshore("keep", "--detach", "east")).returncode == 0, started)
+        site.bring_back("east")
+        retry("the fences", lambda: all(site.info(name, "east")["config"]["subjects"] == [f"_FENCED.{name}.>"] for name in ORIGINS), 30)
+        site.finish("failback", waive=["G13", "G37:JOBS", "G63"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        for name, wanted in (("ORDERS", [*MESSAGES, "after", *STRANDED]), ("JOBS", MESSAGES[ACKED:])):
+            check(f"{name} is back in east with each message once", texts_of(site, name, "east") == wanted, texts_of(site, name, "east"))
+            check("its consumer keeps its position", site.ask(f"CONSUMER.INFO.{name}.{CONSUMERS[name]}", region="east")["num_pending"]
+                  == len(wanted) - ACKED * (name == "ORDERS"))
+            for region in ("east", "west"):
+                metadata = site.info(name, region)["config"]["metadata"]
+                check(f"the release's record is gone from {region}", "farshore.promoted" not in metadata, metadata)
+
+
+def main():
+    steps = ("fence.JOBS_MIRROR", "promote.JOBS_MIRROR", "promote.ORDERS_MIRROR")  # a promotion here is that of the new stream
+    chosen = parts.select([*((killed, step, finish) for step in steps for finish in (by_resume, by_plan)), (exported,), (across_domains,)])
+    if server_version() < (2, 15):
+        print("the release sent these requests to nats-server 2.15: skipped")
+        sys.exit(77)
+    for play, *arguments in chosen:
+        play(*sys.argv[1:3], *arguments)
+
+
+if __name__ == "__main__":
+    main()
