@@ -557,11 +557,14 @@ static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
     plan_add_swap(ctx, &pair);
     add_unreserve(ctx, stream);
     if (!plan->has_failed) {
-        /* The step that enables writes comes last, and also restores the limits. */
-        struct plan_step *last = &plan->steps[plan->step_count - 1], opening = last[-1];
-        opening.body = plan_promoted_config(ctx, &pair, pair.subjects, &open);
-        last[-1] = *last;
-        *last = opening;
+        struct plan_step *step = &plan->steps[plan->step_count - 1], unreserve = *step;
+        /* The step that enables writes also restores the limits. */
+        step[-1].body = plan_promoted_config(ctx, &pair, pair.subjects, &open);
+        /* The reservation ends with the drain: a promotion by restore needs the subjects free. */
+        for (; step[-1].kind != DO_DRAIN; step--) {
+            *step = step[-1];
+        }
+        *step = unreserve;
         plan->steps[first].body = reserving_config(plan, stream, plan->steps[first].body);
     }
     ctx->raws = NULL;

@@ -191,6 +191,18 @@ static void publishers_come_first_and_the_origin_gets_its_own_config(void **stat
     expect("G33", GUARD_GO, "tail mirror");
 }
 
+static void the_subjects_are_free_before_a_promotion_by_restore(void **state)
+{
+    (void)state;
+    world.version = "2.11.17";
+    world_seconds(&world, 12);
+    put_x(ORIGIN("X", LIMITS), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_non_null(strstr(plan_world_ids(plan), " drain.X_M unreserve.X_M snapshot.X_M prove.X_M "
+                                                 "delete.X_M restore.X_M open.X_M "));
+}
+
 static void dns_does_not_wait_for_a_copy(void **state)
 {
     static const char *const old[] = {"192.0.2.10"}, *const new[] = {"198.51.100.10"};
@@ -857,6 +869,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_cancel_command_quotes_the_name_for_a_shell),
         TEST(publishers_come_first_and_the_origin_gets_its_own_config),
+        TEST(the_subjects_are_free_before_a_promotion_by_restore),
         TEST(dns_does_not_wait_for_a_copy),
         TEST(the_new_mirror_allows_the_roll_ups_of_its_origin),
         TEST(an_object_store_is_pruned_and_a_stream_with_ttls_is_aligned),
