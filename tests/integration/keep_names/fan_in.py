@@ -102,7 +102,7 @@ def ledger(farshore):
         site.wait_until_mirrored()
         configs = {name: config_of(site, name) for name in (*FAN_INS, "WEST_COPY")}
         text = site.farshore("check").stdout
-        check("check expects every stream to keep its name", "has sources" not in text and "only sources" not in text, text)
+        check("check expects every stream to keep its name", "GO names:" in text and "G36" not in text, text)
 
         site.servers.signal(CUT_OFF, TERM)
         site.wait_for_meta_leader()

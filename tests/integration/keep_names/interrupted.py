@@ -19,7 +19,7 @@ from reclaim import check_names, check_recovered, check_working, start, strand, 
 KILLS = (("hold.JOBS", "intent"), ("hold.ORDERS", "outcome"), ("erase.KV_PREFS", "outcome"), ("mirror.KV_PREFS", "outcome"),
          ("promote.KV_PREFS_MIRROR", "outcome"), ("erase.JOBS", "intent"), ("mirror.JOBS", "intent"), ("fence.JOBS_MIRROR", "outcome"),
          ("promote.JOBS_MIRROR", "intent"), ("drain.ORDERS_MIRROR", "outcome"), ("unreserve.ORDERS_MIRROR", "outcome"),
-         ("consumer.ORDERS.worker", "intent"),  # the request that opens it to its clients
+         ("consumer.ORDERS.worker", "outcome"),
          ("remove.JOBS_MIRROR", "intent"), ("mirror.JOBS_MIRROR", "intent"), ("remove.ORDERS_MIRROR", "outcome"))
 IN_ORDER = ("--parallel", "1")
 PHASES = ("erase.JOBS", "erase.ORDERS", "mirror.KV_PREFS", "drain.ORDERS_MIRROR", "remove.JOBS_MIRROR")
