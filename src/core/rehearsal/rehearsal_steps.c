@@ -145,8 +145,8 @@ static const char *rewrite_id(struct plan *plan, const struct rehearsal_stream *
                 label.name + label.name_bytes);
 }
 
-/* The stand-in has none of the mirror's consumers, and a failed trial must create none. Preset
- * consumers stay closed, or they would deliver to applications. */
+/* The stand-in has none of the mirror's consumers, and a failed trial must create none. No
+ * consumer is preset, because the rehearsal's permit cannot see what a snapshot contains. */
 static void rewrite_values(struct plan *plan, const struct rehearsal_stream *stream,
                            struct plan_step *step)
 {
@@ -157,7 +157,7 @@ static void rewrite_values(struct plan *plan, const struct rehearsal_stream *str
             value.json = plan_quote(plan, stream->stand_in);
         }
         if (strcmp(value.name, PLAN_READERS_OF) != 0 && strcmp(value.name, "consumers") != 0 &&
-            strcmp(value.name, PLAN_SERVES) != 0) {
+            strcmp(value.name, PLAN_PRESETS) != 0) {
             step->values[count++] = value;
         }
     }

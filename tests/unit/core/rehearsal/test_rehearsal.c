@@ -88,6 +88,7 @@ static void check_steps_are_permitted(void)
         bool is_template = step->kind == DO_PROVE;
         assert_true(rehearsal_is_stream(step->stream));
         assert_ptr_equal(rehearsal_stream_of(&rehearsal, step), &rehearsal.streams[0]);
+        assert_null(plan_step_value(step, PLAN_PRESETS)); /* they need a restore */
         assert_true(step->subject == NULL || is_template ||
                     rehearsal_may_send(readable, step->subject, step->body));
         assert_true(step->undo_subject == NULL ||
