@@ -45,6 +45,12 @@ static inline int64_t wide_signed(uint64_t number)
     return number > INT64_MAX ? INT64_MAX : (int64_t)number;
 }
 
+/* A server's count of bytes. One that has fallen below zero is reported as nearly 2^64, and is 0. */
+static inline int64_t wide_unwrapped(uint64_t number)
+{
+    return number > INT64_MAX ? 0 : (int64_t)number;
+}
+
 static inline int64_t wide_later(int64_t a, int64_t b)
 {
     return a > b ? a : b;

@@ -155,8 +155,8 @@ struct servers {
 static int64_t free_bytes_of(struct json_span jsz, bool is_in_memory)
 {
     uint64_t used = json_u64(jsz, is_in_memory ? "data.memory" : "data.storage");
-    uint64_t reserved =
-        json_u64(jsz, is_in_memory ? "data.reserved_memory" : "data.reserved_storage");
+    uint64_t reserved = (uint64_t)wide_unwrapped(
+        json_u64(jsz, is_in_memory ? "data.reserved_memory" : "data.reserved_storage"));
     uint64_t limit =
         json_u64(jsz, is_in_memory ? "data.config.max_memory" : "data.config.max_storage");
     used = reserved > used ? reserved : used;

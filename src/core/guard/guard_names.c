@@ -180,7 +180,7 @@ static struct need space_needed(const struct plan *plan, bool is_in_memory, cons
 
 static int64_t read_bytes(struct json_span from, const char *path)
 {
-    return wide_signed(json_u64(from, path));
+    return wide_unwrapped(json_u64(from, path));
 }
 
 static bool find_shortage(struct guard_ctx *ctx, const char *who, const char *name, int64_t needed,

@@ -231,7 +231,7 @@ static bool has_space(struct rehearsal_stream *stream, const char *what, const c
 
 static int64_t read_bytes(struct json_span from, const char *path)
 {
-    return wide_signed(json_u64(from, path));
+    return wide_unwrapped(json_u64(from, path));
 }
 
 /* Servers choose the placement, so the fullest one must be able to take its share. */

@@ -87,8 +87,9 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
         strbuf_printf(&reply->body,
                       "{\"server\":{\"cluster\":\"%s\"},\"data\":{\"config\":{\"max_storage\":"
                       "9000000}}}\n{\"server\":{\"cluster\":\"west\"},\"data\":{\"storage\":"
-                      "500000,\"reserved_storage\":%d,\"config\":{\"max_storage\":%d}}}\n",
-                      world.is_east_down ? "arbiter" : "east", world.reserved, world.server_limit);
+                      "500000,\"reserved_storage\":%llu,\"config\":{\"max_storage\":%d}}}\n",
+                      world.is_east_down ? "arbiter" : "east", (unsigned long long)world.reserved,
+                      world.server_limit);
     } else if (strcmp(request->subject, "$JS.API.CONSUMER.NAMES.A") == 0) {
         strbuf_put(&reply->body, "{\"consumers\":[\"FARSHORE_MOVE_7\",\"worker\"]}");
     } else if (strcmp(request->subject, "$JS.API.CONSUMER.LIST.A") == 0) {
@@ -364,6 +365,13 @@ static void reserved_space_is_not_free(void **state)
     assert_string_equal(world.sent, "");
 }
 
+static void a_reservation_below_zero_takes_no_space(void **state)
+{
+    (void)state;
+    world.reserved = -8;
+    assert_int_equal(RUN(AT_HOME, ARRIVED), ST_OK);
+}
+
 static void a_move_waits_for_the_space_that_another_one_has_claimed(void **state)
 {
     static const struct move_need others[] = {{"west", "OTHER", false, 1000000, 0},
@@ -480,6 +488,7 @@ int main(void)
         cmocka_unit_test_setup(other_consumers_are_kept_and_named, begin),
         cmocka_unit_test_setup(a_move_is_not_cancelled_while_both_regions_are_up, begin),
         cmocka_unit_test_setup(reserved_space_is_not_free, begin),
+        cmocka_unit_test_setup(a_reservation_below_zero_takes_no_space, begin),
         cmocka_unit_test(a_move_waits_for_the_space_that_another_one_has_claimed),
         cmocka_unit_test_setup(
             the_wait_for_compaction_is_served_once_even_if_the_servers_clock_is_ahead, begin),
