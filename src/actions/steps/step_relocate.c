@@ -81,9 +81,13 @@ static void read_position(const struct step_ctx *ctx, struct json_span info, str
                              .replicas = replicas > 0 ? replicas : 1,
                              .messages = json_u64(info, "state.messages"),
                              .bytes = json_u64(info, "state.bytes")};
+    out->first_seq = json_u64(info, "state.first_seq");
     out->last_seq = json_u64(info, "state.last_seq");
     out->max_bytes = json_u64(info, "config.max_bytes");
     out->keeps_newest = keeps_newest(info);
+    out->is_bounded = out->max_bytes > 0 || json_u64(info, "config.max_msgs") > 0 ||
+                      json_u64(info, "config.max_msgs_per_subject") > 0 ||
+                      json_is_true(info, "config.allow_rollup_hdrs");
     read_text(info, "cluster.name", out->region);
     read_text(info, "cluster.leader", out->leader);
     read_text(info, "cluster.desired.status.description", out->status);
@@ -402,6 +406,13 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
     watch->led_ns = clock_mono_ns();
     watch->is_led_from_source = !text_equal(at->region, ctx->step->expect);
     watch->is_inbound = at->placed[0] != '\0' ? at->is_placed : watch->is_inbound;
+    if (at->is_moving && watch->is_led_from_source && !watch->has_seen_move) {
+        *watch->kept = watch->kept->keeps_newest ? *watch->kept : *at;
+        if (relocate_needs_anchors(ctx) && relocate_is_fragile(ctx)) {
+            relocate_create_anchors(ctx);
+        }
+    }
+    watch->has_seen_move = watch->has_seen_move || at->is_moving;
     if (at->missing > 0 && (!watch->is_begun || copied < watch->copied)) {
         watch->is_begun = true; /* the lag is not reported before the copy has begun */
         watch->begun_ns = watch->led_ns;
@@ -804,20 +815,38 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
                                   : send_move(ctx, ctx->body, reply, err);
 }
 
-/* Detect lost messages: on 2.10, the new replica of a one-replica stream can become leader before
- * it has copied anything. */
+/* True if all messages from before the move are gone, and none of the stream's limits explains it. */
+static bool has_lost_old_messages(const struct position *before, const struct position *kept,
+                                  const struct position *now)
+{
+    bool has_shrunk = now->messages < kept->messages && now->bytes < kept->bytes;
+    return kept->keeps_newest && kept->messages > 0 && kept->first_seq <= before->last_seq &&
+           (now->messages == 0 || now->keeps_newest) && now->first_seq > before->last_seq &&
+           (!kept->is_bounded || has_shrunk);
+}
+
+/*
+ * Detect lost messages. Before 2.15, the new replica of a stream with one replica skips the copy if
+ * a published message reaches it before the leader's snapshot. Before 2.12 it can also become the
+ * leader while it is empty. kept is `before`, but for an interest stream the first position that an
+ * old replica reported in the move, when it had the retention limits.
+ */
 static enum fs_status check_kept(struct step_ctx *ctx, const struct position *before,
-                                 struct err *err)
+                                 const struct position *kept, struct err *err)
 {
     struct position now;
-    if (before->messages == 0 || relocate_query_position(ctx, &now) != STEP_CHECK_YES ||
-        (now.last_seq >= before->last_seq && (now.messages > 0 || !before->keeps_newest))) {
+    if (before->messages == 0 || relocate_query_position(ctx, &now) != STEP_CHECK_YES) {
         return ST_OK;
     }
-    return err_set(err, ST_REFUSED,
-                   "%.200s HAS LOST THE %" PRIu64 " MESSAGES that it had before it moved, unless a "
-                   "client purged it. Save its mirror with `nats stream backup` before you resume",
-                   ctx->step->stream, before->messages);
+    bool is_lost = now.last_seq < before->last_seq || (now.messages == 0 && before->keeps_newest) ||
+                   (now.replicas == 1 && has_lost_old_messages(before, kept, &now));
+    return !is_lost
+               ? ST_OK
+               : err_set(err, ST_REFUSED,
+                         "%.200s HAS LOST THE %" PRIu64 " MESSAGES that it had before it moved, "
+                         "unless a client purged it. Save the pair's other stream with `nats "
+                         "stream backup` before you resume",
+                         ctx->step->stream, before->messages);
 }
 
 static enum fs_status refuse(const struct step_ctx *ctx, enum step_check checked, struct err *err)
@@ -865,8 +894,8 @@ static enum fs_status check_setbacks(const struct step_ctx *ctx, const struct po
 /* Start the move if the stream rests elsewhere, and wait for it. Returns ST_END if another client
  * has interfered, so that the position must be read again. The caller releases *claim. */
 static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
-                               struct setbacks *setbacks, struct move_claim **claim,
-                               struct api_reply *reply, struct err *err)
+                               struct setbacks *setbacks, struct position *kept,
+                               struct move_claim **claim, struct api_reply *reply, struct err *err)
 {
     bool is_needed = !at->is_moving && !is_in_region(ctx, at);
     enum fs_status status = is_needed ? check_setbacks(ctx, at, setbacks, err) : ST_OK;
@@ -880,8 +909,9 @@ static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
         return status;
     }
     struct watch watch = {.is_led_from_source = !text_equal(at->region, ctx->step->expect),
-                          .is_inbound = is_needed || at->is_placed};
-    if (relocate_needs_anchors(ctx) && watch.is_led_from_source) {
+                          .is_inbound = is_needed || at->is_placed,
+                          .kept = kept};
+    if (relocate_needs_anchors(ctx) && !relocate_is_fragile(ctx) && watch.is_led_from_source) {
         relocate_create_anchors(ctx);
     }
     ctx->was_sent = true;
@@ -901,7 +931,7 @@ static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
     return status;
 }
 
-static enum fs_status pursue_move(struct step_ctx *ctx, struct position at,
+static enum fs_status pursue_move(struct step_ctx *ctx, struct position at, struct position *kept,
                                   struct move_claim **claim, struct api_reply *reply,
                                   struct err *err)
 {
@@ -911,7 +941,7 @@ static enum fs_status pursue_move(struct step_ctx *ctx, struct position at,
         reply->outcome = OUTCOME_OK;
         bool is_halted = relocate_is_doubled(ctx, &at);
         enum fs_status status = is_halted ? relocate_finish_halt(ctx, reply, err)
-                                          : try_move(ctx, &at, &setbacks, claim, reply, err);
+                                          : try_move(ctx, &at, &setbacks, kept, claim, reply, err);
         if (status != (is_halted ? ST_OK : ST_END)) {
             return status;
         }
@@ -924,17 +954,18 @@ static enum fs_status pursue_move(struct step_ctx *ctx, struct position at,
 
 static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct position at;
+    struct position at = {0};
     struct move_claim *claim = NULL;
     enum step_check checked = check_apart(ctx);
     enum fs_status status =
         checked == STEP_CHECK_YES ? require_position(ctx, &at, err) : refuse(ctx, checked, err);
-    status = status == ST_OK ? pursue_move(ctx, at, &claim, reply, err) : status;
+    struct position kept = at;
+    status = status == ST_OK ? pursue_move(ctx, at, &kept, &claim, reply, err) : status;
     move_space_release(ctx->space, claim);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
         return status;
     }
-    status = check_kept(ctx, &at, err);
+    status = check_kept(ctx, &at, &kept, err);
     return status == ST_OK && check_apart(ctx) == STEP_CHECK_NO ? refuse(ctx, STEP_CHECK_NO, err)
                                                                 : status;
 }

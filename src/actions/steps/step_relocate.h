@@ -20,22 +20,25 @@ struct position {
     bool has_desired;  /* from 2.15 on, where the servers also move new consumers */
     uint64_t replicas; /* as configured */
     bool keeps_newest; /* only a client can remove its newest message in the next hour */
-    uint64_t last_seq, max_bytes;
+    bool is_bounded;   /* new messages can displace older ones */
+    uint64_t first_seq, last_seq, max_bytes;
     uint64_t messages, bytes, missing; /* missing: the largest lag of a replica */
 };
 
 struct watch {
     int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led_ns: a leader's last response */
-    int64_t regions_ns;  /* when both regions last responded while the stream had no leader */
-    int64_t query_ns;    /* the timeout of the next query */
-    int64_t waiting_ns;  /* since when an old replica has led with nothing left to copy */
-    int64_t held_ns;     /* since when a new replica has led, and the old ones have stayed */
-    int64_t resting_ns;  /* since when the stream has not been moving, outside the region */
-    int64_t unplaced_ns; /* when the removal of a stray placement was last sent */
-    int64_t probed_ns;   /* when the servers were last asked for a silent stream's config */
+    int64_t regions_ns;    /* when both regions last responded while the stream had no leader */
+    int64_t query_ns;      /* the timeout of the next query */
+    int64_t waiting_ns;    /* since when an old replica has led with nothing left to copy */
+    int64_t held_ns;       /* since when a new replica has led, and the old ones have stayed */
+    int64_t resting_ns;    /* since when the stream has not been moving, outside the region */
+    int64_t unplaced_ns;   /* when the removal of a stray placement was last sent */
+    int64_t probed_ns;     /* when the servers were last asked for a silent stream's config */
+    struct position *kept; /* see check_kept() */
     uint64_t first_copied, copied; /* messages */
     unsigned losses;               /* times that the stream lost its leader */
     bool is_begun, has_leader;
+    bool has_seen_move;      /* a leader has reported the stream as moving */
     bool is_disrupted;       /* another client has updated the moving stream's one replica */
     bool is_inbound;         /* the move is known to go to the step's region */
     bool is_led_from_source; /* the last leader was an old replica */
@@ -65,7 +68,8 @@ bool relocate_is_doubled(const struct step_ctx *ctx, const struct position *at);
  * where it lands, so some of those keep the messages until a new replica leads.
  */
 bool relocate_needs_anchors(const struct step_ctx *ctx);
-/* The consumers begin to leave within a second, so no reply is awaited. */
+/* The consumers begin to leave within a second, so no reply is awaited. For a fragile stream, wait
+ * until its moving group has a leader: creating a consumer delays that leader's first snapshot. */
 void relocate_create_anchors(struct step_ctx *ctx);
 void relocate_delete_consumer(struct step_ctx *ctx, const char *name);
 /* Call it only while a replica that has all messages leads in the step's region, or nothing moves. */

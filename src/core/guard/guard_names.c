@@ -467,7 +467,7 @@ const struct guard guard_names = {
 static void check_detached(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    bool is_old = versions_all_from(ctx->model, ROW_NONE, 2, 12, 0) == TRI_NO;
+    bool is_old = versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) == TRI_NO;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         const struct stream_row *rows = ctx->model->streams;
@@ -475,16 +475,8 @@ static void check_detached(struct guard_ctx *ctx)
         bool is_single = stream->is_relocated && stream->lack == NULL && origin != ROW_NONE &&
                          json_u64(json_span_text(rows[origin].raw_config), "num_replicas") == 1;
         bool is_fragile = is_old && is_single;
-        if (is_single && !is_old && versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) == TRI_NO) {
-            FIND_REASON(ctx, "updated", stream->account, stream->origin, GUARD_GO, 0,
-                        stream->origin,
-                        " has one replica, which a server before 2.15 can lose if an application "
-                        "updates it during the move. The run stops while one keeps doing so");
-            guard_set_note(ctx);
-            SET_REMEDY(ctx, "Do not restart the applications that call CreateOrUpdateStream or "
-                            "CreateOrUpdateKeyValue until the run has ended.");
-        }
-        const char *risk = " has one replica, which a busy server before 2.12 can lose in a move";
+        const char *risk = " has one replica, and a server before 2.15 can lose all of its "
+                           "messages if a client writes to it or updates it as it starts to move";
         if (is_fragile && !stream->is_detached) {
             FIND_BY_STREAM(ctx, "one-replica", stream, GUARD_WARN, stream->origin, risk);
         }
@@ -515,12 +507,10 @@ const struct guard guard_detached = {
     .waiver = WAIVE_STOP,
     .accepts = "that a stream is at risk while it moves",
     .remedy = "Accept it for each stream with --waive G37:STREAM. "
-              "With `nats stream backup`, first save a stream with one replica, and a mirror whose "
-              "consumed messages you need.",
-    .go =
-        "No mirror is deleted for a move. Before 2.15, a note names each stream with one replica, "
-        "which must not be updated while it moves.",
+              "First pause the publishers of a stream with one replica, or save it with `nats "
+              "stream backup`. Also save a mirror whose consumed messages you need.",
+    .go = "No mirror is deleted for a move, and the servers can move every stream safely.",
     .warn = "A work queue or interest stream can drop messages if it moves "
             "while it is mirrored. So its mirror is deleted first, and created again afterwards. "
-            "Or a stream with one replica moves while a server is older than 2.12.",
+            "Or a stream with one replica moves while a server is older than 2.15.",
 };

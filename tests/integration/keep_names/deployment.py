@@ -273,15 +273,19 @@ class Deployment(SuperCluster):
         """Plans until nothing but waivers is in the way. support/guards.py explains retry_on and waive."""
         return guards.Retries(f"the {verb}", retry_on).plan(lambda: self.json("plan", verb, *options))
 
-    @staticmethod
-    def run_words(verb, plan, *options, waive=()):
-        return ["run", verb, *options, *guards.waivers(plan, waive), "--confirm", plan["confirm"], "--reason", "a test"]
+    def stated(self, waive):
+        """Before 2.15, G37 also warns of each stream with one replica."""
+        return [*waive, "G37:*"] if server_version() < (2, 15) and len(self.regions["east"]) == 1 else waive
+
+    def run_words(self, verb, plan, *options, waive=()):
+        return ["run", verb, *options, *guards.waivers(plan, self.stated(waive)), "--confirm", plan["confirm"], "--reason", "a test"]
 
     def act(self, verb, *options, waive=(), retry_on=(), env=None, run_options=()):
         """Plans and runs. Returns the result, which is no refusal."""
         return guards.Retries(f"the {verb}", retry_on).run(
             lambda: self.json("plan", verb, *options),
-            lambda plan, _waivers: self.json(*self.run_words(verb, plan, *options, waive=waive), *run_options, env=env), waive)
+            lambda plan, _waivers: self.json(*self.run_words(verb, plan, *options, waive=waive), *run_options, env=env),
+            self.stated(waive))
 
     @staticmethod
     def has_ended_done(result):

@@ -4,6 +4,7 @@ usage: move_declaring.py FARSHORE
 """
 import collections
 import json
+import signal
 import sys
 import threading
 
@@ -136,6 +137,22 @@ def switchovers_of_one_replica(farshore):
         check("no message is lost", len(site.payloads("ORDERS")) == BACKLOG)
 
 
+def old_messages_vanish(farshore):
+    """Before 2.15, a rare race leaves the new replica with only the newest messages. A purge has the same result at will."""
+    with Deployment(farshore, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
+        site.publish("orders.a", [{"text": "x" * 20_000}] * BACKLOG, "east")
+        site.wait_until_mirrored()
+        process = start_verb(site, "switchover")
+        wait_for(process, "the origin is moving", lambda: site.info("ORDERS")["cluster"].get("replicas"))
+        process.send_signal(signal.SIGSTOP)
+        site.publish("orders.a", [{"text": "new"}], "east")
+        site.ask("STREAM.PURGE.ORDERS", {"keep": 1})
+        process.send_signal(signal.SIGCONT)
+        result = json.loads(process.communicate()[0].splitlines()[-1])
+        check("the run stops, and reports the loss", result["result"] == "STOPPED" and "HAS LOST" in result["text"], result)
+        check("the mirror still has the messages", len(site.payloads("ORDERS_MIRROR")) >= BACKLOG)
+
+
 def failback(farshore):
     with Deployment(farshore, origins=STREAMS, consumers=DURABLES) as site:
         configs = configs_of(site, STREAMS)
@@ -188,7 +205,8 @@ def main():
     if server_version() < (2, 12):
         print("these moves need nats-server 2.12: skipped")
         sys.exit(77)
-    for part in parts.select([switchovers, switchovers_of_one_replica, failback, tags_and_a_killed_run, pod_names_the_old_region]):
+    for part in parts.select([switchovers, switchovers_of_one_replica, old_messages_vanish, failback, tags_and_a_killed_run,
+                              pod_names_the_old_region]):
         part(sys.argv[1])
 
 

@@ -242,24 +242,7 @@ static void a_work_queue_moves_without_its_mirrors(void **state)
     assert_non_null(strstr(plan->streams[0].lack, "delete OTHER first"));
 }
 
-static void before_2_12_the_move_of_one_replica_needs_a_waiver(void **state)
-{
-    (void)state;
-    struct guard_report report;
-    world.version = "2.10.27";
-    world_round(&world);
-    put_pair(RG1, JOBS("\"num_replicas\":1," IN_RG1), RG2, COPY(IN_RG2));
-    make(VERB_SWITCHOVER, true, NULL);
-    guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
-    size_t found = 0;
-    for (uint32_t i = 0; i < report.count; i++) {
-        found += strcmp(report.rows[i].id, "G37:JOBS") == 0 ? 1 : 0;
-    }
-    assert_int_equal(found, 1);
-    guard_report_end(&report);
-}
-
-static size_t count_notes_on_one_replica(const char *version)
+static size_t count_warnings_on_one_replica(const char *version)
 {
     struct guard_report report;
     size_t found = 0;
@@ -269,17 +252,18 @@ static size_t count_notes_on_one_replica(const char *version)
     make(VERB_SWITCHOVER, true, NULL);
     guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
     for (uint32_t i = 0; i < report.count; i++) {
-        found += report.rows[i].is_note && strstr(report.rows[i].text, "one replica") != NULL;
+        found += strcmp(report.rows[i].id, "G37:JOBS") == 0 && report.rows[i].state == GUARD_WARN;
     }
     guard_report_end(&report);
     return found;
 }
 
-static void before_2_15_the_move_of_one_replica_has_a_note(void **state)
+static void before_2_15_the_move_of_one_replica_needs_a_waiver(void **state)
 {
     (void)state;
-    assert_int_equal(count_notes_on_one_replica("2.12.15"), 1);
-    assert_int_equal(count_notes_on_one_replica("2.15.3"), 0);
+    assert_int_equal(count_warnings_on_one_replica("2.10.27"), 1);
+    assert_int_equal(count_warnings_on_one_replica("2.12.15"), 1);
+    assert_int_equal(count_warnings_on_one_replica("2.15.3"), 0);
 }
 
 static void a_new_plan_finishes_a_half_moved_pair(void **state)
@@ -507,8 +491,7 @@ int main(void)
         TEST(a_failover_after_a_cancelled_move_keeps_the_recorded_placement),
         TEST(no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket),
         TEST(a_work_queue_moves_without_its_mirrors),
-        TEST(before_2_12_the_move_of_one_replica_needs_a_waiver),
-        TEST(before_2_15_the_move_of_one_replica_has_a_note),
+        TEST(before_2_15_the_move_of_one_replica_needs_a_waiver),
         TEST(a_new_plan_finishes_a_half_moved_pair),
         TEST(an_origin_that_is_on_its_way_keeps_its_recorded_placement),
         TEST(a_switchover_says_why_it_cannot_move_a_stream),
