@@ -396,6 +396,7 @@ void world_start(struct world *world)
         put_config(world, 0, world->mirror[i].origin, NULL);
         put_config(world, 1, world->mirror[i].name, world->mirror[i].origin);
     }
+    world->configured_ns = world->mono_ns;
 }
 
 void world_run(struct world *world, int seconds)
@@ -406,8 +407,18 @@ void world_run(struct world *world, int seconds)
     }
 }
 
+/* The sampler reads the configs again and again. This stands for its last reading. */
+static void put_last_configs(struct world *world, int region)
+{
+    bool is_due = world->mono_ns - world->configured_ns > 30 * NS_PER_S;
+    for (int i = 0; is_due && region == 0 && world->is_up[0] && i < world->mirrors; i++) {
+        put_config(world, 0, world->mirror[i].origin, NULL);
+    }
+}
+
 void world_kill(struct world *world, int region)
 {
+    put_last_configs(world, region);
     world->is_up[region] = false;
     put_conn(world, region, CONN_LOST);
 }
