@@ -325,8 +325,8 @@ void step_text_unconfigured(const struct situation *now, const struct step_regio
     const struct total_loss_view loss = region_loss(now, region);
     if (region->outdated > 0) {
         out->plan = "failover";
-        text(out,
-             "run `farshore plan failover`: no observer ran until the outage, so the config of ");
+        text(out, "run `farshore plan failover`: no observer was running at the outage, so the "
+                  "config of ");
         text_names(out, region->unconfigured_name, region->unconfigured);
         text(out, " is outdated");
         cost(out, now->is_account_only || region->is_domain

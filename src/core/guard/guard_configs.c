@@ -63,7 +63,7 @@ static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, b
                 : may_continue      ? " is left out: "
                                     : ": ",
                 is_outdated(stream)
-                    ? "its saved config is outdated, because no observer ran until the outage"
+                    ? "its saved config is outdated, because no observer was running at the outage"
                     : stream->lack);
     if (stream->is_left_out) {
         guard_day(ctx)->remedy = NULL; /* `coverage` has the remedy of its fate */

@@ -208,10 +208,9 @@ static void find_sources(struct guard_ctx *ctx, const struct plan_stream *stream
     if (plan_has_lent_subject(stream)) {
         FIND_REASON(ctx, "no-subjects", stream->account, stream->origin, GUARD_GO, 0,
                     stream->origin,
-                    " has sources and no subjects: the servers accept an application's "
-                    "CreateStream or CreateOrUpdateStream during the copy, which stops the run. "
-                    "Nothing is lost, because ",
-                    stream->mirror, " is kept");
+                    " has sources and no subjects: the servers accept an application's ",
+                    "CreateStream or CreateOrUpdateStream during the copy, which stops the run. ",
+                    "Nothing is lost, because ", stream->mirror, " is kept");
         guard_set_note(ctx);
         SET_REMEDY(ctx, "Stop the applications that declare this stream until the run has ended.");
         guard_day(ctx)->remedy =

@@ -92,6 +92,7 @@ static void find_total(struct guard_ctx *ctx, bool has_warned)
                 !is_range && loss->low == 1 ? " message" : " messages", " not replicated",
                 loss->high < 0 ? " (upper bound unknown)" : "",
                 loss->rpo_ns > 0 ? ", the oldest written " : "",
+                loss->rpo_ns > 0 && loss->low == 0 ? "up to " : "",
                 loss->rpo_ns > 0 ? ready_print_time(&rpo, loss->rpo_ns) : "",
                 loss->rpo_ns > 0 ? " before the last contact" : "",
                 is_over ? ": exceeds objectives.rpo" : "");

@@ -209,7 +209,10 @@ static void print_streams(const struct plan *plan, bool is_verbose, struct strbu
         } else {
             table_cell(table, NULL);
         }
-        table_cell(table, stream->lack);
+        bool is_outdated = stream->lack != NULL && stream->unseen.outdated_ns > 0 &&
+                           !stream->unseen.is_listed && !stream->unseen.is_from_outdated &&
+                           !stream->unseen.is_from_file;
+        table_cell(table, is_outdated ? "its saved config is outdated" : stream->lack);
     }
     strbuf_put(out, "\n");
     listing_end(&listing, out);

@@ -25,7 +25,8 @@ class Site(Night):
         self.call("STREAM.UPDATE." + stream, {**self.call("STREAM.INFO." + stream)["config"], **changes})
 
     def add_consumer(self, stream, name):
-        self.call(f"CONSUMER.DURABLE.CREATE.{stream}.{name}", {"stream_name": stream, "config": {"durable_name": name, "ack_policy": "explicit"}})
+        self.call(f"CONSUMER.DURABLE.CREATE.{stream}.{name}",
+                  {"stream_name": stream, "config": {"durable_name": name, "ack_policy": "explicit"}})
 
     def write(self, *subjects):
         for subject in subjects * (MESSAGES // len(subjects)):
