@@ -233,13 +233,16 @@ static void put_start(const struct consumer_fit *row, int64_t origin_created_ns,
 }
 
 /* Would it do harm if the consumer did not exist from its stream's first moment? An application
- * would create it at the first message, and interest retention would drop its messages. */
-static bool is_needed_at_once(struct json_span record, struct json_span row, bool serves)
+ * would create it at the first message, and interest retention would drop its messages. Before 2.12,
+ * a restored consumer with several replicas often fails, which is worse than a replay. */
+static bool is_needed_at_once(const struct plan_stream *stream, struct json_span row, bool serves)
 {
+    struct json_span record = json_span_text(stream->record);
     bool can_keep_position = !json_is_true(row, "config.mem_storage") &&
                              !json_is_text(record, "config.storage", "memory");
     uint64_t floor = json_u64(row, "ack_seq");
-    bool would_replay = floor > 0 && floor >= json_u64(record, "first_seq");
+    bool would_replay =
+        stream->recipe != RECIPE_RESTORE && floor > 0 && floor >= json_u64(record, "first_seq");
     return can_keep_position && json_u64(record, "config.max_consumers") == 0 &&
            (would_replay || (!serves && json_is_text(record, "config.retention", "interest")));
 }
@@ -250,7 +253,7 @@ const char *plan_list_presets(struct plan *plan, const struct plan_stream *strea
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     for (struct json_list rows = json_list(record, "consumers"); json_list_object(&rows);) {
-        if (json_is_true(rows.item, "is_preset") || is_needed_at_once(record, rows.item, serves)) {
+        if (json_is_true(rows.item, "is_preset") || is_needed_at_once(stream, rows.item, serves)) {
             strbuf_put(&text, text.length == 0 ? "[" : ",");
             strbuf_put_bytes(&text, rows.item.text, rows.item.length);
         }

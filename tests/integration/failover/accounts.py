@@ -94,7 +94,7 @@ def fail_over(nats, good, blind):
     stopped = nats.farshore(blind, "plan", "failover")
     check("a plan whose accounts no server confirms is a STOP",
           stopped["exit_code"] == 2 and any(guard["state"] == "STOP" for guard in guards(stopped, "G7")), stopped)
-    result = nats.run(blind, stopped)
+    result = nats.run(blind, stopped, waive=["G4"])  # no observer has sampled the origins
     check("its run sends nothing", result["result"] == "REFUSED" and nats.owners("first") == ["ORDERS"], result)
 
     result = nats.run(good, plan, waive=["G4"])
