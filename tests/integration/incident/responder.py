@@ -51,6 +51,7 @@ class Responder:
         self.machine, self.progressed, self.refusals = site.machine(), time.monotonic(), collections.Counter()
         self.stopped_pods = []  # their names, until the goal is reached
         self.trap = None  # (verb, a function that picks a step from their ids, the fault)
+        self.trap_step = None  # the one that was picked; a run that stops before it reaches it in its resume
         self.struck = None  # the run that the fault hit, until its goal is reached
 
     def refuse(self, command):
@@ -95,10 +96,11 @@ class Responder:
         """Starts the run. If the trap is for its verb, holds it at a step for the fault."""
         if plan.get("steps"):
             self.on_plan(plan)
-        if not self.trap or not plan or f" run {self.trap[0]} " not in line:
+        if self.trap and plan and f" run {self.trap[0]} " in line:
+            self.trap_step = self.trap[1]([step["id"] for step in plan["steps"]])
+        elif not (self.trap and self.trap_step and " --resume " in line):
             return self.machine.paste(line)
-        _, pick_step, fault = self.trap
-        step = pick_step([step["id"] for step in plan["steps"]])
+        step, fault = self.trap_step, self.trap[2]
         hold = Hold(self.site, step)
         run = self.machine.paste(line, hold.env)
         if hold.catches(run):
