@@ -1,5 +1,5 @@
 /*
- * lifted_limits.h - a stream config without the limits that delete messages, and the way back.
+ * lifted_limits.h - remove the limits that delete messages from a stream's config, and restore them.
  *
  * STREAM.UPDATE replaces the whole config. An update of a dead stream is built from a saved config,
  * whose limits its owner may have raised since, and returning servers would apply the old ones. Such

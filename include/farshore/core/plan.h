@@ -186,6 +186,8 @@ bool plan_has_other_names(const struct plan *plan);
 
 /* Is the stream planned from the record of an earlier run? */
 bool plan_continues(const struct plan_stream *stream);
+/* True if the stream has no steps because its only known config is outdated. */
+bool plan_lacks_current_config(const struct plan_stream *stream);
 /* True if an earlier run deleted the origin, so that no remaining step needs the old region. */
 bool plan_is_past_origin(const struct plan_stream *stream);
 /* True if the plan has streams, and plan_is_past_origin() holds for all of them. */

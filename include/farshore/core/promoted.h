@@ -1,7 +1,7 @@
 /*
  * promoted.h - the record of a promotion across JetStream domains.
  *
- * It tells any process which stream a promoted one took over from. It is a note (pair_notes.h), which an
+ * It shows any process which stream a promoted one took over from. It is a note (pair_notes.h), which an
  * account at its limits cannot store, so nothing that protects data may depend on this record alone.
  *
  * Source  docs/FORMATS.md "Notes and reservations"

@@ -161,7 +161,7 @@ void run_report_replaced(const struct executor *exec);
 
 /* ---- run_identity.c ---- */
 
-/* Tell the API client which streams the run means: those of its plan, and those that it created. */
+/* Register the run's streams with the API client: those of its plan, and those that it created. */
 void run_identity_begin(struct executor *exec);
 /* Around each step. One that creates a stream decides by itself whether an existing one will do. */
 void run_identity_open(const struct step_ctx *ctx);

@@ -1,5 +1,5 @@
 /*
- * run_identity.c - tell the API client which stream each name of a run means.
+ * run_identity.c - register with the API client which stream each name of a run refers to.
  *
  * How:   a name means the stream that it had when the run was planned. After a step that creates a
  *        stream, it means the one that this step left, whose creation time is journaled for a resume.

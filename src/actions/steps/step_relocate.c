@@ -407,7 +407,7 @@ static void note_position(struct step_ctx *ctx, struct watch *watch, const struc
     watch->is_led_from_source = !text_equal(at->region, ctx->step->expect);
     watch->is_inbound = at->placed[0] != '\0' ? at->is_placed : watch->is_inbound;
     if (at->is_moving && watch->is_led_from_source && !watch->has_seen_move) {
-        *watch->kept = watch->kept->keeps_newest ? *watch->kept : *at;
+        watch->ends->kept = watch->ends->kept.keeps_newest ? watch->ends->kept : *at;
         if (relocate_needs_anchors(ctx) && relocate_is_fragile(ctx)) {
             relocate_create_anchors(ctx);
         }
@@ -669,6 +669,7 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
         /* While its replica is updated, a fragile stream may answer once as if it had arrived. */
         arrivals = checked == STEP_CHECK_YES && has_arrived(ctx, &at) ? arrivals + 1 : 0;
         if (arrivals > (relocate_is_fragile(ctx) ? 1 : 0)) {
+            watch->ends->arrived = at;
             return ST_OK;
         }
         if (relocate_halt_if_disrupted(ctx, watch, checked == STEP_CHECK_YES ? &at : NULL)) {
@@ -828,24 +829,21 @@ static bool has_lost_old_messages(const struct position *before, const struct po
 /*
  * Detect lost messages. Before 2.15, the new replica of a stream with one replica skips the copy if
  * a published message reaches it before the leader's snapshot. Before 2.12 it can also become the
- * leader while it is empty. kept is `before`, but for an interest stream the first position that an
- * old replica reported in the move, when it had the retention limits.
+ * leader while it is empty.
  */
-static enum fs_status check_kept(struct step_ctx *ctx, const struct position *before,
-                                 const struct position *kept, struct err *err)
+static enum fs_status check_kept(const struct step_ctx *ctx, const struct position *before,
+                                 const struct move_ends *ends, struct err *err)
 {
-    struct position now;
-    if (before->messages == 0 || relocate_query_position(ctx, &now) != STEP_CHECK_YES) {
-        return ST_OK;
-    }
-    bool is_lost = now.last_seq < before->last_seq || (now.messages == 0 && before->keeps_newest) ||
-                   (now.replicas == 1 && has_lost_old_messages(before, kept, &now));
-    return !is_lost
+    const struct position *now = &ends->arrived;
+    bool is_lost = now->last_seq < before->last_seq ||
+                   (now->messages == 0 && before->keeps_newest) ||
+                   (now->replicas == 1 && has_lost_old_messages(before, &ends->kept, now));
+    return before->messages == 0 || !is_lost
                ? ST_OK
                : err_set(err, ST_REFUSED,
                          "%.200s HAS LOST THE %" PRIu64 " MESSAGES that it had before it moved, "
-                         "unless a client purged it. Save the pair's other stream with `nats "
-                         "stream backup` before you resume",
+                         "unless a client purged it. If its mirror or origin still has them, save "
+                         "that stream with `nats stream backup` before you resume",
                          ctx->step->stream, before->messages);
 }
 
@@ -894,7 +892,7 @@ static enum fs_status check_setbacks(const struct step_ctx *ctx, const struct po
 /* Start the move if the stream rests elsewhere, and wait for it. Returns ST_END if another client
  * has interfered, so that the position must be read again. The caller releases *claim. */
 static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
-                               struct setbacks *setbacks, struct position *kept,
+                               struct setbacks *setbacks, struct move_ends *ends,
                                struct move_claim **claim, struct api_reply *reply, struct err *err)
 {
     bool is_needed = !at->is_moving && !is_in_region(ctx, at);
@@ -910,7 +908,7 @@ static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
     }
     struct watch watch = {.is_led_from_source = !text_equal(at->region, ctx->step->expect),
                           .is_inbound = is_needed || at->is_placed,
-                          .kept = kept};
+                          .ends = ends};
     if (relocate_needs_anchors(ctx) && !relocate_is_fragile(ctx) && watch.is_led_from_source) {
         relocate_create_anchors(ctx);
     }
@@ -931,7 +929,7 @@ static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
     return status;
 }
 
-static enum fs_status pursue_move(struct step_ctx *ctx, struct position at, struct position *kept,
+static enum fs_status pursue_move(struct step_ctx *ctx, struct position at, struct move_ends *ends,
                                   struct move_claim **claim, struct api_reply *reply,
                                   struct err *err)
 {
@@ -941,7 +939,7 @@ static enum fs_status pursue_move(struct step_ctx *ctx, struct position at, stru
         reply->outcome = OUTCOME_OK;
         bool is_halted = relocate_is_doubled(ctx, &at);
         enum fs_status status = is_halted ? relocate_finish_halt(ctx, reply, err)
-                                          : try_move(ctx, &at, &setbacks, kept, claim, reply, err);
+                                          : try_move(ctx, &at, &setbacks, ends, claim, reply, err);
         if (status != (is_halted ? ST_OK : ST_END)) {
             return status;
         }
@@ -959,13 +957,13 @@ static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply
     enum step_check checked = check_apart(ctx);
     enum fs_status status =
         checked == STEP_CHECK_YES ? require_position(ctx, &at, err) : refuse(ctx, checked, err);
-    struct position kept = at;
-    status = status == ST_OK ? pursue_move(ctx, at, &kept, &claim, reply, err) : status;
+    struct move_ends ends = {at, at};
+    status = status == ST_OK ? pursue_move(ctx, at, &ends, &claim, reply, err) : status;
     move_space_release(ctx->space, claim);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
         return status;
     }
-    status = check_kept(ctx, &at, &kept, err);
+    status = check_kept(ctx, &at, &ends, err);
     return status == ST_OK && check_apart(ctx) == STEP_CHECK_NO ? refuse(ctx, STEP_CHECK_NO, err)
                                                                 : status;
 }

@@ -25,16 +25,22 @@ struct position {
     uint64_t messages, bytes, missing; /* missing: the largest lag of a replica */
 };
 
+/* What check_kept() compares. */
+struct move_ends {
+    struct position kept; /* at the start; for an interest stream, once it has limits retention */
+    struct position arrived; /* the leader's report that ended the wait */
+};
+
 struct watch {
     int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led_ns: a leader's last response */
-    int64_t regions_ns;    /* when both regions last responded while the stream had no leader */
-    int64_t query_ns;      /* the timeout of the next query */
-    int64_t waiting_ns;    /* since when an old replica has led with nothing left to copy */
-    int64_t held_ns;       /* since when a new replica has led, and the old ones have stayed */
-    int64_t resting_ns;    /* since when the stream has not been moving, outside the region */
-    int64_t unplaced_ns;   /* when the removal of a stray placement was last sent */
-    int64_t probed_ns;     /* when the servers were last asked for a silent stream's config */
-    struct position *kept; /* see check_kept() */
+    int64_t regions_ns;  /* when both regions last responded while the stream had no leader */
+    int64_t query_ns;    /* the timeout of the next query */
+    int64_t waiting_ns;  /* since when an old replica has led with nothing left to copy */
+    int64_t held_ns;     /* since when a new replica has led, and the old ones have stayed */
+    int64_t resting_ns;  /* since when the stream has not been moving, outside the region */
+    int64_t unplaced_ns; /* when the removal of a stray placement was last sent */
+    int64_t probed_ns;   /* when the servers were last asked for a silent stream's config */
+    struct move_ends *ends;
     uint64_t first_copied, copied; /* messages */
     unsigned losses;               /* times that the stream lost its leader */
     bool is_begun, has_leader;

@@ -8,7 +8,7 @@
  *        wildcards, and runs of older versions reserved none. If the copy was promoted before its
  *        drain, the messages that only the interim stream has are published to it first.
  * Rules: while the reserving subject exists, the drain counts as unfinished, on any machine. A queue
- *        cannot show which messages it has had; in doubt they are published again, under their ids.
+ *        cannot show which messages it has had, so they may be published again, under their ids.
  * See:   plan_reclaim.c; tests/integration/keep_names/declaring.py
  */
 #include <inttypes.h>

@@ -38,19 +38,13 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
     }
 }
 
-static bool is_outdated(const struct plan_stream *stream)
-{
-    return stream->unseen.outdated_ns > 0 && stream->unseen.is_assigned != TRI_NO &&
-           text_equal(stream->lack, PLAN_NEVER_SEEN);
-}
-
 /* True if the run may skip this stream. Not if the operator named it or gave its config file, or if
  * the meta leader only has to list it. */
 static bool may_leave_out(const struct plan *plan, const struct plan_stream *stream,
                           bool has_others)
 {
     return has_others && plan->asked == NULL && !stream->unseen.is_from_file &&
-           !is_outdated(stream) && !verb_has(plan->verb, VERB_AFTER_FAILOVER);
+           !plan_lacks_current_config(stream) && !verb_has(plan->verb, VERB_AFTER_FAILOVER);
 }
 
 static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, bool has_others)
@@ -62,7 +56,7 @@ static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, b
                 stream->is_left_out ? ""
                 : may_continue      ? " is left out: "
                                     : ": ",
-                is_outdated(stream)
+                plan_lacks_current_config(stream)
                     ? "its saved config is outdated, because no observer was running at the outage"
                     : stream->lack);
     if (stream->is_left_out) {

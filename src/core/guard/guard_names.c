@@ -509,7 +509,8 @@ const struct guard guard_detached = {
     .remedy = "Accept it for each stream with --waive G37:STREAM. "
               "First pause the publishers of a stream with one replica, or save it with `nats "
               "stream backup`. Also save a mirror whose consumed messages you need.",
-    .go = "No mirror is deleted for a move, and the servers can move every stream safely.",
+    .go = "No mirror is deleted for a move, and no stream with one replica moves while a server "
+          "reports a version before 2.15.",
     .warn = "A work queue or interest stream can drop messages if it moves "
             "while it is mirrored. So its mirror is deleted first, and created again afterwards. "
             "Or a stream with one replica moves while a server is older than 2.15.",

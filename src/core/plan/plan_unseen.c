@@ -252,6 +252,12 @@ const char *plan_next_silent_peer(struct plan_ctx *ctx, const char *after)
     return best;
 }
 
+bool plan_lacks_current_config(const struct plan_stream *stream)
+{
+    return stream->unseen.outdated_ns > 0 && stream->unseen.is_assigned != TRI_NO &&
+           text_equal(stream->lack, PLAN_NEVER_SEEN);
+}
+
 bool plan_has_offline_peer(const struct plan_ctx *ctx)
 {
     const struct claim *claim = hold_leader_claim(ctx->model);

@@ -209,10 +209,8 @@ static void print_streams(const struct plan *plan, bool is_verbose, struct strbu
         } else {
             table_cell(table, NULL);
         }
-        bool is_outdated = stream->lack != NULL && stream->unseen.outdated_ns > 0 &&
-                           !stream->unseen.is_listed && !stream->unseen.is_from_outdated &&
-                           !stream->unseen.is_from_file;
-        table_cell(table, is_outdated ? "its saved config is outdated" : stream->lack);
+        table_cell(table, plan_lacks_current_config(stream) ? "its saved config is outdated"
+                                                            : stream->lack);
     }
     strbuf_put(out, "\n");
     listing_end(&listing, out);
