@@ -122,7 +122,8 @@ def check_recovered(site, count):
 def tail(farshore):
     with Deployment(farshore, servers=3) as site:
         strand(site, 1000)
-        plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
+        # The state bucket was down with west. Until the observer has saved again, its configs count as outdated.
+        plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART + ("G5", "G7"))
         stream = next(stream for stream in plan["streams"] if stream["stream"] == "ORDERS")
         check("the plan counts the tail as recoverable", stream["recoverable"] >= 1000 and stream["unrecoverable"] == 0, stream)
         site.finish("failover", waive=["G23:JOBS"], retry_on=AFTER_LOSS + AFTER_RESTART)
