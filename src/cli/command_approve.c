@@ -18,7 +18,7 @@
 #include "farshore/net/nats_lib.h"
 #include "report/plan/approval_lines.h"
 #include "session/session_state.h"
-#include "session/user/user_name.h"
+#include "session/user_name.h"
 
 #define EXIT_UNDECIDED 1
 #define EXIT_UNKNOWN 2

@@ -13,8 +13,8 @@
 #include <sys/stat.h>
 
 #include "commands.h"
+#include "config/config_json_schema.h"
 #include "config/config_kube.h"
-#include "config/editor/config_json_schema.h"
 #include "discovery/discovery.h"
 #include "discovery/discovery_kube.h"
 #include "farshore/base/file.h"

@@ -157,9 +157,9 @@ enum fs_status config_parse_env(const char *text, size_t length, config_getenv *
         config_fill_probes(out);
         config_fill_webhooks(out);
         config_cross_check(out, problems);
-        config_part_steps.check(out, problems);
+        config_check_steps(out, problems);
     }
-    if (status == ST_OK && problems->errors == 0 && config_part_steps.fill(out) != ST_OK) {
+    if (status == ST_OK && problems->errors == 0 && config_fill_steps(out) != ST_OK) {
         return ST_NO_MEMORY;
     }
     out->has_name = out->name != NULL;

@@ -108,12 +108,9 @@ void config_fill_webhooks(struct config *config);
 enum fs_status config_fill_kube(struct config *config);
 void config_check_kube(const struct config *config, struct config_problems *problems);
 
-/* A section whose checks and defaults are implemented in a higher layer. */
-struct config_part {
-    void (*check)(const struct config *config, struct config_problems *problems);
-    enum fs_status (*fill)(struct config *config); /* only of a valid file; ST_OK or ST_NO_MEMORY */
-};
-extern const struct config_part config_part_steps;
+/* The same for failover.steps. Filling needs a valid file. */
+enum fs_status config_fill_steps(struct config *config);
+void config_check_steps(const struct config *config, struct config_problems *problems);
 
 /* The text in the file of a value that was expanded from ${NAME}; NULL for any other value. `value`
  * is a string of the config, or the address of a member that is not a string. */

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CONNECT_CUSTOM_STEPS_H
 #define FARSHORE_CONNECT_CUSTOM_STEPS_H
 
-#include "config/steps/config_steps.h"
+#include "config/config_steps.h"
 #include "farshore/actions/run_custom.h"
 #include "farshore/core/readiness_facts.h"
 

@@ -29,10 +29,10 @@
 #include "feed.h"
 #include "session/bus/sleep_watch.h"
 #include "session/bus/verdict_events.h"
-#include "session/user/user_name.h"
 #include "session_nats.h"
 #include "session_recorder.h"
 #include "session_state.h"
+#include "user_name.h"
 
 #define CLOSE_WAIT_MS 500
 

@@ -3,7 +3,7 @@
 
 ORDERS has the given size, in messages of 16 KiB; the other streams are empty. All have three replicas and keep their names. The streams
 are switched over, and then failed over. For each run, one table has the estimated and the actual seconds, and another the seconds of each
-kind of step, from which the built-in rates in src/core/estimate/estimate_rates.c are set. Each run uses the journals of the runs before
+kind of step, from which the built-in rates in src/core/plan/estimate_rates.c are set. Each run uses the journals of the runs before
 it, unless --built-in is given. The server is the last of FARSHORE_NATS_SERVERS.
 """
 import argparse

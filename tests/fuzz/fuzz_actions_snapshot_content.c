@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "actions/stream/snapshot_content.h"
+#include "actions/streams/snapshot_content.h"
 #include "farshore/base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

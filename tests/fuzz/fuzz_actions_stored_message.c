@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "actions/stream/stored_message.h"
+#include "actions/streams/stored_message.h"
 #include "farshore/base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -35,7 +35,7 @@
 
 /*
  * Every event type: its enum name; its body, `struct evt_BODY` and the member `u.BODY`; and the source
- * that describes and applies it, source_NAME.c in src/core/sources. A source's types are adjacent.
+ * that describes and applies it, source_NAME.c in src/core/events. A source's types are adjacent.
  * The numbers are not stored anywhere.
  */
 /* clang-format off */

@@ -2,7 +2,7 @@
  * event_table.h - each event type's name and fields, as data.
  *
  * The tables drive the JSON codecs in both directions, the copying of events between threads, and the
- * model. Each source in src/core/sources describes its own types.
+ * model. Each source in src/core/events describes its own types.
  */
 #ifndef FARSHORE_CORE_EVENT_TABLE_H
 #define FARSHORE_CORE_EVENT_TABLE_H

@@ -4,7 +4,7 @@
  * A process that starts after the outage, without an observer, knows a dead origin only as the name in
  * its mirror's config. The meta leader still has the assignments, and lists them once it has flagged the
  * origin's servers offline. Until then the operator can supply the config in a file. An origin whose saved
- * config is outdated (core/query/saved_config.h) is treated in the same way.
+ * config is outdated (core/views/saved_config.h) is treated in the same way.
  *
  * Source  docs/OPERATIONS.md "Without an observer"
  */

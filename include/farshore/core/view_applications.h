@@ -6,7 +6,7 @@
  * is all connections of one account with the same name. Times are UTC. Texts are borrowed from the model
  * until its next event.
  *
- * See: src/core/harm/applications.c has the rules
+ * See: src/core/health/applications.c has the rules
  */
 #ifndef FARSHORE_CORE_VIEW_APPLICATIONS_H
 #define FARSHORE_CORE_VIEW_APPLICATIONS_H

@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-#include "actions/approval/approval_impl.h"
+#include "actions/steps/approval_impl.h"
 #include "executor.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "actions/stream/journal_stream.h"
+#include "actions/streams/journal_stream.h"
 #include "executor.h"
 #include "farshore/actions/journal_pieces.h"
 #include "farshore/actions/run_takeover.h"

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "actions/stream/move_space.h"
+#include "actions/streams/move_space.h"
 #include "executor.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/thread.h"

@@ -10,7 +10,7 @@
 
 #include <stdio.h>
 
-#include "actions/stream/stored_message.h"
+#include "actions/streams/stored_message.h"
 #include "farshore/actions/pair_store.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"

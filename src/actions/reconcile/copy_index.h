@@ -12,7 +12,7 @@
 #ifndef FARSHORE_ACTIONS_COPY_INDEX_H
 #define FARSHORE_ACTIONS_COPY_INDEX_H
 
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 
 enum copy_fate {
     COPY_MISSING,

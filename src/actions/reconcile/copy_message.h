@@ -4,7 +4,7 @@
 #ifndef FARSHORE_ACTIONS_COPY_MESSAGE_H
 #define FARSHORE_ACTIONS_COPY_MESSAGE_H
 
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 #include "farshore/base/strbuf.h"
 
 #define COPY_ID "Nats-Msg-Id"

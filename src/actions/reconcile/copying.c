@@ -21,8 +21,8 @@
 #include <string.h>
 
 #include "actions/client/bulk.h"
-#include "actions/stream/bucket.h"
-#include "actions/stream/stored_message.h"
+#include "actions/streams/bucket.h"
+#include "actions/streams/stored_message.h"
 #include "copy_message.h"
 #include "copying_impl.h"
 #include "farshore/actions/pair_store.h"

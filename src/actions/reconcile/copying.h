@@ -13,7 +13,7 @@
 
 #include <stdatomic.h>
 
-#include "actions/stream/stream_state.h"
+#include "actions/streams/stream_state.h"
 #include "boundary.h"
 #include "copy_index.h"
 #include "farshore/actions/api.h"

@@ -6,7 +6,7 @@
 #ifndef FARSHORE_ACTIONS_IMPORT_FILE_H
 #define FARSHORE_ACTIONS_IMPORT_FILE_H
 
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 
 struct import_reader;
 

@@ -8,7 +8,7 @@
 #ifndef FARSHORE_ACTIONS_QUEUE_PROGRESS_H
 #define FARSHORE_ACTIONS_QUEUE_PROGRESS_H
 
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 
 /* The messages up to this sequence and time are copied. The time makes an outdated record harmless. */
 struct queue_progress {

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 
 #define REPLAYED_MOST 10000 /* messages that are remembered */
 

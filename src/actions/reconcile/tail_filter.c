@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#include "actions/stream/stored_message.h"
+#include "actions/streams/stored_message.h"
 #include "farshore/base/number.h"
 
 /* The sequence in Nats-Stream-Source ("ORDERS 4711 > >"); 0 if it is missing. */

@@ -9,7 +9,7 @@
 #ifndef FARSHORE_ACTIONS_TAIL_FILTER_H
 #define FARSHORE_ACTIONS_TAIL_FILTER_H
 
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 
 struct tail_filter {
     struct api *api;

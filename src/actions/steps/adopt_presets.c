@@ -4,14 +4,14 @@
  * Why:   an application that declared a consumer first would start it at the first message.
  * How:   the stream is restored from a snapshot that has those consumers and no messages. If the
  *        servers refuse that, it is created without them, and ADOPT adds them later.
- * See:   step_adopt.c; actions/stream/empty_snapshot.h
+ * See:   step_adopt.c; actions/streams/empty_snapshot.h
  */
 #include "step_adopt.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/stream/empty_snapshot.h"
+#include "actions/streams/empty_snapshot.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "actions/stream/stored_message.h"
+#include "actions/streams/stored_message.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"

@@ -9,7 +9,7 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-#include "actions/stream/stream_state.h"
+#include "actions/streams/stream_state.h"
 #include "farshore/actions/api.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/plan_step.h"

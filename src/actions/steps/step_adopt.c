@@ -19,10 +19,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/stream/consumer_skip.h"
-#include "actions/stream/consumer_start.h"
-#include "actions/stream/stored_message.h"
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/consumer_skip.h"
+#include "actions/streams/consumer_start.h"
+#include "actions/streams/stored_message.h"
+#include "actions/streams/stream_reader.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"

@@ -11,7 +11,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "actions/stream/stored_message.h"
+#include "actions/streams/stored_message.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"

@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/stream/bucket.h"
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/bucket.h"
+#include "actions/streams/stream_reader.h"
 #include "farshore/actions/mirror_link.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"

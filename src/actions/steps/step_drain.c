@@ -17,8 +17,8 @@
 #include <string.h>
 
 #include "actions/reconcile/copy_message.h"
-#include "actions/stream/stored_message.h"
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stored_message.h"
+#include "actions/streams/stream_reader.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"

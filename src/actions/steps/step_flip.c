@@ -20,7 +20,6 @@
 #include <string.h>
 
 #include "actions/client/api_impl.h"
-#include "actions/flip/flip_changes.h"
 #include "farshore/actions/flip.h"
 #include "farshore/actions/flip_history.h"
 #include "farshore/actions/lock.h"
@@ -28,6 +27,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "flip_changes.h"
 #include "step.h"
 #include "step_snapshot.h"
 

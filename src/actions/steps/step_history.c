@@ -15,8 +15,8 @@
 #include <string.h>
 
 #include "actions/reconcile/boundary.h"
-#include "actions/stream/bucket.h"
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/bucket.h"
+#include "actions/streams/stream_reader.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "step.h"

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/rehearsal.h"

@@ -22,7 +22,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/stream/move_space.h"
+#include "actions/streams/move_space.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"

@@ -17,8 +17,8 @@
 #include <unistd.h>
 
 #include "actions/client/bulk.h"
-#include "actions/stream/snapshot_content.h"
-#include "actions/stream/snapshot_file.h"
+#include "actions/streams/snapshot_content.h"
+#include "actions/streams/snapshot_file.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"

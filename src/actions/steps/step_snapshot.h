@@ -7,7 +7,7 @@
 #include <limits.h>
 #include <stdint.h>
 
-#include "actions/stream/snapshot_file.h"
+#include "actions/streams/snapshot_file.h"
 #include "step.h"
 
 #define SNAPSHOT_WORD_BYTES 128

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/stream/stored_message.h"
+#include "actions/streams/stored_message.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "step.h"

@@ -5,7 +5,7 @@
 #define FARSHORE_ACTIONS_STEP_STATE_H
 
 #include "actions/reconcile/copying.h"
-#include "actions/steps/step.h"
+#include "step.h"
 
 struct step_drain {
     bool is_shown;         /* every replica of the origin shows the fence */

@@ -14,7 +14,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/text.h"
 #include "farshore/core/move.h"

@@ -9,7 +9,7 @@
  *        its streams are still elsewhere continues the incident.
  * See:   include/farshore/core/view_incident.h; tests/unit/core/advice/test_incident_stages.c
  */
-#include "core/sources/source.h"
+#include "core/events/source.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/outage_record.h"

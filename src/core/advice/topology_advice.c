@@ -6,9 +6,9 @@
 #include "topology_advice.h"
 
 #include "advice_text.h"
-#include "core/fate/fate_impl.h"
-#include "core/fate/loss.h"
-#include "core/fate/sourcing.h"
+#include "core/health/fate_impl.h"
+#include "core/health/loss.h"
+#include "core/health/sourcing.h"
 #include "core/util/line.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_sourcing.h"

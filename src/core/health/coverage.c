@@ -1,7 +1,7 @@
 /*
  * coverage.c - which streams need a copy in the standby, and whether a region has listed its streams.
  *
- * See: src/core/fate for what becomes of each stream; tests/unit/core/query/test_coverage.c
+ * See: src/core/health for what becomes of each stream; tests/unit/core/query/test_coverage.c
  */
 #include "farshore/core/view_coverage.h"
 

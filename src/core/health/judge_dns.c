@@ -11,11 +11,11 @@
  */
 #include <string.h>
 
-#include "core/health/sourcing_rows.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/wide.h"
 #include "judge.h"
+#include "sourcing_rows.h"
 
 #define MISSED 3 /* slow poll intervals until an answer is outdated */
 

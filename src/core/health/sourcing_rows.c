@@ -1,7 +1,7 @@
 /*
  * sourcing_rows.c - the sorted table of stream sources.
  *
- * See: core/sources/source_sourcing.c
+ * See: core/events/source_sourcing.c
  */
 #include "sourcing_rows.h"
 

@@ -5,7 +5,7 @@
  * region's gateway report. Streams that respond by no route, in a region that is alive, are a fault of
  * those streams and say nothing about the gateways.
  *
- * See: core/sources/source_account_api.c; tests/unit/core/health/test_account_api.c
+ * See: core/events/source_account_api.c; tests/unit/core/health/test_account_api.c
  */
 #include "witness_impl.h"
 

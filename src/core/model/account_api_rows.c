@@ -1,7 +1,7 @@
 /*
  * account_api_rows.c - find the rows of a deployment that is watched without the system account.
  *
- * See: core/sources/source_account_api.c fills them
+ * See: core/events/source_account_api.c fills them
  */
 #include <string.h>
 

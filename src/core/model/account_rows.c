@@ -1,7 +1,7 @@
 /*
  * account_rows.c - the rows of accounts, sorted by key: from a key to its display name, and back.
  *
- * See: core/sources/source_accounts.c
+ * See: core/events/source_accounts.c
  */
 #include <string.h>
 

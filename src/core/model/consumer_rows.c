@@ -1,7 +1,7 @@
 /*
  * consumer_rows.c - the rows of consumers: without holes, chained by stream, and found by name.
  *
- * See: core/sources/source_consumers.c fills them
+ * See: core/events/source_consumers.c fills them
  */
 #include <string.h>
 

@@ -18,7 +18,7 @@
 #include "rows_stream.h"
 
 /*
- * Every data source, source_NAME.c in src/core/sources, in the order in which their ticks run. A source
+ * Every data source, source_NAME.c in src/core/events, in the order in which their ticks run. A source
  * that a region's verdict depends on comes before `regions`.
  */
 /* clang-format off */

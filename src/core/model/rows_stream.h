@@ -63,7 +63,7 @@ static inline int64_t harm_writes(const struct return_harm *harm)
     return count < INT64_MAX ? (int64_t)count : INT64_MAX;
 }
 
-/* Of a stream that is no mirror, across configured domains; see core/harm/domain_pairs.c. 0 is none. */
+/* Of a stream that is no mirror, across configured domains; see core/health/domain_pairs.c. 0 is none. */
 struct domain_pair {
     char *origin; /* from its record of a promotion, as are the next two */
     uint64_t boundary_seq;

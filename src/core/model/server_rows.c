@@ -1,7 +1,7 @@
 /*
  * server_rows.c - the rows of servers: found and added by name, and listed by region and name.
  *
- * See: core/sources/source_servers.c fills them; core/sources/forget.c frees them
+ * See: core/events/source_servers.c fills them; core/events/forget.c frees them
  */
 #include <string.h>
 

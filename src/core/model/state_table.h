@@ -3,7 +3,7 @@
  *
  * The snapshot, the digest and model_destroy() walk these descriptions, so a member that has a line
  * here is stored, hashed and freed. What can be derived (indices, orders, capacities) has no line
- * and is rebuilt by the table's adopt hook. Each table belongs to a source (core/sources/source.h).
+ * and is rebuilt by the table's adopt hook. Each table belongs to a source (core/events/source.h).
  *
  * Ids, names, keys, the order of fields and the names of enum values are stored in recordings and
  * never change. ROW_NONE and NEVER are written as null.

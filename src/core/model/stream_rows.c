@@ -1,7 +1,7 @@
 /*
  * stream_rows.c - the rows of streams: found, added and renamed by account and stream name.
  *
- * See:   core/sources/source_streams.c fills them; core/sources/forget.c frees them
+ * See:   core/events/source_streams.c fills them; core/events/forget.c frees them
  */
 #include <string.h>
 

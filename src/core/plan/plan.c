@@ -13,8 +13,8 @@
 
 #include <string.h>
 
-#include "core/fate/loss.h"
-#include "core/fate/sourcing.h"
+#include "core/health/loss.h"
+#include "core/health/sourcing.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_return.h"
@@ -61,6 +61,13 @@ const char *plan_join(struct plan *plan, const char *const *parts)
     return plan_keep_end(plan, &text);
 }
 
+const char *plan_print(struct plan *plan, uint64_t number)
+{
+    char text[NUMBER_TEXT_BYTES];
+    number_print_u64(text, number);
+    return plan_keep(plan, text);
+}
+
 const char *plan_quote(struct plan *plan, const char *text)
 {
     struct strbuf quoted;
@@ -104,6 +111,16 @@ struct plan_step *plan_add_step(struct plan_ctx *ctx, enum plan_kind kind, const
     }
     *step = (struct plan_step){.kind = kind, .id = id, .title = title};
     return step;
+}
+
+void plan_add_value(struct plan_step *step, const char *name, const char *json)
+{
+    step->values[step->value_count++] = (struct plan_value){name, json};
+}
+
+void plan_add_number(struct plan *plan, struct plan_step *step, const char *name, uint64_t number)
+{
+    plan_add_value(step, name, plan_print(plan, number));
 }
 
 void plan_add_kube_steps(struct plan_ctx *ctx, unsigned trait)
@@ -203,7 +220,7 @@ static void add_steps(struct plan_ctx *ctx)
         plan_add_virtual(ctx);
     } else if (plan->is_across_domains &&
                verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS)) {
-        plan_part_takeover.add(ctx);
+        takeover_add_steps(ctx);
     } else {
         verb_of(plan->verb)->add_steps(ctx);
     }
@@ -244,8 +261,8 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         }
         plan_order_streams(&ctx);
         plan_take_leads(&ctx);
-        plan_part_kube.take(&ctx);
-        plan_part_custom.take(&ctx);
+        plan_take_kube(&ctx);
+        plan_take_custom(&ctx);
         refuse_if_already_failed_over(plan);
         plan_check_files(&ctx);
         plan->has_offline_peer = plan_has_offline_peer(&ctx);
@@ -255,10 +272,10 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         add_steps(&ctx);
     }
     if (plan->lack == NULL) {
-        plan_part_custom.add(&ctx, CUSTOM_AFTER_DNS);
+        plan_add_custom(&ctx, CUSTOM_AFTER_DNS);
     }
     plan_add_account_keys(&ctx);
-    plan_part_sizes.take(&ctx);
+    plan_take_sizes(&ctx);
     return plan;
 }
 

@@ -4,7 +4,7 @@
  * consumer_fit() decides which consumers are created, and how their configs change. This file adds
  * their start positions, and the steps that make their clients pull again.
  *
- * See:   core/consumer/consumer_fit.h; tests/unit/core/consumer/test_consumer_set.c
+ * See:   core/plan/consumer_fit.h; tests/unit/core/consumer/test_consumer_set.c
  */
 #include <string.h>
 
@@ -153,8 +153,8 @@ static void add_lost_consumer(struct plan_ctx *ctx, const struct plan_stream *st
     if (starts_over) {
         step->body = deliver_all_body(plan, stream->successor, config);
     } else if (!row->has_position) {
-        step->values[step->value_count++] = (struct plan_value){
-            PLAN_FLOOR, plan_quote(plan, name_of(&names_plan_floors, plan->floors))};
+        plan_add_value(step, PLAN_FLOOR,
+                       plan_quote(plan, name_of(&names_plan_floors, plan->floors)));
         step->body = is_skipping ? step->body : redelivering_body(plan, stream, config);
     }
     plan_title_adapted(plan, set, row, step);
@@ -377,5 +377,5 @@ void plan_add_listen(struct plan_ctx *ctx)
     step->is_read = true;
     step->undo = "nothing to undo";
     /* not in the body, because the plan's hash must not change with samples */
-    step->values[step->value_count++] = (struct plan_value){PLAN_PULLED, pulled};
+    plan_add_value(step, PLAN_PULLED, pulled);
 }

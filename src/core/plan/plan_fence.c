@@ -333,8 +333,7 @@ void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool
     step->undo_subject = step->subject;
     step->undo_body = is_undo ? fenced : own;
     if (plan->is_across_domains && verb_has(plan->verb, VERB_ONLY_FENCES)) {
-        step->values[step->value_count++] =
-            (struct plan_value){PLAN_WRITER, plan_quote(plan, stream->mirror)};
+        plan_add_value(step, PLAN_WRITER, plan_quote(plan, stream->mirror));
     }
     if (!is_undo && plan_from_responds(ctx)) {
         plan_add_number(plan, step, PLAN_AWAY, outage_time_of(ctx->model, stream));

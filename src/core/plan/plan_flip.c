@@ -496,8 +496,7 @@ static void add_flip(struct plan_ctx *ctx, size_t first)
     step->values[0] = (struct plan_value){"details", print_details(ctx, first)};
     step->value_count = 1;
     if (is_restoring(ctx, first)) {
-        step->values[step->value_count++] =
-            (struct plan_value){"restores", print_restores(ctx, first)};
+        plan_add_value(step, "restores", print_restores(ctx, first));
     }
     step->undo = JOIN(plan, "flip DNS back to ", target == plan->to ? plan->from : plan->to,
                       switch_id != NULL ? ", or invert that health check again"
@@ -516,7 +515,7 @@ void plan_add_cutover(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     plan_add_kube_steps(ctx, STEP_BESIDE_STREAMS);
-    plan_part_custom.add(ctx, CUSTOM_BEFORE_DNS);
+    plan_add_custom(ctx, CUSTOM_BEFORE_DNS);
     for (size_t i = 0; i < plan->lead_count; i++) {
         size_t first = 0; /* the first record of the same step */
         while (first < i && !(will_change(&plan->leads[first]) && is_together(ctx, first, i))) {
@@ -609,7 +608,7 @@ void plan_take_virtual(struct plan_ctx *ctx)
  * other means. */
 void plan_add_virtual(struct plan_ctx *ctx)
 {
-    plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
+    plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     if (ctx->plan->lead_count > 0) {
         add_flip_steps(ctx);

@@ -7,16 +7,17 @@
 #ifndef FARSHORE_CORE_PLAN_IMPL_H
 #define FARSHORE_CORE_PLAN_IMPL_H
 
-#include "core/consumer/consumer_set.h"
+#include "consumer_set.h"
 #include "core/health/judge.h"
 #include "core/health/moved.h"
+#include "core/health/writers.h"
 #include "core/model/model_impl.h"
-#include "core/readiness/readiness_impl.h"
-#include "core/readiness/writers.h"
+#include "core/util/printed.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/plan.h"
 #include "farshore/core/plan_kube_facts.h"
+#include "farshore/core/view_coverage.h"
 #include "farshore/core/view_kept.h"
 #include "plan_members.h"
 
@@ -61,6 +62,8 @@ const char *plan_keep_clean(struct plan *plan, const char *text);
 const char *plan_keep_end(struct plan *plan, struct strbuf *text);
 const char *plan_join(struct plan *plan, const char *const *parts);
 #define JOIN(plan, ...) plan_join((plan), TEXT_PARTS(__VA_ARGS__))
+
+const char *plan_print(struct plan *plan, uint64_t number);
 
 /* Quote the text as a JSON string. */
 const char *plan_quote(struct plan *plan, const char *text);
@@ -228,6 +231,9 @@ const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream 
 const char *plan_mirror_config(struct plan *plan, const char *raw, const char *of);
 void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_proof(struct plan_ctx *ctx, const struct plan_stream *stream);
+
+/* Give the step a named value (plan_step.h), as JSON or as a number. */
+void plan_add_value(struct plan_step *step, const char *name, const char *json);
 void plan_add_number(struct plan *plan, struct plan_step *step, const char *name, uint64_t number);
 
 /* Groups of steps that several verbs share. Each adds what the plan needs, or nothing. */
@@ -242,6 +248,9 @@ void plan_add_follows(struct plan_ctx *ctx); /* move farshore's own streams */
 void plan_add_cutover(struct plan_ctx *ctx);
 
 void plan_add_failover(struct plan_ctx *ctx);
+
+/* A number in the stream's move record; 0 if it has none. */
+uint64_t plan_recorded(const struct plan_stream *stream, const char *member);
 
 /* ---- keeping names: plan_naming.c, plan_reclaim.c ---- */
 
@@ -270,13 +279,11 @@ void plan_add_unfinished_reclaims(struct plan_ctx *ctx);
 void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream);
 void plan_recall_naming(struct plan_stream *stream);
 
-struct plan_recovery_part {
-    /* Add the steps that reconcile a stream from its held tail mirror and from imported folders. */
-    void (*add)(struct plan_ctx *ctx, struct plan_stream *stream);
-    /* Note the imported folders that belong to no stream of the plan. */
-    void (*note_other_imports)(struct plan_ctx *ctx);
-};
-extern const struct plan_recovery_part plan_part_recovery;
+/* Add the steps that reconcile a stream from its held tail mirror and from imported folders. */
+void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream);
+
+/* Note the imported folders that belong to no stream of the plan. */
+void plan_note_other_imports(struct plan_ctx *ctx);
 
 /* Stop the origin's tail mirror, if it has one. The step's id starts with `id`. */
 void plan_add_hold(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id);
@@ -289,19 +296,17 @@ void plan_add_prune(struct plan_ctx *ctx, const struct plan_stream *stream, cons
 
 /* ---- a failover across JetStream domains ---- */
 
-struct plan_takeover_part {
-    /* Build the stream's move record; restore stream->naming from an earlier run's record. */
-    void (*record)(struct plan_ctx *ctx, struct plan_stream *stream);
-    void (*recall)(struct plan_stream *stream);
-    void (*add)(struct plan_ctx *ctx); /* the steps of failover, promote or consumers */
-    /* Its single steps, which a live move shares. config: the mirror's. */
-    void (*add_unmirror)(struct plan_ctx *ctx, const struct plan_stream *stream,
-                         const char *config);
-    void (*add_interest)(struct plan_ctx *ctx, const struct plan_stream *stream);
-    void (*add_opening)(struct plan_ctx *ctx, const struct plan_stream *stream,
-                        const struct plan_raws *raws);
-};
-extern const struct plan_takeover_part plan_part_takeover;
+/* Build the stream's move record; restore stream->naming from an earlier run's record. */
+void takeover_record(struct plan_ctx *ctx, struct plan_stream *stream);
+void takeover_recall(struct plan_stream *stream);
+void takeover_add_steps(struct plan_ctx *ctx); /* of failover, promote or consumers */
+
+/* Its single steps, which a live move shares. config: the mirror's. */
+void takeover_add_unmirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                           const char *config);
+void takeover_add_interest(struct plan_ctx *ctx, const struct plan_stream *stream);
+void takeover_add_opening(struct plan_ctx *ctx, const struct plan_stream *stream,
+                          const struct plan_raws *raws);
 
 /* Across domains, let a step that promotes the stream write the record of that (promoted.h). */
 void plan_mark_promotion(struct plan *plan, struct plan_step *step,
@@ -312,22 +317,23 @@ bool plan_keeps_finished_jobs(const struct model *model, const struct plan_strea
 
 /* ---- a switchover, demote or failback across JetStream domains; plan_move.c orders the steps ---- */
 
-struct plan_handover_part {
-    /* Why the pair cannot swap roles, or its origin cannot be demoted; NULL if it can. */
-    const char *(*obstacle)(const struct plan_ctx *ctx, const struct plan_stream *stream,
-                            const struct plan_raws *raws);
-    /* Make a step check the domain of each STREAM.INFO, by its region and expect_region. */
-    void (*pin_domains)(struct plan_ctx *ctx, struct plan_step *step);
-    /* The config that makes the origin, whose config is raw, a mirror of its successor. */
-    const char *(*mirror_config)(struct plan_ctx *ctx, const struct plan_stream *pair,
-                                 const char *raw);
-    /* Give a drained mirror the consumers, and then the subjects. `now` is its config, if an earlier
-     * run has ended its mirroring. */
-    void (*add_promotion)(struct plan_ctx *ctx, const struct plan_stream *pair, const char *now);
-    /* Disconnect the clients of the region that has lost the writes. */
-    void (*add_kick)(struct plan_ctx *ctx);
-};
-extern const struct plan_handover_part plan_part_handover;
+/* Why the pair cannot swap roles, or its origin cannot be demoted; NULL if it can. */
+const char *handover_obstacle(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const struct plan_raws *raws);
+
+/* Make a step check the domain of each STREAM.INFO, by its region and expect_region. */
+void handover_pin_domains(struct plan_ctx *ctx, struct plan_step *step);
+
+/* The config that makes the origin, whose config is raw, a mirror of its successor. */
+const char *handover_mirror_config(struct plan_ctx *ctx, const struct plan_stream *pair,
+                                   const char *raw);
+
+/* Give a drained mirror the consumers, and then the subjects. `now` is its config, if an earlier run
+ * has ended its mirroring. */
+void handover_add_promotion(struct plan_ctx *ctx, const struct plan_stream *pair, const char *now);
+
+/* Disconnect the clients of the region that has lost the writes. */
+void handover_add_kick(struct plan_ctx *ctx);
 
 /* Write the consumers that move with the writes as the member "consumers", and return their names as
  * "a, b"; NULL if there is none (plan_readers.c). */
@@ -336,14 +342,14 @@ const char *plan_put_followers(struct plan_ctx *ctx, const struct plan_stream *s
 
 /* ---- streams that are created empty ---- */
 
-struct plan_empty_part {
-    /* Select them. The first sorted_count streams of the plan are sorted, and are skipped. */
-    void (*take)(struct plan_ctx *ctx, uint32_t sorted_count);
-    void (*check_options)(struct plan_ctx *ctx);
-    void (*add)(struct plan_ctx *ctx);      /* the steps that their applications wait for */
-    void (*add_last)(struct plan_ctx *ctx); /* the others */
-};
-extern const struct plan_empty_part plan_part_empty;
+/* Select them, or those that an unfence finds fenced for that. The first sorted_count streams of the
+ * plan are sorted, and are skipped. */
+void empty_take_streams(struct plan_ctx *ctx, uint32_t sorted_count);
+
+/* Set plan->lack unless each --create-empty names exactly one stream that is created empty. */
+void empty_check_options(struct plan_ctx *ctx);
+void plan_add_emptied(struct plan_ctx *ctx);       /* the steps that their applications wait for */
+void plan_add_after_emptied(struct plan_ctx *ctx); /* the others */
 
 /* ---- streams with sources, and the other copies of an origin ---- */
 
@@ -355,34 +361,25 @@ enum fan_in_phase {
     FAN_IN_LAST,
 };
 
-struct plan_fan_in_part {
-    /* Sets naming.copies and naming.ahead. unreplicated is an upper bound, or -1 if unknown. */
-    void (*take)(struct plan_ctx *ctx, struct plan_stream *stream, int64_t unreplicated);
-    void (*add)(struct plan_ctx *ctx, const struct plan_stream *stream, enum fan_in_phase phase);
-};
-extern const struct plan_fan_in_part plan_part_fan_in;
+/* Set naming.copies and naming.ahead. unreplicated is an upper bound, or -1 if unknown. */
+void plan_take_other_copies(struct plan_ctx *ctx, struct plan_stream *stream, int64_t unreplicated);
+void plan_add_fan_in(struct plan_ctx *ctx, const struct plan_stream *stream,
+                     enum fan_in_phase phase);
 
 /* ---- Kubernetes ---- */
 
-/* A hook for a part of the plan that a higher-level folder builds. */
-struct plan_part {
-    void (*take)(struct plan_ctx *ctx);
-};
 /* Fills in plan->kube if Kubernetes is involved. May set plan->lack for Kubernetes-only verbs. */
-extern const struct plan_part plan_part_kube;
+void plan_take_kube(struct plan_ctx *ctx);
 /* Fills in plan->rates and each step's `copy`, once the steps are added. */
-extern const struct plan_part plan_part_sizes;
+void plan_take_sizes(struct plan_ctx *ctx);
 
 /* Add the steps of plan->kube that have this trait: STEP_BEFORE_STREAMS, STEP_BESIDE_STREAMS or STEP_AFTER_STREAMS. */
 void plan_add_kube_steps(struct plan_ctx *ctx, unsigned trait);
 
 /* ---- custom steps ---- */
 
-struct plan_custom_part {
-    void (*take)(struct plan_ctx *ctx); /* fills in plan->custom */
-    void (*add)(struct plan_ctx *ctx, enum custom_phase phase);
-};
-extern const struct plan_custom_part plan_part_custom;
+void plan_take_custom(struct plan_ctx *ctx); /* fills in plan->custom */
+void plan_add_custom(struct plan_ctx *ctx, enum custom_phase phase);
 
 /* ---- DNS records: plan_flip.c ---- */
 

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "core/fate/fate_impl.h"
-#include "core/fate/loss.h"
+#include "core/health/fate_impl.h"
+#include "core/health/loss.h"
 #include "core/util/store.h"
 #include "farshore/base/array.h"
 #include "farshore/core/listed.h"

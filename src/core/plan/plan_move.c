@@ -147,7 +147,7 @@ void plan_record_swap(struct plan_ctx *ctx, struct plan_stream *stream)
         return;
     }
     if (ctx->plan->is_across_domains) {
-        stream->lack = plan_part_handover.obstacle(ctx, stream, &raws);
+        stream->lack = handover_obstacle(ctx, stream, &raws);
     }
     if (stream->lack == NULL) {
         struct json_out out = plan_begin_record(ctx, stream, MOVE_SWAP, &text);
@@ -189,7 +189,7 @@ const char *plan_mirror_config(struct plan *plan, const char *raw, const char *o
 static const char *demoted_config(struct plan_ctx *ctx, const struct plan_stream *pair,
                                   const char *raw)
 {
-    return ctx->plan->is_across_domains ? plan_part_handover.mirror_config(ctx, pair, raw)
+    return ctx->plan->is_across_domains ? handover_mirror_config(ctx, pair, raw)
                                         : plan_mirror_config(ctx->plan, raw, pair->successor);
 }
 
@@ -216,7 +216,7 @@ static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream
     plan_aim_at_origin(step, stream);
     step->expect = stream->successor;
     if (ctx->plan->is_across_domains) {
-        plan_part_handover.pin_domains(ctx, step);
+        handover_pin_domains(ctx, step);
     }
     return step;
 }
@@ -234,7 +234,7 @@ static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *strea
                       origin_label(plan, stream), " message by message"));
     step->undo = "nothing changes";
     step->is_read = true;
-    step->values[step->value_count++] = (struct plan_value){PLAN_BEFORE, "true"};
+    plan_add_value(step, PLAN_BEFORE, "true");
 }
 
 /* Advance a mirror's sequence: publish a message to its fenced origin, then purge the copy. */
@@ -273,7 +273,7 @@ void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream)
         plan_add_snapshot(ctx, stream);
     }
     if (stream->origin_region != NULL) {
-        plan_part_handover.add_promotion(ctx, stream, NULL);
+        handover_add_promotion(ctx, stream, NULL);
     } else {
         plan_add_promotion(ctx, stream);
     }
@@ -314,7 +314,7 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
         step->values[step->value_count++] = *had;
     }
     if (readers != NULL) {
-        step->values[step->value_count++] = (struct plan_value){PLAN_READERS_OF, readers};
+        plan_add_value(step, PLAN_READERS_OF, readers);
     }
 }
 
@@ -369,7 +369,7 @@ static void add_copy(struct plan_ctx *ctx, const struct plan_stream *stream)
                       " the messages that only ", origin_label(plan, stream), " has"));
     step->expect = stream->mirror;
     step->values[step->value_count++] = successor_seq_value(ctx, stream);
-    step->values[step->value_count++] = (struct plan_value){"home", plan_quote(plan, plan->from)};
+    plan_add_value(step, "home", plan_quote(plan, plan->from));
 }
 
 static void add_copies(struct plan_ctx *ctx)
@@ -380,14 +380,14 @@ static void add_copies(struct plan_ctx *ctx)
         if (is_swapped(&plan->streams[i])) {
             add_copy(ctx, &plan->streams[i]);
         } else if (plan->streams[i].is_relocated && plan_takes_over(&plan->streams[i])) {
-            plan_part_recovery.add(ctx, &plan->streams[i]);
+            plan_add_recovery(ctx, &plan->streams[i]);
         }
         for (; before < plan->step_count && verb_has(plan->verb, VERB_DEMOTES); before++) {
             struct plan_step *step = &plan->steps[before];
-            step->values[step->value_count++] = (struct plan_value){PLAN_SAVES_REFUSED, "true"};
+            plan_add_value(step, PLAN_SAVES_REFUSED, "true");
         }
     }
-    plan_part_recovery.note_other_imports(ctx);
+    plan_note_other_imports(ctx);
 }
 
 /* ---- the verbs ---- */
@@ -510,8 +510,8 @@ static void add_rest_of_swap(struct plan_ctx *ctx, const struct plan_stream *pai
             add_move(ctx, pair);
         } else if (is_across) {
             const struct plan_earlier *earlier = &pair->earlier;
-            plan_part_handover.add_promotion(
-                ctx, pair, (pair->is_reversed ? earlier->stream : earlier->mirror).config);
+            handover_add_promotion(ctx, pair,
+                                   (pair->is_reversed ? earlier->stream : earlier->mirror).config);
         } else {
             plan_add_followers(ctx, pair);
         }
@@ -567,14 +567,14 @@ static void add_unfinished_swaps(struct plan_ctx *ctx, enum swap_part parts)
 static void add_client_move(struct plan_ctx *ctx)
 {
     plan_add_cutover(ctx);
-    plan_part_handover.add_kick(ctx);
+    handover_add_kick(ctx);
     add_unfinished_swaps(ctx, SWAP_MIRRORS);
 }
 
 static void add_switchover_steps(struct plan_ctx *ctx)
 {
     plan_add_listen(ctx);
-    plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
+    plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     if (ctx->plan->is_across_domains) {
         add_unfinished_swaps(ctx, SWAP_WRITES);
@@ -674,7 +674,7 @@ static void add_failback_steps(struct plan_ctx *ctx)
     add_late_fences(ctx);
     add_copies(ctx);
     add_demotions(ctx);
-    plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
+    plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
     add_unfinished_swaps(ctx, ctx->plan->is_across_domains ? SWAP_WRITES : SWAP_ALL);
     add_returns(ctx, false);
     if (ctx->plan->is_across_domains) {

@@ -43,7 +43,7 @@ static const struct stream_row *mirror_of(const struct plan_ctx *ctx,
 uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     if (stream->record != NULL) {
-        return json_u64(json_span_text(stream->record), "replicated_seq");
+        return plan_recorded(stream, "replicated_seq");
     }
     const struct stream_row *row = (stream->is_promoted ? origin_of : mirror_of)(ctx, stream);
     return row == NULL ? 0 : stream->is_promoted ? row->successor_seq : row->last_seq;
@@ -438,7 +438,7 @@ static void take_naming_across(struct plan_ctx *ctx, struct plan_stream *stream,
         take_lost_name(ctx, stream, raws);
     }
     if (!naming->is_left && verb_has(ctx->plan->verb, VERB_RECREATES_CONSUMERS)) {
-        plan_part_takeover.record(ctx, stream);
+        takeover_record(ctx, stream);
     }
 }
 
@@ -463,7 +463,8 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
     if (naming->is_reclaimed) {
         take_size(ctx, stream, raws->own);
         take_tail(ctx, stream);
-        plan_part_fan_in.take(ctx, stream, count_unreplicated(ctx, stream, origin_of(ctx, stream)));
+        plan_take_other_copies(ctx, stream,
+                               count_unreplicated(ctx, stream, origin_of(ctx, stream)));
         plan_take_readers(ctx, stream);
         stream->is_unread = raws->copy == NULL;
         stream->lack = stream->is_unread ? "the promoted stream's config is not known yet" : NULL;

@@ -40,13 +40,6 @@ struct plan_step *plan_add_step_of(struct plan_ctx *ctx, const struct plan_strea
     return step;
 }
 
-void plan_add_number(struct plan *plan, struct plan_step *step, const char *name, uint64_t number)
-{
-    char text[NUMBER_TEXT_BYTES];
-    number_print_u64(text, number);
-    step->values[step->value_count++] = (struct plan_value){name, plan_keep(plan, text)};
-}
-
 /* ---- configs ---- */
 
 int64_t plan_read_number(const char *raw, const char *name)
@@ -144,10 +137,8 @@ void plan_mark_promotion(struct plan *plan, struct plan_step *step,
                          const struct plan_stream *stream)
 {
     if (plan->is_across_domains) {
-        step->values[step->value_count++] =
-            (struct plan_value){PLAN_PROMOTED_FROM, plan_quote(plan, stream->origin_region)};
-        step->values[step->value_count++] =
-            (struct plan_value){PLAN_PROMOTED_ORIGIN, plan_quote(plan, stream->origin)};
+        plan_add_value(step, PLAN_PROMOTED_FROM, plan_quote(plan, stream->origin_region));
+        plan_add_value(step, PLAN_PROMOTED_ORIGIN, plan_quote(plan, stream->origin));
     }
 }
 
@@ -215,7 +206,7 @@ static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
         plan, "{\"config\":", plan_promoted_config(ctx, stream, JOIN(plan, "[", parked, "]"), raws),
         ",\"state\":{state}}");
     step->expect = stream->mirror;
-    plan_part_fan_in.add(ctx, stream, FAN_IN_BEFORE_WRITES);
+    plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_WRITES);
     step =
         plan_add_step_of(ctx, stream, DO_GIVE, "open",
                          JOIN(plan, "give ", stream->mirror, " the subjects of ", stream->origin));
@@ -269,7 +260,7 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan_raws raws = plan_raws_of(ctx, stream);
     switch (stream->recipe) {
     case RECIPE_IN_PLACE:
-        plan_part_fan_in.add(ctx, stream, FAN_IN_BEFORE_WRITES);
+        plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_WRITES);
         add_in_place(ctx, stream, plan_promoted_config(ctx, stream, stream->subjects, &raws));
         break;
     case RECIPE_RESTORE:
@@ -356,7 +347,7 @@ void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
                      (target == stream->origin && json_is_true(own, "allow_msg_counter"));
     step->subject = is_silent ? NULL : probe_subject(plan, stream->subjects);
     if (is_silent) {
-        step->values[step->value_count++] = (struct plan_value){PLAN_NO_ACK, "true"};
+        plan_add_value(step, PLAN_NO_ACK, "true");
     }
     step->expect = target;
     step->undo = "nothing changes";
@@ -450,16 +441,16 @@ static void add_takeovers(struct plan_ctx *ctx)
 
 void plan_add_failover(struct plan_ctx *ctx)
 {
-    plan_part_custom.add(ctx, CUSTOM_BEFORE_FENCE);
+    plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_rescue(ctx);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     add_takeovers(ctx);
     plan_add_checks(ctx);
     plan_add_unfinished_reclaims(ctx); /* before DNS, which needs writable streams */
-    plan_part_empty.add(ctx);
+    plan_add_emptied(ctx);
     plan_add_cutover(ctx); /* before the reclaims, so that publishers do not wait for the copying */
     plan_add_reclaims(ctx);
-    plan_part_empty.add_last(ctx);
+    plan_add_after_emptied(ctx);
 }
 
 const struct verb verb_failover = {

@@ -12,7 +12,7 @@
  */
 #include <string.h>
 
-#include "core/consumer/consumer_text.h"
+#include "consumer_text.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/pair_notes.h"
@@ -257,8 +257,7 @@ void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream)
         step->title = JOIN(plan, step->title,
                            "; deliver_policy becomes by_start_sequence: applications must bind to "
                            "it, not create or update it");
-        step->values[step->value_count++] =
-            (struct plan_value){"origin", plan_quote(plan, stream->origin)};
+        plan_add_value(step, "origin", plan_quote(plan, stream->origin));
         step->expect_region = stream->origin_region; /* where its position is read */
     }
     consumer_set_end(&set);
@@ -314,7 +313,7 @@ void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
             struct plan_step *step =
                 plan_add_consumer(ctx, stream, stream->origin, row->consumer, row->raw);
             step->region = stream->origin_region != NULL ? stream->origin_region : step->region;
-            step->values[step->value_count++] = (struct plan_value){PLAN_READER, "true"};
+            plan_add_value(step, PLAN_READER, "true");
         }
     }
 }
@@ -395,7 +394,7 @@ void plan_add_recorded_readers(struct plan_ctx *ctx, const struct plan_stream *s
         if (target == stream->origin && stream->origin_region != NULL) {
             step->region = stream->origin_region;
         }
-        step->values[step->value_count++] = (struct plan_value){PLAN_READER, "true"};
+        plan_add_value(step, PLAN_READER, "true");
         plan_add_number(plan, step, "ack_seq", json_u64(rows.item, "ack_seq"));
     }
 }

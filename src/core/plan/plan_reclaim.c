@@ -40,24 +40,7 @@ static bool has_retention(const struct plan_stream *stream, const char *retentio
     return text_equal(stream->retention, retention);
 }
 
-static void add_value(struct plan_step *step, const char *name, const char *json)
-{
-    step->values[step->value_count++] = (struct plan_value){name, json};
-}
-
-static const char *print_number(struct plan *plan, uint64_t number)
-{
-    char text[NUMBER_TEXT_BYTES];
-    number_print_u64(text, number);
-    return plan_keep(plan, text);
-}
-
 /* ---- the record ---- */
-
-static uint64_t recorded(const struct plan_stream *stream, const char *member)
-{
-    return json_u64(json_span_text(stream->record), member);
-}
 
 /* The name of the origin's consumer if it has exactly one, without a filter; else NULL. */
 static const char *sole_consumer(const struct model *model, const struct stream_row *origin)
@@ -160,13 +143,13 @@ void plan_recall_naming(struct plan_stream *stream)
         .recoverable = -1,
         .unrecoverable = -1,
         .is_in_memory = json_is_text(record, "config.storage", "memory"),
-        .replicas = wide_clamp(wide_signed(recorded(stream, "replicas")), 1, 5)};
+        .replicas = wide_clamp(wide_signed(plan_recorded(stream, "replicas")), 1, 5)};
     (void)json_get_i64(record, "recoverable", &naming->recoverable);
     (void)json_get_i64(record, "unrecoverable", &naming->unrecoverable);
     /* later, the space is already in use */
     if (stream->earlier.stage <= MOVE_ERASED) {
-        naming->bytes = wide_signed(recorded(stream, "bytes"));
-        naming->max_bytes = wide_signed(recorded(stream, "config.max_bytes"));
+        naming->bytes = wide_signed(plan_recorded(stream, "bytes"));
+        naming->max_bytes = wide_signed(plan_recorded(stream, "config.max_bytes"));
     }
 }
 
@@ -205,8 +188,8 @@ void plan_add_hold(struct plan_ctx *ctx, const struct plan_stream *stream, const
         JOIN(plan, "stop the tail mirror of ", stream->origin, ", so that it keeps its messages"));
     struct strbuf subjects;
     strbuf_init(&subjects, plan->alloc);
-    tail_mirror_put_held_subjects(name, recorded(stream, "settled_seq"), &subjects);
-    add_value(step, "held", plan_keep_end(plan, &subjects));
+    tail_mirror_put_held_subjects(name, plan_recorded(stream, "settled_seq"), &subjects);
+    plan_add_value(step, "held", plan_keep_end(plan, &subjects));
     step->stream = step->expect = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
     step->body = plan_with_placeholder(plan, config, "subjects", "held");
@@ -230,9 +213,9 @@ static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
     step->expect = stream->mirror;
     step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
     plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, plan_replicated_seq(ctx, stream));
-    add_value(step, "home", plan_quote(plan, plan->from));
+    plan_add_value(step, "home", plan_quote(plan, plan->from));
     if (tail != NULL) {
-        add_value(step, PLAN_TAIL, plan_quote(plan, tail));
+        plan_add_value(step, PLAN_TAIL, plan_quote(plan, tail));
     }
 }
 
@@ -255,7 +238,7 @@ static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *
     const char *own = plan_read_set(plan, raws->own, "placement");
     const struct edit edits[] = {
         {"placement", plan_keeps_placement(stream) ? own : standby_placement(plan, raws)},
-        {"num_replicas", print_number(plan, (uint64_t)stream->naming.replicas)},
+        {"num_replicas", plan_print(plan, (uint64_t)stream->naming.replicas)},
         {"sources", NULL},
         {"subjects", stream->subjects}};
     return plan_edit(plan, raws->own, edits, ARRAY_COUNT(edits));
@@ -398,9 +381,9 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
 static void add_size(struct plan_ctx *ctx, const struct plan_stream *stream, struct plan_step *step)
 {
     const struct plan_raws raws = plan_raws_of(ctx, stream);
-    plan_add_number(ctx->plan, step, "bytes", recorded(stream, "bytes"));
+    plan_add_number(ctx->plan, step, "bytes", plan_recorded(stream, "bytes"));
     if (may_outgrow(stream, &raws, "max_bytes")) {
-        add_value(step, PLAN_NEEDS_ROOM, "true");
+        plan_add_value(step, PLAN_NEEDS_ROOM, "true");
     }
 }
 
@@ -423,12 +406,12 @@ static void add_trial(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->undo = "not needed: the step deletes its trial stream";
     add_size(ctx, stream, step);
     plan_add_number(plan, step, "origin_replicas", json_u64(json_span_text(own), "num_replicas"));
-    add_value(step, "in_place", stream->recipe == RECIPE_IN_PLACE ? "true" : "false");
+    plan_add_value(step, "in_place", stream->recipe == RECIPE_IN_PLACE ? "true" : "false");
     const char *consumers =
         plan_keep_json(plan, json_get(json_span_text(stream->record), "consumers"));
-    add_value(step, "consumers", consumers != NULL ? consumers : "[]");
+    plan_add_value(step, "consumers", consumers != NULL ? consumers : "[]");
     if (versions_all_from(ctx->model, ctx->from, 2, 14, 0) == TRI_YES) {
-        add_value(step, PLAN_CAN_RESET, "true");
+        plan_add_value(step, PLAN_CAN_RESET, "true");
     }
 }
 
@@ -460,17 +443,17 @@ static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, 
     /* Clients must not see a copy that is deleted for its promotion, or ALIGN's marker. */
     bool serves = stream->recipe == RECIPE_IN_PLACE && !plan_may_end_in_gap(ctx, stream);
     const char *presets = plan_list_presets(plan, stream, serves);
-    add_value(step, PLAN_CATCH_UP, "true");
+    plan_add_value(step, PLAN_CATCH_UP, "true");
     if (presets != NULL) {
-        add_value(step, PLAN_PRESETS, presets);
-        add_value(step, PLAN_SERVES, serves ? "true" : "false");
+        plan_add_value(step, PLAN_PRESETS, presets);
+        plan_add_value(step, PLAN_SERVES, serves ? "true" : "false");
     }
     add_size(ctx, stream, step);
-    if (recorded(stream, "first_seq") > 0) {
-        plan_add_number(plan, step, PLAN_FIRST_SEQ, recorded(stream, "first_seq"));
+    if (plan_recorded(stream, "first_seq") > 0) {
+        plan_add_number(plan, step, PLAN_FIRST_SEQ, plan_recorded(stream, "first_seq"));
     }
     if (consumer[0] != '\0' && stream->is_promoted) {
-        add_value(step, PLAN_SOLE_CONSUMER, plan_quote(plan, consumer));
+        plan_add_value(step, PLAN_SOLE_CONSUMER, plan_quote(plan, consumer));
     }
 }
 
@@ -489,9 +472,9 @@ void plan_add_prune(struct plan_ctx *ctx, const struct plan_stream *stream, cons
         JOIN(plan, "purge the chunks of replaced and deleted objects from ", stream->origin));
     step->stream = stream->origin;
     step->expect = stream->mirror;
-    plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, recorded(stream, "replicated_seq"));
+    plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, plan_recorded(stream, "replicated_seq"));
     if (json_is_true(json_span_text(stream->record), "was_caught_up")) {
-        add_value(step, "was_caught_up", "true");
+        plan_add_value(step, "was_caught_up", "true");
     }
 }
 
@@ -522,7 +505,7 @@ static void add_unreserve(struct plan_ctx *ctx, const struct plan_stream *stream
     step->body = JOIN(plan, "{\"subjects\":[", plan_parking_subject(plan, stream->mirror), "]}");
     step->undo = "unfence restores the stream's subjects";
     if (stream->recipe == RECIPE_IN_PLACE) {
-        plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, recorded(stream, "replicated_seq"));
+        plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, plan_recorded(stream, "replicated_seq"));
     }
 }
 
@@ -583,10 +566,10 @@ static struct plan_step *add_adoption(struct plan_ctx *ctx, const struct plan_st
     const char *readers = plan_list_recorded_readers(ctx->plan, stream, "mirror_consumers");
     step->stream = stream->origin;
     if (versions_all_from(ctx->model, ctx->from, 2, 14, 0) == TRI_YES) {
-        add_value(step, PLAN_CAN_RESET, "true");
+        plan_add_value(step, PLAN_CAN_RESET, "true");
     }
     if (readers != NULL) {
-        add_value(step, PLAN_READERS_OF, readers);
+        plan_add_value(step, PLAN_READERS_OF, readers);
     }
     step->undo = "delete the consumer";
     return step;
@@ -611,7 +594,7 @@ struct plan_step *plan_add_adoption(struct plan_ctx *ctx, const struct plan_stre
     step->undo_subject = JOIN(plan, "$JS.API.CONSUMER.DELETE.", target, ".", name);
     plan_add_number(plan, step, "ack_seq", ack_seq);
     if (json_has(row, PLAN_START)) {
-        add_value(step, PLAN_START, plan_read_object(plan, row, PLAN_START));
+        plan_add_value(step, PLAN_START, plan_read_object(plan, row, PLAN_START));
     }
     return step;
 }
@@ -634,7 +617,7 @@ static void add_configure(struct plan_ctx *ctx, const struct plan_stream *stream
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->origin);
     step->body = configs->final;
     if (json_has(json_span_text(stream->record), KEEPS_PLACEMENT)) {
-        add_value(step, PLAN_PROVISIONAL, "true");
+        plan_add_value(step, PLAN_PROVISIONAL, "true");
     }
 }
 
@@ -644,7 +627,7 @@ static void add_configure(struct plan_ctx *ctx, const struct plan_stream *stream
 static void mark_steps(struct plan *plan, uint32_t first, const struct plan_stream *stream)
 {
     for (uint32_t i = first; i < plan->step_count; i++) {
-        add_value(&plan->steps[i], PLAN_INTERIM, plan_quote(plan, stream->mirror));
+        plan_add_value(&plan->steps[i], PLAN_INTERIM, plan_quote(plan, stream->mirror));
     }
 }
 
@@ -694,7 +677,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     const struct plan_stream pair = reversed(plan, stream);
     if (stage < MOVE_ERASED) {
         add_trial(ctx, stream, &configs);
-        plan_part_fan_in.add(ctx, stream, FAN_IN_BEFORE_ERASE);
+        plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_ERASE);
         add_erase(ctx, stream);
     }
     uint32_t first = plan->step_count;
@@ -709,7 +692,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
     if (stage < MOVE_REMOVED) {
         add_configure(ctx, stream, &configs);
-        plan_part_fan_in.add(ctx, stream, FAN_IN_AFTER_SWAP);
+        plan_add_fan_in(ctx, stream, FAN_IN_AFTER_SWAP);
         plan_add_client_wake(ctx, stream);
     }
     mark_steps(plan, first, stream);
@@ -719,15 +702,15 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
 static void add_tail_record(struct plan *plan, const struct plan_stream *stream,
                             struct plan_step *step)
 {
-    const struct tail_record record = {.after_seq = recorded(stream, "settled_seq"),
-                                       .lost_at_least = recorded(stream, "lost_at_least"),
+    const struct tail_record record = {.after_seq = plan_recorded(stream, "settled_seq"),
+                                       .lost_at_least = plan_recorded(stream, "lost_at_least"),
                                        .origin_created_ns =
-                                           wide_signed(recorded(stream, "origin_created_ns")),
+                                           wide_signed(plan_recorded(stream, "origin_created_ns")),
                                        .has_gates = stream->naming.tail == PLAN_TAIL_GATE};
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     tail_record_put(&record, &text);
-    add_value(step, PLAN_TAIL_RECORD, plan_keep_end(plan, &text));
+    plan_add_value(step, PLAN_TAIL_RECORD, plan_keep_end(plan, &text));
 }
 
 /* Replace the interim stream with a mirror of the new stream, which has all its messages. */
@@ -747,7 +730,7 @@ static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream
                   JOIN(plan, "recreate ", stream->mirror, " as a mirror of ", stream->origin));
     add_tail_record(plan, stream, step);
     plan_add_recorded_readers(ctx, stream, "mirror_consumers", stream->mirror, "reader");
-    plan_part_fan_in.add(ctx, stream, FAN_IN_LAST);
+    plan_add_fan_in(ctx, stream, FAN_IN_LAST);
     mark_steps(plan, first, stream);
 }
 
@@ -792,7 +775,7 @@ void plan_add_reclaims(struct plan_ctx *ctx)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         uint32_t first = plan->step_count;
         if (plan_reclaims(&plan->streams[i]) && plan->streams[i].earlier.stage < MOVE_REMOVED) {
-            plan_part_fan_in.add(ctx, &plan->streams[i], FAN_IN_AFTER_NAMES);
+            plan_add_fan_in(ctx, &plan->streams[i], FAN_IN_AFTER_NAMES);
         }
         mark_steps(ctx->plan, first, &plan->streams[i]);
     }

@@ -631,17 +631,16 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->body = JOIN(plan, "{\"placement\":", goal_in_record(plan, stream, is_mirror),
                       is_retained ? ",\"retention\":\"limits\"}" : "}");
     step->expect = region;
-    step->values[step->value_count++] = (struct plan_value){PLAN_SOURCE, plan_quote(plan, other)};
+    plan_add_value(step, PLAN_SOURCE, plan_quote(plan, other));
     if (declared != NULL) {
-        step->values[step->value_count++] = (struct plan_value){RELOCATE_DECLARED, declared};
+        plan_add_value(step, RELOCATE_DECLARED, declared);
     }
     if (!is_mirror && versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) != TRI_YES) {
         plan_add_number(plan, step, RELOCATE_OLD_SERVERS,
-                        json_u64(json_span_text(stream->record), "config.num_replicas"));
+                        plan_recorded(stream, "config.num_replicas"));
     }
     if (is_mirror) {
-        step->values[step->value_count++] =
-            (struct plan_value){RELOCATE_APART_FROM, plan_quote(plan, stream->origin)};
+        plan_add_value(step, RELOCATE_APART_FROM, plan_quote(plan, stream->origin));
     }
     if (!is_mirror && !has_marker(stream) && has_home(pair->mirror.config, region) &&
         depends_on_config(pair)) {
@@ -671,7 +670,7 @@ static void add_nudge(struct plan_ctx *ctx, const struct plan_stream *stream,
                                                    ", so that the mirror reconnects at once"));
     step->subject = JOIN(plan, "$JS.API.STREAM.LEADER.STEPDOWN.", stream->mirror);
     step->expect = stream->origin;
-    step->values[step->value_count++] = (struct plan_value){PLAN_ALWAYS, "true"};
+    plan_add_value(step, PLAN_ALWAYS, "true");
     step->undo = "nothing to undo";
 }
 

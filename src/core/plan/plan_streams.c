@@ -8,9 +8,9 @@
  */
 #include <string.h>
 
-#include "core/fate/fate_impl.h"
-#include "core/fate/loss.h"
+#include "core/health/fate_impl.h"
 #include "core/health/judge.h"
+#include "core/health/loss.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
 #include "farshore/base/suggest.h"
@@ -421,7 +421,7 @@ void plan_take_streams(struct plan_ctx *ctx)
     const char *foreign = NULL; /* an account without a login */
     plan_take_unfinished(ctx);
     table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
-    plan_part_empty.take(ctx, plan->stream_count);
+    empty_take_streams(ctx, plan->stream_count);
     table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
     uint32_t taken = plan->stream_count;
     for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
@@ -442,7 +442,7 @@ void plan_take_streams(struct plan_ctx *ctx)
     }
     table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
     plan_name_streams(plan);
-    plan_part_empty.check_options(ctx);
+    empty_check_options(ctx);
     for (size_t i = 0; i < request->stream_count && plan->lack == NULL; i++) {
         if (!plan_resolve(plan, request->streams[i])) {
             report_missing(ctx, request->streams[i]);

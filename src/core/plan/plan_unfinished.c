@@ -45,6 +45,11 @@ void plan_end_record(struct plan *plan, struct plan_stream *stream, struct json_
     stream->record = plan_keep_end(plan, out->buf);
 }
 
+uint64_t plan_recorded(const struct plan_stream *stream, const char *member)
+{
+    return json_u64(json_span_text(stream->record), member);
+}
+
 const char *plan_read_name(struct plan *plan, struct json_span record, const char *member)
 {
     char name[STREAM_NAME_BYTES];
@@ -357,7 +362,7 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
         return;
     }
     if (move->head.kind == MOVE_TAKEOVER) {
-        plan_part_takeover.recall(stream);
+        takeover_recall(stream);
     } else if (is_of_failover(move)) {
         plan_recall_naming(stream);
         stream->naming.emptied = is_emptied ? EMPTY_BY_RECORD : EMPTY_NOT_CHOSEN;

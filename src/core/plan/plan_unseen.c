@@ -13,7 +13,7 @@
 
 #include "core/health/hold_served.h"
 #include "core/health/judge.h"
-#include "core/query/saved_config.h"
+#include "core/views/saved_config.h"
 #include "farshore/base/text.h"
 #include "farshore/core/lifted_limits.h"
 #include "farshore/core/listed.h"
@@ -336,7 +336,7 @@ static void add_offline_steps(struct plan_ctx *ctx)
         step->region = plan->to;
         step->subject = "$SYS.SERVER.FARSHORE.SHUTDOWN";
         step->body = "{\"name\":{server}}";
-        step->values[step->value_count++] = (struct plan_value){"server", plan_quote(plan, name)};
+        plan_add_value(step, "server", plan_quote(plan, name));
         step->expect = plan_keep(plan, name);
         step->undo = "not needed: a running server clears the flag with its next heartbeat";
     }

@@ -17,7 +17,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/permission.h"
 #include "session/session_state.h"
-#include "session/user/user_name.h"
+#include "session/user_name.h"
 #include "setup/setup_fit.h"
 #include "setup/setup_query.h"
 

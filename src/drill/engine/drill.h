@@ -9,8 +9,8 @@
 #ifndef FARSHORE_DRILL_DRILL_H
 #define FARSHORE_DRILL_DRILL_H
 
-#include "drill/engine/drill_child.h"
 #include "drill/report/report.h"
+#include "drill_child.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/option.h"
 

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_DRILL_DRILL_SESSION_H
 #define FARSHORE_DRILL_DRILL_SESSION_H
 
-#include "drill/engine/drill.h"
+#include "drill.h"
 #include "drill/report/suite.h"
 
 #define DRILL_KINDS BASELINE_DRILLS

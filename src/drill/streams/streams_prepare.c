@@ -22,7 +22,7 @@
 #include "farshore/core/view.h"
 #include "session/session_first_look.h"
 #include "session/session_state.h"
-#include "session/user/user_name.h"
+#include "session/user_name.h"
 #include "streams_impl.h"
 
 #define PREVIEWED 20 /* skipped streams that the preview names */

@@ -6,7 +6,7 @@
  *        tests write permission for the changes of that plan.
  * Rules: nothing is changed. If the records already point to the standby, a flip to the primary is
  *        tested.
- * See:   core/readiness/check_dns.c evaluates the rows; tests/integration/dns/check_flip.py
+ * See:   core/guards/check_dns.c evaluates the rows; tests/integration/dns/check_flip.py
  */
 #include "check_flip.h"
 

@@ -4,7 +4,7 @@
  * Facts: CONNZ has a user's JWT unless it is a bearer token, and never the permissions of a user in a
  *        configuration file. A scoped signing key's template, the account's defaults and an auth callout
  *        replace what the user's JWT says (nats-server auth.go, accounts.go buildInternalNkeyUser).
- * See:   src/core/leaf/check_leaf.c; tests/unit/feeds/inventory/test_survey_users.c
+ * See:   src/core/guards/check_leaf.c; tests/unit/feeds/inventory/test_survey_users.c
  */
 #include <string.h>
 

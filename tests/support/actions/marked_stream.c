@@ -5,7 +5,7 @@
  */
 #include "marked_stream.h"
 
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 
 uint64_t marked_last;
 static uint64_t next_seq, last_seq;

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "core/fate/fate_impl.h"
+#include "core/health/fate_impl.h"
 #include "farshore/core/forecast.h"
 #include "farshore/core/json_out.h"
 #include "ready_world.h"

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/flip/flip_changes.h"
+#include "actions/steps/flip_changes.h"
 #include "connect/dns_records_impl.h"
 #include "farshore/actions/flip_history.h"
 #include "farshore/actions/shared_value.h"

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "session/user/user_name.h"
+#include "session/user_name.h"
 
 enum database {
     HAS_USER,

@@ -3,8 +3,8 @@
  */
 #include "support/cmocka_all.h"
 
-#include "actions/fan_in/source_header.h"
 #include "actions/reconcile/subject_route.h"
+#include "actions/steps/source_header.h"
 
 static bool matches(const char *value, const char *entry)
 {

@@ -11,7 +11,7 @@
 
 #include "actions/client/bulk.h"
 #include "actions/reconcile/copying.h"
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 #include "farshore/base/duration.h"
 
 static const char *subjects;     /* of the successor, JSON */

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "actions/reconcile/tail_filter.h"
-#include "actions/stream/stored_message.h"
+#include "actions/streams/stored_message.h"
 
 #define CREATED_NS 1000
 

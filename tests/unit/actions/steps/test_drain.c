@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "actions/steps/step_state.h"
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "support/actions/marked_stream.h"

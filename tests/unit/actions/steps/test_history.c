@@ -10,7 +10,7 @@
 #include <time.h>
 
 #include "actions/steps/step.h"
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 
 /* A stream without holes but those that are counted. */
 struct side {

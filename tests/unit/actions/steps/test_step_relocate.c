@@ -10,7 +10,7 @@
 #include <time.h>
 
 #include "actions/steps/step.h"
-#include "actions/stream/move_space.h"
+#include "actions/streams/move_space.h"
 #include "farshore/base/clock.h"
 #include "farshore/core/relocate.h"
 

@@ -3,7 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
-#include "actions/stream/ack_subject.h"
+#include "actions/streams/ack_subject.h"
 
 static void assert_read(const char *subject)
 {

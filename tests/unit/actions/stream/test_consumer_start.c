@@ -3,8 +3,8 @@
  */
 #include "support/cmocka_all.h"
 
-#include "actions/stream/consumer_start.h"
-#include "actions/stream/stored_message.h"
+#include "actions/streams/consumer_start.h"
+#include "actions/streams/stored_message.h"
 #include "farshore/base/duration.h"
 
 #define EPOCH_NS (INT64_C(1700000000) * NS_PER_S)

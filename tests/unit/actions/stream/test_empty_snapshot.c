@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "actions/client/bulk.h"
-#include "actions/stream/empty_snapshot.h"
-#include "actions/stream/snapshot_content.h"
+#include "actions/streams/empty_snapshot.h"
+#include "actions/streams/snapshot_content.h"
 
 static struct strbuf snapshot;
 

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "actions/stream/snapshot_content.h"
+#include "actions/streams/snapshot_content.h"
 #include "farshore/core/s2_block.h"
 
 static char archive[8 * 512];

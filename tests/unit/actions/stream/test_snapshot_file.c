@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "actions/steps/step.h"
-#include "actions/stream/snapshot_file.h"
+#include "actions/streams/snapshot_file.h"
 
 #define ABC_HASH "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
 

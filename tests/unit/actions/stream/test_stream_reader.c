@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "actions/client/bulk.h"
-#include "actions/stream/stream_reader.h"
+#include "actions/streams/stream_reader.h"
 
 static struct world {
     uint64_t begin;       /* the first message that the consumer sends */

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "config/config.h"
-#include "config/steps/config_steps.h"
+#include "config/config_steps.h"
 
 static struct config_problems problems;
 

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "core/consumer/consumer_fit.h"
+#include "core/plan/consumer_fit.h"
 #include "farshore/core/stream_limits.h"
 
 #define HAS(issue) (1U << CONSUMER_##issue)

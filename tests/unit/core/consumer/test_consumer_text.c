@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/consumer/consumer_text.h"
 #include "core/model/model_impl.h"
+#include "core/plan/consumer_text.h"
 #include "support/core/ready_world.h"
 
 static int begin(void **state)

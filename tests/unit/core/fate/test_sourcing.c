@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "core/fate/sourcing.h"
+#include "core/health/sourcing.h"
 #include "farshore/core/fate.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/handover.h"

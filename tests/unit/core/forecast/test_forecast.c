@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "core/guard/guard_impl.h"
+#include "core/guards/guard_impl.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/core/forecast.h"

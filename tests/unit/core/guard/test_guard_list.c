@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/guard/guard_impl.h"
+#include "core/guards/guard_impl.h"
 #include "farshore/base/number.h"
 
 static void every_guard_has_a_remedy_that_is_printed_whole(void **state)

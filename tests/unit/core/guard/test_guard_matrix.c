@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "core/guard/guard_impl.h"
+#include "core/guards/guard_impl.h"
 
 /* The numbers of the guards: "6" is G6. */
 static const char *const by_verb[VERBS] = {

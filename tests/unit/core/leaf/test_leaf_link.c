@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/guard/guard_impl.h"
+#include "core/guards/guard_impl.h"
 #include "farshore/core/leaf_link.h"
 #include "support/core/ready_world.h"
 

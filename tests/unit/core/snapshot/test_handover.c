@@ -5,8 +5,8 @@
 
 #include <string.h>
 
+#include "core/health/writers.h"
 #include "core/model/model_impl.h"
-#include "core/readiness/writers.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/event_codec.h"
 #include "farshore/core/handover.h"

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "core/sources/source.h"
+#include "core/events/source.h"
 
 #define BODY_AT offsetof(struct event, u)
 

@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "core/sources/source.h"
+#include "core/events/source.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/event_table.h"
 

@@ -1,0 +1,231 @@
+/*
+ * rehearsal_streams.c - compare and delete a rehearsal's streams, and store its result.
+ *
+ * Rules: a real mirror is only read with STREAM.MSG.GET. A stream is gone when the meta leader no longer
+ *        lists it.
+ * See:   include/farshore/actions/rehearsal.h; tests/integration/keep_names/rehearsal.py
+ */
+#include "farshore/actions/rehearsal.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "actions/streams/stored_message.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/stream_ref.h"
+
+#define SAMPLES 16
+#define QUERY_NS (10 * NS_PER_S)
+#define REMOVE_NS (30 * NS_PER_S)
+#define RETRY_NS (200 * NS_PER_MS)
+
+/* Read until the servers respond. ST_REFUSED for an error that will not pass. */
+static enum fs_status query(struct api *api, const struct api_request *request,
+                            struct api_reply *reply, struct err *err)
+{
+    for (int64_t until_ns = clock_mono_ns() + QUERY_NS;; clock_sleep_ns(RETRY_NS)) {
+        enum fs_status status = api_read(api, request, reply, err);
+        if (status != ST_OK || reply->outcome == OUTCOME_OK) {
+            return status;
+        }
+        bool is_final = reply->is_denied || (reply->status >= 400 && reply->status < 500);
+        if (is_final || clock_mono_ns() >= until_ns) {
+            return err_set(err, is_final ? ST_REFUSED : ST_TIMEOUT, "%.200s: %.250s",
+                           request->subject, reply->text);
+        }
+    }
+}
+
+/* ---- comparing ---- */
+
+struct comparison {
+    struct api *api;
+    const char *region;
+    struct rehearsal_stream *stream;
+    const char *name; /* of the stream that has taken over */
+    struct json_span info;
+    struct err *err;
+};
+
+/* True if the stream may lack a message that the mirror has, although it has older ones. */
+static bool may_drop(struct json_span config)
+{
+    return !json_is_text(config, "retention", "limits") || json_is_true(config, "allow_msg_ttl") ||
+           json_u64(config, "max_msgs_per_subject") > 0 || json_u64(config, "max_age") > 0 ||
+           json_is_true(config, "allow_rollup_hdrs");
+}
+
+static bool is_same(const struct stream_message *a, const struct stream_message *b)
+{
+    return a->at_ns == b->at_ns && strcmp(a->subject, b->subject) == 0 && a->length == b->length &&
+           (a->length == 0 || memcmp(a->body, b->body, a->length) == 0);
+}
+
+/* Compare the mirror's first message from this sequence on. */
+static enum fs_status compare_message(const struct comparison *with, uint64_t from, uint64_t last)
+{
+    struct strbuf storage[2];
+    struct stream_message real = {0}, copy = {0};
+    strbuf_init(&storage[0], alloc_heap());
+    strbuf_init(&storage[1], alloc_heap());
+    enum fs_status status = stored_message_fetch(
+        with->api, with->region, with->stream->real->mirror, from, &storage[0], &real, with->err);
+    if (status == ST_OK && real.seq <= last) {
+        status = stored_message_fetch(with->api, with->region, with->name, real.seq, &storage[1],
+                                      &copy, with->err);
+        bool is_there = status == ST_OK && copy.seq == real.seq;
+        if ((status == ST_OK || status == ST_END) &&
+            (is_there ? !is_same(&real, &copy) : !may_drop(json_get(with->info, "config")))) {
+            status = err_set(with->err, ST_REFUSED, "the mirror's message %" PRIu64 " %s the copy",
+                             real.seq, is_there ? "differs in" : "is missing from");
+        }
+    }
+    strbuf_destroy(&storage[0]);
+    strbuf_destroy(&storage[1]);
+    return status == ST_END ? ST_OK : status;
+}
+
+/* The steps have counted the messages. This compares the first, the last and some between them. */
+static enum fs_status compare_messages(const struct comparison *with)
+{
+    uint64_t first = json_u64(with->info, "state.first_seq");
+    uint64_t last = json_u64(with->info, "state.last_seq");
+    enum fs_status status = ST_OK;
+    if (first == 0 || first > last) {
+        return ST_OK;
+    }
+    uint64_t stride = (last - first) / SAMPLES + 1;
+    for (uint64_t i = 0; status == ST_OK && i < SAMPLES && i * stride < last - first; i++) {
+        status = compare_message(with, first + i * stride, last);
+    }
+    return status == ST_OK ? compare_message(with, last, last) : status;
+}
+
+static enum fs_status compare_consumer(const struct comparison *with, const struct plan_step *step)
+{
+    char subject[2 * STREAM_NAME_BYTES];
+    struct api_reply reply = {0};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%.100s.%.255s", step->stream,
+                   step->consumer);
+    const struct api_request request = {.region = with->region, .subject = subject};
+    enum fs_status status = query(with->api, &request, &reply, with->err);
+    if (status == ST_OK) {
+        status = rehearsal_compare_consumer(with->stream, step, json_span_buf(&reply.body),
+                                            json_get(with->info, "state"), with->err);
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+enum fs_status rehearsal_compare(struct api *api, struct rehearsal_stream *stream,
+                                 const struct plan *steps, struct err *err)
+{
+    char subject[2 * REHEARSAL_NAME_BYTES];
+    struct api_reply reply = {0};
+    const char *config = NULL;
+    struct comparison with = {.api = api_in_account(api, stream->real->account_key),
+                              .region = steps->to,
+                              .stream = stream,
+                              .name = plan_reclaims(stream->real) ? stream->copy : stream->stand_in,
+                              .err = err};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", with.name);
+    enum fs_status status = query(
+        with.api, &(struct api_request){.region = with.region, .subject = subject}, &reply, err);
+    with.info = json_span_buf(&reply.body);
+    for (uint32_t i = 0; status == ST_OK && i < steps->step_count; i++) {
+        const struct plan_step *step = &steps->steps[i];
+        if (text_equal(step->stream, with.name)) {
+            config = step->kind == DO_PROMOTE || step->kind == DO_CONFIGURE ? step->body : config;
+            status = step->consumer != NULL ? compare_consumer(&with, step) : ST_OK;
+        }
+    }
+    if (status == ST_OK) {
+        status = config != NULL ? rehearsal_compare_config(json_span_text(config),
+                                                           json_get(with.info, "config"), err)
+                                : err_set(err, ST_REFUSED, "no step promoted the copy");
+    }
+    status = status == ST_OK ? compare_messages(&with) : status;
+    api_reply_end(&reply);
+    return status;
+}
+
+/* ---- removing ---- */
+
+/* Append the names of the account's rehearsal streams, each with its NUL. */
+static enum fs_status list_streams(struct api *api, const char *region, struct strbuf *out,
+                                   struct err *err)
+{
+    struct api_reply reply = {0};
+    enum fs_status status = ST_OK;
+    for (uint64_t offset = 0, total = 1; status == ST_OK && offset < total;) {
+        char body[48], name[STREAM_NAME_BYTES];
+        (void)snprintf(body, sizeof(body), "{\"offset\":%" PRIu64 "}", offset);
+        const struct api_request request = {
+            .region = region, .subject = "$JS.API.STREAM.NAMES", .body = body};
+        status = query(api, &request, &reply, err);
+        struct json_span page = json_span_buf(&reply.body);
+        for (struct json_list names = json_list(page, "streams"); json_list_string(&names);) {
+            if (json_get_text(names.item, "", name, sizeof(name)) && rehearsal_is_stream(name)) {
+                strbuf_put_bytes(out, name, strlen(name) + 1);
+            }
+        }
+        uint64_t limit = json_u64(page, "limit");
+        total = limit > 0 ? json_u64(page, "total") : 0;
+        offset += limit;
+    }
+    api_reply_end(&reply);
+    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                              : status;
+}
+
+static enum fs_status remove_in_account(struct api *api, const struct api_right *right,
+                                        const char *region, size_t *count, struct err *err)
+{
+    char subject[2 * STREAM_NAME_BYTES];
+    struct api_reply reply = {0};
+    struct strbuf names;
+    int64_t until_ns = clock_mono_ns() + REMOVE_NS;
+    strbuf_init(&names, alloc_heap());
+    enum fs_status status = list_streams(api, region, &names, err);
+    for (bool is_first = true; status == ST_OK && names.length > 0; is_first = false) {
+        if (!is_first && (reply.is_denied || clock_mono_ns() >= until_ns)) {
+            status = err_set(err, ST_TIMEOUT, "cannot delete %s: %.300s", names.text, reply.text);
+        }
+        for (size_t at = 0; status == ST_OK && at < names.length;
+             at += strlen(names.text + at) + 1) {
+            (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", names.text + at);
+            const struct api_request request = {.region = region, .subject = subject};
+            status = api_change(api, right, &request, &reply, err);
+            *count += is_first ? 1 : 0;
+        }
+        until_ns = is_first ? clock_mono_ns() + REMOVE_NS : until_ns;
+        clock_sleep_ns(RETRY_NS);
+        strbuf_reset(&names);
+        status = status == ST_OK ? list_streams(api, region, &names, err) : status;
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&names);
+    return status;
+}
+
+enum fs_status rehearsal_remove(struct api *api, const struct api_right *right, const char *region,
+                                size_t *count, struct err *err)
+{
+    struct api_accounts accounts;
+    enum fs_status status = ST_OK;
+    api_accounts(api, region, &accounts);
+    const char *key = accounts.keys.text;
+    for (size_t i = 0; i < accounts.count; i++, key += strlen(key) + 1) {
+        enum fs_status removed = remove_in_account(api_in_account(api, key), right, region, count,
+                                                   status == ST_OK ? err : NULL);
+        status = status == ST_OK ? removed : status;
+    }
+    if (status == ST_OK && accounts.unknown[0] != '\0') {
+        status = err_set(err, ST_TIMEOUT, "an account was not searched: %.400s", accounts.unknown);
+    }
+    strbuf_destroy(&accounts.keys);
+    return status;
+}

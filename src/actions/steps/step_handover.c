@@ -1,0 +1,294 @@
+/*
+ * step_handover.c - HANDOVER: move a live stream's consumers to its successor in another domain.
+ *
+ * Why:   clients reach only the domain that they are connected to, and stay there until DNS has changed.
+ *        A running old consumer would deliver what the new one delivers too. Deleting it would end
+ *        its clients' subscriptions for good.
+ * How:   pause the old consumers, wait briefly for their acks, and create the new ones at those floors.
+ *        A work queue's mirror still has the finished jobs, so they are purged first.
+ * Rules: the step can be repeated: a consumer that exists on the successor is left unchanged.
+ * See:   step_adopt.c; docs/TOPOLOGIES.md "Switchover and failback"
+ */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "actions/streams/stored_message.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/move.h"
+#include "step.h"
+
+#define NO_CONSUMER 10014
+#define ACKS_NS (2 * NS_PER_S) /* for all consumers together, because writes fail meanwhile */
+#define POLL_NS (20 * NS_PER_MS)
+
+struct handover {
+    struct step_ctx *ctx;
+    struct api_reply *reply;
+    struct err *err;
+    int64_t acks_until_ns;
+    uint64_t last_seq; /* the successor uses the later sequences for other messages */
+    bool is_queue;
+    uint64_t moved, unpaused, unacked, changed;
+};
+
+static void name_subject(const char *verb, const char *stream, struct json_span row,
+                         char out[STEP_SUBJECT_BYTES])
+{
+    char name[STREAM_NAME_BYTES] = "";
+    (void)json_get_text(row, "name", name, sizeof(name));
+    (void)snprintf(out, STEP_SUBJECT_BYTES, "$JS.API.CONSUMER.%s.%.255s.%.255s", verb, stream,
+                   name);
+}
+
+/* The old consumer's CONSUMER.INFO, in handover->reply. ST_END if it was deleted. */
+static enum fs_status query_old(const struct handover *handover, struct json_span row)
+{
+    struct step_ctx *ctx = handover->ctx;
+    char subject[STEP_SUBJECT_BYTES];
+    name_subject("INFO", ctx->step->expect, row, subject);
+    if (step_query_in(ctx, ctx->step->expect_region, subject, handover->reply) == STEP_CHECK_YES) {
+        return ST_OK;
+    }
+    return handover->reply->code == NO_CONSUMER || handover->reply->code == API_NO_STREAM
+               ? ST_END
+               : err_set(handover->err, ST_TIMEOUT, "%.200s: %.250s", subject, ctx->text);
+}
+
+/* A server before 2.11 cannot pause, which costs only duplicate deliveries. */
+static enum fs_status pause_old(struct handover *handover, struct json_span row)
+{
+    struct step_ctx *ctx = handover->ctx;
+    char subject[STEP_SUBJECT_BYTES];
+    enum fs_status status = query_old(handover, row);
+    if (status != ST_OK || json_is_true(json_span_buf(&handover->reply->body), "paused")) {
+        return status == ST_END ? ST_OK : status;
+    }
+    name_subject("PAUSE", ctx->step->expect, row, subject);
+    const struct api_request request = {.region = ctx->step->expect_region,
+                                        .subject = subject,
+                                        .body = "{\"pause_until\":\"" PLAN_HANDED_OVER "\"}",
+                                        .wait_ns = ACKS_NS};
+    status = api_change(ctx->api, &ctx->right, &request, handover->reply, handover->err);
+    handover->unpaused += handover->reply->outcome != OUTCOME_OK ? 1 : 0;
+    return status;
+}
+
+static enum fs_status read_floor(struct handover *handover, struct json_span row, uint64_t *out)
+{
+    enum fs_status status = query_old(handover, row);
+    while (status == ST_OK && clock_mono_ns() < handover->acks_until_ns &&
+           json_u64(json_span_buf(&handover->reply->body), "num_ack_pending") > 0) {
+        clock_sleep_ns(POLL_NS);
+        status = query_old(handover, row);
+    }
+    struct json_span info = json_span_buf(&handover->reply->body);
+    if (status == ST_OK && !step_read_done(info, out)) {
+        return err_set(handover->err, ST_TIMEOUT, "a consumer of %.255s reported no ack floor",
+                       handover->ctx->step->expect);
+    }
+    handover->unacked += status == ST_OK ? json_u64(info, "num_ack_pending") : 0;
+    *out = *out < handover->last_seq ? *out : handover->last_seq;
+    return status;
+}
+
+/* ---- work queues ---- */
+
+/* A job that has exceeded max_deliver is below the ack floor, and still in the queue. */
+static enum fs_status spare_undone(const struct handover *handover, struct json_span filter,
+                                   uint64_t *floor)
+{
+    const struct step_ctx *ctx = handover->ctx;
+    struct stored_message first = {0};
+    enum fs_status status =
+        stored_message_match(ctx->api, ctx->step->expect_region, ctx->step->expect, 1, filter,
+                             handover->reply, &first, handover->err);
+    *floor = status == ST_OK && first.seq > 0 && first.seq <= *floor ? first.seq - 1 : *floor;
+    return status == ST_END ? ST_OK : status;
+}
+
+static enum fs_status purge_filter(const struct handover *handover, struct json_span config,
+                                   struct json_span filter, uint64_t floor)
+{
+    struct step_ctx *ctx = handover->ctx;
+    char subject[STEP_SUBJECT_BYTES];
+    struct strbuf body;
+    enum fs_status status =
+        json_u64(config, "max_deliver") > 0 ? spare_undone(handover, filter, &floor) : ST_OK;
+    if (status != ST_OK || floor == 0) { /* the servers take "seq":1 for no limit */
+        return status;
+    }
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    if (filter.length > 0) {
+        json_raw_span(&out, "filter", filter);
+    }
+    json_uint(&out, "seq", floor + 1);
+    json_close(&out, '}');
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.PURGE.%s", ctx->step->stream);
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = subject, .body = body.text};
+    status = body.has_failed
+                 ? err_set(handover->err, ST_NO_MEMORY, "out of memory")
+                 : api_change(ctx->api, &ctx->right, &request, handover->reply, handover->err);
+    strbuf_destroy(&body);
+    if (status == ST_OK && handover->reply->outcome != OUTCOME_OK) {
+        return err_set(handover->err,
+                       handover->reply->outcome == OUTCOME_UNKNOWN ? ST_TIMEOUT : ST_REFUSED,
+                       "cannot purge the finished jobs of %.100s: %.300s", ctx->step->stream,
+                       handover->reply->text);
+    }
+    return status;
+}
+
+static enum fs_status purge_finished(const struct handover *handover, struct json_span config,
+                                     uint64_t floor)
+{
+    if (!json_has(config, "filter_subjects")) {
+        return purge_filter(handover, config, json_get(config, "filter_subject"), floor);
+    }
+    enum fs_status status = ST_OK;
+    for (struct json_list filters = json_list(config, "filter_subjects");
+         status == ST_OK && json_list_string(&filters);) {
+        status = purge_filter(handover, config, filters.item, floor);
+    }
+    return status;
+}
+
+/* ---- the step ---- */
+
+/* Append the consumer as step_adopt_all() takes it, unless its owner has deleted it. */
+static enum fs_status prepare(struct handover *handover, struct json_span row, struct json_out *out)
+{
+    struct json_span config = json_get(row, "config");
+    uint64_t floor = 0;
+    enum fs_status status = read_floor(handover, row, &floor);
+    if (status == ST_OK && handover->is_queue) {
+        status = purge_finished(handover, config, floor);
+        floor = 0;
+    }
+    if (status == ST_OK) {
+        json_open(out, NULL, '{');
+        json_raw_span(out, "name", json_get(row, "name"));
+        json_raw_span(out, "config", config);
+        json_uint(out, "ack_seq", floor);
+        json_close(out, '}');
+        handover->moved++;
+    }
+    return status == ST_END ? ST_OK : status;
+}
+
+/* The successor must be in its domain, and the old stream in the other one. */
+static enum fs_status read_streams(struct handover *handover)
+{
+    struct step_ctx *ctx = handover->ctx;
+    const struct plan_step *step = ctx->step;
+    enum step_check old = step_query_expected(ctx, handover->reply);
+    if (old == STEP_CHECK_NO && handover->reply->code == API_NO_STREAM) {
+        return ST_END;
+    }
+    if (old == STEP_CHECK_YES && json_has(json_span_buf(&handover->reply->body), "config.mirror")) {
+        return ST_END;
+    }
+    if (old != STEP_CHECK_YES ||
+        step_query_stream(ctx, step->stream, handover->reply) != STEP_CHECK_YES) {
+        return err_set(handover->err, ST_TIMEOUT, "%.100s: %.300s", step->stream, ctx->text);
+    }
+    struct json_span info = json_span_buf(&handover->reply->body);
+    handover->is_queue = json_is_text(info, "config.retention", "workqueue");
+    handover->last_seq = json_u64(info, "state.last_seq");
+    return move_is_half_restored(json_get(info, "config")) /* no client has written to it yet */
+               ? ST_OK
+               : step_find_boundary(ctx, true, &handover->last_seq, handover->err);
+}
+
+static void count_changed(struct handover *handover, struct json_span row)
+{
+    char subject[STEP_SUBJECT_BYTES], policy[32] = "all";
+    name_subject("INFO", handover->ctx->step->stream, row, subject);
+    (void)json_get_text(row, "config.deliver_policy", policy, sizeof(policy));
+    bool is_read = step_query(handover->ctx, subject, NULL, handover->reply) == STEP_CHECK_YES;
+    struct json_span config = json_get(json_span_buf(&handover->reply->body), "config");
+    bool is_kept = json_is_text(config, "deliver_policy", policy) &&
+                   json_u64(config, "opt_start_seq") == json_u64(row, "config.opt_start_seq");
+    handover->changed += is_read && !is_kept ? 1 : 0;
+}
+
+static void describe(const struct handover *handover, struct strbuf *out)
+{
+    strbuf_printf(out, "%" PRIu64 " consumer%s where the old one%s stopped", handover->moved,
+                  handover->moved == 1 ? " resumes" : "s resume", handover->moved == 1 ? "" : "s");
+    if (handover->unacked > 0) {
+        strbuf_printf(out,
+                      "; %" PRIu64 " messages were not acknowledged, so delivery repeats from the "
+                      "first of them",
+                      handover->unacked);
+    }
+    if (handover->unpaused > 0) {
+        strbuf_printf(out, "; %" PRIu64 " could not be paused, so both sides may deliver a message",
+                      handover->unpaused);
+    }
+    if (handover->changed > 0) {
+        strbuf_printf(out,
+                      "; THE DELIVER POLICY OF %" PRIu64 " IS NOW by_start_sequence, so servers "
+                      "refuse an application's own create or update",
+                      handover->changed);
+    }
+}
+
+static enum fs_status hand_over(struct handover *handover, struct json_span planned)
+{
+    struct step_ctx *ctx = handover->ctx;
+    struct strbuf consumers;
+    enum fs_status status = ST_OK;
+    for (struct json_list rows = json_list(planned, "");
+         status == ST_OK && json_list_object(&rows);) {
+        status = pause_old(handover, rows.item);
+    }
+    handover->acks_until_ns = clock_mono_ns() + ACKS_NS;
+    strbuf_init(&consumers, alloc_heap());
+    struct json_out out = json_out(&consumers);
+    json_open(&out, NULL, '[');
+    for (struct json_list rows = json_list(planned, "");
+         status == ST_OK && json_list_object(&rows);) {
+        status = prepare(handover, rows.item, &out);
+    }
+    json_close(&out, ']');
+    if (status == ST_OK) {
+        status = consumers.has_failed ? err_set(handover->err, ST_NO_MEMORY, "out of memory")
+                                      : step_adopt_all(ctx, ctx->step->stream,
+                                                       json_span_buf(&consumers), handover->err);
+    }
+    for (struct json_list rows = json_list(json_span_buf(&consumers), "");
+         status == ST_OK && json_list_object(&rows);) {
+        count_changed(handover, rows.item);
+    }
+    strbuf_destroy(&consumers);
+    return status;
+}
+
+static enum fs_status execute_handover(struct step_ctx *ctx, struct api_reply *reply,
+                                       struct err *err)
+{
+    struct handover handover = {.ctx = ctx, .reply = reply, .err = err};
+    struct strbuf text;
+    enum fs_status status = read_streams(&handover);
+    if (status == ST_OK) {
+        status = hand_over(&handover, json_get(json_span_text(ctx->body), "consumers"));
+    }
+    if (status != ST_OK && status != ST_END) {
+        return status;
+    }
+    strbuf_init(&text, alloc_heap());
+    describe(&handover, &text);
+    text_copy(reply->text, sizeof(reply->text),
+              status == ST_END ? "the old stream is already deleted" : text.text);
+    strbuf_destroy(&text);
+    reply->outcome = OUTCOME_OK;
+    reply->code = 0;
+    return ST_OK;
+}
+
+const struct step_ops step_ops_handover = {
+    .execute = execute_handover, .render = step_fill_later, .drops = DROP_NAMED};

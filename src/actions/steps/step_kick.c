@@ -1,0 +1,198 @@
+/*
+ * step_kick.c - KICK: disconnect the clients of the domain that has lost the writes.
+ *
+ * Why:   the link carries no client traffic, so a client works again only after it has reconnected
+ *        through the changed address.
+ * How:   list the accounts' connections, and close each. A client may have cached the old address, so
+ *        this is repeated until none comes back, or the DNS records have expired.
+ * Rules: only clients of the planned accounts on servers of the planned domain; never a leaf node or
+ *        farshore itself. Each request is journaled.
+ * See:   docs/TOPOLOGIES.md "Switchover and failback"; tests/integration/domains/failback.py
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/stream_ref.h"
+#include "step.h"
+
+#define GATHER_NS NS_PER_S
+#define AGAIN_NS (4 * NS_PER_S) /* clients reconnect within 2 s by default */
+#define LISTED_MOST 4096        /* of one server, in one round */
+#define NAMES_BYTES 200
+#define OWN_NAME "farshore"
+
+struct round {
+    struct step_ctx *ctx;
+    struct err *err;
+    char domain[STREAM_NAME_BYTES];
+    uint64_t servers, clients;
+    bool has_more;           /* a server has listed only some of its connections */
+    char names[NAMES_BYTES]; /* of the first clients */
+};
+
+/* farshore's connections are named "farshore/OPERATOR/RUN" or "farshore PURPOSE". */
+static bool is_own(const char *name)
+{
+    size_t length = strlen(OWN_NAME);
+    return strncmp(name, OWN_NAME, length) == 0 && (name[length] == '/' || name[length] == ' ');
+}
+
+static void note_client(struct round *round, const char *name)
+{
+    char clean[64];
+    size_t length = strlen(round->names);
+    (void)text_clean(clean, sizeof(clean), name, strlen(name));
+    if (strstr(round->names, clean) == NULL && length + strlen(clean) + 2 < sizeof(round->names)) {
+        (void)snprintf(round->names + length, sizeof(round->names) - length, "%s%s",
+                       length > 0 ? ", " : "", clean);
+    }
+    round->clients++;
+}
+
+static enum fs_status kick(struct round *round, const char *server, struct json_span connection)
+{
+    struct step_ctx *ctx = round->ctx;
+    char name[STREAM_NAME_BYTES] = "", subject[STEP_SUBJECT_BYTES], body[48];
+    struct api_reply reply = {0};
+    if (!json_get_text(connection, "name", name, sizeof(name)) || name[0] == '\0') {
+        (void)json_get_text(connection, "ip", name, sizeof(name));
+    }
+    if (is_own(name) || !json_is_text(connection, "kind", "Client")) {
+        return ST_OK;
+    }
+    (void)snprintf(subject, sizeof(subject), "$SYS.REQ.SERVER.%s.KICK", server);
+    (void)snprintf(body, sizeof(body), "{\"cid\":%" PRIu64 "}", json_u64(connection, "cid"));
+    const struct api_request request = {
+        .region = ctx->step->region, .is_system = true, .subject = subject, .body = body};
+    enum fs_status status = api_change(ctx->api, &ctx->right, &request, &reply, round->err);
+    /* Any other refusal means that the client has just left. */
+    if (status == ST_OK && (reply.is_unsent || reply.outcome == OUTCOME_UNKNOWN)) {
+        status =
+            err_set(round->err, reply.is_denied ? ST_REFUSED : ST_TIMEOUT,
+                    "cannot disconnect a client of %.60s: %.300s", ctx->step->region, reply.text);
+    }
+    ctx->was_sent = ctx->was_sent || status == ST_OK;
+    note_client(round, name);
+    api_reply_end(&reply);
+    return status;
+}
+
+/* answer: one server's CONNZ. */
+static enum fs_status kick_listed(struct round *round, struct json_span answer)
+{
+    char id[STREAM_NAME_BYTES];
+    enum fs_status status = ST_OK;
+    if (!json_is_text(answer, "server.domain", round->domain) || !json_has(answer, "data") ||
+        !json_get_text(answer, "server.id", id, sizeof(id)) || id[0] == '\0' ||
+        id[strspn(id, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567")] != '\0') {
+        return ST_OK;
+    }
+    round->servers++;
+    round->has_more = round->has_more || json_u64(answer, "data.total") > LISTED_MOST;
+    for (struct json_list rows = json_list(answer, "data.connections");
+         status == ST_OK && json_list_object(&rows);) {
+        status = kick(round, id, rows.item);
+    }
+    return status;
+}
+
+static enum fs_status kick_account(struct round *round, struct json_span key)
+{
+    struct step_ctx *ctx = round->ctx;
+    struct api_reply reply = {0};
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_raw_span(&out, "acc", key);
+    json_text(&out, "domain", round->domain);
+    json_uint(&out, "limit", LISTED_MOST);
+    json_close(&out, '}');
+    const struct api_request request = {.region = ctx->step->region,
+                                        .is_system = true,
+                                        .is_gathered = true,
+                                        .subject = "$SYS.REQ.SERVER.PING.CONNZ",
+                                        .body = body.text,
+                                        .wait_ns = GATHER_NS};
+    enum fs_status status = body.has_failed ? err_set(round->err, ST_NO_MEMORY, "out of memory")
+                                            : api_read(ctx->api, &request, &reply, round->err);
+    round->servers = 0;
+    for (const char *line = reply.body.text; status == ST_OK && line != NULL && *line != '\0';) {
+        size_t length = strcspn(line, "\n");
+        status = kick_listed(round, json_span(line, length));
+        line += length + (line[length] == '\n' ? 1 : 0);
+    }
+    if (status == ST_OK && round->servers == 0) {
+        status = err_set(round->err, reply.is_denied ? ST_REFUSED : ST_TIMEOUT,
+                         "no server of the JetStream domain %.100s has listed its clients%s%.250s",
+                         round->domain, reply.text[0] != '\0' ? ": " : "", reply.text);
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    return status;
+}
+
+static enum fs_status kick_all(struct step_ctx *ctx, struct round *round, struct err *err)
+{
+    struct json_span body = json_span_text(ctx->body);
+    enum fs_status status = ST_OK;
+    *round = (struct round){.ctx = ctx, .err = err};
+    (void)json_get_text(body, "domain", round->domain, sizeof(round->domain));
+    for (struct json_list keys = json_list(body, "accounts");
+         status == ST_OK && json_list_string(&keys);) {
+        status = kick_account(round, keys.item);
+    }
+    return status;
+}
+
+static void describe(const struct round *first, const struct round *last, struct api_reply *reply)
+{
+    const char *region = first->ctx->step->region;
+    if (first->clients == 0) {
+        (void)snprintf(reply->text, sizeof(reply->text), "no client is connected to %.60s", region);
+    } else if (last->clients == 0) {
+        (void)snprintf(reply->text, sizeof(reply->text), "%" PRIu64 " client%s left %.60s: %s",
+                       first->clients, first->clients == 1 ? " has" : "s have", region,
+                       first->names);
+    } else {
+        (void)snprintf(reply->text, sizeof(reply->text),
+                       "%" PRIu64 " client%s CONNECTING TO %.60s, where the streams that moved "
+                       "accept no writes: %s",
+                       last->clients, last->clients == 1 ? " KEEPS" : "s KEEP", region,
+                       last->names);
+    }
+}
+
+static enum fs_status execute_kick(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    uint64_t wait_s = json_u64(json_span_text(plan_step_value(ctx->step, PLAN_WAIT_S)), "");
+    int64_t begin_ns = clock_mono_ns();
+    struct round first;
+    enum fs_status status = kick_all(ctx, &first, err);
+    struct round last = first;
+    for (bool is_over = false; status == ST_OK && last.clients > 0 && !is_over;) {
+        if (ctx->is_stopping != NULL && atomic_load(ctx->is_stopping)) {
+            return err_set(err, ST_REFUSED, "stopped while clients were connected to %.60s",
+                           ctx->step->region);
+        }
+        if (ctx->on_status != NULL) {
+            (void)snprintf(ctx->text, sizeof(ctx->text), "%" PRIu64 " disconnected: %s",
+                           last.clients, last.names);
+            ctx->on_status(ctx->listener, ctx->text);
+        }
+        /* The round that follows the expiry only shows who came back in spite of it. */
+        is_over = (uint64_t)((clock_mono_ns() - begin_ns) / NS_PER_S) > wait_s;
+        clock_sleep_ns(last.has_more ? 0 : AGAIN_NS);
+        status = kick_all(ctx, &last, err);
+    }
+    if (status == ST_OK) {
+        reply->outcome = OUTCOME_OK;
+        describe(&first, &last, reply);
+    }
+    return status;
+}
+
+const struct step_ops step_ops_kick = {.execute = execute_kick, .render = step_fill_later};

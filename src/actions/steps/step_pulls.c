@@ -1,0 +1,288 @@
+/*
+ * step_pulls.c - LISTEN and WAKE_CLIENTS: make clients whose pull requests were lost pull again.
+ *
+ * Why:   a client notices a lost request only when heartbeats are missing, by default after 30 s.
+ * How:   for each inbox that the observer saw, send the consumer a pull request that has already
+ *        expired. The server answers the client "408 Request Timeout", as at the end of any request.
+ * Rules: no message is delivered for such a request, so the steps change nothing and may be repeated.
+ *        They never fail: a problem is only reported in the step's text.
+ * See:   include/farshore/core/pull_log.h; tests/integration/keep_names/pull_again.py
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/client/bulk.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/number.h"
+#include "farshore/core/account.h"
+#include "farshore/core/pull_log.h"
+#include "step.h"
+
+#define GET_PREFIX "$JS.API.DIRECT.GET.KV_FARSHORE_STATE." PULL_KEY_PREFIX
+#define READ_NS NS_PER_S
+#define POLL_NS (250 * NS_PER_MS)
+#define SECOND_LOOK_NS NS_PER_S    /* a client that works acknowledges a message in this time */
+#define DENIAL_NS (20 * NS_PER_MS) /* for the server's report of a missing permission */
+#define OBSERVER_NS (8 * NS_PER_S) /* for the observer to notice the run */
+#define PERIOD_MS 32000            /* by default, clients repeat their requests within 30 s */
+#define NOT_FOUND 404
+#define MAY_PAUSE "pull consumers may pause for 30 s"
+
+/* Read a key of the observer's. False if it cannot be read; a missing key has an empty body. */
+static bool read_key(struct step_ctx *ctx, const char *key, struct api_reply *reply)
+{
+    char subject[sizeof(GET_PREFIX) + NUMBER_TEXT_BYTES];
+    (void)snprintf(subject, sizeof(subject), GET_PREFIX "%s", key);
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = subject, .wait_ns = READ_NS, .is_shared = true};
+    return api_read(api_home(ctx->api), &request, reply, NULL) == ST_OK &&
+           (reply->outcome == OUTCOME_OK || reply->status == NOT_FOUND);
+}
+
+static bool read_shard(struct step_ctx *ctx, const char *stream, struct api_reply *reply)
+{
+    char key[NUMBER_TEXT_BYTES];
+    number_print_u64(key, pull_shard_of(stream));
+    return read_key(ctx, key, reply);
+}
+
+/* ---- WAKE_CLIENTS ---- */
+
+struct wake_ctx {
+    struct step_ctx *ctx;
+    struct json_span shard;
+    struct bulk *bulk; /* NULL until a request is sent */
+    size_t woken;
+    bool needs_second_look;
+    struct err err;
+};
+
+/* The consumer's entry in a list of api_list_consumers(); an empty span if it has none. */
+static struct json_span find_consumer(const struct strbuf *list, const char *name)
+{
+    for (struct json_list rows = json_list(json_span_buf(list), ""); json_list_object(&rows);) {
+        if (json_is_text(rows.item, "name", name)) {
+            return rows.item;
+        }
+    }
+    return json_span_text(NULL);
+}
+
+static bool has_progress(struct json_span before, struct json_span now)
+{
+    return json_u64(before, "num_ack_pending") != json_u64(now, "num_ack_pending") ||
+           json_u64(before, "delivered.consumer_seq") != json_u64(now, "delivered.consumer_seq");
+}
+
+static enum fs_status send_expired(struct wake_ctx *wake, const struct pull *pull)
+{
+    struct step_ctx *ctx = wake->ctx;
+    struct strbuf body;
+    enum fs_status status = wake->bulk == NULL ? bulk_open_writer(ctx->api, ctx->step->region, 1,
+                                                                  &wake->bulk, &wake->err)
+                                               : ST_OK;
+    strbuf_init(&body, alloc_heap());
+    pull_put_expired(pull, &body);
+    if (status == ST_OK) {
+        status = body.has_failed ? err_set(&wake->err, ST_NO_MEMORY, "out of memory")
+                                 : bulk_pull_to(wake->bulk, pull->stream, pull->consumer,
+                                                pull->inbox, body.text, &wake->err);
+    }
+    wake->woken += status == ST_OK ? 1 : 0;
+    strbuf_destroy(&body);
+    return status;
+}
+
+/* List the consumers into `now`, and wake clients. before: the first look's list, or NULL. */
+static enum fs_status look(struct wake_ctx *wake, const struct strbuf *before, struct strbuf *now)
+{
+    struct step_ctx *ctx = wake->ctx;
+    const struct plan_step *step = ctx->step;
+    struct pull pull;
+    bool is_named = false; /* a consumer without a leader is left alone */
+    enum fs_status status =
+        api_list_consumers(ctx->api, step->region, step->stream, now, &is_named, &wake->err);
+    for (struct json_list rows = json_list(wake->shard, "pulls");
+         status == ST_OK && pull_next(&rows, plan_step_key(step), step->stream, &pull);) {
+        struct json_span info = find_consumer(now, pull.consumer);
+        struct json_span first = before != NULL ? find_consumer(before, pull.consumer) : info;
+        enum pull_state state = pull_state_of(&pull, info);
+        if (before == NULL ? state == PULL_IS_LOST
+                           : state == PULL_MAY_BE_LOST && pull_state_of(&pull, first) == state &&
+                                 !has_progress(first, info)) {
+            status = send_expired(wake, &pull);
+        }
+        wake->needs_second_look = wake->needs_second_look || state == PULL_MAY_BE_LOST;
+    }
+    return status;
+}
+
+static enum fs_status wake_clients(struct wake_ctx *wake)
+{
+    struct strbuf first, second;
+    struct nats_event *event = NULL;
+    strbuf_init(&first, alloc_heap());
+    strbuf_init(&second, alloc_heap());
+    enum fs_status status = look(wake, NULL, &first);
+    if (status == ST_OK && wake->needs_second_look) {
+        clock_sleep_ns(SECOND_LOOK_NS);
+        status = look(wake, &first, &second);
+    }
+    if (status == ST_OK && wake->bulk != NULL) {
+        status = bulk_take(wake->bulk, DENIAL_NS, &event, &wake->err);
+        status = status == ST_TIMEOUT ? ST_OK : status;
+        free(event);
+    }
+    bulk_close(wake->bulk);
+    strbuf_destroy(&first);
+    strbuf_destroy(&second);
+    return status;
+}
+
+static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct api_reply shard = {0};
+    struct pull pull;
+    (void)err;
+    bool is_read = read_shard(ctx, ctx->step->stream, &shard);
+    struct wake_ctx wake = {.ctx = ctx, .shard = json_span_buf(&shard.body)};
+    struct json_list rows = json_list(wake.shard, "pulls");
+    reply->outcome = OUTCOME_OK;
+    if (!is_read) {
+        (void)snprintf(reply->text, sizeof(reply->text),
+                       "WARN: " MAY_PAUSE ": cannot read the clients' inboxes: %.300s", shard.text);
+    } else if (!pull_next(&rows, plan_step_key(ctx->step), ctx->step->stream, &pull)) {
+        (void)snprintf(reply->text, sizeof(reply->text), "no pull client of this stream is known");
+    } else if (wake_clients(&wake) != ST_OK) {
+        (void)snprintf(reply->text, sizeof(reply->text), "WARN: " MAY_PAUSE ": %.300s",
+                       wake.err.text);
+    } else if (wake.woken == 0) {
+        (void)snprintf(reply->text, sizeof(reply->text),
+                       "no client is known to have lost a request");
+    } else {
+        (void)snprintf(reply->text, sizeof(reply->text), "ended the lost requests of %zu inbox%s",
+                       wake.woken, wake.woken == 1 ? "" : "es");
+    }
+    api_reply_end(&shard);
+    return ST_OK;
+}
+
+const struct step_ops step_ops_wake_clients = {.execute = execute_wake};
+
+/* ---- LISTEN ---- */
+
+struct listen_ctx {
+    struct step_ctx *ctx;
+    int64_t begin_ns;
+    int64_t seen_ns;          /* when the status last changed, or the wait began; 0 before */
+    uint64_t since_ms, at_ms; /* of the last status */
+    bool is_observed;         /* the status has changed, so it is not an old one */
+    const char *problem;      /* why the wait was given up; NULL none */
+};
+
+/* Read the observer's status. False once further waiting is useless. */
+static bool may_wait(struct listen_ctx *listen)
+{
+    struct api_reply reply = {0};
+    bool is_first = listen->seen_ns == 0;
+    (void)read_key(listen->ctx, PULL_STATUS_KEY, &reply);
+    struct json_span status = json_span_buf(&reply.body);
+    uint64_t at_ms = json_u64(status, "at_ms");
+    if (is_first || (at_ms != 0 && at_ms != listen->at_ms)) {
+        listen->is_observed = !is_first;
+        listen->seen_ns = clock_mono_ns();
+        listen->since_ms = json_u64(status, "since_ms");
+        listen->at_ms = at_ms;
+    }
+    if (reply.is_denied) {
+        listen->problem = "operator.app may not read the keys pulls.* of FARSHORE_STATE";
+    } else if (listen->is_observed && json_is_true(status, "denied")) {
+        listen->problem = "an observe login may not subscribe to " PULL_SUBJECTS;
+    } else if (clock_mono_ns() - listen->seen_ns > OBSERVER_NS) {
+        listen->problem = "no observer listens to pull requests";
+    }
+    api_reply_end(&reply);
+    return listen->problem == NULL &&
+           !(listen->is_observed && listen->at_ms - listen->since_ms > PERIOD_MS);
+}
+
+/* Has the observer seen a client of each consumer in the list that has a waiting request? */
+static bool are_known(struct listen_ctx *listen, const char *account, const char *stream,
+                      const struct strbuf *list)
+{
+    struct api_reply shard = {0};
+    struct pull pull;
+    bool is_read = false, is_known = true;
+    for (struct json_list consumers = json_list(json_span_buf(list), "");
+         is_known && json_list_object(&consumers);) {
+        if (json_u64(consumers.item, "num_waiting") == 0 || !pull_can_wake(consumers.item)) {
+            continue;
+        }
+        is_read = is_read || (listen->is_observed && read_shard(listen->ctx, stream, &shard));
+        struct json_list rows = json_list(json_span_buf(&shard.body), "pulls");
+        is_known = false;
+        while (is_read && !is_known && pull_next(&rows, account, stream, &pull)) {
+            is_known = json_is_text(consumers.item, "name", pull.consumer) &&
+                       json_u64(json_span_buf(&shard.body), "since_ms") == listen->since_ms;
+        }
+    }
+    api_reply_end(&shard);
+    return is_known;
+}
+
+static bool is_stopping(const struct step_ctx *ctx)
+{
+    return ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
+}
+
+/* row: an entry of PLAN_PULLED. False if the step is over. */
+static bool await_stream(struct listen_ctx *listen, struct json_span row)
+{
+    struct step_ctx *ctx = listen->ctx;
+    char account[ACCOUNT_BYTES] = "", stream[PULL_NAME_BYTES] = "";
+    struct strbuf list;
+    bool is_named = false, goes_on = true;
+    strbuf_init(&list, alloc_heap());
+    (void)json_get_text(row, "account", account, sizeof(account));
+    (void)json_get_text(row, "stream", stream, sizeof(stream));
+    bool is_listed = api_list_consumers(api_in_account(ctx->api, account), ctx->step->region,
+                                        stream, &list, &is_named, NULL) == ST_OK;
+    for (bool is_first = true; is_listed && goes_on && !are_known(listen, account, stream, &list);
+         is_first = false) {
+        if (is_first && ctx->on_status != NULL) {
+            (void)snprintf(ctx->text, sizeof(ctx->text),
+                           "waiting up to 30 s for the next pull request for %.200s; applications "
+                           "keep working",
+                           stream);
+            ctx->on_status(ctx->listener, ctx->text);
+        }
+        clock_sleep_ns(POLL_NS);
+        goes_on = may_wait(listen) && !is_stopping(ctx);
+    }
+    strbuf_destroy(&list);
+    return goes_on && !is_stopping(ctx) &&
+           clock_mono_ns() - listen->begin_ns < OBSERVER_NS + PERIOD_MS * NS_PER_MS;
+}
+
+static enum fs_status execute_listen(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct listen_ctx listen = {.ctx = ctx, .begin_ns = clock_mono_ns()};
+    struct json_list rows = json_list(json_span_text(plan_step_value(ctx->step, PLAN_PULLED)), "");
+    while (json_list_object(&rows) && await_stream(&listen, rows.item)) {
+    }
+    if (is_stopping(ctx)) {
+        return err_set(err, ST_REFUSED, "for the clients' pull requests");
+    }
+    reply->outcome = OUTCOME_OK;
+    if (listen.problem != NULL) {
+        (void)snprintf(reply->text, sizeof(reply->text), "WARN: " MAY_PAUSE ": %s", listen.problem);
+    } else {
+        (void)snprintf(reply->text, sizeof(reply->text), "%s",
+                       listen.seen_ns != 0 ? "the observer has listened to the pull requests"
+                                           : "no pull request is waiting");
+    }
+    return ST_OK;
+}
+
+const struct step_ops step_ops_listen = {.execute = execute_listen};

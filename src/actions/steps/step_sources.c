@@ -1,0 +1,340 @@
+/*
+ * step_sources.c - RELINK and ATTACH: let a sourcing stream continue after its last copied message.
+ *
+ * Facts: for a source that an update adds, the servers look for its newest message in the stream.
+ *        If the stream has dropped that message, they start at the time of its last message, of
+ *        whichever source. From 2.15 on they read a recreated source from its start, or from its
+ *        end if that is before the requested sequence. `opt_start_seq` replaces the start in the
+ *        first two cases, so it is set then, and only then.
+ * See:   src/core/plan/plan_fan_in.c; tests/integration/keep_names/fan_in.py
+ */
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "actions/streams/stream_reader.h"
+#include "farshore/base/array.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/stream_ref.h"
+#include "source_header.h"
+#include "step.h"
+
+#define FIRST_WINDOW 256 /* sequences; each further window is four times as large */
+
+/* The newest message that a stream has from one source. */
+struct position {
+    uint64_t seq, source_seq; /* 0 if there is none */
+    int64_t at_ns;
+    bool has_identity;
+};
+
+static bool is_queue(struct json_span info)
+{
+    return !json_is_text(info, "config.retention", "limits");
+}
+
+static enum fs_status scan_window(struct step_ctx *ctx, const struct stream_range *range,
+                                  struct json_span entry, struct position *out, struct err *err)
+{
+    struct stream_reader *reader = NULL;
+    struct stream_message message;
+    struct source_header header;
+    enum fs_status status = stream_reader_open(&reader, ctx->api, range, err);
+    while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
+        if (source_header_read(stream_message_header(&message, SOURCE_HEADER), &header) &&
+            source_header_matches(&header, entry)) {
+            *out = (struct position){message.seq, header.seq, message.at_ns,
+                                     header.identity.length > 0};
+        }
+    }
+    stream_reader_close(reader);
+    return status == ST_END ? ST_OK : status;
+}
+
+/* Search the step's `expect`, of which this is the STREAM.INFO, from its end. */
+static enum fs_status find_position(struct step_ctx *ctx, struct json_span info,
+                                    struct json_span entry, struct position *out, struct err *err)
+{
+    uint64_t first = json_u64(info, "state.first_seq"), window = FIRST_WINDOW;
+    struct stream_range range = {.region = ctx->step->region,
+                                 .stream = ctx->step->expect,
+                                 .last = json_u64(info, "state.last_seq"),
+                                 .is_bare = true,
+                                 .is_queue = is_queue(info)};
+    enum fs_status status = ST_OK;
+    *out = (struct position){0};
+    for (; status == ST_OK && out->seq == 0 && first > 0 && range.last >= first; window *= 4) {
+        range.first = range.last - first < window ? first : range.last - window + 1;
+        status = scan_window(ctx, &range, entry, out, err);
+        range.last = range.first - 1;
+    }
+    return status;
+}
+
+/* Append an entry of `sources`. name is JSON, or NULL to keep it. start is 0 to keep the start. */
+static enum fs_status put_entry(struct json_span entry, const char *name, uint64_t start,
+                                struct strbuf *out, struct err *err)
+{
+    char number[NUMBER_TEXT_BYTES];
+    struct edit edits[3] = {{0}};
+    size_t count = 0;
+    if (name != NULL) {
+        edits[count++] = (struct edit){"name", name};
+    }
+    /* The servers refuse a start for a source that names its own consumer. */
+    if (start > json_u64(entry, "opt_start_seq") && !json_has(entry, "consumer")) {
+        number_print_u64(number, start);
+        edits[count++] = (struct edit){"opt_start_seq", number};
+        edits[count++] = (struct edit){"opt_start_time", NULL};
+    }
+    strbuf_put_char(out, out->length > 0 ? ',' : '[');
+    return edit_object(entry.text, entry.length, edits, count, out, err);
+}
+
+/* Send the config of this STREAM.INFO with these edits. */
+static enum fs_status send_edited(struct step_ctx *ctx, struct json_span info,
+                                  const struct edit *edits, size_t count, struct api_reply *reply,
+                                  struct err *err)
+{
+    struct json_span config = json_get(info, "config");
+    struct strbuf fresh, body;
+    strbuf_init(&fresh, alloc_heap());
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status = plan_read_config(config.text, config.length, &fresh, err);
+    status =
+        status == ST_OK ? edit_object(fresh.text, fresh.length, edits, count, &body, err) : status;
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = ctx->step->subject, .body = body.text};
+    status = status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
+    strbuf_destroy(&fresh);
+    strbuf_destroy(&body);
+    return status;
+}
+
+static enum fs_status query_info(struct step_ctx *ctx, const char *stream, struct api_reply *info,
+                                 struct err *err)
+{
+    return step_query_stream(ctx, stream, info) == STEP_CHECK_YES
+               ? ST_OK
+               : err_set(err, ST_TIMEOUT, "cannot read %.100s: %.300s", stream, ctx->text);
+}
+
+/* ---- RELINK ---- */
+
+static bool is_relinked(const struct step_ctx *ctx, struct json_span entry)
+{
+    char from[2 * STREAM_NAME_BYTES] = "";
+    (void)json_get_text(json_span_text(ctx->body), "from", from, sizeof(from));
+    return json_is_text(entry, "name", from) && !json_has(entry, "external");
+}
+
+static enum step_check check_relinked(struct step_ctx *ctx)
+{
+    struct api_reply info = {0};
+    enum step_check checked = step_query_stream(ctx, ctx->step->expect, &info);
+    if (checked == STEP_CHECK_YES) {
+        for (struct json_list list = json_list(json_span_buf(&info.body), "config.sources");
+             json_list_object(&list);) {
+            checked = is_relinked(ctx, list.item) ? STEP_CHECK_NO : checked;
+        }
+        (void)snprintf(ctx->text, sizeof(ctx->text), "the source of %.255s is %schanged",
+                       ctx->step->expect, checked == STEP_CHECK_YES ? "" : "not ");
+    } else if (info.code == API_NO_STREAM) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s no longer exists", ctx->step->expect);
+        checked = STEP_CHECK_YES;
+    }
+    api_reply_end(&info);
+    return checked;
+}
+
+/* The source's last stored sequence, which servers report from 2.15 on; else 0. */
+static uint64_t reported_seq(struct json_span info, struct json_span entry, const char *name)
+{
+    struct json_span filter = json_get(entry, "filter_subject");
+    for (struct json_list list = json_list(info, "sources"); json_list_object(&list);) {
+        struct json_span other = json_get(list.item, "filter_subject");
+        if (json_is_text(list.item, "name", name) && other.length == filter.length &&
+            (filter.length == 0 || memcmp(other.text, filter.text, filter.length) == 0)) {
+            return json_u64(list.item, "seq");
+        }
+    }
+    return 0;
+}
+
+static enum fs_status put_relinked(struct step_ctx *ctx, struct json_span info,
+                                   struct json_span entry, const char *to, struct strbuf *out,
+                                   struct err *err)
+{
+    struct position position = {0};
+    uint64_t last = 0;
+    enum fs_status status = ST_OK;
+    if (json_is_text(entry, "name", ctx->step->stream)) { /* its source is about to be recreated */
+        status = find_position(ctx, info, entry, &position, err);
+        last = reported_seq(info, entry, ctx->step->stream);
+        last = position.has_identity && position.source_seq > last ? position.source_seq : last;
+    }
+    return status == ST_OK ? put_entry(entry, to, last > 0 ? last + 1 : 0, out, err) : status;
+}
+
+static enum fs_status relink(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct json_span name = json_get(json_span_text(ctx->body), "to");
+    struct api_reply info = {0};
+    struct strbuf to, sources;
+    strbuf_init(&to, alloc_heap());
+    strbuf_init(&sources, alloc_heap());
+    strbuf_put_bytes(&to, name.text, name.length);
+    enum fs_status status = query_info(ctx, ctx->step->expect, &info, err);
+    struct json_span all = json_span_buf(&info.body);
+    for (struct json_list list = json_list(all, "config.sources");
+         status == ST_OK && json_list_object(&list);) {
+        status = is_relinked(ctx, list.item)
+                     ? put_relinked(ctx, all, list.item, to.text, &sources, err)
+                     : put_entry(list.item, NULL, 0, &sources, err);
+    }
+    strbuf_put_char(&sources, ']');
+    const struct edit edit = {"sources", sources.text};
+    if (status == ST_OK) {
+        status = to.has_failed || sources.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                                     : send_edited(ctx, all, &edit, 1, reply, err);
+    }
+    strbuf_destroy(&to);
+    strbuf_destroy(&sources);
+    api_reply_end(&info);
+    return status;
+}
+
+/* The lanes of two sources may update the same sourcing stream, and must not undo each other. */
+static enum fs_status execute_relink(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+    enum fs_status status = step_await_record(ctx, err);
+    pthread_mutex_lock(&mutex);
+    status = status == ST_OK ? relink(ctx, reply, err) : status;
+    pthread_mutex_unlock(&mutex);
+    return status;
+}
+
+const struct step_ops step_ops_relink = {
+    .check = check_relinked, .execute = execute_relink, .timeout_ns = 20 * NS_PER_S};
+
+/* ---- ATTACH ---- */
+
+static enum step_check check_attached(struct step_ctx *ctx)
+{
+    struct api_reply info = {0};
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &info);
+    if (checked == STEP_CHECK_YES) {
+        bool has_sources = json_has(json_span_buf(&info.body), "config.sources");
+        checked = has_sources ? STEP_CHECK_YES : STEP_CHECK_NO;
+        text_copy(ctx->text, sizeof(ctx->text),
+                  has_sources ? "the stream has its sources" : "the stream has no sources yet");
+    }
+    api_reply_end(&info);
+    return checked;
+}
+
+/* True if the run has failed the source over. Then *seq is the last that its mirror received. */
+static bool find_replicated(const struct step_ctx *ctx, const char *name, uint64_t *seq)
+{
+    struct json_span rows = json_span_text(plan_step_value(ctx->step, PLAN_REPLICATED));
+    for (struct json_list list = json_list(rows, ""); json_list_object(&list);) {
+        if (json_is_text(list.item, "name", name)) {
+            *seq = json_u64(list.item, "seq");
+            return true;
+        }
+    }
+    return false;
+}
+
+/* *is_recreated: the source is younger than the stream's newest message from it. */
+static enum fs_status inspect_source(struct step_ctx *ctx, const char *name, bool is_failed_over,
+                                     const struct position *position, bool *is_recreated,
+                                     struct err *err)
+{
+    struct api_reply info = {0};
+    int64_t created_ns = 0;
+    bool has_responded = (is_failed_over || position->has_identity) &&
+                         step_query_stream(ctx, name, &info) == STEP_CHECK_YES;
+    bool is_copying = has_responded && json_has(json_span_buf(&info.body), "config.mirror");
+    bool is_missing = info.code == API_NO_STREAM;
+    (void)json_get_time(json_span_buf(&info.body), "created", &created_ns);
+    *is_recreated = is_failed_over || (has_responded && created_ns > position->at_ns);
+    api_reply_end(&info);
+    return is_failed_over && (is_copying || is_missing)
+               ? err_set(err, ST_REFUSED, "its source %.255s does not have its name back yet", name)
+               : ST_OK;
+}
+
+/*
+ * Set *start to the source's next sequence, or to 0 if the servers find that themselves. own and
+ * interim are STREAM.INFOs; the interim stream may still have what the stream has dropped.
+ */
+static enum fs_status find_start(struct step_ctx *ctx, struct json_span own,
+                                 struct json_span interim, struct json_span entry, uint64_t *start,
+                                 struct err *err)
+{
+    char name[STREAM_NAME_BYTES];
+    struct position position = {0};
+    uint64_t replicated = 0, first = json_u64(own, "state.first_seq");
+    bool is_recreated = false;
+    *start = 0;
+    if (json_has(entry, "external") || !json_get_text(entry, "name", name, sizeof(name))) {
+        return ST_OK;
+    }
+    bool is_failed_over = find_replicated(ctx, name, &replicated);
+    enum fs_status status = find_position(ctx, interim, entry, &position, err);
+    status = status == ST_OK
+                 ? inspect_source(ctx, name, is_failed_over, &position, &is_recreated, err)
+                 : status;
+    if (position.seq > 0) {
+        bool is_needed =
+            (position.has_identity && is_recreated) || position.seq < first || is_queue(own);
+        *start = is_needed ? position.source_seq + 1 : 0;
+    } else if (json_u64(interim, "state.first_seq") > 1) { /* all that it copied has expired */
+        *start = is_failed_over ? replicated + 1 : 0;
+    } else if (first > 1 && !json_has(entry, "opt_start_time")) { /* it has copied nothing */
+        *start = 1;
+    }
+    return status;
+}
+
+static enum fs_status execute_attach(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct json_span origin = json_span_text(ctx->body);
+    char window[NUMBER_TEXT_BYTES];
+    struct api_reply own = {0}, interim = {0};
+    struct strbuf sources;
+    strbuf_init(&sources, alloc_heap());
+    enum fs_status status = query_info(ctx, ctx->step->stream, &own, err);
+    status = status == ST_OK ? query_info(ctx, ctx->step->expect, &interim, err) : status;
+    for (struct json_list list = json_list(origin, "sources");
+         status == ST_OK && json_list_object(&list);) {
+        uint64_t start = 0;
+        status = find_start(ctx, json_span_buf(&own.body), json_span_buf(&interim.body), list.item,
+                            &start, err);
+        status = status == ST_OK ? put_entry(list.item, NULL, start, &sources, err) : status;
+    }
+    strbuf_put_char(&sources, ']');
+    /* Only a stream with sources can be without a duplicate window, or without subjects. */
+    number_print_u64(window, json_u64(origin, "duplicate_window"));
+    const struct edit edits[] = {
+        {"sources", sources.text}, {"duplicate_window", window}, {"subjects", NULL}};
+    struct json_list subjects = json_list(origin, "subjects");
+    size_t count = ARRAY_COUNT(edits) - (json_list_string(&subjects) ? 1 : 0);
+    if (status == ST_OK) {
+        status = sources.has_failed
+                     ? err_set(err, ST_NO_MEMORY, "out of memory")
+                     : send_edited(ctx, json_span_buf(&own.body), edits, count, reply, err);
+    }
+    strbuf_destroy(&sources);
+    api_reply_end(&own);
+    api_reply_end(&interim);
+    return status;
+}
+
+const struct step_ops step_ops_attach = {
+    .check = check_attached, .execute = execute_attach, .timeout_ns = 20 * NS_PER_S};

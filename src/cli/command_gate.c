@@ -1,0 +1,175 @@
+/*
+ * command_gate.c - `farshore gate`, which runs before a nats-server starts, and `gate export`.
+ *
+ * See: gate/gate.h; docs/RETURN.md
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "commands.h"
+#include "config/config.h"
+#include "config/secret.h"
+#include "farshore/base/duration.h"
+#include "gate/gate.h"
+#include "gate/gate_store.h"
+#include "store/store_export.h"
+
+#define EXIT_NOTHING_TO_EXPORT 1
+#define EXIT_REFUSED 2
+#define WAIT_NS (2 * NS_PER_MINUTE)
+
+struct gate_args {
+    const char *store, *region, *name, *key_env, *key_file;
+    int64_t wait_ns;
+    bool strict;
+};
+
+#define OWN(member) OPTION_IN(struct gate_args, member)
+
+static const struct option_spec own_table[] = {
+    {"--store", "DIR", "the server's store_dir", OWN(store)},
+    {"--region", "REGION", "the server's region", OWN(region)},
+    {"--name", "NAME", "the server's server_name, so that the gate does not wait for its reply",
+     OWN(name)},
+    {"--wait", "TIME", "how long to wait for the other regions (2m)", OWN(wait_ns)},
+    {"--strict", NULL, "wait for the other regions without a limit", OWN(strict)},
+    {"--key-env", "VAR", "the variable that holds the key of an encrypted store", OWN(key_env)},
+    {"--key-file", "FILE", "the file that holds that key", OWN(key_file)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct gate_args)};
+
+static int export_folders(const struct gate_args *args, const char *key)
+{
+    struct gate_store store;
+    struct err err = {0};
+    int code = gate_store_locate(&store, args->store, &err) == ST_OK ? 0 : EXIT_REFUSED;
+    if (code == 0 && !dir_has(store.aside, "streams")) {
+        (void)err_set(&err, ST_NOT_FOUND, "no stream was set aside in %.400s", store.aside);
+        code = EXIT_NOTHING_TO_EXPORT;
+    }
+    if (code == 0 && store_export(store.aside, key, stdout, &err) != ST_OK) {
+        code = EXIT_REFUSED;
+    }
+    gate_store_end(&store);
+    return code == 0 ? 0 : command_fail(code, "gate export: %s", err.text);
+}
+
+/* Returns 0, or the exit code after printing the error. */
+static int check_regions(const struct config *config, const char *own)
+{
+    const struct config_region *regions = config->regions.rows;
+    const char *names[CONFIG_MAX_REGIONS];
+    bool is_known = false, has_route = false;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        bool is_own = strcmp(regions[i].name, own) == 0;
+        names[i] = regions[i].name;
+        is_known = is_known || is_own;
+        has_route = has_route || (!is_own && config_region_has_urls(&regions[i]));
+    }
+    if (!is_known) {
+        return unknown_word("region", own, names, config->regions.count);
+    }
+    if (config->has_no_system_account || !has_route) {
+        return command_fail(EXIT_CONFIG,
+                            "gate: %s needs the URLs of another region, and a view login in the "
+                            "system account; `farshore setup gate` prints such a configuration",
+                            config->path);
+    }
+    return 0;
+}
+
+static int pass_gate(const struct options *options, const char *key)
+{
+    const struct gate_args *args = options->own;
+    struct config config = {0};
+    struct err err = {0};
+    const struct gate_options gate = {.config = &config,
+                                      .store = args->store,
+                                      .region = args->region,
+                                      .name = args->name,
+                                      .key = key,
+                                      .wait_ns = args->wait_ns > 0 ? args->wait_ns : WAIT_NS,
+                                      .is_strict = args->strict,
+                                      .out = stdout};
+    int code = load_config(options, &config);
+    bool is_needless = code == 0 && config_has_domains(&config);
+    code = code == 0 && !is_needless ? check_regions(&config, args->region) : code;
+    if (is_needless) {
+        (void)puts("farshore gate: across JetStream domains the gate changes nothing, and the "
+                   "watchdog fences the old origins; the server may start");
+    } else if (code == 0 && gate_run(&gate, &err) != ST_OK) {
+        code = command_fail(err.status == ST_INVALID ? EXIT_CONFIG : EXIT_REFUSED, "gate: %s",
+                            err.text);
+    }
+    config_destroy(&config);
+    return code;
+}
+
+static int check_arguments(const struct options *options)
+{
+    static const char *const words[] = {"export"};
+    static const char *const not_for_export[] = {"--region", "--name", "--wait", "--strict", NULL};
+    const struct gate_args *args = options->own;
+    bool is_export = options->operand_count > 0;
+    const char *misplaced = is_export ? option_first_given(own_table, args, not_for_export) : NULL;
+    if (options->operand_count > 1) {
+        return usage_error("gate: unexpected argument '%s'", options->operands[1]);
+    }
+    if (is_export && strcmp(options->operands[0], words[0]) != 0) {
+        return unknown_word("gate subcommand", options->operands[0], words, 1);
+    }
+    if (misplaced != NULL) {
+        return usage_error("gate export does not take %s", misplaced);
+    }
+    if (args->store == NULL || (!is_export && args->region == NULL)) {
+        return usage_error("gate needs --store DIR%s", is_export ? "" : " and --region REGION");
+    }
+    if (args->key_env != NULL && args->key_file != NULL) {
+        return usage_error("gate takes --key-env or --key-file, not both");
+    }
+    return args->strict && args->wait_ns > 0
+               ? usage_error("gate takes --wait or --strict, not both")
+               : 0;
+}
+
+static int run_gate(const struct options *options)
+{
+    const struct gate_args *args = options->own;
+    const struct config_secret source = {.source = args->key_env != NULL    ? SECRET_ENV
+                                                   : args->key_file != NULL ? SECRET_FILE
+                                                                            : SECRET_NONE,
+                                         .text = args->key_env != NULL ? args->key_env
+                                                                       : args->key_file};
+    struct err err = {0};
+    char *key = NULL;
+    int code = check_arguments(options);
+    if (code == 0 && secret_fetch(&source, NULL, -1, &key, &err) != ST_OK) {
+        code = command_fail(EXIT_CONFIG, "gate: the store's key: %s", err.text);
+    }
+    if (code == 0) {
+        code = options->operand_count > 0 ? export_folders(args, key) : pass_gate(options, key);
+    }
+    secret_forget(key);
+    return code;
+}
+
+const struct command cmd_gate = {
+    .name = "gate",
+    .arguments = "[export]",
+    .summary = "make a nats-server safe to start after a failover",
+    .details =
+        "Run it before each start of a nats-server, as ExecStartPre or in an init container;\n"
+        "`farshore setup gate` prints both. It asks the other regions whether a failover has\n"
+        "superseded this server's streams. If so, it renames them and the meta state into\n"
+        "DIR/set-aside. Otherwise it changes nothing. It opens only the view login.\n"
+        "  export  print the unreplicated messages in DIR/set-aside, for `reconcile --import`\n"
+        "docs/RETURN.md has the details. Exit codes:\n"
+        "  0  the server may start, or the export is complete\n"
+        "  1  there is nothing to export\n"
+        "  2  the server must not start, or the export is incomplete\n",
+    .options = {&own_options},
+    .needs_config_file = true,
+    .run = run_gate,
+};

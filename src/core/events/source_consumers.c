@@ -1,0 +1,218 @@
+/*
+ * source_consumers.c - the configs and positions of the origins' durable consumers.
+ *
+ * Why:   a consumer dies with its region, and must then be recreated at the right sequence.
+ * How:   a consumer that the stream's leader omits from two lists in a row was deleted. One with
+ *        fewer replicas than its stream is kept until every server of the region has omitted it.
+ * Rules: the ack floor must never be too high. It comes from the consumer's leader, or from a
+ *        lagging follower after three rounds without a leader's report.
+ * See:   include/farshore/core/view_kept.h; tests/unit/core/snapshot/test_handover.c
+ */
+
+#include "core/health/applications.h"
+#include "core/health/harm.h"
+#include "core/health/judge.h"
+#include "farshore/base/text.h"
+#include "farshore/core/pair_notes.h"
+#include "farshore/core/wide.h"
+#include "source.h"
+#include "stream_identity.h"
+
+#define LISTS_MOST 3             /* the one that named it, and two that did not */
+#define ROUND_NS (10 * NS_PER_S) /* the shortest polling interval of configs */
+
+static bool is_accepted(const struct model *model, const struct consumer_row *row,
+                        const struct evt_consumer *event, int64_t at_ns)
+{
+    int64_t round_ns =
+        wide_later(ROUND_NS, judge_streams_interval(model, model->streams[row->stream].region));
+    if (row->mono_ns == NEVER) {
+        return true;
+    }
+    if (event->server == NULL) {
+        return at_ns > row->mono_ns;
+    }
+    bool is_leader_silent =
+        !row->is_from_leader || model->mono_ns - row->mono_ns > MISSES * round_ns;
+    return event->is_leader || (is_leader_silent && event->ack_seq >= row->ack_seq);
+}
+
+/* Was it handed over from a region that the stream is no longer in? */
+static bool is_outdated(const struct model *model, const struct stream_row *stream,
+                        const struct evt_consumer *event)
+{
+    return event->server == NULL && event->cluster != NULL && stream->region != ROW_NONE &&
+           !text_equal(event->cluster, model->regions[stream->region].name);
+}
+
+static void apply_consumer(struct model *model, const struct event *any)
+{
+    const struct evt_consumer *event = &any->u.consumer;
+    uint32_t stream = event->server == NULL
+                          ? stream_take(model, event->account, event->stream)
+                          : model_find_stream(model, event->account, event->stream);
+    if (stream == ROW_NONE || !model_is_name(event->consumer) ||
+        text_equal(event->stream, PAIR_NOTES) ||
+        is_outdated(model, &model->streams[stream], event) ||
+        identity_is_foreign(model, event->server, event->account, event->stream)) {
+        return;
+    }
+    uint32_t consumer = consumer_take(model, stream, event->consumer);
+    if (consumer == ROW_NONE) {
+        return;
+    }
+    struct consumer_row *row = &model->consumers[consumer];
+    int64_t at_ns = model->mono_ns - wide_clamp(event->age_ns, 0, MONO_MAX_NS);
+    row->lists = 0;
+    harm_note_consumer(model, row, event);
+    applications_note_consumer(model, row, event);
+    if (!is_accepted(model, row, event, at_ns)) {
+        return;
+    }
+    row->mono_ns = at_ns;
+    row->is_from_leader = event->is_leader;
+    row->created_ns = event->created_ns;
+    row->ack_seq = event->ack_seq;
+    row->delivered_seq = event->delivered_seq;
+    row->unacked = wide_count(event->unacked);
+    row->pending = wide_count(event->pending);
+    row->redelivered = wide_count(event->redelivered);
+    row->deliveries = wide_count(event->deliveries);
+    row->has_redelivered = event->has_redelivered;
+    row->has_clients = event->clients != NULL;
+    if (event->raw != NULL) {
+        model_set_raw(model, &row->raw, event->raw);
+    }
+}
+
+/* Does it run on only some of its stream's servers? Then the stream's leader need not know it. */
+static bool has_fewer_replicas(const struct consumer_row *row, const struct stream_row *stream)
+{
+    struct json_span config = json_span_text(row->raw);
+    uint64_t replicas = json_u64(config, "num_replicas");
+    return stream->replicas != 1 &&
+           (replicas > 0 ? replicas != stream->replicas : !json_has(config, "durable_name"));
+}
+
+/* When the server of the region that has gone longest without listing its consumers last did. */
+static int64_t oldest_list_ns(const struct model *model, uint32_t region)
+{
+    int64_t oldest_ns = model->mono_ns;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->region == region && row->has_jetstream && row->consumers_mono_ns < oldest_ns) {
+            oldest_ns = row->consumers_mono_ns;
+        }
+    }
+    return oldest_ns;
+}
+
+void consumers_note_list(struct model *model, uint32_t server, const struct evt_streams *event)
+{
+    struct server_row *lister = &model->servers[server];
+    if (!event->has_consumers) {
+        return;
+    }
+    struct json_span limits = json_span_text(event->limits);
+    lister->max_ack_pending = wide_signed(json_u64(limits, "max_ack_pending"));
+    lister->max_batch = wide_signed(json_u64(limits, "max_request_batch"));
+    lister->max_consumers = wide_signed(json_u64(limits, "default_max_consumers"));
+    lister->consumers_mono_ns = model->mono_ns;
+    applications_note_list(model, lister->region, true, false);
+    int64_t all_listed_ns = oldest_list_ns(model, lister->region);
+    for (uint32_t i = model->consumer_count; i-- > 0;) {
+        struct consumer_row *row = &model->consumers[i];
+        const struct stream_row *stream = &model->streams[row->stream];
+        if (stream->sample_server != server || !stream->is_from_leader) {
+            continue;
+        }
+        /* Half a round: the list that named it ended a moment after its report. */
+        bool may_be_unreported = row->lists > 0 && all_listed_ns - ROUND_NS / 2 < row->mono_ns;
+        if (may_be_unreported && has_fewer_replicas(row, stream)) {
+            continue;
+        }
+        row->lists++;
+        if (row->lists >= LISTS_MOST) {
+            consumer_forget(model, i); /* the last row, already visited, moves here */
+        }
+    }
+}
+
+static const struct event_field consumer_fields[] = {
+    TELLER("server", consumer.server),
+    TEXT("cluster", consumer.cluster),
+    KEY_TEXT("account", consumer.account),
+    KEY_TEXT("stream", consumer.stream),
+    KEY_TEXT("consumer", consumer.consumer),
+    BOOL("is_leader", consumer.is_leader),
+    I64("age_ns", consumer.age_ns, UNIT_NS),
+    SHARED_I64("created_ns", consumer.created_ns, UNIT_UTC_NS),
+    SHARED_MOVES_U64("ack_seq", consumer.ack_seq, UNIT_SEQ),
+    SHARED_MOVES_U64("delivered_seq", consumer.delivered_seq, UNIT_SEQ),
+    SHARED_MOVES("unacked", consumer.unacked, UNIT_MSGS, 1),
+    SHARED_MOVES("pending", consumer.pending, UNIT_MSGS, 1),
+    SHARED_TEXT("raw", consumer.raw),
+    TEXT("account_key", consumer.account_key),
+    TEXT("clients", consumer.clients),
+    I64("redelivered", consumer.redelivered, UNIT_MSGS),
+    BOOL("has_redelivered", consumer.has_redelivered),
+    BOOL("has_pull_request", consumer.has_pull_request),
+    I64("pulled_at_ns", consumer.pulled_at_ns, UNIT_UTC_NS),
+    I64("pull_pause_ns", consumer.pull_pause_ns, UNIT_NS),
+    I64("deliveries", consumer.deliveries, UNIT_MSGS),
+    BOOL("is_push_bound", consumer.is_push_bound),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_CONSUMER,
+     .name = "consumer",
+     BODY(consumer),
+     FIELDS(consumer_fields),
+     .apply = apply_consumer,
+     HAS_ACCOUNT(consumer)},
+};
+
+#define ROW struct consumer_row
+static const struct state_field consumer_columns[] = {
+    COLUMN("name", name, STATE_TEXT),
+    COLUMN_REF("stream", stream, stream_table),
+    COLUMN("is_from_leader", is_from_leader, STATE_BOOL),
+    COLUMN_BELOW("lists", lists, STATE_BYTE, 256),
+    COLUMN("created_ns", created_ns, STATE_I64),
+    COLUMN("unacked", unacked, STATE_I64),
+    COLUMN("pending", pending, STATE_I64),
+    COLUMN("sample_mono_ns", mono_ns, STATE_TIME),
+    COLUMN("ack_seq", ack_seq, STATE_U64),
+    COLUMN("delivered_seq", delivered_seq, STATE_U64),
+    COLUMN("raw", raw, STATE_RAW),
+    COLUMN_ADDED("has_clients", has_clients, STATE_BOOL),
+    COLUMN_ADDED("is_stranded", is_stranded, STATE_BOOL),
+    COLUMN_ADDED("redelivered", redelivered, STATE_I64),
+    COLUMN_ADDED("has_redelivered", has_redelivered, STATE_BOOL),
+    COLUMN_ADDED("pulled_at_ns", pulls.at_ns, STATE_I64),
+    COLUMN_ADDED("pull_pause_ns", pulls.pause_ns, STATE_I64),
+    COLUMN_ADDED("was_waiting", pulls.was_waiting, STATE_BOOL),
+    COLUMN_ADDED("is_stopped", pulls.is_stopped, STATE_BOOL),
+    COLUMN_ADDED("deliveries", deliveries, STATE_I64),
+};
+#undef ROW
+
+static const struct state_table consumer_table = {
+    .id = 14,
+    .name = "consumer",
+    FIELDS(consumer_columns),
+    ARRAY(struct model, consumers, consumer_count, consumer_capacity),
+    .most = CONSUMERS_MOST,
+    .adopt = consumer_adopt,
+};
+
+static void destroy(struct model *model)
+{
+    index_destroy(&model->consumer_index, model->alloc);
+}
+
+const struct source source_consumers = {
+    EVENTS(events),
+    TABLES(&consumer_table),
+    .destroy = destroy,
+};

@@ -1,0 +1,35 @@
+/*
+ * custom_check.c - the readiness check of the team's own steps.
+ *
+ * See: tests/integration/custom_steps/steps.py
+ */
+#include "readiness_impl.h"
+
+static bool has_steps(const struct ready_ctx *ctx)
+{
+    return ctx->facts->custom.configured > 0;
+}
+
+static void check_steps(struct ready_ctx *ctx)
+{
+    const struct ready_custom_steps *steps = &ctx->facts->custom;
+    struct ready_number failing, configured;
+    if (steps->failing == 0) {
+        EVIDENCE(ctx, "this machine has the programs, files and variables of every custom step (",
+                 ready_print(&configured, steps->configured), "); none was run");
+        return;
+    }
+    ready_raise(ctx, steps->fails_failover ? READY_STOP : READY_WARN);
+    EVIDENCE(ctx, ready_print(&failing, steps->failing), " of ",
+             ready_print(&configured, steps->configured), " cannot start: ", steps->problem);
+    REMEDY(ctx, "Install the program, provide the file or set the variable on every machine from "
+                "which a run may be started.");
+}
+
+const struct ready_check_def ready_check_custom_steps = {
+    .id = "custom_steps",
+    .title = "the custom steps can be started",
+    .is_of_any_topology = true,
+    .applies = has_steps,
+    .run = check_steps,
+};

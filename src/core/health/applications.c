@@ -1,0 +1,483 @@
+/*
+ * applications.c - which consumers and clients were in use before a move, and which are again.
+ *
+ * Usage:    each region's rows hold the highest recent count. It falls only while the region is healthy,
+ *           so applications that leave a failing region still count as its own.
+ * Baseline: when a run begins to move streams, the usage of the region that they leave is copied.
+ * Back:     a consumer or client of the baseline is back once it is seen in the new region after the run.
+ *           That lasts. Nothing counts earlier, because a run itself pulls from some consumers.
+ * See:      include/farshore/core/view_applications.h; tests/unit/core/harm/test_applications.c
+ */
+#include "applications.h"
+
+#include <string.h>
+
+#include "core/util/line.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/hash.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
+#include "farshore/core/view_coverage.h"
+#include "farshore/core/wide.h"
+#include "judge.h"
+
+#define CLIENT_IDLE_NS NS_PER_MINUTE           /* gone for longer: it was stopped on purpose */
+#define CONSUMER_IDLE_NS (5 * NS_PER_MINUTE)   /* unused for longer: it is idle */
+#define CONSUMER_IDLE_INTERVALS 16             /* of streams: about three samples of consumers */
+#define OUTDATED_NS (30 * NS_PER_MINUTE)       /* a list this long before the move is no baseline */
+#define UNSEEN_OUTAGE_NS (360 * NS_PER_MINUTE) /* assumed, if this process never saw the region */
+#define LATE_NS (30 * NS_PER_S)                /* a list this long after its start is none either */
+#define RECONNECT_NS NS_PER_MINUTE
+#define SAME_LIST_NS NS_PER_S /* from a row's event to the end of its list */
+
+static int64_t time_between(int64_t from_ns, int64_t to_ns)
+{
+    return wide_add(to_ns, -wide_count(from_ns));
+}
+
+static bool is_tracking(const struct model *model)
+{
+    return model->applications.move_count > 0;
+}
+
+/* Only while is_tracking(). */
+static struct application_move_row *move_of(const struct model *model)
+{
+    return model->applications.moves;
+}
+
+/* ---- usage ---- */
+
+static void note_use(struct model *model, struct application_row *row, int64_t count,
+                     int64_t settled)
+{
+    row->count = (uint32_t)wide_clamp(count, 0, INT32_MAX);
+    row->seen_at_ns = model->at_ns;
+    if (settled >= row->usual) {
+        row->usual = (uint32_t)wide_clamp(settled, 0, row->count);
+        row->usual_at_ns = model->at_ns;
+    }
+}
+
+static bool has_progressed(const struct model *model, const struct consumer_row *before,
+                           const struct evt_consumer *event)
+{
+    const struct application_move_row *move = move_of(model);
+    if (before->mono_ns == NEVER || before->created_ns != event->created_ns ||
+        !before->is_from_leader) {
+        return false;
+    }
+    int64_t before_at_ns = wide_add(model->at_ns, before->mono_ns - model->mono_ns);
+    return before_at_ns >= move->ended_at_ns &&
+           (event->delivered_seq > before->delivered_seq || event->ack_seq > before->ack_seq);
+}
+
+void applications_note_consumer(struct model *model, const struct consumer_row *consumer,
+                                const struct evt_consumer *event)
+{
+    const struct stream_row *stream = &model->streams[consumer->stream];
+    bool is_waiting = event->has_pull_request || event->is_push_bound;
+    if (!is_tracking(model) || event->server == NULL || !event->is_leader ||
+        stream->region == ROW_NONE || coverage_is_own(stream->stream) ||
+        (!is_waiting && !has_progressed(model, consumer, event))) {
+        return;
+    }
+    struct application_row *row =
+        application_take(model, (struct application_key){model->regions[stream->region].name,
+                                                         view_account_key(model, stream->account),
+                                                         stream->stream, consumer->name});
+    if (row != NULL) {
+        note_use(model, row, 1, 1);
+        row->has_waited = row->has_waited || is_waiting;
+    }
+}
+
+void applications_note_client(struct model *model, const struct evt_client *event)
+{
+    const struct application_key key = {event->cluster, event->account_key, NULL, event->name};
+    struct application_row *row = is_tracking(model) ? application_take(model, key) : NULL;
+    if (row != NULL) {
+        note_use(model, row, event->count, event->settled);
+    }
+}
+
+void applications_note_list(struct model *model, uint32_t region, bool is_consumers,
+                            bool is_partial)
+{
+    if (!is_tracking(model) || region == ROW_NONE) {
+        return;
+    }
+    const struct region_row *home = &model->regions[region];
+    struct application_list_row *list = application_list_take(model, home->name, is_consumers);
+    /* A server that fails in the middle of a round must not spoil the baseline. */
+    if (list == NULL || (is_partial && !list->is_partial && list->at_ns > 0 &&
+                         time_between(list->at_ns, model->at_ns) < CLIENT_IDLE_NS)) {
+        return;
+    }
+    bool is_healthy = home->verdict <= VERDICT_DEGRADED;
+    int64_t idle_ns = is_consumers ? wide_later(CONSUMER_IDLE_NS,
+                                                wide_scale(judge_streams_interval(model, region),
+                                                           CONSUMER_IDLE_INTERVALS, 1))
+                                   : CLIENT_IDLE_NS;
+    bool may_fall = is_healthy && home->since.mono_ns != NEVER &&
+                    model_age(model, home->since.mono_ns) > idle_ns;
+    for (uint32_t i = 0; i < model->applications.count; i++) {
+        struct application_row *row = &model->applications.rows[i];
+        if ((row->stream != NULL) != is_consumers || strcmp(row->region, home->name) != 0) {
+            continue;
+        }
+        if (time_between(row->seen_at_ns, model->at_ns) > (is_consumers ? idle_ns : SAME_LIST_NS)) {
+            row->count = 0;
+        }
+        if (may_fall && time_between(row->usual_at_ns, model->at_ns) > idle_ns) {
+            row->usual = row->count < row->usual ? row->count : row->usual;
+        }
+    }
+    list->at_ns = model->at_ns;
+    list->first_at_ns = list->first_at_ns == 0 && is_healthy ? model->at_ns : list->first_at_ns;
+    list->is_partial = is_partial;
+    applications_compact(model);
+}
+
+/* ---- the baseline ---- */
+
+uint64_t applications_move_id(const char *run)
+{
+    return hash_finish(hash_text(HASH_SEED, run)) | 1;
+}
+
+bool applications_begin_move(struct model *model, const char *run, const char *from, const char *to,
+                             int64_t begun_at_ns)
+{
+    struct application_move_row *move = move_of(model);
+    if (!model_is_name(run) || !model_is_name(from) || !model_is_name(to)) {
+        return false;
+    }
+    int order = move->run != NULL ? strcmp(run, move->run) : 1; /* ids begin with their time */
+    if (order <= 0) {
+        return order == 0;
+    }
+    /* A run that finishes what another began keeps its baseline. */
+    bool continues = !move->is_done && text_equal(move->from, from) && text_equal(move->to, to) &&
+                     time_between(move->begun_at_ns, begun_at_ns) < OUTDATED_NS;
+    uint64_t id = applications_move_id(run);
+    for (uint32_t i = 0; i < model->applications.count; i++) {
+        struct application_row *row = &model->applications.rows[i];
+        if (row->move != id && !(continues && row->move == move->id)) {
+            row->before = 0;
+            row->back_at_ns = 0;
+        }
+        row->move = row->before > 0 ? id : 0;
+    }
+    *move = (struct application_move_row){
+        .run = move->run,
+        .from = move->from,
+        .to = move->to,
+        .id = id,
+        .begun_at_ns = begun_at_ns,
+        .consumers = continues ? move->consumers : (struct application_counts){0},
+        .clients = continues ? move->clients : (struct application_counts){0}};
+    model_set_text(model, &move->run, run);
+    model_set_text(model, &move->from, from);
+    model_set_text(model, &move->to, to);
+    return true;
+}
+
+/* Does the list show the region as it was before the move, or before the outage that led to it? */
+static bool is_baseline(const struct model *model, const struct application_list_row *list)
+{
+    const struct application_move_row *move = move_of(model);
+    uint32_t region = model_find_region(model, move->from);
+    int64_t life_ns = region != ROW_NONE ? model->regions[region].last_mono_ns : NEVER;
+    int64_t life_at_ns = life_ns != NEVER ? wide_add(model->at_ns, life_ns - model->mono_ns)
+                                          : move->begun_at_ns - UNSEEN_OUTAGE_NS;
+    int64_t until_ns = life_at_ns < move->begun_at_ns ? life_at_ns : move->begun_at_ns;
+    return list != NULL && list->first_at_ns > 0 && list->first_at_ns <= move->begun_at_ns &&
+           time_between(move->begun_at_ns, list->at_ns) <= LATE_NS &&
+           time_between(list->at_ns, until_ns) <= OUTDATED_NS;
+}
+
+/* Tried until it succeeds, because the observer's usage may arrive after the run's report. */
+static void take_baseline(struct model *model, bool is_consumers)
+{
+    struct application_move_row *move = move_of(model);
+    struct application_counts *counts = is_consumers ? &move->consumers : &move->clients;
+    const struct application_list_row *list =
+        application_list_find(model, move->from, is_consumers);
+    if (counts->is_known || !is_baseline(model, list)) {
+        return;
+    }
+    *counts = (struct application_counts){
+        .is_known = true, .before_at_ns = list->at_ns, .is_partial = list->is_partial};
+    for (uint32_t i = 0; i < model->applications.count; i++) {
+        struct application_row *row = &model->applications.rows[i];
+        if ((row->stream != NULL) == is_consumers && row->usual > 0 && row->move != move->id &&
+            text_equal(row->region, move->from)) {
+            row->move = move->id;
+            row->before = row->usual;
+            row->back_at_ns = 0;
+        }
+    }
+}
+
+static void follow_run(struct model *model, const struct run_row *run)
+{
+    if (run == NULL || (run->traits & (RUN_FAILS_OVER | RUN_MOVES_LIVE)) == 0 ||
+        run->state == ACT_REFUSED) {
+        return;
+    }
+    bool is_home = (run->traits & RUN_RETURNS_HOME) != 0;
+    bool has_acted = run->state != ACT_RUNNING || run->counts[ACT_STEP_DONE] > 0;
+    int64_t since_at_ns = run->since.at_ns > 0 ? run->since.at_ns : model->at_ns;
+    if (!has_acted || !applications_begin_move(model, run->run, is_home ? run->to : run->from,
+                                               is_home ? run->from : run->to, since_at_ns)) {
+        return;
+    }
+    /* Both places may have the run, and one of them an old report. */
+    struct application_move_row *move = move_of(model);
+    if (!move->is_done && (since_at_ns > move->ended_at_ns || run->state == ACT_DONE)) {
+        move->ended_at_ns = run->state == ACT_RUNNING ? 0 : since_at_ns;
+        move->is_done = run->state == ACT_DONE;
+    }
+}
+
+/* ---- the comparison ---- */
+
+/* The stream that has the messages of the row's stream in the new region; NULL none. */
+static const struct stream_row *new_stream(const struct model *model,
+                                           const struct application_row *row)
+{
+    const char *account = view_account_name(model, row->account_key);
+    uint32_t to = model_find_region(model, move_of(model)->to);
+    uint32_t old =
+        model_find_stream_in(model, model_find_region(model, row->region), account, row->stream);
+    const uint32_t candidates[] = {
+        model_find_stream_in(model, to, account, row->stream),
+        old != ROW_NONE ? model_find_successor(model, &model->streams[old]) : ROW_NONE};
+    for (size_t i = 0; i < 2 && to != ROW_NONE; i++) {
+        const struct stream_row *stream =
+            candidates[i] != ROW_NONE ? &model->streams[candidates[i]] : NULL;
+        if (stream != NULL && stream->region == to && stream->mirror == ROW_NONE &&
+            stream->gone_mono_ns == NEVER) {
+            return stream;
+        }
+    }
+    return NULL;
+}
+
+/* The row in the new region, if it was seen in use there after the run. */
+static const struct application_row *new_row(const struct model *model,
+                                             const struct application_row *row, const char *stream)
+{
+    const struct application_move_row *move = move_of(model);
+    const struct application_row *found = application_find(
+        model, (struct application_key){move->to, row->account_key, stream, row->name});
+    return found != NULL && found->count > 0 && found->seen_at_ns > move->ended_at_ns ? found
+                                                                                      : NULL;
+}
+
+/* NULL if the region has not listed them since the run. */
+static const struct application_list_row *list_since_run(const struct model *model,
+                                                         const char *region, bool is_consumers)
+{
+    const struct application_list_row *list = application_list_find(model, region, is_consumers);
+    return list != NULL && list->at_ns > move_of(model)->ended_at_ns ? list : NULL;
+}
+
+static void conclude(struct application_view *out, enum application_state state, const char *reason)
+{
+    out->state = state;
+    out->reason = reason;
+}
+
+static void judge_unmoved(const struct model *model, const struct application_row *row,
+                          struct application_view *out)
+{
+    uint32_t from = model_find_region(model, row->region);
+    uint32_t old =
+        model_find_stream_in(model, from, view_account_name(model, row->account_key), row->stream);
+    const struct stream_row *stream = old != ROW_NONE ? &model->streams[old] : NULL;
+    bool is_served = stream != NULL && stream->region == from && stream->is_from_leader &&
+                     stream->raw_before == NULL && stream->successor == NULL &&
+                     stream->gone_mono_ns == NEVER && stream->sample_mono_ns != NEVER &&
+                     wide_add(model->at_ns, stream->sample_mono_ns - model->mono_ns) >
+                         move_of(model)->ended_at_ns;
+    if (is_served) {
+        conclude(out, APPLICATION_NOT_COMPARED, "");
+    } else {
+        conclude(out, APPLICATION_MISSING, "its stream has not moved");
+    }
+}
+
+/* Returns when it was seen in the new region; 0 not. */
+static int64_t judge_consumer(const struct model *model, const struct application_row *row,
+                              struct application_view *out)
+{
+    const struct stream_row *stream = new_stream(model, row);
+    const struct application_row *found =
+        stream != NULL ? new_row(model, row, stream->stream) : NULL;
+    uint32_t at = stream != NULL
+                      ? consumer_find(model, (uint32_t)(stream - model->streams), row->name)
+                      : ROW_NONE;
+    const struct consumer_row *consumer = at != ROW_NONE ? &model->consumers[at] : NULL;
+    if (found != NULL) {
+        conclude(out, APPLICATION_BACK, "");
+        return found->seen_at_ns;
+    }
+    out->pending = consumer != NULL ? wide_add(consumer->pending, consumer->unacked) : -1;
+    if (list_since_run(model, move_of(model)->to, true) == NULL) {
+        conclude(out, APPLICATION_UNKNOWN, "not sampled since the move");
+    } else if (stream == NULL) {
+        judge_unmoved(model, row, out);
+    } else if (consumer == NULL) {
+        conclude(out, APPLICATION_MISSING, "the consumer does not exist");
+    } else if (out->pending == 0 && !row->has_waited) {
+        conclude(out, APPLICATION_NO_WORK, "no messages to pull");
+    } else {
+        conclude(out, APPLICATION_MISSING, "not in use");
+    }
+    return 0;
+}
+
+static int64_t judge_client(const struct model *model, const struct application_row *row,
+                            struct application_view *out)
+{
+    const struct application_move_row *move = move_of(model);
+    const struct application_row *found = new_row(model, row, NULL);
+    const struct application_list_row *list = list_since_run(model, move->to, false);
+    bool has_stayed = row->count > 0 && row->seen_at_ns > move->ended_at_ns;
+    uint32_t from = model_find_region(model, row->region);
+    out->now = found != NULL ? found->count : 0;
+    if (found != NULL || row->back_at_ns > 0) {
+        bool is_fewer = (uint64_t)out->now + (has_stayed ? row->count : 0) < row->before;
+        conclude(out, is_fewer ? APPLICATION_FEWER : APPLICATION_BACK,
+                 is_fewer ? "has fewer connections" : "");
+        return found != NULL ? found->seen_at_ns : 0;
+    }
+    if (has_stayed &&
+        model_domain(model, from) == model_domain(model, model_find_region(model, move->to))) {
+        conclude(out, APPLICATION_STAYED, "still in the former region");
+    } else if (list == NULL || list->is_partial) {
+        conclude(out, APPLICATION_UNKNOWN,
+                 list == NULL ? "not sampled since the move" : "the client list is partial");
+    } else {
+        conclude(out, APPLICATION_MISSING, has_stayed ? "still in the former region" : "");
+    }
+    return 0;
+}
+
+static int64_t judge(const struct model *model, const struct application_row *row,
+                     struct application_view *out)
+{
+    const struct application_move_row *move = move_of(model);
+    const struct application_counts *counts =
+        row->stream != NULL ? &move->consumers : &move->clients;
+    *out =
+        (struct application_view){.state = APPLICATION_NOT_COMPARED, .reason = "", .pending = -1};
+    if (row->before == 0 || row->move != move->id || !counts->is_known) {
+        return 0;
+    }
+    if (row->stream != NULL && row->back_at_ns > 0) {
+        out->state = APPLICATION_BACK;
+        return 0;
+    }
+    return row->stream != NULL ? judge_consumer(model, row, out) : judge_client(model, row, out);
+}
+
+void applications_judge(const struct model *model, const struct application_row *row,
+                        struct application_view *out)
+{
+    (void)judge(model, row, out);
+}
+
+static void count_row(struct application_counts *counts, const struct application_row *row,
+                      enum application_state state)
+{
+    counts->before += state != APPLICATION_NOT_COMPARED;
+    counts->back += state == APPLICATION_BACK || state == APPLICATION_FEWER;
+    counts->fewer += state == APPLICATION_FEWER;
+    counts->missing += state == APPLICATION_MISSING;
+    counts->unknown += state == APPLICATION_UNKNOWN;
+    counts->excused += state == APPLICATION_STAYED || state == APPLICATION_NO_WORK;
+    counts->last_at_ns = wide_later(counts->last_at_ns, row->back_at_ns);
+}
+
+static struct application_counts cleared(const struct application_counts *counts)
+{
+    return (struct application_counts){.is_known = counts->is_known,
+                                       .before_at_ns = counts->before_at_ns,
+                                       .is_partial = counts->is_partial};
+}
+
+static void compare(struct model *model, struct application_move_row *move)
+{
+    move->consumers = cleared(&move->consumers);
+    move->clients = cleared(&move->clients);
+    move->is_shown = move->is_done;
+    for (uint32_t i = 0; move->ended_at_ns > 0 && i < model->applications.count; i++) {
+        struct application_row *row = &model->applications.rows[i];
+        struct application_view view;
+        int64_t seen_at_ns = judge(model, row, &view);
+        if (view.state == APPLICATION_NOT_COMPARED) {
+            continue;
+        }
+        row->back_at_ns = row->back_at_ns > 0 ? row->back_at_ns : seen_at_ns;
+        count_row(row->stream != NULL ? &move->consumers : &move->clients, row, view.state);
+        move->is_shown = move->is_shown || (row->stream != NULL && new_stream(model, row) != NULL);
+    }
+}
+
+bool applications_are_known(const struct application_move_row *move)
+{
+    return move->consumers.is_known && (move->consumers.before > 0 || move->clients.is_known);
+}
+
+/* Once, when clients have had time to reconnect. */
+static void log_missing(struct model *model, struct application_move_row *move)
+{
+    int64_t missing = (int64_t)move->consumers.missing + move->clients.missing;
+    int64_t age_ns = time_between(move->ended_at_ns, model->at_ns);
+    if (!move->is_shown || move->is_logged || missing == 0 || age_ns < RECONNECT_NS) {
+        return;
+    }
+    char text[CHANGE_TEXT_BYTES] = "";
+    for (uint32_t i = 0; i < model->applications.count; i++) {
+        const struct application_row *row = &model->applications.rows[i];
+        struct application_view view;
+        (void)judge(model, row, &view);
+        if (view.state == APPLICATION_MISSING) {
+            LINE_ADD(text, sizeof(text), text[0] != '\0' ? ", " : "",
+                     row->stream != NULL ? row->stream : "", row->stream != NULL ? "/" : "",
+                     row->name);
+        }
+    }
+    move->is_logged = true;
+    CHANGE(model, SEV_WARN, "applications that are not back in ", move->to, ": ", text);
+}
+
+void applications_evaluate(struct model *model)
+{
+    struct application_move_row *move = move_of(model);
+    if (!is_tracking(model)) {
+        return;
+    }
+    follow_run(model, run_at(model, false));
+    follow_run(model, run_at(model, true));
+    if (move->run == NULL || move->from == NULL || move->to == NULL) {
+        return;
+    }
+    take_baseline(model, true);
+    take_baseline(model, false);
+    compare(model, move);
+    log_missing(model, move);
+    const struct application_counts *consumers = &move->consumers, *clients = &move->clients;
+    bool is_working = move->is_shown && applications_are_known(move) &&
+                      consumers->missing + consumers->unknown == 0 &&
+                      clients->missing + clients->unknown == 0;
+    bool was_working = move->working_at_ns > 0;
+    int64_t last_at_ns = wide_later(consumers->last_at_ns, clients->last_at_ns);
+    move->working_at_ns = is_working ? wide_later(last_at_ns, move->ended_at_ns) : 0;
+    if (is_working && !was_working && consumers->before + clients->before > 0) {
+        CHANGE(model, SEV_INFO, "no application is missing after the move to ", move->to);
+    }
+}

@@ -1,0 +1,222 @@
+/*
+ * stale_writes.c - the writes that a deleted stream accepts when its region returns without a gate.
+ *
+ * Why:   the servers erase the stale copy within seconds, and nothing else records what it held.
+ * How:   the stream that took the name was created after the delete. So a stale copy's message with a
+ *        later time is a write after the failover, and so is every message after that one.
+ * Rules: the count is a lower bound. The last sequence seen before the outage is not the origin's
+ *        end, because the unreplicated tail follows it: only the stale copy's leader knows the end.
+ * See:   include/farshore/core/view_harm.h; tests/unit/core/harm/test_harm.c
+ */
+#include "farshore/base/text.h"
+#include "farshore/core/json_decode.h"
+#include "farshore/core/view_coverage.h"
+#include "farshore/core/wide.h"
+#include "harm.h"
+#include "judge.h"
+#include "moved.h"
+#include "stream_alarms.h"
+
+#define SHOWN_NS (60 * NS_PER_MINUTE)
+#define SAMPLED_INTERVALS 2 /* a stale copy that is listed for less was seen too briefly */
+
+static const char *const state_names[] = {
+    [HARM_NONE] = "NONE",
+    [HARM_NO_STALE_COPY] = "NO STALE COPY SEEN",
+    [HARM_NO_WRITE] = "NO WRITE SEEN",
+    [HARM_NOT_WATCHED] = "NOT WATCHED",
+    [HARM_UNKNOWN] = "SEEN TOO BRIEFLY",
+    [HARM_AMBIGUOUS] = "WRITER UNKNOWN",
+    [HARM_WRITES] = "WRITES",
+};
+const struct name_table names_harm_state = {state_names, HARM_STATES};
+
+static int64_t time_since(const struct model *model, int64_t at_ns)
+{
+    return wide_add(model->at_ns, -wide_count(at_ns));
+}
+
+/* ---- input ---- */
+
+void harm_forget(struct model *model, struct stream_row *row)
+{
+    model_free_text(model, &row->harm.region);
+    row->harm = (struct return_harm){0};
+}
+
+static void add_writes(struct return_harm *harm, uint64_t first_seq, uint64_t last_seq)
+{
+    if (first_seq > 0 && first_seq <= last_seq) {
+        bool is_earlier = harm->first_seq == 0 || first_seq < harm->first_seq;
+        harm->first_seq = is_earlier ? first_seq : harm->first_seq;
+        harm->last_seq = last_seq > harm->last_seq ? last_seq : harm->last_seq;
+    }
+}
+
+static void add_sighting(struct return_harm *harm, int64_t first_at_ns, int64_t last_at_ns)
+{
+    if (first_at_ns > 0) {
+        bool is_earlier = harm->stale_since_ns == 0 || first_at_ns < harm->stale_since_ns;
+        harm->stale_since_ns = is_earlier ? first_at_ns : harm->stale_since_ns;
+        harm->stale_at_ns = wide_later(harm->stale_at_ns, last_at_ns);
+    }
+}
+
+void harm_note_stale(struct model *model, struct stream_row *row, uint32_t region,
+                     const struct evt_stream *event)
+{
+    struct return_harm *harm = &row->harm;
+    if (moved_former_region(model, row) != region || coverage_is_own(row->stream)) {
+        return;
+    }
+    model_set_text(model, &harm->region, row->former_region);
+    harm->back_at_ns = harm->back_at_ns > 0 ? harm->back_at_ns : model->at_ns;
+    add_sighting(harm, model->at_ns, model->at_ns);
+    if (event->last_ts_ns <= row->created_ns) {
+        harm->end_seq = event->last_seq > harm->end_seq ? event->last_seq : harm->end_seq;
+        harm->has_end = harm->has_end || event->is_leader;
+    } else if (event->last_seq > harm->end_seq) {
+        add_writes(harm, harm->has_end ? harm->end_seq + 1 : event->last_seq, event->last_seq);
+    }
+}
+
+void harm_take_handover(struct model *model, struct stream_row *row,
+                        const struct evt_past_return *event)
+{
+    struct return_harm *harm = &row->harm;
+    if (event->back_at_ns <= 0 || model_find_region(model, event->region) == ROW_NONE ||
+        row->region == ROW_NONE || !text_equal(model->regions[row->region].name, event->cluster)) {
+        return;
+    }
+    model_set_text(model, &harm->region, event->region);
+    if (!harm->is_watched) {
+        harm->back_at_ns = event->back_at_ns;
+    }
+    add_sighting(harm, event->stale_since_ns, event->stale_at_ns);
+    add_writes(harm, event->first_seq, event->last_seq);
+}
+
+/* ---- evaluation ---- */
+
+/* Delete markers, scheduled messages and sourced ones have sequences too, and no client wrote them. */
+static bool may_server_write(const struct stream_row *row)
+{
+    struct json_span config = json_span_text(row->raw_config);
+    return row->raw_config == NULL || row->mirror != ROW_NONE || row->sources != NULL ||
+           json_u64(config, "subject_delete_marker_ttl") > 0 ||
+           json_is_true(config, "allow_msg_schedules");
+}
+
+static bool is_listed(const struct model *model, const struct return_harm *harm, uint32_t region)
+{
+    return harm->stale_at_ns > 0 &&
+           time_since(model, harm->stale_at_ns) <= MISSES * judge_streams_interval(model, region);
+}
+
+static enum harm_state state_of(const struct model *model, const struct stream_row *row,
+                                uint32_t region)
+{
+    const struct return_harm *harm = &row->harm;
+    if (harm_writes(harm) > 0) {
+        return may_server_write(row) ? HARM_AMBIGUOUS : HARM_WRITES;
+    }
+    if (harm->stale_at_ns == 0) {
+        return HARM_NO_STALE_COPY;
+    }
+    int64_t sampled_ns = wide_add(harm->stale_at_ns, -wide_count(harm->stale_since_ns));
+    bool is_brief = sampled_ns < SAMPLED_INTERVALS * judge_streams_interval(model, region);
+    return is_brief && !is_listed(model, harm, region) ? HARM_UNKNOWN : HARM_NO_WRITE;
+}
+
+/* Has a failback moved the stream to that region, or a demote one of its mirrors? */
+static bool has_copy_in(const struct model *model, const struct stream_row *row, uint32_t region)
+{
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
+        if (mirror->region == region && mirror->gone_mono_ns == NEVER &&
+            mirror->created_ns > row->created_ns) {
+            return true;
+        }
+    }
+    return row->region == region;
+}
+
+static void note_return(struct model *model, struct stream_row *row, uint32_t former)
+{
+    struct return_harm *harm = &row->harm;
+    bool was_away = harm->is_away;
+    harm->is_away = model->regions[former].moved == MOVED_AWAY;
+    if (was_away && !harm->is_away) {
+        model_set_text(model, &harm->region, row->former_region);
+        harm->back_at_ns = model->at_ns;
+        harm->is_watched = true;
+    }
+}
+
+/* True if the log should have a line: when the alarm begins, and once more with the final count. */
+static bool evaluate_stream(struct model *model, struct stream_row *row)
+{
+    struct return_harm *harm = &row->harm;
+    uint32_t former = moved_former_region(model, row);
+    if (former != ROW_NONE && !coverage_is_own(row->stream)) {
+        note_return(model, row, former);
+    }
+    if (harm->region == NULL) {
+        return false;
+    }
+    uint32_t region = model_find_region(model, harm->region);
+    bool is_old = time_since(model, wide_later(harm->back_at_ns, harm->stale_at_ns)) > SHOWN_NS;
+    if (region == ROW_NONE || row->gone_mono_ns != NEVER || has_copy_in(model, row, region) ||
+        (is_old && former == ROW_NONE)) {
+        harm_forget(model, row);
+        return false;
+    }
+    enum harm_state before = harm->state;
+    harm->state = state_of(model, row, region);
+    harm->is_raised =
+        harm->state >= HARM_UNKNOWN && time_since(model, harm->stale_at_ns) <= SHOWN_NS;
+    bool has_final_count = harm->state == HARM_WRITES && !is_listed(model, harm, region) &&
+                           harm->logged_writes != harm_writes(harm);
+    if (!harm->is_raised || (harm->state == before && !has_final_count)) {
+        return false;
+    }
+    harm->logged_writes = harm_writes(harm);
+    return true;
+}
+
+void harm_evaluate(struct model *model)
+{
+    struct alarm_log log = {0};
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
+        struct stream_row *row = &model->streams[i];
+        if (row->account != NULL && evaluate_stream(model, row)) {
+            alarms_log_each(model, &log, alarms_kind_of_harm(row), i);
+        }
+    }
+    alarms_log_rest(model, &log);
+}
+
+/* ---- views ---- */
+
+bool view_harm(const struct model *model, size_t *at, struct harm_view *out)
+{
+    while (*at < model->stream_count) {
+        const struct stream_row *row = &model->streams[(*at)++];
+        const struct return_harm *harm = &row->harm;
+        uint32_t former = moved_former_region(model, row);
+        bool is_known = harm->region != NULL && harm->state != HARM_NONE;
+        bool is_missed = harm->region == NULL && !harm->is_away && former != ROW_NONE &&
+                         judge_answers(model, former) && !has_copy_in(model, row, former) &&
+                         !coverage_is_own(row->stream);
+        if (row->account != NULL && (is_known || is_missed)) {
+            *out = (struct harm_view){.state = is_known ? harm->state : HARM_NOT_WATCHED,
+                                      .account = row->account,
+                                      .stream = row->stream,
+                                      .region = is_known ? harm->region : row->former_region,
+                                      .writes = harm->state == HARM_WRITES ? harm_writes(harm) : -1,
+                                      .back_at_ns = harm->back_at_ns};
+            return true;
+        }
+    }
+    return false;
+}

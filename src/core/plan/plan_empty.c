@@ -1,0 +1,265 @@
+/*
+ * plan_empty.c - steps that replace a dead stream without a usable mirror by an empty one.
+ *
+ * How:   after the fence, a trial proves that the servers accept the new stream. The origin is deleted,
+ *        and created again with a subject that no client uses, and with a first_seq above the origin's
+ *        sequences. It gets its consumers, and then its own config. A home marker (home_marker.h) comes
+ *        last.
+ * Rules: no message arrives before the consumers exist, so each keeps its deliver policy, and retention
+ *        by interest drops nothing. first_seq is read only at creation, so the final config can be
+ *        the origin's. All steps are built from the move record, and each can be repeated.
+ *        Across JetStream domains the origin stays, so there is no trial, deletion or marker.
+ * See:   empty_select.c; docs/OPERATIONS.md "Streams without a mirror";
+ *        tests/unit/core/empty/test_plan_empty.c
+ */
+#include "farshore/base/array.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/mqtt.h"
+#include "farshore/core/step_kind.h"
+#include "farshore/core/tail_record.h"
+#include "farshore/core/wide.h"
+#include "plan_impl.h"
+#include "plan_relocate.h"
+#include "plan_unfinished.h"
+
+/* Covers the clock of the servers, and the interval at which consumers are sampled. */
+#define SESSION_MARGIN_NS (10 * NS_PER_MINUTE)
+
+static bool is_planned(const struct plan_stream *stream)
+{
+    return plan_takes_over(stream) && stream->naming.emptied != EMPTY_NOT_CHOSEN;
+}
+
+static struct plan_step *add_request(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                     enum plan_kind kind, const char *id, const char *verb,
+                                     const char *title)
+{
+    struct plan_step *step = plan_add_step_of(ctx, stream, kind, id, title);
+    step->stream = stream->origin;
+    step->subject =
+        verb != NULL ? JOIN(ctx->plan, "$JS.API.STREAM.", verb, ".", stream->origin) : NULL;
+    return step;
+}
+
+/* ---- configs ---- */
+
+/* Across domains, a request reaches only the standby's servers. */
+static const char *standby_placement(struct plan *plan)
+{
+    return plan->is_across_domains ? NULL
+                                   : JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}");
+}
+
+/* The owner's config, as far as the standby satisfies its placement and replicas. */
+static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    char replicas[NUMBER_TEXT_BYTES];
+    number_print_i64(replicas, stream->naming.replicas);
+    const struct edit edits[] = {{"num_replicas", replicas},
+                                 {"placement", standby_placement(plan)}};
+    return plan_edit(plan, plan_raws_of(ctx, stream).own, edits,
+                     plan_keeps_placement(stream) ? 1 : 2);
+}
+
+static const char *closed_config(struct plan *plan, const struct plan_stream *stream,
+                                 const char *final)
+{
+    const char *subject = plan_quote(plan, JOIN(plan, PLAN_RESTORED, stream->origin, ".>"));
+    const struct edit edits[] = {{"subjects", JOIN(plan, "[", subject, "]")},
+                                 {"first_seq", NULL},
+                                 {"placement", standby_placement(plan)}};
+    return plan_edit(plan, final, edits, plan_read_set(plan, final, "placement") != NULL ? 2 : 3);
+}
+
+/* ---- the dead origin ---- */
+
+static void add_deletion(struct plan_ctx *ctx, const struct plan_stream *stream, const char *final)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_step *step = add_request(
+        ctx, stream, DO_TRIAL, "empty-trial", NULL,
+        JOIN(plan, "prove that the servers accept a new ", stream->origin, " in ", plan->to));
+    step->body = JOIN(plan, "{\"copying\":", closed_config(plan, stream, final),
+                      ",\"open\":", final, ",\"final\":", final, "}");
+    step->undo = "not needed: the step deletes its trial stream";
+    plan_add_number(plan, step, "origin_replicas", plan_recorded(stream, "config.num_replicas"));
+    plan_add_value(step, "in_place", "true");
+    step = add_request(ctx, stream, DO_ERASE, "empty-erase", "DELETE",
+                       JOIN(plan, "delete the origin ", stream->origin, " in ", plan->from,
+                            " with all its messages, unless that region responds"));
+    plan_add_value(step, "home", plan_quote(plan, plan->from));
+}
+
+/* ---- the new stream ---- */
+
+/* STREAM.CREATE of a stream without messages. */
+DEFINE_STEP_KIND(create, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES);
+
+static void add_creation(struct plan_ctx *ctx, const struct plan_stream *stream, const char *final)
+{
+    struct plan *plan = ctx->plan;
+    uint64_t unused = plan_recorded(stream, "first_seq"),
+             own = plan_recorded(stream, "config.first_seq");
+    struct plan_step *step = add_request(ctx, stream, DO_CREATE, "empty", "CREATE",
+                                         JOIN(plan, "create ", stream->origin, " in ", plan->to,
+                                              " without messages; it accepts no writes yet"));
+    step->body =
+        plan_with_placeholder(plan, closed_config(plan, stream, final), "first_seq", "first_seq");
+    step->undo = "delete the stream";
+    plan_add_number(plan, step, "first_seq", unused > own ? unused : own);
+}
+
+static void add_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
+                         struct json_span row)
+{
+    struct plan *plan = ctx->plan;
+    const char *name = plan_read_name(plan, row, "name");
+    const char *config = plan_read_object(plan, row, "config");
+    struct plan_step *step = plan_add_consumer(ctx, stream, stream->origin, name, config);
+    step->title = JOIN(plan, "create consumer ", name, " on ", stream->origin,
+                       " with its own config", plan_read_name(plan, row, "note"));
+    step->body = JOIN(plan, "{\"stream_name\":", plan_quote(plan, stream->origin),
+                      ",\"config\":", config, ",\"action\":\"create\"}");
+    plan_add_number(plan, step, "ack_seq", 0);
+    plan_add_number(plan, step, "start_seq", 1);
+}
+
+/* STREAM.UPDATE that gives an empty stream its origin's config, and with it the subjects. */
+DEFINE_STEP_KIND(activate, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES);
+
+static void add_replacement(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    enum move_stage stage = stream->earlier.stage;
+    const char *final = final_config(ctx, stream);
+    if (stage < MOVE_ERASED && !plan->is_across_domains) {
+        add_deletion(ctx, stream, final);
+    }
+    if (stage < MOVE_SWAPPED) {
+        add_creation(ctx, stream, final);
+    }
+    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
+         json_list_object(&rows);) {
+        add_consumer(ctx, stream, rows.item);
+    }
+    if (stage < MOVE_SWAPPED) {
+        struct plan_step *step = add_request(ctx, stream, DO_ACTIVATE, "empty-open", "UPDATE",
+                                             JOIN(plan, "give ", stream->origin, " its subjects"));
+        step->body = final;
+        plan_mark_promotion(plan, step, stream);
+    }
+    plan_add_check(ctx, stream);
+}
+
+void plan_add_emptied(struct plan_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (is_planned(&plan->streams[i]) && !plan_is_past_origin(&plan->streams[i])) {
+            plan_add_hold(ctx, &plan->streams[i], "empty-hold");
+        }
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (is_planned(&plan->streams[i])) {
+            add_replacement(ctx, &plan->streams[i]);
+        }
+    }
+}
+
+/* ---- afterwards ---- */
+
+/* A named value, because the plan's hash must not change with samples. */
+static const char *tail_of(struct plan *plan, const struct plan_stream *stream)
+{
+    const struct tail_record record = {.lost_at_least = plan_recorded(stream, "lost_at_least"),
+                                       .origin_created_ns =
+                                           wide_signed(plan_recorded(stream, "origin_created_ns")),
+                                       .has_gates = stream->naming.tail == PLAN_TAIL_GATE};
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    tail_record_put(&record, &text);
+    return plan_quote(plan, plan_keep_end(plan, &text));
+}
+
+/* It has the stream's storage and replicas, because the account may have no other tier. */
+static void add_marker(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    char replicas[NUMBER_TEXT_BYTES];
+    number_print_i64(replicas, stream->naming.replicas);
+    struct plan_step *step =
+        plan_add_step_of(ctx, stream, DO_CREATE, "empty-mark",
+                         JOIN(plan, "create ", stream->mirror, ", which tells a failback where ",
+                              stream->origin, " belongs"));
+    step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->mirror);
+    step->body =
+        JOIN(plan, "{\"name\":", plan_quote(plan, stream->mirror), ",\"subjects\":[",
+             plan_quote(plan, JOIN(plan, "_HOME.", stream->origin)), "],\"storage\":\"",
+             stream->naming.is_in_memory ? "memory" : "file",
+             "\",\"max_bytes\":1024,\"num_replicas\":", replicas,
+             ",\"placement\":{\"cluster\":", plan_quote(plan, plan->to), "},\"metadata\":{\"",
+             PLAN_HOME, "\":", plan_quote(plan, plan_home_placement(ctx, &raws)), ",\"",
+             TAIL_RECORD_KEY, "\":{record}}}");
+    step->undo = "delete that stream; a failback then leaves the emptied stream where it is";
+    plan_add_value(step, "record", tail_of(plan, stream));
+}
+
+/* CONSUMER.CREATE of each consumer that a stored MQTT session names, and that does not exist. */
+DEFINE_STEP_KIND(sessions, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES | STEP_AFTER_STREAMS, .non_stream_prefix = "sessions.");
+
+/* Sessions stored before this time have consumers that were sampled. 0 if none were. */
+static int64_t sampled_until_ns(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const char *server = NULL;
+    struct consumer_set set;
+    plan_fit_consumers(ctx->model, stream, ctx->plan->alloc, &set);
+    bool is_known = !plan_continues(stream) && set.age_ns >= 0 &&
+                    consumers_are_sampled(ctx->model, stream->origin_region, stream->account,
+                                          stream->origin, &server);
+    int64_t until_ns = is_known ? ctx->model->at_ns - set.age_ns - SESSION_MARGIN_NS : 0;
+    consumer_set_end(&set);
+    return wide_count(until_ns);
+}
+
+/* A mirror has a session at once, but its consumers are sampled later. A server never notices that
+ * a session's consumer is missing, so that subscription would stay silent. */
+static void add_sessions(struct plan_ctx *ctx, const struct plan_stream *sessions)
+{
+    struct plan *plan = ctx->plan;
+    const struct plan_stream *messages = plan_find_stream(plan, sessions->account, MQTT_MESSAGES);
+    if (messages == NULL || messages->lack != NULL ||
+        !(messages->naming.is_reclaimed || messages->naming.has_name)) {
+        return;
+    }
+    struct plan_step *step = plan_add_step(
+        ctx, DO_SESSIONS, JOIN(plan, "sessions.", sessions->account),
+        JOIN(plan, "create the missing consumers of the MQTT sessions of ", sessions->account));
+    step->account = sessions->account;
+    step->stream = MQTT_SESSIONS;
+    step->region = ctx->way;
+    step->undo = "not needed: a server deletes these consumers with their sessions";
+    plan_add_number(plan, step, PLAN_SAMPLED_NS, (uint64_t)sampled_until_ns(ctx, messages));
+}
+
+void plan_add_after_emptied(struct plan_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (is_planned(&plan->streams[i]) && !plan->is_across_domains) {
+            add_marker(ctx, &plan->streams[i]);
+        }
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        bool is_promoted = stream->naming.has_name && stream->naming.emptied == EMPTY_NOT_CHOSEN;
+        if ((plan_reclaims(stream) || is_promoted) && text_equal(stream->origin, MQTT_SESSIONS)) {
+            add_sessions(ctx, &plan->streams[i]);
+        }
+    }
+}

@@ -1,0 +1,344 @@
+/*
+ * plan_fan_in.c - steps that keep streams copying from one another through a failover that keeps
+ * names.
+ *
+ * Why:   another mirror of an origin, or a stream that sources it, may have messages that the
+ *        promoted mirror lacks. It would skip the new messages that get those sequences, and
+ *        receive its own again from `reconcile`.
+ * How:   FILL puts those messages into the mirror before it accepts writes, and leaves the sequences
+ *        unused that a copy in the dead region may have. A stream with `sources` gets its name back
+ *        without them, and ATTACH adds them when all streams have their names. RELINK keeps the
+ *        surviving sourcing streams away from the new stream while that is incomplete.
+ * Rules: all steps are built from the move record.
+ * See:   src/actions/steps; docs/OPERATIONS.md "Sources and other copies";
+ *        tests/unit/core/plan/test_plan_reclaim.c
+ */
+#include <string.h>
+
+#include "core/util/versions.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view_streams.h"
+#include "farshore/core/wide.h"
+#include "plan_select.h"
+#include "plan_unfinished.h"
+
+/* The estimate of the unreplicated messages misses a burst after the last sample. */
+#define MARGIN_FACTOR 2
+#define MARGIN_MESSAGES 1000
+#define UNREPLICATED_MOST 500000 /* reserving more sequences would delay the first write too long */
+
+/* ---- finding the copies ---- */
+
+struct search {
+    struct plan_ctx *ctx;
+    const struct plan_stream *stream;
+    struct json_out out;
+    const char *ahead;       /* the first copy that may have more than the mirror */
+    const char *unreachable; /* the first copy that is not failed over, and does not respond */
+    const char
+        *starting_over; /* the first such copy that would source the new stream from its start */
+    bool may_have_more; /* the origin may have had more than the mirror */
+};
+
+static bool is_reachable(const struct plan_ctx *ctx, const struct stream_row *row)
+{
+    return row->region != ROW_NONE && row->region != ctx->from &&
+           judge_answers(ctx->model, row->region);
+}
+
+/* The origin's subjects if the copy stores its messages under them, else NULL. */
+static const char *find_filters(const struct search *search, const struct stream_row *copy)
+{
+    struct json_span own = json_span_text(plan_raws_of(search->ctx, search->stream).own);
+    bool is_renamed =
+        copy->raw_config == NULL || json_has(own, "subject_transform") || json_has(own, "sources");
+    for (struct json_list list = json_list(json_span_text(copy->raw_config), "sources");
+         json_list_object(&list);) {
+        is_renamed = is_renamed || (json_is_text(list.item, "name", search->stream->origin) &&
+                                    json_has(list.item, "subject_transforms"));
+    }
+    return is_renamed ? NULL : search->stream->subjects;
+}
+
+/* holder has the messages of the sourcing stream: it is that stream, or one of its mirrors. */
+static void put_sourced(struct search *search, const struct stream_row *sourcing,
+                        const struct stream_row *holder)
+{
+    const char *filters = find_filters(search, sourcing);
+    json_open(&search->out, NULL, '{');
+    json_text(&search->out, "name", holder->stream);
+    json_text(&search->out, "kind", holder == sourcing ? "sourcing" : "mirror-of-sourcing");
+    if (filters != NULL) {
+        json_raw(&search->out, "filter_subjects", filters);
+    }
+    json_close(&search->out, '}');
+}
+
+static void take_sourcing(struct search *search, const struct stream_row *row)
+{
+    struct plan_ctx *ctx = search->ctx;
+    const struct model *model = ctx->model;
+    const char *name = JOIN(ctx->plan, "the sourcing stream ", row->stream);
+    bool has_mirror = false;
+    search->ahead = search->ahead == NULL && search->may_have_more ? name : search->ahead;
+    if (is_reachable(ctx, row)) {
+        put_sourced(search, row, row);
+        return;
+    }
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
+        if (!model->mirrors[m].is_gone && is_reachable(ctx, mirror)) {
+            put_sourced(search, row, mirror);
+            has_mirror = has_mirror || (mirror->region == ctx->to && !model->mirrors[m].is_partial);
+        }
+    }
+    if (!has_mirror || !plan_is_asked(ctx, row)) {
+        search->unreachable = search->unreachable != NULL ? search->unreachable : name;
+        search->starting_over = search->starting_over != NULL ? search->starting_over : name;
+    }
+}
+
+static void take_mirror(struct search *search, const struct mirror_row *mirror)
+{
+    struct plan_ctx *ctx = search->ctx;
+    const struct stream_row *row = &ctx->model->streams[mirror->stream];
+    const char *name = JOIN(ctx->plan, "the mirror ", row->stream);
+    bool is_ahead = row->last_seq > plan_replicated_seq(ctx, search->stream) ||
+                    (!is_reachable(ctx, row) && search->may_have_more);
+    search->ahead = search->ahead == NULL && is_ahead ? name : search->ahead;
+    if (!is_reachable(ctx, row)) {
+        search->unreachable = search->unreachable != NULL ? search->unreachable : name;
+        return;
+    }
+    json_open(&search->out, NULL, '{');
+    json_text(&search->out, "name", row->stream);
+    json_text(&search->out, "kind", "mirror");
+    json_int(&search->out, "replicas", view_stream_replicas(ctx->model, mirror->stream));
+    json_close(&search->out, '}');
+}
+
+static void find_copies(struct search *search)
+{
+    const struct model *model = search->ctx->model;
+    const struct plan_stream *stream = search->stream;
+    uint32_t origin = model_find_stream(model, stream->account, stream->origin);
+    for (uint32_t m = origin != ROW_NONE ? model->streams[origin].first_mirror : ROW_NONE;
+         m != ROW_NONE; m = model->mirrors[m].sibling) {
+        if (!model->mirrors[m].is_gone &&
+            !text_equal(model->streams[model->mirrors[m].stream].stream, stream->mirror)) {
+            take_mirror(search, &model->mirrors[m]);
+        }
+    }
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->sources != NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream) &&
+            text_equal(row->account, stream->account) &&
+            coverage_lists(row->sources, stream->origin)) {
+            take_sourcing(search, row);
+        }
+    }
+}
+
+/* Why the run cannot keep a copy whole, as a sentence. NULL if it can. */
+static const char *find_harm(const struct search *search, bool is_bounded)
+{
+    struct plan_ctx *ctx = search->ctx;
+    const struct plan_stream *stream = search->stream;
+    bool can_purge = !json_is_true(json_span_text(plan_raws_of(ctx, stream).copy), "deny_purge");
+    const char *copy = stream->is_promoted || !can_purge ? search->ahead
+                       : is_bounded                      ? NULL
+                                                         : search->unreachable;
+    if (copy != NULL) {
+        return JOIN(ctx->plan, copy, " may be ahead of ", stream->mirror,
+                    stream->is_promoted ? ", which already accepts writes"
+                    : !can_purge        ? ", which has deny_purge"
+                                        : " by an unknown or very large number of messages",
+                    ", and would skip that many messages of the new ", stream->origin);
+    }
+    if (search->starting_over != NULL &&
+        versions_any_from(ctx->model, ROW_NONE, 2, 15, 0) == TRI_YES) {
+        return JOIN(ctx->plan, search->starting_over,
+                    " is not failed over, and will receive all of ", stream->origin,
+                    " a second time when its region returns");
+    }
+    return NULL;
+}
+
+void plan_take_other_copies(struct plan_ctx *ctx, struct plan_stream *stream, int64_t unreplicated)
+{
+    struct plan *plan = ctx->plan;
+    bool is_bounded = unreplicated >= 0 && unreplicated <= UNREPLICATED_MOST;
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    struct search search = {.ctx = ctx,
+                            .stream = stream,
+                            .out = json_out_object(&text),
+                            .may_have_more = unreplicated != 0};
+    json_open(&search.out, "reachable", '[');
+    size_t empty_length = text.length;
+    find_copies(&search);
+    bool has_copies = text.length > empty_length || search.unreachable != NULL;
+    json_close(&search.out, ']');
+    json_bool(&search.out, "has_unreachable", search.unreachable != NULL);
+    if (is_bounded) {
+        json_int(&search.out, "highest_seq",
+                 wide_add(wide_signed(plan_replicated_seq(ctx, stream)),
+                          MARGIN_FACTOR * unreplicated + MARGIN_MESSAGES));
+    }
+    json_close(&search.out, '}');
+    const char *copies = plan_keep_end(plan, &text);
+    stream->naming.copies = has_copies ? copies : NULL;
+    stream->naming.ahead = find_harm(&search, is_bounded);
+}
+
+/* ---- steps ---- */
+
+static struct json_list list_copies(const struct plan_stream *stream)
+{
+    return json_list(json_span_text(stream->record), PLAN_COPIES ".reachable");
+}
+
+static bool has_sources(const char *config)
+{
+    return plan_is_set(config, strlen(config), "sources");
+}
+
+/* Ends the mirroring, and publishes what only the origin's other copies have. */
+DEFINE_STEP_KIND(fill, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_COMMITS_PROMOTION);
+
+static void add_fill(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    const char *copies =
+        plan_keep_json(plan, json_get(json_span_text(stream->record), PLAN_COPIES));
+    /* The second promotion of a reclaim has ctx->raws, and its mirror is complete. */
+    if (copies == NULL || ctx->raws != NULL) {
+        return;
+    }
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_FILL, "fill",
+        JOIN(plan, "add to ", stream->mirror, " the messages that only other copies of ",
+             stream->origin, " have, and skip the sequences that they may have"));
+    step->expect = stream->origin;
+    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
+    step->body = plan_promoted_config(ctx, stream, stream->subjects, &raws);
+    plan_add_value(step, PLAN_COPIES, copies);
+    plan_add_value(step, "has_sources", has_sources(raws.own) ? "true" : "false");
+}
+
+/* STREAM.UPDATE of a sourcing stream that changes the name of one of its sources. */
+DEFINE_STEP_KIND(relink, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_RECORD);
+
+static void add_relinks(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_pause)
+{
+    struct plan *plan = ctx->plan;
+    const char *own = plan_quote(plan, stream->origin);
+    const char *paused = plan_quote(plan, JOIN(plan, PLAN_PAUSED, stream->origin));
+    for (struct json_list rows = list_copies(stream); json_list_object(&rows);) {
+        if (!json_is_text(rows.item, "kind", "sourcing")) {
+            continue;
+        }
+        const char *name = plan_read_name(plan, rows.item, "name");
+        struct plan_step *step = plan_add_step_of(
+            ctx, stream, DO_RELINK, is_pause ? "pause-source" : "resume-source",
+            JOIN(plan, is_pause ? "stop " : "let ", name, is_pause ? " from sourcing " : " source ",
+                 stream->origin, is_pause ? " until the new stream is complete" : " again"));
+        step->id = JOIN(plan, step->id, ".", name);
+        step->stream = stream->origin;
+        step->expect = name;
+        step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
+        step->body = JOIN(plan, "{\"from\":", is_pause ? own : paused,
+                          ",\"to\":", is_pause ? paused : own, "}");
+        step->undo = "change the name of the source back";
+    }
+}
+
+/* A mirror whose origin was away waits up to two minutes between its attempts. */
+static void add_nudges(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    for (struct json_list rows = list_copies(stream); json_list_object(&rows);) {
+        if (!json_is_text(rows.item, "kind", "mirror") || json_u64(rows.item, "replicas") == 1) {
+            continue;
+        }
+        const char *name = plan_read_name(plan, rows.item, "name");
+        struct plan_step *step = plan_add_step_of(ctx, stream, DO_WAKE, "nudge",
+                                                  JOIN(plan, "step down the leader of ", name,
+                                                       ", so that the mirror reconnects at once"));
+        step->id = JOIN(plan, step->id, ".", name);
+        step->stream = name;
+        step->expect = stream->origin;
+        step->subject = JOIN(plan, "$JS.API.STREAM.LEADER.STEPDOWN.", name);
+        step->undo = "nothing to undo";
+        plan_add_value(step, PLAN_ALWAYS, "true");
+    }
+}
+
+/* For each source that this plan fails over, the last sequence that its mirror received. */
+static const char *list_replicated(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                   const char *config)
+{
+    struct plan *plan = ctx->plan;
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    struct json_out out = json_out(&text);
+    json_open(&out, NULL, '[');
+    for (struct json_list rows = json_list(json_span_text(config), "sources");
+         json_list_object(&rows);) {
+        const struct plan_stream *source =
+            plan_find_stream(plan, stream->account, plan_read_name(plan, rows.item, "name"));
+        if (source != NULL && plan_reclaims(source)) {
+            json_open(&out, NULL, '{');
+            json_text(&out, "name", source->origin);
+            json_uint(&out, "seq", plan_replicated_seq(ctx, source));
+            json_close(&out, '}');
+        }
+    }
+    json_close(&out, ']');
+    return plan_keep_end(plan, &text);
+}
+
+/* STREAM.UPDATE that gives a stream its origin's sources, and removes its temporary subject. */
+DEFINE_STEP_KIND(attach, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES | STEP_AFTER_NAMES);
+
+static void add_attach(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    const char *config = plan_raws_of(ctx, stream).own;
+    if (!has_sources(config)) {
+        return;
+    }
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_ATTACH, "attach",
+        JOIN(plan, "give ", stream->origin, " its sources, each after its last copied message"));
+    step->stream = stream->origin;
+    step->expect = stream->mirror;
+    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->origin);
+    step->body = plan_keep(plan, config);
+    step->undo = "remove the sources from the stream's config";
+    plan_add_value(step, PLAN_REPLICATED, list_replicated(ctx, stream, config));
+}
+
+void plan_add_fan_in(struct plan_ctx *ctx, const struct plan_stream *stream,
+                     enum fan_in_phase phase)
+{
+    switch (phase) {
+    case FAN_IN_BEFORE_WRITES:
+        add_fill(ctx, stream);
+        break;
+    case FAN_IN_BEFORE_ERASE:
+    case FAN_IN_AFTER_SWAP:
+        add_relinks(ctx, stream, phase == FAN_IN_BEFORE_ERASE);
+        break;
+    case FAN_IN_AFTER_NAMES:
+        add_attach(ctx, stream);
+        break;
+    case FAN_IN_LAST:
+        add_nudges(ctx, stream);
+        break;
+    }
+}

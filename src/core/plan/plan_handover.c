@@ -1,0 +1,239 @@
+/*
+ * plan_handover.c - the steps that a live move has only across JetStream domains.
+ *
+ * Why:   no server knows both streams, and clients reach only the domain that they are connected to.
+ * How:   the drained mirror is promoted as in a failover, but its consumers start where the paused old
+ *        ones stand. After the DNS flip, the clients of the old side are disconnected. Only then is the
+ *        old stream deleted, which would end their subscriptions.
+ * See:   core/plan/plan_move.c; docs/TOPOLOGIES.md "Switchover and failback";
+ *        tests/unit/core/domains/test_plan_handover.c
+ */
+#include <string.h>
+
+#include "core/model/wiring.h"
+#include "core/util/versions.h"
+#include "farshore/base/array.h"
+#include "farshore/base/text.h"
+#include "farshore/core/promoted.h"
+#include "plan_impl.h"
+
+#define ADDRESS_TTL_S 60 /* assumed where farshore knows no TTL */
+
+static bool has_retention(const char *config, const char *retention)
+{
+    return json_is_text(json_span_text(config), "retention", retention);
+}
+
+/* ---- obstacles ---- */
+
+static const char *obstacle_of_switchover(const struct plan_ctx *ctx,
+                                          const struct plan_stream *stream,
+                                          const struct plan_raws *raws)
+{
+    if (ctx->plan->keeps_names && !text_equal(stream->origin, stream->mirror)) {
+        return JOIN(
+            ctx->plan, "its mirror is named ", stream->mirror,
+            ": first replace it with a mirror of the stream's own name, or accept that name "
+            "with --no-keep-names");
+    }
+    if (has_retention(raws->copy, "interest")) {
+        return "its mirror has the retention interest, and so stores no message: recreate the "
+               "mirror with the retention limits";
+    }
+    if (has_retention(raws->own, "workqueue") != has_retention(raws->copy, "workqueue")) {
+        return "only one of it and its mirror is a work queue, which no update changes: recreate "
+               "the mirror with the stream's retention";
+    }
+    return NULL;
+}
+
+static const char *obstacle_of_return(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                      const struct plan_raws *raws)
+{
+    struct plan *plan = ctx->plan;
+    if (config_is_parked(raws->copy) || move_is_half_restored(json_span_text(raws->copy))) {
+        return JOIN(plan, stream->mirror, " in ", plan->to,
+                    " accepts no writes: finish the run that ",
+                    "moves it, or name the fenced region with --from");
+    }
+    if (!config_is_parked(raws->now) && !verb_has(plan->verb, VERB_RETURNS_HOME)) {
+        return JOIN(plan, "it still accepts writes: first run `farshore run fence --from ",
+                    plan->from, "`");
+    }
+    int64_t per_subject = plan_read_number(raws->now, "max_msgs_per_subject");
+    int64_t promoted = plan_read_number(raws->copy, "max_msgs_per_subject");
+    if (per_subject > 0 && (promoted <= 0 || promoted > per_subject)) {
+        return "its promoted stream has a higher max_msgs_per_subject, so a mirror could not hold "
+               "its messages: first give both the same limit";
+    }
+    return NULL;
+}
+
+const char *handover_obstacle(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const struct plan_raws *raws)
+{
+    enum plan_verb verb = ctx->plan->verb;
+    if (verb_has(verb, VERB_MOVES_LIVE) && has_retention(raws->now, "workqueue") &&
+        (json_is_true(json_span_text(raws->now), "deny_purge") ||
+         json_is_true(json_span_text(raws->copy), "deny_purge"))) {
+        return "it is a work queue with deny_purge, so every finished job would be delivered again";
+    }
+    if (json_u64(json_span_text(raws->copy), "consumer_limits.max_ack_pending") > 0) {
+        return JOIN(ctx->plan, "the consumer_limits of ", stream->mirror, " in ", ctx->plan->to,
+                    " set max_ack_pending, so the servers would leave its mirror empty: ",
+                    "first remove that limit");
+    }
+    return (verb_has(verb, VERB_DEMOTES) ? obstacle_of_return : obstacle_of_switchover)(ctx, stream,
+                                                                                        raws);
+}
+
+/* ---- domains ---- */
+
+static const char *domain_of(const struct plan_ctx *ctx, const char *region)
+{
+    return wiring_domain_name(ctx->model,
+                              text_equal(region, ctx->plan->from) ? ctx->from : ctx->to);
+}
+
+void handover_pin_domains(struct plan_ctx *ctx, struct plan_step *step)
+{
+    plan_add_value(step, PLAN_DOMAIN, plan_quote(ctx->plan, domain_of(ctx, step->region)));
+    plan_add_value(step, PLAN_EXPECT_DOMAIN,
+                   plan_quote(ctx->plan, domain_of(ctx, step->expect_region)));
+}
+
+/* A mirror has no consumers, so with retention by interest it would store nothing. */
+const char *handover_mirror_config(struct plan_ctx *ctx, const struct plan_stream *pair,
+                                   const char *raw)
+{
+    static const char *const records[] = {PROMOTED_KEY, PLAN_COPIED_SEQ, PLAN_COPIED_NS};
+    struct plan *plan = ctx->plan;
+    const char *api = JOIN(plan, "$JS.", domain_of(ctx, pair->mirror_region), ".API");
+    const struct edit edits[] = {
+        {"mirror", JOIN(plan, "{\"name\":", plan_quote(plan, pair->successor),
+                        ",\"external\":{\"api\":", plan_quote(plan, api), "}}")},
+        {"retention", "\"limits\""}};
+    const char *config = plan_edit(plan, plan_mirror_config(plan, raw, pair->successor), edits,
+                                   has_retention(raw, "interest") ? 2 : 1);
+    for (size_t i = 0; i < ARRAY_COUNT(records); i++) {
+        config = plan_edit_metadata(plan, config, records[i], NULL);
+    }
+    return config;
+}
+
+/* ---- the promotion ---- */
+
+/* Pause the consumers of a fenced origin, and create them on its successor at their ack floors. */
+DEFINE_STEP_KIND(handover, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_CREATES_CONSUMER);
+
+static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *pair, bool is_by_interest)
+{
+    struct plan *plan = ctx->plan;
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    struct json_out out = json_out_object(&text);
+    const char *names = plan_put_followers(ctx, pair, &out);
+    json_close(&out, '}');
+    const char *body = plan_keep_end(plan, &text);
+    if (names == NULL) {
+        return;
+    }
+    struct plan_step *step = plan_add_step_of(
+        ctx, pair, DO_HANDOVER, "handover",
+        JOIN(plan, "pause the consumers of ", pair->origin, " in ", pair->origin_region,
+             ", and create them in ", pair->mirror_region, " at their ack floors: ", names));
+    plan_expect_origin(step, pair);
+    handover_pin_domains(ctx, step);
+    step->body = body;
+    step->undo = "delete the new consumers, and resume the old ones with `nats consumer resume`";
+    if (versions_all_from(ctx->model, ROW_NONE, 2, 14, 0) == TRI_YES) {
+        plan_add_value(step, PLAN_CAN_RESET, "true");
+    }
+    if (is_by_interest) { /* the run must not go on without a consumer, whose messages would go */
+        plan_add_value(step, "origin", plan_quote(plan, pair->origin));
+    }
+}
+
+void handover_add_promotion(struct plan_ctx *ctx, const struct plan_stream *pair, const char *now)
+{
+    const struct plan_raws raws = plan_raws_of(ctx, pair);
+    bool is_open = now != NULL && !move_is_half_restored(json_span_text(now));
+    bool is_by_interest = has_retention(raws.own, "interest");
+    if (now == NULL) {
+        takeover_add_unmirror(ctx, pair, raws.copy);
+    }
+    add_consumers(ctx, pair, is_by_interest);
+    if (is_by_interest && !is_open) {
+        takeover_add_interest(ctx, pair);
+    }
+    takeover_add_opening(ctx, pair, &raws); /* it also records an application's promotion */
+}
+
+/* ---- the clients ---- */
+
+/* Close the client connections of one domain, until the clients stay away. */
+DEFINE_STEP_KIND(kick, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = STEP_AFTER_STREAMS);
+
+static bool is_moved(const struct plan_stream *stream)
+{
+    return plan_takes_over(stream) && stream->earlier.stage < MOVE_REMOVED;
+}
+
+/* Write the keys of the moved streams' accounts, and return their names; NULL if there is none. */
+static const char *put_accounts(struct plan *plan, struct json_out *out)
+{
+    const char *names = NULL;
+    json_open(out, "accounts", '[');
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        uint32_t first = 0;
+        while (first < i && !(is_moved(&plan->streams[first]) &&
+                              text_equal(plan->streams[first].account, stream->account))) {
+            first++;
+        }
+        if (first == i && is_moved(stream)) {
+            json_text(out, NULL, stream->account_key);
+            names = names != NULL ? JOIN(plan, names, ", ", stream->account) : stream->account;
+        }
+    }
+    json_close(out, ']');
+    return names;
+}
+
+static uint64_t address_ttl_s(const struct plan *plan)
+{
+    int64_t most_s = plan->lead_count > 0 ? 0 : ADDRESS_TTL_S;
+    for (uint32_t i = 0; i < plan->lead_count; i++) {
+        const struct plan_lead *lead = &plan->leads[i];
+        int64_t ttl_s = lead->is_alias || lead->ttl_s <= 0 ? ADDRESS_TTL_S : lead->ttl_s;
+        most_s = ttl_s > most_s ? ttl_s : most_s;
+    }
+    return (uint64_t)most_s;
+}
+
+/* If only some streams move, the clients stay with the others, as DNS does. */
+void handover_add_kick(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    const char *region = verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->to : plan->from;
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    struct json_out out = json_out_object(&text);
+    json_text(&out, "domain", domain_of(ctx, region));
+    const char *accounts = put_accounts(plan, &out);
+    json_close(&out, '}');
+    const char *body = plan_keep_end(plan, &text);
+    if (accounts == NULL || ctx->request->stream_count > 0 ||
+        !model_has_system_account(ctx->model)) {
+        return;
+    }
+    struct plan_step *step =
+        plan_add_step(ctx, DO_KICK, "disconnect",
+                      JOIN(plan, "disconnect every client of ", accounts, " from ", region,
+                           ", so that it reconnects to ", plan_dns_points_to(plan)));
+    step->region = region;
+    step->body = body;
+    step->undo = "not needed: clients reconnect by themselves";
+    plan_add_number(plan, step, PLAN_WAIT_S, address_ttl_s(plan));
+}

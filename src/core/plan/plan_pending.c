@@ -1,0 +1,120 @@
+/*
+ * plan_pending.c - the facts that a plan is still waiting for.
+ *
+ * See:   include/farshore/core/plan_pending.h; tests/unit/core/plan/test_plan_unseen.c
+ */
+#include "farshore/core/plan_pending.h"
+
+#include "core/health/hold_served.h"
+#include "core/health/judge.h"
+#include "core/model/wiring.h"
+#include "farshore/base/text.h"
+#include "plan_unseen.h"
+
+#define SKEW_NS (60 * NS_PER_S) /* between the journal's clock and the servers' */
+
+static bool is_silent(enum verdict verdict)
+{
+    return verdict == VERDICT_SUSPECT || verdict == VERDICT_DOWN || verdict == VERDICT_UNKNOWN;
+}
+
+/* With a file the operator has chosen not to wait, except when the consumers are all that is wanted. */
+static bool is_unlisted(const struct plan *plan, const struct plan_stream *stream)
+{
+    const struct plan_unseen *unseen = &stream->unseen;
+    if (!unseen->is_unseen || plan->is_across_domains || unseen->is_assigned == TRI_NO ||
+        verb_has(plan->verb, VERB_ONLY_RESCUES)) {
+        return false;
+    }
+    if (unseen->outdated_ns > 0 && !plan->has_offline_peer) {
+        return false; /* G7 stops the plan at once, says why, and names `offline` */
+    }
+    bool wants_consumers = verb_has(plan->verb, VERB_RECREATES_CONSUMERS) &&
+                           !(verb_has(plan->verb, VERB_PROMOTES) && unseen->has_file);
+    return text_equal(stream->lack, PLAN_NEVER_SEEN) ||
+           (wants_consumers && stream->lack == NULL && unseen->consumers == NULL);
+}
+
+static bool has_rescue(const struct plan *plan)
+{
+    return verb_has(plan->verb, VERB_ONLY_RESCUES) || plan_find_step(plan, "rescue") != SIZE_MAX;
+}
+
+void plan_find_pending(const struct model *model, const struct plan *plan, struct plan_pending *out)
+{
+    struct observer_view observer;
+    struct verdict_view verdict;
+    struct meta_view meta;
+    uint32_t region = plan->from != NULL ? model_find_region(model, plan->from) : ROW_NONE;
+    *out = (struct plan_pending){.hold_left_ns = -1, .silent_ns = -1};
+    for (uint32_t i = 0; i < plan->stream_count && region != ROW_NONE; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        out->needs_returned = out->needs_returned ||
+                              (stream->is_promoted && text_equal(stream->lack, PLAN_NEVER_SEEN) &&
+                               judge_answers(model, region));
+    }
+    if (region == ROW_NONE || !verb_has(plan->verb, VERB_NEEDS_DEATH | VERB_RECREATES_CONSUMERS)) {
+        return;
+    }
+    out->needs_streams = !judge_has_reported(model, model_find_region(model, plan->to));
+    bool is_refused = plan->lack != NULL && !text_equal(plan->lack, PLAN_NO_META_LEADER);
+    if (is_refused || plan_is_past_origins(plan) || !is_silent(model->regions[region].verdict)) {
+        return;
+    }
+    view_observer(model, &observer);
+    view_verdict(model, region, &verdict);
+    view_meta(model, &meta);
+    bool is_alone = observer.state != OBSERVER_ALIVE;
+    out->has_quorum =
+        meta.has_quorum == TRI_YES && (meta.leader != NULL || !model_has_system_account(model));
+    out->needs_verdict = is_alone && verb_has(plan->verb, VERB_NEEDS_DEATH) &&
+                         model->regions[region].verdict != VERDICT_DOWN;
+    out->needs_leader =
+        is_alone && !out->has_quorum && meta.has_quorum != TRI_NO && !has_rescue(plan);
+    out->hold_left_ns = verdict.hold_left_ns;
+    if (hold_is_served(model, region, false) && hold_look_left_ns(model) < out->hold_left_ns) {
+        out->hold_left_ns = hold_look_left_ns(model);
+        out->needs_verdict = out->needs_verdict && out->hold_left_ns > 0;
+    }
+    out->silent_ns = hold_life_age_ns(model, region);
+    /* Once dead streams are listed, only the system account can still get their fence accepted. */
+    for (uint32_t i = 0; i < plan->stream_count && model_has_system_account(model); i++) {
+        out->unlisted += is_unlisted(plan, &plan->streams[i]) ? 1 : 0;
+    }
+}
+
+bool plan_lacks_successor(const struct model *model, const char *region, const char *account,
+                          const char *origin, const char *successor, int64_t ended_ns)
+{
+    uint32_t from = model_find_region(model, region);
+    uint32_t old = model_find_stream_in(model, from, account, origin);
+    uint32_t new = model_find_stream_in(model, wiring_partner(model, from), account, successor);
+    if (new == ROW_NONE || (old != ROW_NONE && (model->streams[old].successor != NULL ||
+                                                model->streams[old].mirror != ROW_NONE))) {
+        return false;
+    }
+    const struct stream_row *row = &model->streams[new];
+    return row->mirror == ROW_NONE && row->gone_mono_ns == NEVER && row->created_ns > 0 &&
+           row->created_ns - SKEW_NS < ended_ns;
+}
+
+bool plan_has_origin(const struct model *model, const char *account, const char *origin,
+                     const char *region, int64_t begun_ns)
+{
+    uint32_t at = model_find_stream_in(model, model_find_region(model, region), account, origin);
+    const struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
+    return row != NULL && row->region != ROW_NONE && row->gone_mono_ns == NEVER &&
+           row->region == model_find_region(model, region) && row->created_ns - SKEW_NS < begun_ns;
+}
+
+int64_t plan_stream_bytes(const struct model *model, const struct plan_stream *stream)
+{
+    const uint32_t rows[] = {plan_origin_row(model, stream), plan_mirror_row(model, stream)};
+    int64_t most = -1;
+    for (size_t i = 0; i < 2; i++) {
+        uint32_t row = rows[i];
+        most =
+            row != ROW_NONE && model->streams[row].bytes > most ? model->streams[row].bytes : most;
+    }
+    return most;
+}

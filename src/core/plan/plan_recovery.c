@@ -1,0 +1,233 @@
+/*
+ * plan_recovery.c - the steps that copy a deleted origin's unreplicated messages from the gates'
+ * folders and from its tail mirror.
+ *
+ * Rules: the folders come first, because they have the original times and lack what was consumed.
+ *        A stream with neither source still gets a step, so that the run reports its loss.
+ * See:   include/farshore/core/plan_recovery.h; tests/unit/core/plan/test_plan_relocate.c
+ */
+#include "farshore/core/plan_recovery.h"
+
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/mqtt.h"
+#include "farshore/core/tail_mirror.h"
+#include "farshore/core/tail_record.h"
+#include "plan_impl.h"
+
+#define CREATED_SKEW_NS (5 * NS_PER_S) /* each replica dates the stream by its own clock */
+
+void plan_recovery_put(const struct plan_recovery *recovery, struct strbuf *out)
+{
+    char count[NUMBER_TEXT_BYTES];
+    number_print_grouped(count, (int64_t)recovery->missing);
+    if (recovery->missing > 0) {
+        strbuf_put_parts(out, TEXT_PARTS(count, " or more messages are ",
+                                         recovery->awaits_import ? "only" : "lost for good"));
+    } else if (recovery->awaits_import) {
+        strbuf_put(out, "unreplicated messages may be");
+    }
+    if (recovery->awaits_import) {
+        strbuf_put(out, " in the gates' folders: run `farshore gate export` on the server of each "
+                        "replica, and give all files with --import");
+    }
+}
+
+/* What the servers know of one stream's tail. */
+struct tail {
+    struct tail_record record;
+    bool has_record;
+    const char *mirror; /* the held tail mirror; NULL if none */
+    uint64_t held_seq;  /* where that one says the tail begins */
+    bool has_folders;
+};
+
+static const struct stream_row *row_of(const struct plan_ctx *ctx, const char *account,
+                                       const char *name)
+{
+    uint32_t at = model_find_stream(ctx->model, account, name);
+    return at != ROW_NONE ? &ctx->model->streams[at] : NULL;
+}
+
+static void add_note(struct plan *plan, const struct plan_import *folder, const char *why)
+{
+    plan->import_notes =
+        JOIN(plan, plan->import_notes != NULL ? plan->import_notes : "", folder->path,
+             ": a folder of ", folder->stream, " is ignored: ", why, "\n");
+}
+
+static bool is_of(const struct plan_import *folder, const struct plan_stream *stream)
+{
+    return text_equal(folder->stream, stream->origin) &&
+           (text_equal(folder->account_key, stream->account_key) ||
+            text_equal(folder->account_key, stream->account));
+}
+
+/*
+ * Why a folder is not the deleted origin's; NULL if it is. A replica that was added later has a
+ * later creation time, and the record may have that one, so the position of the tail counts too.
+ */
+static const char *find_mismatch(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                 const struct tail *tail, const struct plan_import *folder)
+{
+    const struct stream_row *successor = row_of(ctx, stream->account, stream->origin);
+    int64_t created_ns = tail->record.origin_created_ns;
+    bool is_same_tail = folder->after_seq > 0 && folder->after_seq == tail->record.after_seq &&
+                        folder->newest_ns > created_ns;
+    if (mqtt_is_handshake(stream->origin)) {
+        return "it holds MQTT handshakes that have ended";
+    }
+    if (created_ns > 0 && folder->created_ns < created_ns - CREATED_SKEW_NS && !is_same_tail) {
+        return "it is from an earlier stream of that name than the one that the failover deleted";
+    }
+    if (successor != NULL && successor->created_ns > 0 &&
+        folder->created_ns >= successor->created_ns) {
+        return "it is from a later stream of that name than the one that the failover deleted";
+    }
+    return !tail->has_record && tail->mirror == NULL && folder->after_seq == 0
+               ? "neither it nor the servers say which of its messages were replicated"
+               : NULL;
+}
+
+/* List the stream's folders as a JSON array, and add what they cover to the record. */
+static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                struct tail *tail, uint64_t *count, uint64_t *replicas)
+{
+    struct strbuf text;
+    strbuf_init(&text, ctx->plan->alloc);
+    struct json_out out = json_out(&text);
+    struct tail_record *record = &tail->record;
+    json_open(&out, NULL, '[');
+    for (size_t i = 0; i < ctx->request->import_count; i++) {
+        const struct plan_import *folder = &ctx->request->imports[i];
+        if (!is_of(folder, stream)) {
+            continue;
+        }
+        const char *mismatch = find_mismatch(ctx, stream, tail, folder);
+        if (mismatch != NULL) {
+            add_note(ctx->plan, folder, mismatch);
+            continue;
+        }
+        json_open(&out, NULL, '{');
+        json_text(&out, "path", folder->path);
+        json_int(&out, "offset", folder->offset);
+        json_uint(&out, "last_seq", folder->last_seq);
+        json_uint(&out, "replicas", folder->replicas);
+        json_close(&out, '}');
+        if (!tail->has_record && tail->mirror == NULL && folder->after_seq > record->after_seq) {
+            record->after_seq = folder->after_seq;
+        }
+        *replicas = folder->replicas > *replicas ? folder->replicas : *replicas;
+        (*count)++;
+        tail_record_add_import(record, folder->last_seq, *count >= *replicas);
+    }
+    json_close(&out, ']');
+    return plan_keep_end(ctx->plan, &text);
+}
+
+static struct plan_step *add_copy(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                  const char *id, uint64_t after_seq, const char *title)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_step *step = plan_add_step_of(ctx, stream, DO_COPY, id, title);
+    step->expect = stream->origin;
+    plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, after_seq);
+    plan_add_value(step, PLAN_RECORDED_IN, plan_quote(plan, stream->mirror));
+    return step;
+}
+
+static void add_import(struct plan_ctx *ctx, const struct plan_stream *stream, struct tail *tail)
+{
+    struct plan *plan = ctx->plan;
+    char given[NUMBER_TEXT_BYTES], all[NUMBER_TEXT_BYTES];
+    uint64_t count = 0, replicas = 0;
+    const char *folders = take_folders(ctx, stream, tail, &count, &replicas);
+    tail->has_folders = count > 0;
+    bool is_reported = tail_record_missing(&tail->record) > 0 ||
+                       (plan->verb == VERB_RECONCILE && tail_record_awaits_import(&tail->record));
+    if (count == 0 && (tail->mirror != NULL || !is_reported)) {
+        return;
+    }
+    number_print_u64(given, count);
+    number_print_u64(all, replicas);
+    struct plan_step *step = add_copy(
+        ctx, stream, count > 0 ? "import" : "copy", tail->record.after_seq,
+        count > 0 ? JOIN(plan, "copy to ", stream->origin, " the messages in the folders of ",
+                         given, " of its ", all, " old replicas")
+                  : JOIN(plan, "report the unreplicated messages of ", stream->origin,
+                         ", which no tail mirror or imported file has"));
+    plan_add_value(step, PLAN_IMPORTS, folders);
+    if (tail->mirror != NULL) {
+        plan_add_value(step, PLAN_CONTINUED, "true");
+    }
+    if (count < replicas) {
+        plan->import_notes =
+            JOIN(plan, plan->import_notes != NULL ? plan->import_notes : "", stream->name,
+                 ": the files have the folders of only ", given, " of its ", all,
+                 " replicas, and another replica may have more messages\n");
+    }
+}
+
+static void add_tail_copy(struct plan_ctx *ctx, const struct plan_stream *stream,
+                          const struct tail *tail)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_step *step =
+        add_copy(ctx, stream, "copy", tail->held_seq,
+                 JOIN(plan, "copy to ", stream->origin,
+                      " the messages that only its tail mirror has, then purge the tail mirror"));
+    step->stream = tail->mirror;
+    plan_add_value(step, "home", plan_quote(plan, plan->from));
+    plan_add_value(step, PLAN_TAIL, plan_quote(plan, tail->mirror));
+}
+
+/* True if `retire` has accepted the loss of the stream's tail, and no file brings it back after all. */
+static bool is_given_up(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    uint32_t mirror = model_find_stream(ctx->model, stream->account, stream->mirror);
+    return mirror != ROW_NONE && ctx->model->streams[mirror].is_home_retired &&
+           ctx->request->import_count == 0 && ctx->plan->verb != VERB_RECONCILE;
+}
+
+void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    if (is_given_up(ctx, stream)) {
+        return;
+    }
+    struct tail tail = {0};
+    const char *config = NULL;
+    const char *name = plan_tail_mirror(ctx, stream, &config);
+    const char *mirror_config = plan_raws_of(ctx, stream).copy;
+    tail.has_record = tail_record_read(json_span_text(mirror_config), &tail.record);
+    if (name != NULL && tail_mirror_is_held(json_span_text(config), &tail.held_seq)) {
+        tail.mirror = name;
+        tail.record.after_seq = tail.has_record ? tail.record.after_seq : tail.held_seq;
+    }
+    add_import(ctx, stream, &tail);
+    if (tail.mirror != NULL) {
+        add_tail_copy(ctx, stream, &tail);
+    }
+    uint64_t missing = tail_record_missing(&tail.record);
+    stream->recovery =
+        (struct plan_recovery){.missing = tail.mirror == NULL ? missing : 0,
+                               .awaits_import = tail_record_awaits_import(&tail.record),
+                               .is_uncounted = tail.mirror != NULL && missing > 0,
+                               .reads_folders = tail.has_folders,
+                               .reads_tail_mirror = tail.mirror != NULL};
+}
+
+void plan_note_other_imports(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    for (size_t i = 0; i < ctx->request->import_count && ctx->request->stream_count == 0; i++) {
+        const struct plan_import *folder = &ctx->request->imports[i];
+        bool is_planned = false;
+        for (uint32_t k = 0; k < plan->stream_count && !is_planned; k++) {
+            is_planned = plan->streams[k].is_relocated && is_of(folder, &plan->streams[k]);
+        }
+        if (!is_planned) {
+            add_note(plan, folder, "the plan has no such stream that a failover replaced");
+        }
+    }
+}

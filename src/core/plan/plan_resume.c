@@ -1,0 +1,122 @@
+/*
+ * plan_resume.c - recover the streams of an interrupted run from its steps.
+ *
+ * Why:   during a restore the mirror is gone, so a new plan omits the stream. The guards must still
+ *        check who owns its subjects, and whether the old region is still down.
+ * How:   the model's facts come first, and the steps' requests supply the rest. The journal has no
+ *        list of streams, so only those that its steps name are checked.
+ * See:   plan.h; tests/unit/core/plan/test_plan_resume.c
+ */
+#include <string.h>
+
+#include "core/util/store.h"
+#include "farshore/base/text.h"
+#include "farshore/core/step_stream.h"
+#include "plan_impl.h"
+
+/* The subjects in a step's request; NULL when it sends none. */
+static const char *find_subjects(struct plan *plan, const struct plan_step *step)
+{
+    const char *path = step->kind == DO_RESTORE ? "config.subjects" : "subjects";
+    return plan_keep_json(plan, json_get(json_span_text(step->body), path));
+}
+
+/* Find or add the stream. In a failback the successor is the fenced origin, so the names are
+ * swapped. */
+static struct plan_stream *find_stream(struct plan *plan, const struct plan_step *step,
+                                       const char *origin)
+{
+    const char *account = step->account, *successor = step->stream;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        struct plan_stream *stream = &plan->streams[i];
+        bool is_swapped =
+            text_equal(stream->mirror, origin) && text_equal(stream->origin, successor);
+        if ((is_swapped || strcmp(stream->origin, origin) == 0) &&
+            strcmp(stream->account, account) == 0) {
+            return stream;
+        }
+    }
+    struct plan_stream *stream =
+        table_add(plan->alloc, (void **)&plan->streams, &plan->stream_count, &plan->capacities[0],
+                  sizeof(*plan->streams));
+    if (stream == NULL) {
+        plan->has_failed = true;
+        return NULL;
+    }
+    *stream = (struct plan_stream){.account = plan_keep(plan, account),
+                                   .account_key = plan_keep(plan, plan_step_key(step)),
+                                   .origin = plan_keep(plan, origin),
+                                   .loss = {.sample_age_ns = -1, .high = -1, .rpo_ns = -1},
+                                   .config_age_ns = -1};
+    stream->origin_region = plan->is_across_domains ? plan->from : NULL;
+    stream->mirror_region = plan->is_across_domains ? plan->to : NULL;
+    return stream;
+}
+
+static bool is_named(const struct plan_stream *stream, const struct plan_step *steps, size_t count)
+{
+    size_t at = 0;
+    while (at < count && !plan_is_about(&steps[at], stream)) {
+        at++;
+    }
+    return at < count;
+}
+
+/* Remove the streams that are not part of the run, and their loss. */
+static void drop_other_streams(struct plan *plan, const struct plan_step *steps, size_t count)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (!is_named(&plan->streams[i], steps, count)) {
+            continue;
+        }
+        plan->streams[kept++] = plan->streams[i];
+    }
+    plan->stream_count = kept;
+    kept = 0;
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        const struct stream_fate *fate = &plan->fates[i];
+        /* In the middle of a promotion, a stream of the run can look like one without a mirror. */
+        if (fate->action != FATE_LOSE &&
+            plan_find_stream(plan, fate->account, fate->stream) != NULL) {
+            plan->fates[kept++] = *fate;
+        }
+    }
+    plan->fate_count = kept;
+    plan_add_up_loss(plan);
+}
+
+void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count)
+{
+    bool is_any = plan->stream_count > 0;
+    drop_other_streams(plan, steps, count);
+    for (size_t i = 0; i < count; i++) {
+        const struct plan_step *step = &steps[i];
+        is_any = is_any || step_kind_has(step->kind, STEP_MOVES_STREAM) || step->kind == DO_CREATE;
+        bool is_taking_over = step_kind_has(step->kind, STEP_SETS_SUCCESSOR);
+        bool has_account = step->account != NULL && step->account[0] != '\0';
+        const struct step_stream named = step_stream_of(step->id);
+        const char *origin = is_taking_over && has_account
+                                 ? plan_keep_json(plan, json_span(named.name, named.name_bytes))
+                                 : NULL;
+        struct plan_stream *stream = origin != NULL ? find_stream(plan, step, origin) : NULL;
+        if (stream == NULL) {
+            continue;
+        }
+        if (strcmp(stream->origin, origin) == 0) {
+            /* the name that waivers use */
+            stream->name = plan_keep_json(plan, json_span(named.label, named.label_bytes));
+            stream->successor = plan_keep(plan, step->stream);
+            stream->mirror = stream->mirror != NULL ? stream->mirror : stream->successor;
+        }
+        stream->recipe = step_kind_of(step->kind)->recipe;
+        stream->subjects = find_subjects(plan, step);
+        stream->lack = NULL;
+    }
+    /* Once they are mirrors nothing is left to demote; what is left to do is in the steps. */
+    if (is_any || plan->stream_count > 0 || verb_of(plan->verb)->select == NULL ||
+        verb_has(plan->verb, VERB_RETIRES) ||
+        (verb_has(plan->verb, VERB_DEMOTES) && !verb_has(plan->verb, VERB_RETURNS_HOME))) {
+        plan->lack = NULL;
+    }
+}

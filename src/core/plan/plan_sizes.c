@@ -1,0 +1,117 @@
+/*
+ * plan_sizes.c - copy the sizes and round-trip times that an estimate needs into the plan.
+ *
+ * See: tests/unit/core/estimate/test_estimate.c
+ */
+#include "plan_sizes.h"
+
+#include <string.h>
+
+#include "farshore/base/array.h"
+#include "farshore/base/text.h"
+#include "farshore/core/step_stream.h"
+#include "farshore/core/view.h"
+#include "farshore/core/wide.h"
+#include "plan_impl.h"
+
+uint32_t plan_stream_of_step(const struct plan *plan, const struct plan_step *step,
+                             uint32_t *cursor)
+{
+    struct step_stream named = step_stream_of(step->id);
+    for (uint32_t i = 0; step->account != NULL && named.name != NULL && i < plan->stream_count;
+         i++) {
+        uint32_t at = (*cursor + i) % plan->stream_count;
+        const struct plan_stream *stream = &plan->streams[at];
+        const char *const names[] = {stream->origin, stream->mirror, stream->successor};
+        for (size_t k = 0; k < ARRAY_COUNT(names); k++) {
+            if (names[k] != NULL && strncmp(names[k], named.name, named.name_bytes) == 0 &&
+                names[k][named.name_bytes] == '\0' && text_equal(stream->account, step->account)) {
+                return *cursor = at;
+            }
+        }
+    }
+    return plan->stream_count;
+}
+
+static const struct stream_row *row_at(const struct model *model, uint32_t row)
+{
+    return row != ROW_NONE && model->streams[row].sample_mono_ns != NEVER ? &model->streams[row]
+                                                                          : NULL;
+}
+
+/* False if the step finds the messages in place, or does not wait for them. */
+static bool waits_for_copy(const struct model *model, const struct plan_step *step,
+                           const struct plan_stream *stream, const struct stream_row *target)
+{
+    if (step_kind_has(step->kind, STEP_MOVES_STREAM)) {
+        bool is_recreated = stream->is_detached && !text_equal(step->stream, stream->origin);
+        return !is_recreated &&
+               (target == NULL || target->region != model_find_region(model, step->expect));
+    }
+    return step->kind != DO_COPY &&
+           (step->kind != DO_CLONE || plan_step_value(step, PLAN_CATCH_UP) != NULL);
+}
+
+static struct copy_size find_copy(const struct model *model, const struct plan_step *step,
+                                  const struct plan_stream *stream)
+{
+    const struct stream_row *origin = row_at(model, plan_origin_row(model, stream));
+    const struct stream_row *mirror = row_at(model, plan_mirror_row(model, stream));
+    const struct stream_row *target = text_equal(step->stream, stream->origin) ? origin : mirror;
+    /* Only a move copies the stream that it acts on. The others copy what the mirror has. */
+    const struct stream_row *source =
+        step_kind_has(step->kind, STEP_MOVES_STREAM) ? target : mirror;
+    source = source != NULL ? source : origin != NULL ? origin : mirror;
+    if (!waits_for_copy(model, step, stream, target)) {
+        return (struct copy_size){0};
+    }
+    /* A snapshot and a restore are one transfer, however many replicas there are. */
+    int64_t replicas = step_kind_has(step->kind, STEP_USES_DISK | STEP_SETS_SUCCESSOR) ? 1
+                       : stream->naming.replicas > 0            ? stream->naming.replicas
+                       : target != NULL && target->replicas > 0 ? target->replicas
+                       : source != NULL && source->replicas > 0 ? source->replicas
+                                                                : 1;
+    return (struct copy_size){.replicas = replicas,
+                              .bytes = source != NULL ? source->bytes : -1,
+                              .messages = source != NULL ? source->msgs : -1};
+}
+
+static void take_round_trips(const struct model *model, struct plan *plan)
+{
+    struct plan_rates *rates = &plan->rates;
+    uint32_t to = plan->to != NULL ? model_find_region(model, plan->to) : ROW_NONE;
+    for (uint32_t i = 0; to != ROW_NONE && i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->region == to && row->state == SERVER_UP && row->rtt_ns > 0 &&
+            (rates->request_rtt_ns == 0 || row->rtt_ns < rates->request_rtt_ns)) {
+            rates->request_rtt_ns = row->rtt_ns;
+        }
+    }
+    for (size_t i = 0, count = view_links(model); i < count; i++) {
+        struct link_view link;
+        view_link(model, i, &link);
+        if (text_equal(link.from, plan->to) && link.servers_up > 0 &&
+            link.rtt_ns.trust != TRUST_UNKNOWN) {
+            rates->link_rtt_ns = wide_later(rates->link_rtt_ns, link.rtt_ns.number);
+        }
+    }
+}
+
+void plan_take_sizes(struct plan_ctx *ctx)
+{
+    const struct model *model = ctx->model;
+    struct plan *plan = ctx->plan;
+    if (ctx->facts->measured != NULL) {
+        plan->rates.measured = *ctx->facts->measured;
+    }
+    take_round_trips(model, plan);
+    for (uint32_t i = 0, cursor = 0; !plan->has_failed && i < plan->step_count; i++) {
+        struct plan_step *step = &plan->steps[i];
+        if (step_kind_has(step->kind, STEP_COPIES_DATA)) {
+            uint32_t at = plan_stream_of_step(plan, step, &cursor);
+            step->copy = at < plan->stream_count
+                             ? find_copy(model, step, &plan->streams[at])
+                             : (struct copy_size){.replicas = 1, .bytes = -1, .messages = -1};
+        }
+    }
+}

@@ -1,0 +1,373 @@
+/*
+ * plan_takeover.c - the steps of failover, promote and consumers across JetStream domains.
+ *
+ * Why:   a dead domain cannot be changed, and need not be: its names and subjects are its own.
+ * How:   a mirror stops mirroring, and gets a subject that no client uses. It gets the origin's
+ *        consumers, and only then the origin's subjects. To keep the name of an origin whose mirror
+ *        has another one, that mirror is first copied inside the standby.
+ * Rules: all steps are built from the stream's move record (core/move.h), and each checks its own
+ *        goal. So a plan that continues an earlier run has the same steps.
+ * See:   docs/TOPOLOGIES.md "Failover"; tests/unit/core/domains/test_plan_takeover.c
+ */
+#include "farshore/base/array.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/promoted.h"
+#include "farshore/core/wide.h"
+#include "plan_unfinished.h"
+
+static struct json_span record_of(const struct plan_stream *stream)
+{
+    return json_span_text(stream->record);
+}
+
+static struct plan_step *add_request(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                     enum plan_kind kind, const char *id, const char *verb,
+                                     const char *title)
+{
+    struct plan_step *step = plan_add_step_of(ctx, stream, kind, id, title);
+    step->stream = step->expect = stream->successor;
+    step->subject = JOIN(ctx->plan, "$JS.API.STREAM.", verb, ".", stream->successor);
+    return step;
+}
+
+/* ---- the record ---- */
+
+void takeover_record(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    const struct model *model = ctx->model;
+    uint32_t origin = plan_origin_row(model, stream), mirror = plan_mirror_row(model, stream);
+    uint64_t replicated = plan_replicated_seq(ctx, stream);
+    const char *config = plan_raws_of(ctx, stream).own;
+    struct strbuf text;
+    struct json_out out = plan_begin_record(ctx, stream, MOVE_TAKEOVER, &text);
+    json_text(&out, "successor", stream->successor);
+    json_uint(&out, "replicated_seq", replicated);
+    json_bool(&out, "was_caught_up",
+              origin != ROW_NONE && stream->unseen.outdated_ns == 0 &&
+                  model->streams[origin].last_seq > 0 &&
+                  model->streams[origin].last_seq <= replicated);
+    json_bool(&out, "keeps_jobs", plan_keeps_finished_jobs(model, stream));
+    if (stream->retention != NULL && !text_equal(stream->retention, "limits")) {
+        json_uint(&out, "open_seq", plan_first_copied(ctx, stream, config));
+    }
+    if (stream->naming.is_copied) {
+        json_uint(&out, "first_seq", plan_first_copied(ctx, stream, config));
+        json_int(&out, "replicas", stream->naming.replicas);
+        /* The copy that an interrupted run has left reads the mirror too. */
+        int64_t copies =
+            plan_find_row(model, stream->mirror_region, stream->account, stream->origin) != ROW_NONE
+                ? 1
+                : 0;
+        json_bool(&out, "has_readers",
+                  mirror != ROW_NONE && model->streams[mirror].consumers > copies);
+    }
+    plan_put_consumers(ctx, stream, &out);
+    plan_end_record(ctx->plan, stream, &out);
+    /* No run has recorded a promotion that an application made, so the rest of it is still to do. */
+    stream->naming.is_unopened =
+        stream->naming.is_unopened ||
+        (stream->is_promoted && mirror != ROW_NONE && model->streams[mirror].pair.origin == NULL);
+}
+
+void takeover_recall(struct plan_stream *stream)
+{
+    struct plan_naming *naming = &stream->naming;
+    naming->has_name = json_is_text(record_of(stream), "successor", stream->origin);
+    naming->is_copied = naming->has_name && !text_equal(stream->origin, stream->mirror);
+    naming->emptied =
+        json_is_true(record_of(stream), "is_empty") ? EMPTY_BY_RECORD : EMPTY_NOT_CHOSEN;
+    naming->replicas = wide_clamp(wide_signed(plan_recorded(stream, "replicas")), 1, 5);
+    naming->is_unopened = true;
+    stream->successor = naming->has_name ? stream->origin : stream->mirror;
+}
+
+/* ---- the copy under the origin's name ---- */
+
+/* Without consumers, retention by interest would drop all that the stream copies. */
+static const char *copy_config(struct plan *plan, const struct plan_stream *stream,
+                               const struct plan_raws *raws)
+{
+    char replicas[NUMBER_TEXT_BYTES];
+    number_print_i64(replicas, stream->naming.replicas);
+    const struct edit edits[] = {{"placement", plan_read_set(plan, raws->copy, "placement")},
+                                 {"num_replicas", replicas},
+                                 {"retention", "\"limits\""}};
+    size_t count = ARRAY_COUNT(edits) - (text_equal(stream->retention, "interest") ? 0 : 1);
+    return plan_mirror_config(plan, plan_edit(plan, raws->own, edits, count), stream->mirror);
+}
+
+/* The configs of the origin, and of the mirror that is promoted. */
+static struct plan_raws raws_of(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan_raws raws = plan_raws_of(ctx, stream);
+    raws.copy = stream->naming.is_copied ? copy_config(ctx->plan, stream, &raws) : raws.copy;
+    return raws;
+}
+
+static void add_copy(struct plan_ctx *ctx, const struct plan_stream *stream, const char *config)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_step *step = add_request(ctx, stream, DO_CLONE, "rename", "CREATE",
+                                         JOIN(plan, "create ", stream->origin, " in ", plan->to,
+                                              ", and copy ", stream->mirror, " into it"));
+    step->expect = stream->mirror;
+    step->body = config;
+    step->undo = "delete the stream; it is only a copy";
+    step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
+    plan_add_value(step, PLAN_CATCH_UP, "true");
+    plan_add_number(plan, step, PLAN_FIRST_SEQ, plan_recorded(stream, "first_seq"));
+}
+
+/* ---- the end of the mirroring ---- */
+
+static void mark_promotion(struct plan *plan, struct plan_step *step,
+                           const struct plan_stream *stream)
+{
+    plan_mark_promotion(plan, step, stream);
+    plan_add_number(plan, step, PROMOTED_AT_LEAST, plan_recorded(stream, "replicated_seq"));
+}
+
+/* STREAM.UPDATE of a mirror that removes `mirror`, and sets a subject that no client uses. */
+DEFINE_STEP_KIND(unmirror, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_COMMITS_PROMOTION);
+
+void takeover_add_unmirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                           const char *config)
+{
+    struct plan *plan = ctx->plan;
+    const char *parked = plan_quote(plan, JOIN(plan, PLAN_RESTORED, stream->successor, ".>"));
+    const struct edit edits[] = {
+        {"mirror", NULL}, {"subjects", JOIN(plan, "[", parked, "]")}, {"mirror_direct", "false"}};
+    struct plan_step *step =
+        add_request(ctx, stream, DO_UNMIRROR, "unmirror", "UPDATE",
+                    JOIN(plan, "end the mirroring of ", stream->successor, " in ",
+                         stream->mirror_region, "; it accepts no writes yet"));
+    step->body = plan_edit(plan, config, edits, ARRAY_COUNT(edits));
+    mark_promotion(plan, step, stream);
+    plan_add_value(step, PROMOTED_SUBJECTS, stream->subjects);
+}
+
+/* ---- consumers ---- */
+
+/* A queue's first sequence is sampled more often than its ack floors, and nothing before it is open. */
+static uint64_t floor_of(const struct plan_stream *stream, struct json_span row)
+{
+    uint64_t floor = json_u64(row, "ack_seq"), open = plan_recorded(stream, "open_seq");
+    return open > floor + 1 ? open - 1 : floor;
+}
+
+/* STREAM.PURGE of the jobs that a consumer had finished, which a work queue's mirror keeps. */
+DEFINE_STEP_KIND(purge, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE, .traits = 0);
+
+static void add_purge(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_span row,
+                      const char *filter, uint64_t index)
+{
+    struct plan *plan = ctx->plan;
+    const char *name = plan_read_name(plan, row, "name");
+    char number[NUMBER_TEXT_BYTES];
+    number_print_u64(number, index);
+    struct plan_step *step = add_request(
+        ctx, stream, DO_PURGE, "purge", "PURGE",
+        JOIN(plan, "purge the jobs that ", name, " had finished from ", stream->successor));
+    step->id = JOIN(plan, step->id, ".", name, index > 0 ? "." : "", index > 0 ? number : "");
+    step->body = JOIN(plan, "{\"filter\":", filter, ",\"seq\":{seq}}");
+    plan_add_number(plan, step, "seq", floor_of(stream, row) + 1);
+}
+
+static void add_purges(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_span row)
+{
+    struct plan *plan = ctx->plan;
+    uint64_t count = 0;
+    for (struct json_list filters = json_list(row, "config.filter_subjects");
+         json_list_string(&filters);) {
+        add_purge(ctx, stream, row, plan_keep_json(plan, filters.item), count++);
+    }
+    if (count == 0) {
+        const char *filter =
+            plan_read_set(plan, plan_read_object(plan, row, "config"), "filter_subject");
+        add_purge(ctx, stream, row, filter != NULL ? filter : "\">\"", 0);
+    }
+}
+
+void takeover_add_interest(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan_step *step =
+        add_request(ctx, stream, DO_RETAIN, "interest", "UPDATE",
+                    JOIN(ctx->plan, "give ", stream->successor, " its retention by interest"));
+    step->body = "{\"retention\":\"interest\"}";
+    step->undo = "set the retention to limits; acknowledged messages stay deleted";
+}
+
+/* A consumer that starts after these messages would never acknowledge them, so they would stay. */
+static void add_purge_of_read(struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const char *config)
+{
+    uint64_t open = plan_recorded(stream, "open_seq");
+    if (open > 1 && !json_is_true(json_span_text(config), "deny_purge")) {
+        struct plan_step *step =
+            add_request(ctx, stream, DO_PURGE, "purge", "PURGE",
+                        JOIN(ctx->plan,
+                             "purge the messages that every consumer had acknowledged "
+                             "from ",
+                             stream->successor));
+        step->body = "{\"filter\":\">\",\"seq\":{seq}}";
+        plan_add_number(ctx->plan, step, "seq", open);
+    }
+}
+
+/* A work queue's consumers must deliver all, so its finished jobs are purged instead of skipped. */
+static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                          const struct plan_raws *raws)
+{
+    struct plan *plan = ctx->plan;
+    bool is_queue = json_is_text(json_span_text(raws->copy), "retention", "workqueue");
+    for (struct json_list rows = json_list(record_of(stream), "consumers");
+         json_list_object(&rows);) {
+        if (is_queue && !json_is_true(record_of(stream), "keeps_jobs")) {
+            add_purges(ctx, stream, rows.item);
+        }
+        struct plan_step *step = plan_add_adoption(ctx, stream, stream->successor, rows.item,
+                                                   is_queue ? 0 : floor_of(stream, rows.item));
+        plan_add_value(step, PLAN_INTERIM, plan_quote(plan, stream->successor));
+    }
+    if (text_equal(stream->retention, "interest") &&
+        json_is_text(json_span_text(raws->copy), "retention", "limits")) {
+        add_purge_of_read(ctx, stream, raws->copy);
+        takeover_add_interest(ctx, stream);
+    }
+}
+
+/* ---- one stream ---- */
+
+/*
+ * The origin's config, as far as it means the same in another domain. A placement names servers of one
+ * domain, and changing it moves the stream, so the mirror's stays or is dropped. The primary's mirror was
+ * made from the owner's config, whereas the standby's stream may have had to do with fewer replicas.
+ */
+static const char *owners_config(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                 const struct plan_raws *raws)
+{
+    struct plan *plan = ctx->plan;
+    uint32_t region = model_find_region(ctx->model, stream->mirror_region);
+    bool is_home = region != ROW_NONE && ctx->model->regions[region].role == ROLE_PRIMARY;
+    int64_t replicas = plan_read_number(raws->own, "num_replicas");
+    int64_t mirrors = plan_read_number(raws->copy, "num_replicas");
+    char number[NUMBER_TEXT_BYTES];
+    number_print_i64(number, is_home ? wide_later(replicas, mirrors)
+                             : replicas > plan_count_servers(ctx->model, region) ? mirrors
+                                                                                 : replicas);
+    bool is_placed = is_home || plan_read_set(plan, raws->own, "placement") != NULL;
+    const struct edit edits[] = {
+        {"subjects", stream->subjects},
+        {"num_replicas", number},
+        {"placement", is_placed ? plan_read_set(plan, raws->copy, "placement") : NULL},
+        {"sources", NULL}};
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    const char *config = plan_edit(plan, raws->own, edits, ARRAY_COUNT(edits));
+    plan->has_failed =
+        promoted_strip(json_span_text(config), &text, NULL) != ST_OK || plan->has_failed;
+    return plan_edit_mark(plan, plan_keep_end(plan, &text), NULL);
+}
+
+void takeover_add_opening(struct plan_ctx *ctx, const struct plan_stream *stream,
+                          const struct plan_raws *raws)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_step *step = add_request(ctx, stream, DO_PROMOTE, "promote", "UPDATE",
+                                         JOIN(plan, "promote ", stream->successor, " in ",
+                                              stream->mirror_region, ": give it the subjects of ",
+                                              stream->origin, " in ", stream->origin_region));
+    const char *config = plan_promoted_config(ctx, stream, stream->subjects, raws);
+    struct json_span readers = plan_find_mark(json_span_text(config));
+    step->body = plan_edit_mark(plan, config, NULL);
+    mark_promotion(plan, step, stream);
+    if (readers.length > 0) {
+        plan_add_value(step, PROMOTED_READERS, plan_keep_json(plan, readers));
+    }
+    if (text_equal(stream->successor, stream->origin)) {
+        plan_add_value(step, PROMOTED_FALLBACK, step->body);
+        step->body = owners_config(ctx, stream, raws);
+    }
+}
+
+static bool has_mirror(const struct plan_stream *stream)
+{
+    return plan_takes_over(stream) && stream->naming.emptied == EMPTY_NOT_CHOSEN;
+}
+
+static void add_takeover(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    enum plan_verb verb = ctx->plan->verb;
+    const struct plan_raws raws = raws_of(ctx, stream);
+    bool has_consumers = verb_has(verb, VERB_RECREATES_CONSUMERS);
+    bool promotes = verb_has(verb, VERB_PROMOTES);
+    bool opens = promotes && (!stream->is_promoted || stream->naming.is_unopened);
+    bool is_open = promoted_is_open(json_span_text(raws.copy));
+    if (opens && is_open) { /* an application was first; the purges need the step's record */
+        takeover_add_opening(ctx, stream, &raws);
+    }
+    if (promotes && !stream->is_promoted && stream->naming.is_copied) {
+        add_copy(ctx, stream, raws.copy);
+    }
+    if (promotes && !stream->is_promoted && has_consumers) {
+        takeover_add_unmirror(ctx, stream, raws.copy);
+    }
+    if (has_consumers) {
+        add_consumers(ctx, stream, &raws);
+    }
+    if (opens && !is_open) {
+        takeover_add_opening(ctx, stream, &raws);
+    }
+}
+
+/* What no application waits for. */
+static void add_cleanup(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    if (stream->naming.has_name && (!stream->is_promoted || stream->naming.is_unopened)) {
+        plan_add_prune(ctx, stream, "chunks");
+    }
+    if (stream->naming.is_copied && !json_is_true(record_of(stream), "has_readers")) {
+        struct plan_step *step =
+            plan_add_step_of(ctx, stream, DO_DETACH, "drop-mirror",
+                             JOIN(plan, "delete the mirror ", stream->mirror, ", which ",
+                                  stream->origin, " has replaced"));
+        step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->mirror);
+        step->expect = stream->origin;
+        step->undo = "not needed: the promoted stream has its messages";
+    }
+}
+
+/* ---- the verbs ---- */
+
+/* The watchdog starts before the cutover, which may wait for an approval or fail. */
+void takeover_add_steps(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    bool is_failover = plan->verb == VERB_FAILOVER;
+    if (is_failover) {
+        plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
+        plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (has_mirror(&plan->streams[i])) {
+            add_takeover(ctx, &plan->streams[i]);
+        }
+    }
+    if (verb_has(plan->verb, VERB_PROMOTES)) {
+        plan_add_checks(ctx);
+        plan_add_emptied(ctx);
+        plan_add_domain_watchdog(ctx);
+    }
+    if (is_failover) {
+        plan_add_cutover(ctx);
+        for (uint32_t i = 0; i < plan->stream_count; i++) {
+            if (has_mirror(&plan->streams[i])) {
+                add_cleanup(ctx, &plan->streams[i]);
+            }
+        }
+        plan_add_after_emptied(ctx);
+    }
+}

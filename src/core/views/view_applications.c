@@ -1,0 +1,191 @@
+/*
+ * view_applications.c - the applications that are back after a move, as counts, rows and one sentence.
+ *
+ * See: include/farshore/core/view_applications.h
+ */
+#include "farshore/core/view_applications.h"
+
+#include "core/health/applications.h"
+#include "core/util/line.h"
+#include "farshore/base/array.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/view_account.h"
+#include "farshore/core/wide.h"
+
+#define WORKING_RECENT_NS (60 * NS_PER_MINUTE)
+#define MOVE_RECENT_NS (24 * WORKING_RECENT_NS)
+#define NAME_BYTES 64
+
+static const char *const state_words[] = {
+    [APPLICATION_MISSING] = "MISSING",
+    [APPLICATION_UNKNOWN] = "UNKNOWN",
+    [APPLICATION_FEWER] = "FEWER",
+    [APPLICATION_STAYED] = "STAYED",
+    [APPLICATION_NO_WORK] = "NO WORK",
+    [APPLICATION_BACK] = "BACK",
+    [APPLICATION_NOT_COMPARED] = "NOT COMPARED",
+};
+const struct name_table names_application_state = {state_words, ARRAY_COUNT(state_words)};
+
+static const struct application_move_row *shown_move(const struct model *model)
+{
+    const struct application_move_row *move =
+        model->applications.move_count > 0 ? model->applications.moves : NULL;
+    return move != NULL && move->is_shown && move->run != NULL && move->from != NULL &&
+                   move->to != NULL
+               ? move
+               : NULL;
+}
+
+void view_applications(const struct model *model, struct applications_view *out)
+{
+    const struct application_move_row *move = shown_move(model);
+    *out = (struct applications_view){.has_move = move != NULL};
+    if (move == NULL) {
+        return;
+    }
+    out->run = move->run;
+    out->from = move->from;
+    out->to = move->to;
+    out->moved_at_ns = move->ended_at_ns;
+    out->consumers = move->consumers;
+    out->clients = move->clients;
+    out->is_known = applications_are_known(move);
+    out->is_working = move->working_at_ns > 0;
+    out->working_at_ns = move->working_at_ns;
+    out->is_recent =
+        model->at_ns < (out->is_working ? wide_add(move->working_at_ns, WORKING_RECENT_NS)
+                                        : wide_add(move->ended_at_ns, MOVE_RECENT_NS));
+}
+
+size_t view_application_slots(const struct model *model)
+{
+    return shown_move(model) != NULL ? model->applications.count : 0;
+}
+
+bool view_application(const struct model *model, size_t index, struct application_view *out)
+{
+    const struct application_row *row = &model->applications.rows[index];
+    applications_judge(model, row, out);
+    if (out->state == APPLICATION_NOT_COMPARED) {
+        return false;
+    }
+    out->is_client = row->stream == NULL;
+    out->account = view_account_name(model, row->account_key);
+    out->stream = row->stream;
+    out->name = row->name;
+    out->before = row->before;
+    out->back_at_ns = row->back_at_ns;
+    return true;
+}
+
+/* One pass over the slots for each state. */
+bool view_application_next(const struct model *model, size_t *at, struct application_view *out)
+{
+    size_t slots = view_application_slots(model);
+    while (*at < slots * APPLICATION_NOT_COMPARED) {
+        size_t here = (*at)++;
+        if (view_application(model, here % slots, out) && out->state == here / slots) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void application_print_detail(char out[APPLICATION_DETAIL_BYTES],
+                              const struct application_view *view)
+{
+    const size_t bytes = APPLICATION_DETAIL_BYTES;
+    char clock[DURATION_TEXT_BYTES];
+    bool is_back = view->state == APPLICATION_BACK || view->state == APPLICATION_FEWER;
+    bool has_count = view->is_client && (is_back || view->reason[0] == '\0');
+    line_set(out, bytes, has_count ? "" : is_back ? "in use" : view->reason);
+    if (has_count) {
+        line_count(out, bytes, view->now);
+        if (view->state != APPLICATION_BACK || view->now < view->before) {
+            line_add(out, bytes, " of ");
+            line_count(out, bytes, view->before);
+        }
+        line_add(out, bytes, " connected");
+    } else if (view->pending > 0) {
+        line_add(out, bytes, "; ");
+        line_count(out, bytes, view->pending);
+        line_add(out, bytes, " pending");
+    }
+    if (view->state == APPLICATION_BACK && view->back_at_ns > 0) {
+        (void)time_print_clock(clock, view->back_at_ns);
+        LINE_ADD(out, bytes, " since ", clock);
+    }
+}
+
+/* ---- the sentence ---- */
+
+#define ADD(...) LINE_ADD(out, APPLICATIONS_TEXT_BYTES, __VA_ARGS__)
+
+static void add_count(char *out, const char *before, int64_t count, const char *after)
+{
+    if (count > 0) {
+        ADD(before);
+        line_count(out, APPLICATIONS_TEXT_BYTES, count);
+        ADD(after);
+    }
+}
+
+static void add_share(char *out, const struct application_counts *counts, const char *noun)
+{
+    line_count(out, APPLICATIONS_TEXT_BYTES, counts->back);
+    ADD(" of ");
+    line_count(out, APPLICATIONS_TEXT_BYTES, counts->before);
+    ADD(" ", noun, counts->before == 1 ? "" : "s");
+}
+
+static void add_missing(const struct model *model, int64_t missing, int64_t names, char *out)
+{
+    struct application_view one;
+    int64_t named = 0;
+    for (size_t at = 0; named < names && named < missing &&
+                        view_application_next(model, &at, &one) && one.state == APPLICATION_MISSING;
+         named++) {
+        char name[NAME_BYTES] = "";
+        LINE_ADD(name, sizeof(name), one.is_client ? "" : one.stream, one.is_client ? "" : "/",
+                 one.name);
+        ADD(named == 0 ? "; missing: " : ", ", name);
+    }
+    add_count(out, named > 0 ? " and " : "; ", missing - named, named > 0 ? " more" : " missing");
+}
+
+enum severity view_applications_text(const struct model *model, int64_t names,
+                                     char out[APPLICATIONS_TEXT_BYTES])
+{
+    struct applications_view view;
+    view_applications(model, &view);
+    const struct application_counts *consumers = &view.consumers, *clients = &view.clients;
+    int64_t missing = (int64_t)consumers->missing + clients->missing;
+    out[0] = '\0';
+    if (!view.has_move) {
+        return SEV_OK;
+    }
+    if (!consumers->is_known && !clients->is_known) {
+        ADD("unknown: there is no sample of ", view.from, " from before the move");
+        return SEV_UNKNOWN;
+    }
+    if (consumers->is_known) {
+        add_share(out, consumers, "consumer");
+    }
+    if (clients->is_known) {
+        ADD(consumers->is_known ? " and " : "");
+        add_share(out, clients, "client");
+    }
+    ADD(" back in ", view.to);
+    add_missing(model, missing, names, out);
+    add_count(out, "; ", (int64_t)consumers->unknown + clients->unknown, " unknown");
+    add_count(out, "; ", clients->fewer, " with fewer connections");
+    add_count(out, "; ", clients->excused, " still connected to ");
+    ADD(clients->excused > 0 ? view.from : "");
+    add_count(out, "; ", consumers->excused, " without messages to pull");
+    ADD(!consumers->is_known  ? "; consumers are unknown"
+        : !clients->is_known  ? "; clients are unknown"
+        : clients->is_partial ? "; only some clients were compared"
+                              : "");
+    return missing > 0 ? SEV_WARN : view.is_working ? SEV_OK : SEV_UNKNOWN;
+}

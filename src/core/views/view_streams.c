@@ -1,0 +1,247 @@
+/*
+ * view_streams.c - every stream and sampled consumer, and the last minute of lag and writes.
+ *
+ * See: tests/unit/ui/screen/test_streams.c
+ */
+#include "farshore/core/view_streams.h"
+
+#include <string.h>
+
+#include "core/health/fate_impl.h"
+#include "core/health/judge.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/json_decode.h"
+#include "farshore/core/view_raft.h"
+#include "farshore/core/wide.h"
+
+#define CONSUMERS_EVERY_NS (10 * NS_PER_S) /* they come with the configs */
+
+static bool is_recent(const struct model *model, const struct stream_row *row, int64_t mono_ns)
+{
+    return mono_ns != NEVER &&
+           model_age(model, mono_ns) <= MISSES * judge_streams_interval(model, row->region);
+}
+
+static struct value value_at(const struct model *model, int64_t number, int64_t mono_ns,
+                             bool is_live)
+{
+    if (mono_ns == NEVER) {
+        return (struct value){.age_ns = -1, .trust = TRUST_UNKNOWN};
+    }
+    return (struct value){number, model->mono_ns - mono_ns, is_live ? TRUST_OK : TRUST_LAST_KNOWN};
+}
+
+/* ---- the last minute ---- */
+
+void view_lag_minute(const struct model *model, size_t mirror_index, struct minute *out)
+{
+    memcpy(out->steps, model->mirrors[model->shown[mirror_index]].lags, sizeof(out->steps));
+}
+
+/* The mean rate over what was observed without a break between two times; -1 nothing was. */
+static int64_t rate_between(const struct history *history, int64_t from_ns, int64_t to_ns)
+{
+    int64_t observed_ns = 0;
+    int64_t milli_msgs = 0;
+
+    for (uint16_t i = history->count; i-- > 1 && history->samples[i].mono_ns > from_ns;) {
+        const struct history_sample *end = &history->samples[i];
+        const struct history_sample *begin = end - 1;
+        int64_t part_ns =
+            (end->mono_ns < to_ns ? end->mono_ns : to_ns) - wide_later(begin->mono_ns, from_ns);
+        if (part_ns > 0 && (history->breaks >> i & 1) == 0) {
+            observed_ns += part_ns;
+            milli_msgs =
+                wide_add(milli_msgs, wide_scale(wide_signed(end->seq - begin->seq), 1000 * part_ns,
+                                                end->mono_ns - begin->mono_ns));
+        }
+    }
+    if (observed_ns == 0) {
+        return -1;
+    }
+    return wide_add(wide_scale(milli_msgs, NS_PER_S, observed_ns), 500) / 1000;
+}
+
+void view_writes_minute(const struct model *model, size_t mirror_index, struct minute *out)
+{
+    const struct stream_row *origin = &model->streams[view_mirror_origin(model, mirror_index)];
+    int64_t from_ns = (model->mono_ns / STEP_NS - (STEPS - 1)) * STEP_NS;
+    bool is_live = origin->is_from_leader && is_recent(model, origin, origin->sample_mono_ns);
+
+    for (size_t i = 0; i < STEPS; i++, from_ns += STEP_NS) {
+        bool is_not_due = is_live && i > 0 && from_ns >= origin->sample_mono_ns;
+        out->steps[i] = is_not_due ? out->steps[i - 1]
+                                   : rate_between(&origin->history, from_ns, from_ns + STEP_NS);
+    }
+}
+
+void view_traffic(const struct model *model, struct traffic_view *out)
+{
+    out->unsampled = 0;
+    for (size_t i = 0; i < STEPS; i++) {
+        out->lag.steps[i] = out->writes.steps[i] = -1;
+    }
+    for (uint32_t m = 0; m < model->shown_count; m++) {
+        const struct mirror_row *row = &model->mirrors[model->shown[m]];
+        const struct stream_row *origin = &model->streams[row->origin];
+        bool is_counted = origin->first_mirror == model->shown[m] && origin->mirror == ROW_NONE;
+        struct minute writes;
+        view_writes_minute(model, m, &writes);
+        out->unsampled += row->lags[STEPS - 1] < 0 ? 1 : 0;
+        for (size_t i = 0; i < STEPS; i++) {
+            out->lag.steps[i] = wide_later(out->lag.steps[i], row->lags[i]);
+            if (is_counted && writes.steps[i] >= 0) {
+                out->writes.steps[i] = wide_add(wide_count(out->writes.steps[i]), writes.steps[i]);
+            }
+        }
+    }
+}
+
+/* ---- streams ---- */
+
+size_t view_stream_slots(const struct model *model)
+{
+    return model->stream_count;
+}
+
+int64_t view_stream_replicas(const struct model *model, size_t index)
+{
+    const struct stream_row *row = &model->streams[index];
+    return row->mirror == ROW_NONE
+               ? row->replicas
+               : wide_signed(json_u64(json_span_text(row->raw_config), "num_replicas"));
+}
+
+uint32_t view_stream_group(const struct model *model, size_t index)
+{
+    return view_raft_ids(model) - model->stream_count + (uint32_t)index;
+}
+
+size_t view_mirror_origin(const struct model *model, size_t mirror_index)
+{
+    return model->mirrors[model->shown[mirror_index]].origin;
+}
+
+uint64_t view_streams_revision(const struct model *model)
+{
+    return model->streams_revision;
+}
+
+bool view_fate_brief(const struct model *model, size_t index, const struct fate_options *options,
+                     struct stream_fate *out)
+{
+    return fate_with_writes(model, index, options, NULL, out);
+}
+
+bool view_next_fate_brief(const struct model *model, const struct fate_options *options,
+                          size_t *index, struct stream_fate *out)
+{
+    uint32_t from = model_find_region(model, options->from);
+    while (*index < model->stream_count) {
+        streams_read_ahead(model, *index);
+        uint32_t region = model->streams[(*index)++].region;
+        if ((region == from || region == ROW_NONE) &&
+            view_fate_brief(model, *index - 1, options, out)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A handover has the consumers that a failover moves, but not the number of all. */
+static struct value count_consumers(const struct model *model, const struct stream_row *row,
+                                    bool is_live)
+{
+    int64_t count = row->is_past ? 0 : row->consumers;
+    for (uint32_t i = row->first_consumer; row->is_past && i != ROW_NONE;
+         i = model->consumers[i].next) {
+        count++;
+    }
+    return value_at(model, count, row->is_past && count == 0 ? NEVER : row->sample_mono_ns,
+                    is_live);
+}
+
+bool view_stream(const struct model *model, size_t index, struct stream_view *out)
+{
+    const struct stream_row *row = &model->streams[index];
+    if (row->account == NULL || row->region == ROW_NONE || row->gone_mono_ns != NEVER) {
+        return false;
+    }
+    bool is_live = !row->is_past && is_recent(model, row, row->sample_mono_ns);
+    bool knows_leader = row->is_from_leader && row->sample_server != ROW_NONE;
+    *out = (struct stream_view){
+        .account = row->account,
+        .stream = row->stream,
+        .region = model->regions[row->region].name,
+        .leader = knows_leader ? model->servers[row->sample_server].name : NULL,
+        .origin = row->mirror != ROW_NONE
+                      ? model->streams[model->mirrors[row->mirror].origin].stream
+                      : NULL,
+        .sources = row->sources,
+        .is_reported = !row->is_past && is_recent(model, row, row->seen_mono_ns),
+        .has_leader = is_live && row->is_from_leader,
+        .msgs = value_at(model, row->msgs, row->sample_mono_ns, is_live),
+        .bytes = value_at(model, row->bytes, row->sample_mono_ns, is_live),
+        .consumers = count_consumers(model, row, is_live),
+        .first_seq = wide_signed(row->first_seq),
+        .last_seq = wide_signed(row->last_seq),
+        .created_ns = row->created_ns,
+        .last_ts_ns = row->last_ts_ns,
+    };
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        out->mirrors++;
+    }
+    return true;
+}
+
+/* ---- consumers ---- */
+
+size_t view_consumers(const struct model *model)
+{
+    return model->consumer_count;
+}
+
+static enum consumer_state state_of(const struct consumer_row *row, bool is_live, int64_t limit)
+{
+    if (!is_live) {
+        return CONSUMER_LAST_KNOWN;
+    }
+    if (row->is_stranded) {
+        return CONSUMER_STRANDED;
+    }
+    if (limit > 0 && row->unacked >= limit && row->pending > 0) {
+        return CONSUMER_AT_ACK_LIMIT;
+    }
+    if (row->redelivered > 0) {
+        return CONSUMER_REDELIVERING;
+    }
+    return row->pending > 0 ? CONSUMER_PENDING : CONSUMER_CAUGHT_UP;
+}
+
+void view_consumer(const struct model *model, size_t index, struct consumer_view *out)
+{
+    const struct consumer_row *row = &model->consumers[index];
+    const struct stream_row *stream = &model->streams[row->stream];
+    int64_t round_ns =
+        wide_later(CONSUMERS_EVERY_NS, judge_streams_interval(model, stream->region));
+    bool is_live = row->mono_ns != NEVER && model_age(model, row->mono_ns) <= MISSES * round_ns &&
+                   !stream->is_past && is_recent(model, stream, stream->seen_mono_ns);
+    int64_t limit = wide_signed(json_u64(json_span_text(row->raw), "max_ack_pending"));
+
+    *out = (struct consumer_view){
+        .account = stream->account,
+        .stream = stream->stream,
+        .consumer = row->name,
+        .region = stream->region != ROW_NONE ? model->regions[stream->region].name : NULL,
+        .state = state_of(row, is_live, limit),
+        .is_from_leader = row->is_from_leader,
+        .pending = value_at(model, row->pending, row->mono_ns, is_live),
+        .unacked = value_at(model, row->unacked, row->mono_ns, is_live),
+        .redelivered =
+            value_at(model, row->redelivered, row->has_redelivered ? row->mono_ns : NEVER, is_live),
+        .ack_floor = value_at(model, wide_signed(row->ack_seq), row->mono_ns, is_live),
+        .delivered = value_at(model, wide_signed(row->delivered_seq), row->mono_ns, is_live),
+        .max_ack_pending = limit,
+        .created_ns = row->created_ns,
+    };
+}
