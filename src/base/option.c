@@ -11,6 +11,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/suggest.h"
+#include "farshore/base/text.h"
 
 #define NAMES_MAX 512 /* options in all sets of one parser */
 
@@ -257,19 +258,11 @@ static bool is_given(const struct option_spec *option, const void *values)
     return false;
 }
 
-static bool is_among(const char *name, const char *const *names)
-{
-    while (*names != NULL && strcmp(*names, name) != 0) {
-        names++;
-    }
-    return *names != NULL;
-}
-
 const char *option_first_given(const struct option_spec *table, const void *values,
                                const char *const *names)
 {
     for (const struct option_spec *option = table; option->name != NULL; option++) {
-        if (is_given(option, values) && (names == NULL || is_among(option->name, names))) {
+        if (is_given(option, values) && (names == NULL || text_is_one_of(option->name, names))) {
             return option->name;
         }
     }

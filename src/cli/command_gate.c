@@ -94,7 +94,7 @@ static int pass_gate(const struct options *options, const char *key)
                                       .is_strict = args->strict,
                                       .out = stdout};
     int code = load_config(options, &config);
-    bool is_needless = code == 0 && config_has_domains(&config);
+    bool is_needless = code == 0 && config_strategy(&config)->fence == FENCE_ON_RETURN;
     code = code == 0 && !is_needless ? check_regions(&config, args->region) : code;
     if (is_needless) {
         (void)puts("farshore gate: across JetStream domains the gate changes nothing, and the "

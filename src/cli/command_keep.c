@@ -228,6 +228,31 @@ static enum fs_status read_kubernetes_run(struct keep *keep, struct err *err)
                          keep->run);
 }
 
+static bool watches_return(const struct keep *keep)
+{
+    return config_strategy(&keep->config)->fence == FENCE_ON_RETURN;
+}
+
+/* The operand is a run, or the old region itself. */
+static enum fs_status read_return(struct keep *keep, struct err *err)
+{
+    const char *operand = keep->options->operands[0];
+    enum fs_status status = take_region(keep) ? ST_OK : read_run_journal(keep, &keep->logged, err);
+    if (status == ST_NOT_FOUND) {
+        return err_set(
+            err, status,
+            "there is no run or region %s; without the run's journal, name the old region",
+            operand);
+    }
+    if (status != ST_OK) {
+        return status;
+    }
+    keep->head = keep->logged != NULL ? keep->logged->head : keep->head;
+    return keep->head.from != NULL && keep->head.to != NULL
+               ? take_only_step(keep, DOMAIN_KEEPER_STEP, "fence the replaced origins", err)
+               : err_set(err, ST_NOT_FOUND, "run %s has no fence to watch", operand);
+}
+
 static enum fs_status read_run(struct keep *keep, struct err *err)
 {
     text_copy(keep->run, sizeof(keep->run), keep->options->operands[0]);
@@ -237,22 +262,14 @@ static enum fs_status read_run(struct keep *keep, struct err *err)
         keep->is_for_kubernetes = true;
         return read_kubernetes_run(keep, err);
     }
-    bool has_domains = config_has_domains(&keep->config);
-    enum fs_status status =
-        has_domains && take_region(keep) ? ST_OK : read_run_journal(keep, &keep->logged, err);
-    if (status == ST_NOT_FOUND && has_domains) {
-        return err_set(
-            err, status,
-            "there is no run or region %s; without the run's journal, name the old region",
-            keep->options->operands[0]);
+    if (watches_return(keep)) {
+        return read_return(keep, err);
     }
+    enum fs_status status = read_run_journal(keep, &keep->logged, err);
     if (status != ST_OK) {
         return status;
     }
     keep->head = keep->logged != NULL ? keep->logged->head : keep->head;
-    if (has_domains && keep->head.from != NULL && keep->head.to != NULL) {
-        return take_only_step(keep, DOMAIN_KEEPER_STEP, "fence the replaced origins", err);
-    }
     if (keep->logged == NULL) {
         return err_set(err, ST_NOT_FOUND, "there is no run %s", keep->options->operands[0]);
     }
@@ -308,8 +325,7 @@ static bool is_over(void *context)
     if (is_ended == 0 && keep->next == NULL && clock_mono_ns() - keep->seen_ns > NS_PER_S) {
         is_ended = !keep->is_in_lab || is_lab_there(&keep->config) ? 0 : 1;
         keep->seen_ns = clock_mono_ns();
-        if (!config_has_domains(&keep->config) && !keep->is_for_kubernetes &&
-            keep->seen_ns >= keep->reread_ns) {
+        if (!watches_return(keep) && !keep->is_for_kubernetes && keep->seen_ns >= keep->reread_ns) {
             check_for_new_fences(keep);
         }
     }
@@ -354,13 +370,14 @@ static enum fs_status open_servers(struct keep *keep, struct err *err)
     /* A run that deletes origins also removes their fences. Its watchdog therefore treats that run
      * as a foreign lock holder, and waits for it. */
     bool is_retiring = keep->logged == NULL || is_deleted(keep->logged, NULL, STEP_NOT_STARTED);
-    const struct lock_options lock = {.api = operator_api(keep->link),
-                                      .region = config_has_domains(&keep->config) ? head->to
-                                                : region != NULL                  ? region->name
-                                                                                  : NULL,
-                                      .operator_ = head->operator_,
-                                      .host = head->host,
-                                      .run = is_retiring ? "keeper" : head->run};
+    const char *one_region = region != NULL ? region->name : NULL;
+    const struct lock_options lock = {
+        .api = operator_api(keep->link),
+        .region =
+            config_strategy(&keep->config)->lock == LOCK_IN_EACH_DOMAIN ? head->to : one_region,
+        .operator_ = head->operator_,
+        .host = head->host,
+        .run = is_retiring ? "keeper" : head->run};
     return lock_follow(&keep->lock, &lock, is_retiring ? 0 : keep->logged->epoch, err);
 }
 
@@ -505,7 +522,7 @@ static int work(struct keep *keep)
                                     .journal = keep->journal,
                                     .planned_ns =
                                         keep->logged != NULL ? keep->logged->begun_at_ns : 0};
-    if (status == ST_OK && config_has_domains(&keep->config)) {
+    if (status == ST_OK && watches_return(keep)) {
         end = watch_domain(keep, &right, text);
     } else if (status == ST_OK && keep->logged != NULL) {
         struct keeper_options options = {.api = operator_api(keep->link),

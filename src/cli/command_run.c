@@ -16,7 +16,6 @@
 #include "failover/run/live_run.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/base/thread.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/view_gap.h"
 #include "farshore/net/nats_lib.h"
@@ -183,12 +182,10 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
         strbuf_put(line, "\nNext: restore the old region; the sources then catch up by themselves");
         return;
     }
-    if (end->is_across_domains && verb == verb_of(VERB_FAILOVER)) {
-        strbuf_put(line,
-                   end->result == RESULT_DONE
-                       ? "\nNext: when the old region returns, keep clients away from it until "
-                         "`farshore status` shows it fenced; then run `farshore plan failback`"
-                       : "");
+    if (verb == verb_of(VERB_FAILOVER) && end->strategy->words->after_failover != NULL) {
+        if (end->result == RESULT_DONE) {
+            strbuf_printf(line, "\nNext: %s", end->strategy->words->after_failover);
+        }
         return;
     }
     const char *next =

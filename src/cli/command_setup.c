@@ -406,11 +406,11 @@ static void name_run(struct setup_ctx *ctx)
     journal_make_run(ctx->run, clock_wall_ns(), "setup", random);
 }
 
-/* Each domain gets a state of its own. A failover makes no second copies there, and deletes no origin. */
+/* Each domain gets a state of its own. */
 static void split_by_domain(struct setup_ctx *ctx, const struct config *config)
 {
     const struct config_region *regions = config->regions.rows;
-    ctx->state.keeps_names = false;
+
     ctx->state.far = &ctx->far;
     ctx->far.facts = ctx->state.facts;
     for (size_t i = 0; i < config->regions.count; i++) {
@@ -421,6 +421,23 @@ static void split_by_domain(struct setup_ctx *ctx, const struct config *config)
             facts->domain = regions[i].domain;
         }
     }
+}
+
+static const char *find_missing_region(const struct setup_ctx *ctx, const struct config *config)
+{
+    const struct setup_facts *facts = &ctx->state.facts;
+    if (facts->lock_region == NULL) {
+        return "a region with the role standby, or lock.region";
+    }
+    if (facts->primary != NULL && facts->standby != NULL) {
+        return NULL;
+    }
+    if (ctx->state.wants_mirrors) {
+        return "a primary and a standby region for --mirrors";
+    }
+    return config_has_domains(config)
+               ? "a primary and a standby region, because it names a JetStream domain"
+               : NULL;
 }
 
 /* Returns 0 or EXIT_CONFIG. setup only reads in the system account, so `view` can replace `sys`. */
@@ -443,20 +460,14 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
         }
     }
     facts->has_no_system_account = config->has_no_system_account;
-    ctx->state.keeps_names = config->failover.keeps_names;
+    ctx->state.erases_origins = strategy_erases_origins(config_strategy(config));
     ctx->state.accept = plan_accept_of(config);
     facts->lock_region = lock != NULL ? lock->name : NULL;
-    const char *lack =
-        !has_login     ? "a login in nats.operator.app for each account"
-        : lock == NULL ? "a region with the role standby, or lock.region"
-        : ctx->state.wants_mirrors && (facts->primary == NULL || facts->standby == NULL)
-            ? "a primary and a standby region for --mirrors"
-        : config_has_domains(config) && (facts->primary == NULL || facts->standby == NULL)
-            ? "a primary and a standby region, because it names a JetStream domain"
-            : NULL;
+    const char *lack = has_login ? find_missing_region(ctx, config)
+                                 : "a login in nats.operator.app for each account";
     if (lack != NULL) {
         fprintf(stderr, "farshore: setup: the configuration needs %s\n", lack);
-    } else if (config_has_domains(config)) {
+    } else if (config_strategy(config)->lock == LOCK_IN_EACH_DOMAIN) {
         split_by_domain(ctx, config);
     }
     return lack != NULL ? EXIT_CONFIG : 0;

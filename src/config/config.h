@@ -18,6 +18,7 @@
 #include "config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/strategy.h"
 
 enum config_severity {
     CONFIG_ERROR,
@@ -76,6 +77,9 @@ void config_reach(const struct config *config, struct config_problems *problems)
  * any login: it is queried through the other regions.
  */
 bool config_region_has_urls(const struct config_region *region);
+
+/* The way to fail over that `domain` and failover.keep_names choose. */
+const struct strategy *config_strategy(const struct config *config);
 
 /* Do the regions name JetStream domains of their own? */
 bool config_has_domains(const struct config *config);

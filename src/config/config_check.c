@@ -180,6 +180,11 @@ static void check_names(const struct config *config, struct config_problems *pro
     }
 }
 
+const struct strategy *config_strategy(const struct config *config)
+{
+    return strategy_choose(config_has_domains(config), config->failover.keeps_names);
+}
+
 /* The name becomes one token of $JS.DOMAIN.API. */
 static void check_domains(const struct config *config, struct config_problems *problems)
 {

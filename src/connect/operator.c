@@ -96,7 +96,7 @@ static enum fs_status connect_all(struct operator_link *link,
                                   struct err *err)
 {
     const struct api_options wanted = {options->name, options->run, logins, link->count,
-                                       config_has_domains(options->config)};
+                                       config_strategy(options->config)};
     const struct login *failed = NULL;
     bool is_any_usable = false;
     for (size_t i = 0; i < link->count; i++) {
@@ -109,7 +109,8 @@ static enum fs_status connect_all(struct operator_link *link,
                                        .login = login->login,
                                        .inbox_prefix = login->inbox_prefix,
                                        .failure = login->status != ST_OK ? login->err.text : NULL};
-        logins[i].is_hub = wanted.has_domains && login->region->domain == NULL;
+        logins[i].is_hub =
+            wanted.strategy->scope(login->region->name) != NULL && login->region->domain == NULL;
         is_any_usable = is_any_usable || (is_operator && login->status == ST_OK);
         failed = failed == NULL && is_operator && login->status != ST_OK ? login : failed;
     }

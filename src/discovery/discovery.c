@@ -116,8 +116,8 @@ const struct discovery_region *discovery_next_region(const struct discovery *fou
 
 size_t discovery_missing_servers(const struct discovery *found)
 {
-    uint64_t answered = 0, expected = found->is_by_domain ? 0 : found->meta_size;
-    for (size_t i = 0; i < found->region_count && found->is_by_domain; i++) {
+    uint64_t answered = 0, expected = found->meta_size; /* or else each region has one */
+    for (size_t i = 0; i < found->region_count; i++) {
         expected =
             (uint64_t)wide_add(wide_signed(expected), wide_signed(found->regions[i].meta_size));
     }
@@ -152,7 +152,7 @@ const struct discovery_login *discovery_system_login(const struct discovery *fou
 
 static bool is_system_account(const struct discovery *found, const struct discovery_login *login)
 {
-    const char *system = found->is_by_domain ? login->system_account : found->system_account;
+    const char *system = login->jetstream != 0 ? login->system_account : found->system_account;
     return login->account.key[0] != '\0' ? strcmp(login->account.key, system) == 0
                                          : login->can_monitor;
 }
@@ -264,10 +264,11 @@ void discovery_assign_logins(struct discovery *found)
         if (login->account.name[0] == '\0') {
             text_copy(login->account.name, sizeof(login->account.name), login->account.key);
         }
-        login->use = is_outside                                    ? DISCOVERY_OUTSIDE
-                     : i == choose_system(found, login->jetstream) ? DISCOVERY_SYSTEM
-                     : is_spare(found, i)                          ? DISCOVERY_SPARE
-                                                                   : DISCOVERY_APP;
+        if (is_outside || i == choose_system(found, login->jetstream)) {
+            login->use = is_outside ? DISCOVERY_OUTSIDE : DISCOVERY_SYSTEM;
+        } else {
+            login->use = is_spare(found, i) ? DISCOVERY_SPARE : DISCOVERY_APP;
+        }
         size_t at = i;
         for (; at > 0 && is_before(found, login, &found->logins[found->order[at - 1]]); at--) {
             found->order[at] = found->order[at - 1];

@@ -61,13 +61,14 @@ static struct discovery_server *server_of(struct discovery *found, const struct 
     if (known != NULL) {
         return &found->servers[known - found->servers];
     }
-    if (sender->cluster[0] == '\0' && !found->is_by_domain) {
+    struct discovery_region *region = NULL;
+    if (found->is_by_domain) {
+        region = discovery_find_domain(found, sender->domain);
+    } else if (sender->cluster[0] != '\0') {
+        region = region_of(found, sender->cluster);
+    } else {
         found->has_standalone_server = true;
-        return NULL;
     }
-    struct discovery_region *region = found->is_by_domain
-                                          ? discovery_find_domain(found, sender->domain)
-                                          : region_of(found, sender->cluster);
     if (region == NULL || found->server_count == DISCOVERY_SERVERS) {
         return NULL;
     }
@@ -269,13 +270,14 @@ void config_ask_take_jsz(struct discovery *found, const char *text, size_t lengt
     (void)jsz_decode(reply.data, &visitor, &summary);
     server->has_jsz = true;
     server->has_jetstream = summary.has_meta;
+    struct discovery_region *region = &found->regions[server->region];
     uint64_t *meta_size =
-        found->is_by_domain ? &found->regions[server->region].meta_size : &found->meta_size;
+        discovery_jetstream_of(found, region) != 0 ? &region->meta_size : &found->meta_size;
     if (summary.meta.size > 0 && (uint64_t)summary.meta.size > *meta_size) {
         *meta_size = (uint64_t)summary.meta.size;
     }
     if (summary.limit_bytes > 0) {
-        found->regions[server->region].has_storage = true;
+        region->has_storage = true;
     }
 }
 

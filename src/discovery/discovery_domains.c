@@ -72,8 +72,10 @@ void discovery_take_own_varz(struct discovery *found, const struct jsz_reply *re
 
 void discovery_choose_topology(struct discovery *found)
 {
-    found->is_by_domain = found->region_count > 0 && !found->has_gateway;
-    if (!found->is_by_domain) {
+    if (found->region_count > 0 && !found->has_gateway) {
+        found->is_by_domain = true;
+    } else {
+        found->is_by_domain = false;
         memset(found->regions, 0, sizeof(found->regions));
         found->region_count = 0;
         found->skipped[0] = '\0';
@@ -153,10 +155,10 @@ static bool has_twin(const struct discovery *found, const struct discovery_login
 
 void discovery_put_twin_warnings(const struct discovery *found, struct strbuf *out)
 {
-    for (const struct discovery_region *region = discovery_next_region(found, NULL);
-         region != NULL && found->is_by_domain; region = discovery_next_region(found, region)) {
+    for (const struct discovery_region *region = discovery_next_region(found, NULL); region != NULL;
+         region = discovery_next_region(found, region)) {
         size_t jetstream = discovery_jetstream_of(found, region);
-        for (size_t i = 0; i < found->login_count && region->servers > 0; i++) {
+        for (size_t i = 0; i < found->login_count && region->servers > 0 && jetstream != 0; i++) {
             const struct discovery_login *login = &found->logins[found->order[i]];
             if (login->use == DISCOVERY_APP && login->account.key[0] != '\0' &&
                 found->regions[login->jetstream - 1].servers > 0 &&
@@ -174,9 +176,6 @@ void discovery_put_twin_warnings(const struct discovery *found, struct strbuf *o
 
 void discovery_put_domain_warnings(const struct discovery *found, struct strbuf *out)
 {
-    if (!found->is_by_domain) {
-        return;
-    }
     const struct discovery_region *first = discovery_next_region(found, NULL);
     if (!discovery_is_across_domains(found)) {
         bool is_named = found->missing_domain[0] != '\0';
@@ -202,5 +201,10 @@ void discovery_put_domain_warnings(const struct discovery *found, struct strbuf 
                           "a third-party probe, or its death stays SUSPECT\n",
                           region->name, region->urls.count, region->servers);
         }
+    }
+    size_t missing = discovery_missing_servers(found);
+    if (missing > 0) {
+        strbuf_printf(out, "warning: %zu JetStream server%s did not answer\n", missing,
+                      missing == 1 ? "" : "s");
     }
 }

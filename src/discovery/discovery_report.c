@@ -18,7 +18,7 @@ static void put_region(const struct discovery *found, const struct discovery_reg
 {
     strbuf_printf(out, "  %-*s  %s%s  ", width, region->name,
                   name_of(&names_region_role, region->role), region->is_guess ? "?" : " ");
-    if (found->is_by_domain) {
+    if (discovery_jetstream_of(found, region) != 0) {
         strbuf_printf(out, "domain %s, ", region->domain);
     }
     if (region->servers == 0) {
@@ -89,19 +89,16 @@ void discovery_put_region_warnings(const struct discovery *found, struct strbuf 
                           name_of(&names_region_role, region->role), region->name, region->why);
         }
         if (region->urls.count == 0) {
+            const char *why = found->has_no_system_account
+                                  ? "none of the given URLs reaches it"
+                                  : "the URLs that it advertises do not work from here";
             strbuf_printf(out,
                           "warning: %s has no URLs, and is queried through the other regions: %s\n",
-                          region->name,
-                          region->servers == 0 ? "none of its servers answers"
-                          : found->has_no_system_account
-                              ? "none of the given URLs reaches it"
-                              : "the URLs that it advertises do not work from here");
+                          region->name, region->servers == 0 ? "none of its servers answers" : why);
         }
     }
-    discovery_put_domain_warnings(found, out);
-    if (missing > 0 && found->is_by_domain) {
-        strbuf_printf(out, "warning: %zu JetStream server%s did not answer\n", missing,
-                      plural(missing));
+    if (found->is_by_domain) {
+        discovery_put_domain_warnings(found, out);
     } else if (missing > 0 && !is_any_silent) {
         strbuf_printf(
             out,

@@ -27,7 +27,8 @@ static int compare_streams(const void *a, const void *b)
     return (first->id > second->id) - (first->id < second->id);
 }
 
-static void count_streams(struct discovery *found, struct mirroring *mirroring)
+/* unlisted: where the origin of a mirror is if no server has listed it. */
+static void count_streams(struct discovery *found, size_t unlisted, struct mirroring *mirroring)
 {
     struct discovery_stream *streams = found->streams;
     if (found->stream_count > 0) {
@@ -46,10 +47,8 @@ static void count_streams(struct discovery *found, struct mirroring *mirroring)
         const struct discovery_stream key = {.id = streams[i].origin};
         const struct discovery_stream *origin =
             bsearch(&key, streams, found->stream_count, sizeof(*streams), compare_streams);
-        size_t from = streams[i].is_external ? streams[i].origin_region
-                      : origin != NULL       ? origin->region
-                      : found->is_by_domain  ? DISCOVERY_ELSEWHERE
-                                             : NO_REGION;
+        size_t from = origin != NULL ? origin->region : unlisted;
+        from = streams[i].is_external ? streams[i].origin_region : from;
         if (from != DISCOVERY_ELSEWHERE && from != streams[i].region) {
             mirroring->counts[from][streams[i].region]++;
         }
@@ -158,7 +157,7 @@ static void assign_without_mirrors(struct discovery *found, const struct mirrori
     size_t holders = 0;
     size_t mirror_region = best(found, mirroring->counts[NO_REGION]);
     if (mirror_region != NO_REGION && discovery_missing_servers(found) > 0 &&
-        !found->is_by_domain) {
+        found->meta_size > 0) {
         /* The primary is a cluster that no gateway setting names. */
         assign(found, mirror_region, ROLE_STANDBY, true,
                "it has mirrors whose origins are missing");
@@ -198,7 +197,7 @@ static void assign_rest(struct discovery *found)
         if (region->role != ROLE_NONE) {
             continue;
         }
-        if (found->is_by_domain) {
+        if (discovery_jetstream_of(found, region) != 0) {
             found->regions[i].is_left_out = true;
         } else if (region->origins + region->mirrors > 0) {
             assign(found, i, ROLE_STANDBY, true, "it has streams, so it is not an arbiter");
@@ -216,10 +215,12 @@ void discovery_assign_roles(struct discovery *found)
     for (size_t i = 0; i < found->region_count; i++) {
         found->regions[i].role = ROLE_NONE;
     }
+    size_t unlisted = NO_REGION;
     if (found->is_by_domain) {
         found->lock_region[0] = '\0'; /* each domain has a lock, so it says nothing of roles */
+        unlisted = DISCOVERY_ELSEWHERE;
     }
-    count_streams(found, &mirroring);
+    count_streams(found, unlisted, &mirroring);
     if (!assign_by_mirrors(found, &mirroring)) {
         assign_without_mirrors(found, &mirroring);
     }
@@ -241,7 +242,7 @@ enum fs_status discovery_choose_primary(struct discovery *found, struct err *err
     for (size_t i = 0; i < found->region_count; i++) {
         struct discovery_region *region = &found->regions[i];
         bool is_it = strcmp(region->name, wanted) == 0 ||
-                     (chosen == NULL && found->is_by_domain && strcmp(region->domain, wanted) == 0);
+                     (chosen == NULL && wanted[0] != '\0' && strcmp(region->domain, wanted) == 0);
         chosen = is_it ? region : chosen;
         former = region->role == ROLE_PRIMARY ? region : former;
     }
@@ -258,7 +259,8 @@ enum fs_status discovery_choose_primary(struct discovery *found, struct err *err
     chosen->is_left_out = false;
     assign(found, (size_t)(chosen - found->regions), ROLE_PRIMARY, false, "--primary names it");
     const struct discovery_region *standby = discovery_next_region(found, chosen);
-    if (standby != NULL && found->is_by_domain && found->region_count == 2) {
+    if (standby != NULL && discovery_jetstream_of(found, standby) != 0 &&
+        found->region_count == 2) {
         assign(found, (size_t)(standby - found->regions), ROLE_STANDBY, false,
                "it is the other domain");
     }

@@ -461,15 +461,7 @@ static enum fs_status check_deployment(const struct discovery_ctx *ctx, struct e
     if (found->has_failed) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    if (!found->is_by_domain &&
-        discovery_find_server(found, ctx->states[ctx->system].server_id) == NULL) {
-        return err_set(err, ST_NOT_FOUND, "%s: %s", system,
-                       found->has_standalone_server
-                           ? "the server is not in a cluster, and each region must be one"
-                       : found->skipped[0] != '\0'
-                           ? "a cluster's name must be at most 64 letters, digits, - _ and ."
-                           : "the server has stopped answering; try again");
-    }
+
     const struct discovery_server *pending = find_pending_server(found);
     if (pending != NULL) {
         return err_set(err, ST_TIMEOUT,
@@ -477,7 +469,24 @@ static enum fs_status check_deployment(const struct discovery_ctx *ctx, struct e
                        ", so the roles are unknown. Check the user's permissions, or try again",
                        system, found->regions[pending->region].name);
     }
-    for (size_t i = 0; i < found->login_count && !found->is_by_domain; i++) {
+    return ST_OK;
+}
+
+/* In a super-cluster, the system user's replies must include the server of each login. */
+static enum fs_status check_logins(const struct discovery_ctx *ctx, struct err *err)
+{
+    const struct discovery *found = ctx->found;
+    const char *system = found->logins[ctx->system].label;
+    if (discovery_find_server(found, ctx->states[ctx->system].server_id) == NULL) {
+        const char *why = found->skipped[0] != '\0'
+                              ? "a cluster's name must be at most 64 letters, digits, - _ and ."
+                              : "the server has stopped answering; try again";
+        return err_set(err, ST_NOT_FOUND, "%s: %s", system,
+                       found->has_standalone_server
+                           ? "the server is not in a cluster, and each region must be one"
+                           : why);
+    }
+    for (size_t i = 0; i < found->login_count; i++) {
         if (discovery_find_server(found, ctx->states[i].server_id) == NULL) {
             return err_set(
                 err, ST_INVALID,
@@ -721,6 +730,10 @@ static enum fs_status discover(struct discovery_ctx *ctx, struct err *err)
     }
     if (status != ST_OK || found->is_by_domain) {
         return status == ST_OK ? discover_domains(ctx, err) : status;
+    }
+    status = check_logins(ctx, err);
+    if (status != ST_OK) {
+        return status;
     }
     for (size_t i = 0; i < found->login_count; i++) {
         if (found->logins[i].account.key[0] == '\0') {

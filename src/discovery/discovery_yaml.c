@@ -184,7 +184,7 @@ static void put_region(const struct discovery *found, struct strbuf *out,
     discovery_put_quoted(out, region->name);
     strbuf_printf(out, "\n    role: %s  # %s%s\n", name_of(&names_region_role, region->role),
                   region->is_guess ? "A GUESS, check it: " : "", region->why);
-    if (found->is_by_domain) {
+    if (discovery_jetstream_of(found, region) != 0) {
         put_domain(found, out, region);
         return;
     }
@@ -204,9 +204,10 @@ static void put_region(const struct discovery *found, struct strbuf *out,
     strbuf_put(out, "    nats: {}\n");
 }
 
-static void put_regions(const struct discovery *found, struct strbuf *out)
+/* Returns true if the lock is in the only standby, which is the default. */
+static bool put_regions(const struct discovery *found, struct strbuf *out)
 {
-    bool is_lock_default = true; /* it is in the only standby */
+    bool is_lock_default = true;
     strbuf_put(out, "\nregions:  # each has the name of its NATS cluster\n");
     for (const struct discovery_region *region = discovery_next_region(found, NULL); region != NULL;
          region = discovery_next_region(found, region)) {
@@ -214,7 +215,13 @@ static void put_regions(const struct discovery *found, struct strbuf *out)
         bool has_lock = strcmp(region->name, found->lock_region) == 0;
         is_lock_default = is_lock_default && has_lock == (region->role == ROLE_STANDBY);
     }
-    if (!is_lock_default && !found->is_by_domain) {
+    return is_lock_default;
+}
+
+static void put_super_cluster(const struct discovery *found, struct strbuf *out)
+{
+    put_nats(found, out);
+    if (!put_regions(found, out)) {
         strbuf_put(out, "\nlock: {");
         put_member(out, "region", "", found->lock_region);
         strbuf_put(out, "}  # where the lock bucket is\n");
@@ -290,10 +297,9 @@ void discovery_put_yaml(const struct discovery *found, struct strbuf *out)
     if (found->region_count == 0) {
         put_template(found, out);
     } else if (found->is_by_domain) {
-        put_regions(found, out);
+        (void)put_regions(found, out);
     } else {
-        put_nats(found, out);
-        put_regions(found, out);
+        put_super_cluster(found, out);
     }
     put_failover(found, out);
     put_rest(out);

@@ -99,8 +99,8 @@ static void publish(const struct plan_past *past, size_t run, const struct plan_
 {
     const struct journal_state *logged = past->runs[run];
     const char *account = view_account_name(bus->model, plan_step_key(step));
-    bool is_across = view_is_across_domains(bus->model);
-    bool is_turned = is_across && text_equal(step->region, logged->head.from);
+
+    bool is_turned = text_equal(model_strategy(bus->model)->scope(step->region), logged->head.from);
     const char *from = is_turned ? logged->head.to : logged->head.from;
     uint64_t successor_seq = 0;
     bool is_unseen = read_seq(step, PLAN_SUCCESSOR_SEQ, &successor_seq);
@@ -109,7 +109,9 @@ static void publish(const struct plan_past *past, size_t run, const struct plan_
     if ((!is_unseen && !is_seen) ||
         !plan_lacks_successor(bus->model, from, account, origin_of(step), step->stream,
                               logged->last_at_ns) ||
-        is_superseded(past, run, step) || (!is_across && is_name_reclaimed(logged, step))) {
+        is_superseded(past, run, step) ||
+        (strategy_has_verb(model_strategy(bus->model), VERB_RECLAIM) &&
+         is_name_reclaimed(logged, step))) {
         return;
     }
     /* The observer's numbers of an origin are better than the journal's, and the newest ones count. */

@@ -17,6 +17,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/connections.h"
+#include "farshore/core/plan_step.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_run.h"
 #include "farshore/core/view_subjects.h"
@@ -72,7 +73,7 @@ enum feed_consumers session_consumers(const struct feed_env *env)
 static bool is_after_failover(const struct event *event)
 {
     const char *raw = event->type == EVT_STREAM_CONFIG ? event->u.stream_config.raw : NULL;
-    return raw != NULL && strstr(raw, "\"farshore.home\"") != NULL;
+    return plan_has_home(raw);
 }
 
 /* One-shot commands and the wallboard get the clients from the observer. */
@@ -104,8 +105,7 @@ static void on_event(void *context, const struct event *event)
     } else if (event->type == EVT_STEP && event->u.step.age_ns >= 0 &&
                event->u.step.age_ns < RUN_LOST_NS) {
         nats_feed_follow_run(nats->feed);
-    } else if (is_after_failover(event) ||
-               (subjects != NULL && subject_is_parking(subjects, strlen(subjects)))) {
+    } else if (is_after_failover(event) || subjects_are_fenced(subjects)) {
         nats_feed_want_consumers(nats->feed);
     }
 }
@@ -137,7 +137,7 @@ static enum fs_status open_nats(const struct feed_env *env, void **out, struct e
                                         .consumers = session_consumers(env),
                                         .regions = regions,
                                         .tags = tags,
-                                        .has_domains = config_has_domains(config),
+                                        .fence = config_strategy(config)->fence,
                                         .lists_clients = lists_clients(env),
                                         .region_count = config->regions.count};
     struct logins_options logins = {.loop = env->loop,

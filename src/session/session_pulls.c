@@ -420,8 +420,8 @@ static enum fs_status open_pulls(const struct feed_env *env, void **out, struct 
     for (size_t i = 0; i < env->config->regions.count; i++) {
         count += logins_count(&regions[i], LOGINS_EVERY_OBSERVE);
     }
-    if (count == 0 || !env->options->is_observer || !env->config->failover.keeps_names ||
-        config_has_domains(env->config)) {
+    if (count == 0 || !env->options->is_observer ||
+        !strategy_erases_origins(config_strategy(env->config))) {
         return ST_OK;
     }
     struct session_pulls *pulls = calloc(1, sizeof(*pulls) + count * sizeof(pulls->stored[0]));

@@ -41,7 +41,7 @@ const struct config_region *session_lock_region(const struct config *config)
 
 bool session_reaches_buckets(const struct config *config, const struct config_region *region)
 {
-    return region->domain != NULL || !config_has_domains(config);
+    return region->domain != NULL || config_strategy(config)->lock == LOCK_IN_ONE_REGION;
 }
 
 struct state_store *session_state_store(void *state)
@@ -108,7 +108,7 @@ static enum fs_status open_state(const struct feed_env *env, void **out, struct 
                                         .host = env->host,
                                         .version = FARSHORE_VERSION,
                                         .is_view = is_view,
-                                        .has_domains = config_has_domains(env->config),
+                                        .lock = config_strategy(env->config)->lock,
                                         .has_kubernetes =
                                             env->config->kubernetes.clusters.count > 0};
     struct logins_options logins = {.loop = env->loop,

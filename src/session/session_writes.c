@@ -13,7 +13,6 @@
 
 #include "config/config.h"
 #include "connect/logins.h"
-#include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
@@ -51,8 +50,9 @@ static void note(struct session_writes *writes, enum severity severity, const ch
     text_clean(clean, sizeof(clean), text, strlen(text));
     writes->env->sink.put(
         writes->env->sink.context,
-        &(struct event){.type = EVT_NOTE,
-                        .u.note = {.severity = severity, .source = "write probe", .text = clean}});
+        &(struct event){
+            .type = EVT_NOTE,
+            .u.note = {.severity = severity, .source = NOTE_OF_WRITE_PROBE, .text = clean}});
 }
 
 /* ---- logins ---- */

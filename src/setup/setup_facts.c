@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "farshore/actions/own_streams.h"
+#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
-#include "farshore/core/wide.h"
 #include "farshore/feeds/survey.h"
 
 #define NKEY_LENGTH 56
@@ -168,11 +168,6 @@ static const char *keep_json(struct setup_facts *facts, struct json_span json)
     return text;
 }
 
-static int64_t free_bytes_of(int64_t limit, int64_t used, int64_t reserved)
-{
-    return limit > 0 ? wide_count(limit - wide_count(wide_later(used, reserved))) : -1;
-}
-
 static void add_store(struct setup_facts *facts, const struct ready_server *server,
                       struct json_span reply)
 {
@@ -186,10 +181,11 @@ static void add_store(struct setup_facts *facts, const struct ready_server *serv
         .name = ready_text(&facts->inventory, server->name),
         .region = ready_text(&facts->inventory, server->region),
         .tags = keep_json(facts, json_get(reply, "server.tags")),
-        .free_bytes = {free_bytes_of(server->store_limit_bytes, server->store_used_bytes,
-                                     server->store_reserved_bytes),
-                       free_bytes_of(server->memory_limit_bytes, server->memory_used_bytes,
-                                     server->memory_reserved_bytes)}};
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(server->space); i++) {
+        more[facts->store_count].free_bytes[i] =
+            server->space[i].limit_bytes > 0 ? server_space_free(&server->space[i]) : -1;
+    }
     facts->store_count += facts->inventory.has_failed ? 0 : 1;
 }
 

@@ -280,7 +280,7 @@ static void keep_second_copy(const struct setup_state *state, struct setup_room 
                                      .is_in_memory = text_equal(origin->storage, "memory"),
                                      .bytes = wide_count(bytes),
                                      .max_bytes = origin->limits.bytes};
-    if (state->keeps_names) {
+    if (state->erases_origins) {
         setup_room_keep(room, &copy);
     }
 }

@@ -319,7 +319,7 @@ enum fs_status setup_gate_check(const struct setup_gate *gate, struct err *err)
 {
     const struct config_region *regions = gate->config->regions.rows;
     bool is_known = gate->region == NULL;
-    if (config_has_domains(gate->config)) {
+    if (config_strategy(gate->config)->fence == FENCE_ON_RETURN) {
         return err_set(err, ST_INVALID,
                        "JetStream domains need no gate: a region returns with its streams, and the "
                        "watchdog fences them");

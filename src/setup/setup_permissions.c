@@ -58,12 +58,13 @@ static void put_line(struct strbuf *out, const char *subject)
     strbuf_put_char(out, '\n');
 }
 
-static void put_declared(enum subject_login login, bool is_across_domains, struct strbuf *out)
+static void put_declared(enum subject_login login, const struct strategy *strategy,
+                         struct strbuf *out)
 {
     char subject[PERMISSION_SUBJECT_BYTES];
     const struct step_subjects *declared = NULL;
     for (size_t i = 0; (declared = step_subjects_at(i)) != NULL; i++) {
-        if (declared->is_only_across_domains && !is_across_domains) {
+        if (!step_subjects_apply(declared, strategy)) {
             continue;
         }
         for (const struct step_subject *entry = declared->list; entry->pattern != NULL; entry++) {
@@ -106,19 +107,18 @@ void setup_stream_subjects(enum setup_role role, const struct setup_account *acc
 }
 
 void setup_publish_subjects(enum setup_role role, const struct setup_account *account,
-                            bool is_across_domains, struct strbuf *out)
+                            const struct strategy *strategy, struct strbuf *out)
 {
     strbuf_put(out, ACCOUNT_USER_INFO "\n");
     strbuf_put(out, publishes[role].always);
     if (role == SETUP_OPERATOR_SYS || role == SETUP_OPERATOR_APP) {
-        put_declared(role == SETUP_OPERATOR_SYS ? SUBJECT_BY_SYS : SUBJECT_BY_APP,
-                     is_across_domains, out);
+        put_declared(role == SETUP_OPERATOR_SYS ? SUBJECT_BY_SYS : SUBJECT_BY_APP, strategy, out);
     }
     if (account == NULL || role == SETUP_ACCOUNT_VIEW) {
         return;
     }
     if (role == SETUP_OPERATOR_APP && account->is_first) {
-        put_declared(SUBJECT_BY_FIRST_APP, is_across_domains, out);
+        put_declared(SUBJECT_BY_FIRST_APP, strategy, out);
     }
     strbuf_put(out, account->is_first ? publishes[role].first : "");
     setup_stream_subjects(role, account, out);

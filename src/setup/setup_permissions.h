@@ -5,6 +5,7 @@
 #define FARSHORE_SETUP_SETUP_PERMISSIONS_H
 
 #include "farshore/base/strbuf.h"
+#include "farshore/core/strategy.h"
 #include "setup_facts.h"
 
 enum setup_role {
@@ -22,7 +23,7 @@ enum setup_role {
  * account  of SETUP_OBSERVE and SETUP_OPERATOR_APP; else NULL.
  */
 void setup_publish_subjects(enum setup_role role, const struct setup_account *account,
-                            bool is_across_domains, struct strbuf *out);
+                            const struct strategy *strategy, struct strbuf *out);
 /* Append those of them that come from the account's streams. account may be NULL. */
 void setup_stream_subjects(enum setup_role role, const struct setup_account *account,
                            struct strbuf *out);

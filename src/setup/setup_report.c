@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "farshore/base/number.h"
-#include "farshore/base/text.h"
 #include "farshore/core/mqtt.h"
 #include "farshore/core/pair_notes.h"
 #include "farshore/core/wide.h"
@@ -187,12 +186,12 @@ static void report_tails(const struct setup_state *state, struct strbuf *out)
         strbuf_printf(out, LINE "%zu %s a tail mirror\n", "ok", tails->existing,
                       tails->existing == 1 ? "stream has" : "streams have");
     }
-    if (!state->wants_tails && state->keeps_names && missing > 0) {
+    if (!state->wants_tails && state->erases_origins && missing > 0) {
         strbuf_printf(out, LINE "%zu %s no tail mirror; --tail-mirrors lists %s\n", "warning",
                       missing, missing == 1 ? "stream has" : "streams have",
                       missing == 1 ? "it" : "them");
     }
-    if ((state->wants_tails || state->keeps_names) && optional > 0) {
+    if ((state->wants_tails || state->erases_origins) && optional > 0) {
         strbuf_printf(out,
                       LINE "a tail mirror is optional for %zu %s on disk in a region with gates\n",
                       "ok", optional, optional == 1 ? "stream" : "streams");

@@ -26,7 +26,7 @@ struct setup_state {
     struct setup_mirrors reservations; /* across domains, of both regions */
     bool wants_mirrors;                /* --mirrors */
     bool wants_tails;                  /* --tail-mirrors */
-    bool keeps_names;                  /* failover.keep_names */
+    bool erases_origins;               /* strategy_erases_origins() */
     int64_t tail_bytes;                /* --tail-mirror-size; 0 not given */
     struct accept_list accept;         /* failover.accept */
     /* From setup_fit(). */

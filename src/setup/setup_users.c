@@ -233,7 +233,8 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role,
     strbuf_init(&publish, ctx->out->alloc);
     strbuf_init(&subscribe, ctx->out->alloc);
     user_name(ctx, role, account, user);
-    setup_publish_subjects(role, account, ctx->facts->region != NULL, &publish);
+    setup_publish_subjects(role, account, strategy_choose(ctx->facts->region != NULL, true),
+                           &publish);
     if (account != NULL && ctx->facts->far != NULL) {
         setup_stream_subjects(role, setup_find_twin(ctx->facts->far, account), &publish);
     }

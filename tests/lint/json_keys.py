@@ -10,7 +10,7 @@ import pathlib
 import re
 import sys
 
-ALLOWED = ("core/codec/", "core/events/snapshot_read.c", "record/read/frame_reader.c")
+ALLOWED = ("core/events/delta_", "core/events/event_codec.c", "core/events/snapshot_read.c", "record/read/frame_reader.c")
 KEY_TEST = re.compile(r'\bjson_key_is\([^,()]+,\s*"')
 
 

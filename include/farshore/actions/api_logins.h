@@ -18,6 +18,7 @@
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/plan_permissions.h"
+#include "farshore/core/strategy.h"
 #include "farshore/net/nats_conn.h"
 
 struct api;
@@ -45,14 +46,14 @@ struct api_options {
     const char *operator_, *run; /* connections are called farshore/OPERATOR/RUN */
     const struct api_login *logins;
     size_t login_count;
-    bool
-        has_domains; /* each region is a JetStream of its own, so no request takes another's connection */
+    const struct strategy *strategy; /* NULL: a super-cluster's */
 };
 
 /* Start connecting; requests wait for the result. ST_OK, ST_INVALID, ST_NO_MEMORY, ST_IO. */
 enum fs_status api_open(struct api **out, const struct api_options *options, struct err *err);
 
-bool api_has_domains(const struct api *api);
+/* A super-cluster's, if api is NULL. */
+const struct strategy *api_strategy(const struct api *api);
 
 /* Close the handle from api_open(), and with it all others. NULL is fine. */
 void api_close(struct api *api);

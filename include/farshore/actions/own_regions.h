@@ -36,4 +36,7 @@ bool own_region_is_connected(struct api *api, const char *region);
 /* Record whether the region's streams have just let a request time out, so that no other request waits too. */
 void own_region_note(struct api *api, const char *region, bool is_silent);
 
+/* Has each region a lock, a state bucket and a journal of its own? */
+bool own_regions_are_many(const struct api *api);
+
 #endif

@@ -47,4 +47,18 @@ int text_compare_items(const void *a, const void *b);
 /* The arguments as an array of strings that ends with NULL. */
 #define TEXT_PARTS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
+/* Is the text one of the words, which end with NULL? */
+static inline bool text_is_one_of(const char *text, const char *const *words)
+{
+    while (*words != NULL && !text_equal(*words, text)) {
+        words++;
+    }
+    return *words != NULL;
+}
+
+static inline const char *text_unless_empty(const char *text)
+{
+    return text[0] != '\0' ? text : NULL;
+}
+
 #endif

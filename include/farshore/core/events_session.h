@@ -85,6 +85,8 @@ struct evt_drop {
     int64_t count;     /* since the last event with this `where` */
 };
 
+#define NOTE_OF_WRITE_PROBE "write probe" /* a source */
+
 struct evt_note {
     enum severity severity;
     const char *source; /* "nats rg1", "config"… */

@@ -142,7 +142,4 @@ size_t guard_waivable_up_to(const struct guard_report *report, enum guard_state 
 /* The exit code of `plan`: 0 would run, 1 needs waivers, 2 a STOP, 3 cannot be planned. */
 int guard_exit_code(const struct plan *plan, const struct guard_report *report);
 
-/* Generate docs/GUARDS.md from the guard table. */
-void guard_print_docs(struct strbuf *out);
-
 #endif

@@ -201,4 +201,7 @@ bool json_read_members(struct json_reader *in, const struct json_field *fields, 
 /* The reader's next value as a span; missing when it is malformed. */
 struct json_span json_read_span(struct json_reader *in);
 
+/* Has the array at that path this string? */
+bool json_lists_text(struct json_span from, const char *path, const char *text);
+
 #endif

@@ -1,5 +1,5 @@
 /*
- * move.h - the record of a stream's move, and how far that move has come.
+ * move.h - the record of a stream's move, and the evidence of how far it has come.
  *
  * A run stores a record on the servers for each stream that it is about to move. The record has all that
  * the run will destroy: configs, consumers and their positions. From the record and the present state of
@@ -14,6 +14,7 @@
 
 #include "farshore/base/strbuf.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/lifecycle.h"
 #include "farshore/core/plan_names.h"
 #include "farshore/core/stream_ref.h"
 
@@ -56,23 +57,6 @@ struct move_side {
     const char *config, *region; /* of one that is PRESENT, or FENCED and responds; else NULL */
 };
 
-/*
- * How far a stream, the target, has taken over from a source that has its messages. In a reclaim the
- * target is the origin's name, and the source the promoted mirror. Later stages compare as greater.
- */
-enum move_stage {
-    MOVE_NEW,         /* there is no record */
-    MOVE_UNKNOWN,     /* a stream did not respond */
-    MOVE_FOREIGN,     /* no run leaves the two streams like this */
-    MOVE_NOT_BEGUN,   /* the source is still the mirror of the old target */
-    MOVE_IN_SNAPSHOT, /* before 2.12: the source was deleted for its promotion, and not restored */
-    MOVE_PROMOTED,    /* the source accepts writes, and the old target is fenced */
-    MOVE_ERASED,      /* there is no target, or only what an interrupted restore left */
-    MOVE_COPYING,     /* the target mirrors the source */
-    MOVE_SWAPPED,     /* the target accepts writes, and the source is fenced */
-    MOVE_REMOVED,     /* the source is deleted, and may be the target's mirror by now */
-};
-
 /* True if the config has the temporary subject of a restore, which may have been interrupted. */
 bool move_is_half_restored(struct json_span config);
 /* True if that subject is the one of a FILL step: the stream is whole, and still has to be promoted. */
@@ -89,14 +73,14 @@ bool move_is_being_filled(struct json_span config);
 void move_put_reserving(struct json_span subjects, const char *stream, struct strbuf *out);
 bool move_is_reserving(struct json_span config);
 
-/* region: where the new target belongs. */
-enum move_stage move_stage_of(const struct move_side *target, const struct move_side *source,
-                              const char *source_name, const char *region);
+/* The role of one side. mirror_of is the stream that it should mirror, or NULL for any. */
+enum stream_role move_role(const struct strategy *strategy, const struct move_side *side,
+                           const char *mirror_of);
 
-/* The stage of a swap across JetStream domains, where each stream is in its own. MOVE_SWAPPED includes
- * a target that has stopped mirroring and has no subjects yet. */
-enum move_stage move_stage_across(const struct move_side *target, const struct move_side *source,
-                                  const char *source_name);
+/* The state of a pair in which `origin` takes over from `mirror`. goal is the region where it does. */
+enum life_state move_state(const struct strategy *strategy, const struct move_side *origin,
+                           const struct move_side *mirror, const char *mirror_name,
+                           const char *goal);
 
 /* Append the shell command with which a system user cancels the servers' move of a stream. */
 void move_put_cancel(const char *account_key, const char *stream, struct strbuf *out);

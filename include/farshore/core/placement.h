@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "farshore/core/json_decode.h"
+#include "farshore/core/server_space.h"
 
 enum placement_fit {
     PLACEMENT_KEPT,          /* there is no placement, or the region satisfies it */
@@ -26,11 +27,10 @@ bool placement_matches_tags(struct json_span own, struct json_span wanted);
  * Can a stream keep the placement of its owner's config in a region?
  *
  * region    its name, which is also the name of its cluster unless `servers` has another.
- * servers   the region's JetStream servers, as a JSON array of objects with "cluster" and "tags"
- *           (plan_room.servers); NULL if unknown.
+ * servers   those of the region.
  * replicas  how many the stream will have there.
  */
 enum placement_fit placement_fit_in(struct json_span config, const char *region,
-                                    const char *servers, int64_t replicas);
+                                    struct server_stores servers, int64_t replicas);
 
 #endif

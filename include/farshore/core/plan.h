@@ -30,6 +30,7 @@
 #include "farshore/core/plan_tail.h"
 #include "farshore/core/priority.h"
 #include "farshore/core/step_kind.h"
+#include "farshore/core/strategy.h"
 #include "farshore/core/verb.h"
 #include "farshore/core/view_mirror.h"
 
@@ -88,9 +89,9 @@ struct plan_request {
     uint32_t parallel_moves; /* 0: the default */
 };
 
-/* How far an earlier run moved a stream. All zero if the plan is based on the model alone. */
+/* What an earlier run left of a stream. All zero if the plan is based on the model alone. */
 struct plan_earlier {
-    enum move_stage stage;
+    bool is_continued;
     struct move_side stream, mirror;    /* current state of both streams */
     const char *config, *mirror_config; /* stored configs from which the steps are built */
 };
@@ -123,6 +124,8 @@ struct plan_stream {
     bool is_detached;  /* the mirror is deleted for the relocation, and then recreated */
     bool is_reversed;  /* only while steps are added: the writes move back, from `to` to `from` */
     uint32_t rank;     /* index of the first match in failover.priority, else that list's length */
+    enum life_state state; /* on the verb's premise, such as a dead region, which guards check */
+    unsigned steps; /* enum life_steps: those that the table has for the verb from that state on */
     struct plan_unseen unseen;
     struct plan_naming naming;
     struct plan_recovery recovery; /* after a failover that deleted the origin */
@@ -132,6 +135,7 @@ struct plan_stream {
 
 struct plan {
     const struct fs_alloc *alloc;
+    const struct strategy *strategy;
     enum plan_verb verb;
     enum plan_recipe recipe; /* as requested, like the members below */
     enum plan_floors floors;
@@ -162,9 +166,9 @@ struct plan {
     struct plan_rates rates;
     uint32_t parallel_moves; /* at most so many streams move at a time */
     bool is_without_dns, is_without_kubernetes, keeps_names;
-    bool assumes_death;     /* as requested */
-    bool is_across_domains; /* `from` and `to` are JetStream domains of their own */
-    bool has_gates;         /* every JetStream server of `from` starts through a gate */
+    bool assumes_death; /* as requested */
+
+    bool has_gates;  /* every JetStream server of `from` starts through a gate */
     bool is_virtual; /* a failover of virtual streams; `streams` are the writable ones in `to` */
     bool has_offline_peer; /* a server is flagged offline, so unseen origins may be listed now */
     bool has_failed;       /* out of memory; the plan must not be run */
@@ -180,6 +184,12 @@ bool plan_is_only_dns(const struct plan *plan);
 
 /* True if the plan gives the stream's promoted mirror the original name. */
 bool plan_reclaims(const struct plan_stream *stream);
+
+/* True if the stream can be planned, and has any of these steps (enum life_steps) left. */
+bool plan_has_steps(const struct plan_stream *stream, unsigned steps);
+
+/* Does the stream that accepts the writes afterwards have the origin's name? */
+bool plan_ends_with_name(const struct plan *plan, const struct plan_stream *stream);
 
 /* Does keep_names make a difference? Across domains, not if each mirror has its origin's name. */
 bool plan_has_other_names(const struct plan *plan);
@@ -223,6 +233,9 @@ int plan_compare_regions(const char *region, const char *other);
  * Returns NULL if out of memory. Free it with plan_destroy(). */
 struct plan *plan_make_leads(const struct plan_record *records, size_t count, const char *to,
                              const struct fs_alloc *alloc);
+
+/* The region whose connection reaches the streams of this one. */
+const char *plan_route_to(const struct plan *plan, const char *region);
 
 /* The region whose servers are asked which streams have the subjects. */
 const char *plan_gives_subjects_in(const struct plan *plan);

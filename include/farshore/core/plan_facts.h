@@ -20,6 +20,7 @@
 #include "farshore/core/plan_repair.h"
 #include "farshore/core/plan_retire.h"
 #include "farshore/core/readiness.h"
+#include "farshore/core/server_space.h"
 
 struct plan_lock {
     enum lock_state state;
@@ -88,8 +89,7 @@ struct plan_usage {
 
 /* The standby's storage capacity. Queried only for plans that keep stream names. */
 struct plan_room {
-    const char
-        *servers; /* JSON array of JSZ "data", with "cluster" and "tags"; NULL if not queried */
+    struct server_stores servers;
     const struct plan_usage *usages;
     size_t usage_count;
 };

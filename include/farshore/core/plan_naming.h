@@ -34,9 +34,10 @@ struct plan_naming {
     bool is_left;              /* a bucket that is neither fenced nor promoted */
     const char *obstacle;      /* why the name cannot be kept as requested, or NULL */
 
+    bool has_name; /* the stream that finally accepts the writes has the origin's name */
+
     /* Set only across domains, where no origin is deleted. */
-    bool has_name;    /* the stream that takes over has the origin's name */
-    bool is_copied;   /* for that, its mirror is first copied; it needs `replicas` and `bytes` */
+    bool is_copied; /* for its name, the mirror is first copied; it needs `replicas` and `bytes` */
     bool is_unopened; /* an earlier run ended the mirroring, and may not have set the subjects */
 
     /* Set only if the name is not reclaimed; each may be NULL. */
@@ -56,5 +57,11 @@ struct plan_naming {
     int64_t replicas;
     int64_t bytes, max_bytes; /* of one replica of the new stream; max_bytes 0: no limit */
 };
+
+/* True if the plan creates the stream again under its name, which takes a second copy in the standby. */
+static inline bool plan_naming_recreates(const struct plan_naming *naming)
+{
+    return naming->is_reclaimed || naming->is_copied;
+}
 
 #endif

@@ -70,6 +70,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
@@ -108,6 +109,12 @@ struct plan_value {
 /* Metadata key on a mirror: its origin's placement before a move, as JSON in a string. */
 #define PLAN_HOME "farshore.home"
 #define PLAN_HOME_BYTES 2048
+
+/* May a raw config have that key? It parses nothing, because every sampled config is tested. */
+static inline bool plan_has_home(const char *config)
+{
+    return config != NULL && strstr(config, "\"" PLAN_HOME "\"") != NULL;
+}
 /* Members that `retire` adds to it. The first names the region that remains: any other one may
  * become the stream's home. The second is the name of the mirror that a promoted stream is about to get. */
 #define PLAN_HOME_SURVIVOR "survivor"

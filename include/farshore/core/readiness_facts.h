@@ -25,6 +25,8 @@
 #include "farshore/core/readiness_plan.h"
 #include "farshore/core/readiness_replica.h"
 #include "farshore/core/rehearsal.h"
+#include "farshore/core/server_space.h"
+#include "farshore/core/strategy.h"
 
 /* The steps of failover.steps, switchover.steps and failback.steps. */
 struct ready_custom_steps {
@@ -96,11 +98,10 @@ struct ready_server {
     const char *cluster, *tags;   /* likewise; tags is a JSON array, or NULL if it has none */
     int64_t meta_size;            /* the servers in its meta group; 0 or -1 unknown */
     bool has_jetstream, has_store, has_clock, has_listed; /* has_listed: all its streams */
-    bool has_gate;     /* it declares that it starts through `farshore gate` */
-    int64_t offset_ns; /* its clock minus ours */
-    int64_t error_ns;  /* half the round trip: the offset may be off by this much */
-    int64_t store_used_bytes, store_reserved_bytes, store_limit_bytes;
-    int64_t memory_used_bytes, memory_reserved_bytes, memory_limit_bytes;
+    bool has_gate;                /* it declares that it starts through `farshore gate` */
+    int64_t offset_ns;            /* its clock minus ours */
+    int64_t error_ns;             /* half the round trip: the offset may be off by this much */
+    struct server_space space[2]; /* on disk, and in memory */
     int64_t ha_assets, ha_assets_limit; /* its Raft groups; a limit of 0 is none, or not reported */
 };
 
@@ -228,8 +229,8 @@ const char *ready_find_account_name(const struct ready_facts *facts, const char 
 /* Sort the streams, keep one row of each (the leader's, else the furthest), index the subjects. */
 void ready_facts_settle(struct ready_facts *facts);
 
-/* Does a region have a domain? Then the same name in another region is another stream. */
-bool ready_has_domains(const struct ready_facts *facts);
+/* The strategy of the regions that were scanned. */
+const struct strategy *ready_strategy(const struct ready_facts *facts);
 
 /* Where the name of a stream of this region is unique: across domains the region, else NULL. */
 const char *ready_scope(const struct ready_facts *facts, const char *region);

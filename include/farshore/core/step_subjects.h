@@ -12,6 +12,7 @@
 
 #include "farshore/core/permission.h"
 #include "farshore/core/plan_names.h"
+#include "farshore/core/strategy.h"
 
 enum subject_login {
     SUBJECT_BY_APP,       /* the operator.app login of the step's account */
@@ -39,7 +40,7 @@ struct step_subjects {
     bool probes;                     /* it sends a write probe to the step's `subject` */
     bool republishes;                /* it publishes messages to the stream's own subjects */
     bool deletes_stream;
-    bool is_only_across_domains; /* a super-cluster's logins do not need it */
+    const struct strategy *only; /* the logins of other strategies do not need it; or NULL */
 
     /* For `check`, which has no plan: the sets of subject_role that the step acts on. */
     unsigned failover; /* in every failover */
@@ -77,5 +78,11 @@ bool step_subject_fill(const char *pattern, const struct subject_names *names,
 
 /* May a step of this kind publish to the subject, whichever streams and consumers it names? */
 bool step_subjects_include(enum plan_kind kind, const char *subject);
+
+static inline bool step_subjects_apply(const struct step_subjects *declared,
+                                       const struct strategy *strategy)
+{
+    return declared->only == NULL || declared->only == strategy;
+}
 
 #endif

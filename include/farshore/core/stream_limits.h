@@ -38,4 +38,7 @@ bool consumer_read_name(struct json_span config, char *out, size_t out_bytes);
 void stream_limits_put_differences(struct json_span origin, struct json_span mirror,
                                    struct strbuf *out);
 
+/* One limit of a config; 0: unlimited. */
+int64_t stream_limit_read(struct json_span config, const char *name);
+
 #endif

@@ -61,4 +61,7 @@ bool tail_mirror_has_source(struct json_span config, const char *origin);
 /* Is this the config of a held tail mirror? after_seq may be NULL. */
 bool tail_mirror_is_held(struct json_span config, uint64_t *after_seq);
 
+/* A tail mirror that is further behind its origin is not replicating, for `check` as for G33. */
+#define TAIL_LAG_NS (5 * INT64_C(1000000000))
+
 #endif

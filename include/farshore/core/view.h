@@ -87,7 +87,29 @@ struct meta_view {
     bool is_absent; /* a server without a cluster has no meta group, and needs no quorum */
 };
 
+/* What a log line is about. Those named _STATE end with the new state. */
+enum change_topic {
+    TOPIC_UNSET, /* only in the snapshot of an older recording */
+    TOPIC_OTHER,
+    TOPIC_REGION, /* "region NAME ..." */
+    TOPIC_SERVER,
+    TOPIC_SERVER_STATE,
+    TOPIC_MIRROR,
+    TOPIC_MIRROR_STATE,
+    TOPIC_LINK,
+    TOPIC_GATEWAY_STATE,
+    TOPIC_WRITE_STATE,
+    TOPIC_POLLING,
+    TOPIC_KUBERNETES,
+    TOPIC_STEP,
+    TOPIC_ROUTINE, /* an election, or a stream that is not probed */
+    TOPICS,
+};
+
 struct change_view {
+    enum change_topic topic;
+    const char *state;  /* the end of `text`, of a _STATE topic; else NULL */
+    const char *region; /* of TOPIC_SERVER_STATE; else NULL */
     int64_t at_ns;
     enum severity severity;
     const char *text;

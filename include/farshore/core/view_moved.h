@@ -53,6 +53,9 @@ struct moved_problem {
 };
 void view_moved_problem(const struct model *model, struct moved_problem *out);
 
+/* Has a failover taken a stream from the region, under its mirror's name or its own? */
+bool view_has_failed_over(const struct model *model, size_t region_index);
+
 void view_moved(const struct model *model, size_t region_index, struct moved_view *out);
 
 /* One server's report of the failed-over streams. The index is that of view_server(). */

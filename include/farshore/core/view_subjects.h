@@ -55,6 +55,14 @@ size_t view_subjects(const struct model *model, const struct subject_filter *fil
 /* Grows whenever view_subjects() may give something else. */
 uint64_t view_subjects_revision(const struct model *model);
 
+/* A fence gives stream X the subject SUBJECT_PARKING "X.>". */
+#define SUBJECT_PARKING "_FENCED."
+#define SUBJECT_PARKING_BYTES 280
+const char *subject_parking_of(const char *stream, char out[SUBJECT_PARKING_BYTES]);
+
+/* config_is_fenced() for a config's subjects, joined by blanks. NULL is none. */
+bool subjects_are_fenced(const char *subjects);
+
 /* Is this a subject that a fence gives a stream? It does not reveal the original subjects. */
 bool subject_is_parking(const char *subject, size_t length);
 

@@ -8,6 +8,7 @@
 
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
+#include "farshore/core/strategy.h"
 
 /* Begins the name of each probe that farshore itself starts for the NATS ports of its only region. */
 #define PORT_PROBE_PREFIX "NATS port "
@@ -45,8 +46,8 @@ const char *view_region_loss(const struct model *model);
 /* Why farshore cannot move streams between these regions; NULL if it can. */
 const char *view_topology_refusal(const struct model *model);
 
-/* Do streams move between configured JetStream domains, where a name may exist in both regions? */
-bool view_is_across_domains(const struct model *model);
+/* The way to fail over that the configuration has chosen. */
+const struct strategy *model_strategy(const struct model *model);
 
 /* ---- links, by the index of view_link() ---- */
 

@@ -56,9 +56,20 @@ static inline int64_t wide_later(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
+static inline int64_t wide_least(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
 static inline int64_t wide_clamp(int64_t number, int64_t least, int64_t most)
 {
     return number < least ? least : number > most ? most : number;
+}
+
+/* a - b, or 0 if b is larger. */
+static inline int64_t wide_minus(int64_t a, int64_t b)
+{
+    return a > b ? a - b : 0;
 }
 
 #endif

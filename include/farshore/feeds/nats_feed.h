@@ -24,6 +24,7 @@
 
 #include "farshore/base/err.h"
 #include "farshore/core/event.h"
+#include "farshore/core/strategy.h"
 #include "farshore/net/nats_client.h"
 
 #define NATS_FEED_REGIONS 16 /* configured ones and discovered clusters together */
@@ -46,8 +47,9 @@ struct nats_feed_options {
     enum feed_consumers consumers;
     const struct nats_endpoint *regions; /* one without URLs is queried over the others */
     const char *const
-        *tags;        /* in a stretch cluster: the server tag of each region; else NULL or NULLs */
-    bool has_domains; /* the configuration names the regions' JetStream domains */
+        *tags; /* in a stretch cluster: the server tag of each region; else NULL or NULLs */
+    enum fence_method
+        fence;          /* FENCE_ON_RETURN: only their configs show that streams have two writers */
     bool lists_clients; /* count the configured regions' clients, as EVT_CLIENT */
     size_t region_count;
 };

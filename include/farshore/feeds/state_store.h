@@ -24,6 +24,7 @@
 #include "farshore/base/err.h"
 #include "farshore/core/event.h"
 #include "farshore/core/model.h"
+#include "farshore/core/strategy.h"
 #include "farshore/feeds/nats_feed.h"
 
 struct ev_loop;
@@ -40,8 +41,8 @@ struct state_store_options {
     const char *host, *version;
     /* The login is `view`: it reads through subjects that the servers map to direct gets. */
     bool is_view;
-    bool has_kubernetes; /* the clusters' workloads are read and written too */
-    bool has_domains;    /* each region that is connected has a bucket of its own */
+    bool has_kubernetes;  /* the clusters' workloads are read and written too */
+    enum lock_place lock; /* and with it the bucket */
 };
 
 /* Start without a connection, after nats_lib_open(). The options and their strings are copied.

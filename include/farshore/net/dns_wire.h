@@ -96,7 +96,6 @@ bool wire_soa(const struct wire_reader *in, const struct wire_record *record, ui
 
 /* Convert between "A" and its number; 0 or NULL for TXT and for types not in wire_type. */
 uint16_t wire_type_of(const char *word);
-const char *wire_type_word(uint16_t type);
 
 /* Such as "NXDOMAIN". An unknown code is written into `room`, as "rcode 17". */
 const char *wire_rcode_word(unsigned rcode, char room[16]);

@@ -40,9 +40,6 @@ enum fs_status nats_context_read(struct nats_context *out, const char *which, st
 enum fs_status nats_context_read_servers(struct nats_context *out, const char *which,
                                          struct err *err);
 
-/* The name that `nats context select` stored. False, and "", when there is none that fits. */
-bool nats_context_selected(char *out, size_t out_bytes);
-
 /* Remove the logins that are left in its URLs: nats.c would prefer them to any other. */
 void nats_context_drop_url_logins(struct nats_context *context);
 

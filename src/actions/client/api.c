@@ -125,7 +125,7 @@ enum fs_status api_open(struct api **out, const struct api_options *options, str
     pthread_cond_init(&pool->changed, &clock);
     pthread_condattr_destroy(&clock);
     pool->opened_ns = clock_mono_ns();
-    pool->has_domains = options->has_domains;
+    pool->strategy = options->strategy;
     pool->first.pool = pool;
     pool->nowhere = (struct api){.pool = pool, .key = "\n"}; /* no cleaned key has a control byte */
     enum fs_status status = open_links(pool, options, err);
@@ -137,9 +137,10 @@ enum fs_status api_open(struct api **out, const struct api_options *options, str
     return ST_OK;
 }
 
-bool api_has_domains(const struct api *api)
+const struct strategy *api_strategy(const struct api *api)
 {
-    return api != NULL && api->pool->has_domains;
+    return api != NULL && api->pool->strategy != NULL ? api->pool->strategy
+                                                      : &strategy_names_not_kept;
 }
 
 void api_close(struct api *api)

@@ -167,10 +167,11 @@ struct api_link *api_find_link(const struct api *api, const char *region, bool i
     enum api_use use = is_system ? API_USE_SYSTEM : API_USE_APP;
     struct api_link *found = NULL;
     /* In another domain, the request would reach a different stream of the same name. */
-    if (pool->has_domains && region == NULL) {
+    if (!strategy_is_across_domains(api_strategy(api))) {
+        region = region_with(pool, region, use);
+    } else if (region == NULL) {
         return NULL;
     }
-    region = pool->has_domains ? region : region_with(pool, region, use);
     for (size_t i = 0; i < pool->link_count; i++) {
         struct api_link *link = &pool->links[i];
         if (is_of(link, region, use) && may_serve(api, link) &&

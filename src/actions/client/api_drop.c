@@ -32,7 +32,8 @@ static _Thread_local struct {
 
 static const char *region_of(const struct api *api, const char *region)
 {
-    return api->pool->has_domains && region != NULL ? region : "";
+    const char *scope = api_strategy(api)->scope(region);
+    return scope != NULL ? scope : "";
 }
 
 void api_note_stream(struct api *api, const struct api_request *request,

@@ -8,6 +8,7 @@
  */
 #include "api_impl.h"
 #include "farshore/actions/lock.h"
+#include "farshore/actions/own_regions.h"
 #include "farshore/base/text.h"
 
 enum fs_status api_check_request(const struct api_right *right, const char *subject,
@@ -133,7 +134,7 @@ enum fs_status api_change(struct api *api, const struct api_right *right,
 {
     struct request context = {api, right, request};
     const struct api_passing passing = {.region = request->region,
-                                        .needs_own_lock = api_has_domains(api),
+                                        .needs_own_lock = own_regions_are_many(api),
                                         .subject = request->subject,
                                         .body = request->body,
                                         .send = send_request,

@@ -23,7 +23,6 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
-#include "farshore/base/text.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/move.h"
 
@@ -46,7 +45,8 @@ static uint64_t key_of(const struct api_pool *pool, const char *account, const c
                        const char *stream)
 {
     uint64_t hash = hash_text(hash_text(HASH_SEED, account), stream);
-    return hash_finish(pool->has_domains ? hash_text(hash, region) : hash) | 1;
+    const char *scope = api_strategy(&pool->first)->scope(region);
+    return hash_finish(scope != NULL ? hash_text(hash, scope) : hash) | 1;
 }
 
 static struct api_stream *find_slot(struct api_stream *rows, size_t capacity, uint64_t key)
@@ -339,7 +339,7 @@ static void look(struct api *api, const struct api_request *change, const char *
     const struct api_work work = {.key = &key, .run = list_streams, .context = &listing};
     const struct api_request info = {
         .region = change->region, .subject = subject, .wait_ns = INFO_NS};
-    bool can_list = !api->pool->has_domains;
+    bool can_list = !strategy_is_across_domains(api_strategy(api));
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", stream);
     bool is_known = can_list && change->expects_silence &&
                     (is_listed(api->pool) || api_share(api, &work, &reply, NULL) == ST_OK);

@@ -75,9 +75,9 @@ struct api_pool {
     struct pair_request *pair_requests; /* of pair_store.c */
     struct api_inbox inboxes[NATS_DELIVERY_INBOXES];
     struct api_streams streams;
-    bool has_domains;
-    struct api first;   /* the other handles are listed after it */
-    struct api nowhere; /* a handle that matches no account and sends nothing */
+    const struct strategy *strategy; /* as in api_options */
+    struct api first;                /* the other handles are listed after it */
+    struct api nowhere;              /* a handle that matches no account and sends nothing */
     size_t link_count;
     struct api_link links[];
 };

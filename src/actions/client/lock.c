@@ -278,7 +278,7 @@ enum fs_status lock_take(struct lock **out, const struct lock_options *options, 
         return err_set(err, ST_NO_MEMORY, "lock: out of memory");
     }
     (void)snprintf(lock->holding, sizeof(lock->holding), "%016" PRIx64, random);
-    enum fs_status status = api_has_domains(options->api)
+    enum fs_status status = own_regions_are_many(options->api)
                                 ? lock_set_take(lock, options, err)
                                 : lock_acquire(lock, options->permit, err);
     if (status == ST_OK && lock->set == NULL) {
@@ -303,7 +303,7 @@ enum fs_status lock_follow(struct lock **out, const struct lock_options *options
         return err_set(err, ST_NO_MEMORY, "lock: out of memory");
     }
     lock->is_followed = true;
-    lock->epoch = api_has_domains(options->api) ? 0 : epoch; /* each domain counts its own */
+    lock->epoch = own_regions_are_many(options->api) ? 0 : epoch; /* each domain counts its own */
     *out = lock;
     return ST_OK;
 }
@@ -324,7 +324,7 @@ static bool leaves_fences(const char *run)
 /* Across domains, any one lock will do: a run takes all that respond. Stay with one while it responds. */
 static enum fs_status read_any_view(struct lock *lock, struct lock_view *view, struct err *err)
 {
-    if (!api_has_domains(lock->api)) {
+    if (!own_regions_are_many(lock->api)) {
         return read_view(lock, view, err);
     }
     if (own_region_responds(lock->api, lock->region) && read_view(lock, view, NULL) == ST_OK) {
@@ -367,7 +367,7 @@ static enum fs_status check_followed(struct lock *lock, struct err *err)
     bool is_own = strcmp(view.run, lock->run) == 0; /* the same run, resumed */
     bool was_away = lock->confirmed_ns == 0 || now - lock->confirmed_ns >= LOCK_SILENCE_NS;
     /* A domain that was dead during the run still has an earlier run's value. Run ids sort by time. */
-    bool is_earlier = api_has_domains(lock->api) && lock->confirmed_ns == 0 && !view.is_held &&
+    bool is_earlier = own_regions_are_many(lock->api) && lock->confirmed_ns == 0 && !view.is_held &&
                       strcmp(view.run, lock->run) < 0;
     /* A run that was taken for dead may only have been paused, and keeps its epoch. */
     bool has_woken = view.revision != revision && !leaves_fences(view.run);

@@ -119,8 +119,8 @@ static enum fs_status read_domains(struct api *api, const char *run, struct lock
 enum fs_status lock_read(struct api *api, const char *region, const char *run,
                          struct lock_view *out, struct err *err)
 {
-    return api_has_domains(api) ? read_domains(api, run, out, err)
-                                : lock_read_key(api, LOCK_SUBJECT, region, run, out, err);
+    return own_regions_are_many(api) ? read_domains(api, run, out, err)
+                                     : lock_read_key(api, LOCK_SUBJECT, region, run, out, err);
 }
 
 enum fs_status lock_read_key(struct api *api, const char *subject, const char *region,

@@ -31,10 +31,15 @@ static struct api_link *find_link(struct api_pool *pool, const char *region)
     return NULL;
 }
 
+bool own_regions_are_many(const struct api *api)
+{
+    return api_strategy(api)->lock == LOCK_IN_EACH_DOMAIN;
+}
+
 struct own_regions own_regions_all(struct api *api, const char *region)
 {
     struct own_regions all = {.names = {region}};
-    for (size_t i = 0; api_has_domains(api) && i < api->pool->link_count; i++) {
+    for (size_t i = 0; own_regions_are_many(api) && i < api->pool->link_count; i++) {
         const struct api_link *link = &api->pool->links[i];
         if (has_own_streams(link) && all.count < OWN_REGIONS_MOST) {
             all.names[all.count++] = link->region;
@@ -69,7 +74,7 @@ bool own_region_responds(struct api *api, const char *region)
 
 void own_region_note(struct api *api, const char *region, bool is_silent)
 {
-    if (!api_has_domains(api)) {
+    if (!own_regions_are_many(api)) {
         return;
     }
     pthread_mutex_lock(&api->pool->mutex);

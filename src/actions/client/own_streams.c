@@ -76,7 +76,7 @@ void own_stream_config(enum own_stream which, const char *region, unsigned serve
 
 const char *own_streams_cluster(const struct own_streams_options *options)
 {
-    return api_has_domains(options->api) ? NULL : options->region;
+    return api_strategy(options->api)->cluster(options->region);
 }
 
 static int64_t deadline_of(const struct own_streams_options *options)

@@ -129,7 +129,8 @@ enum fs_status rehearsal_compare(struct api *api, struct rehearsal_stream *strea
     struct comparison with = {.api = api_in_account(api, stream->real->account_key),
                               .region = steps->to,
                               .stream = stream,
-                              .name = plan_reclaims(stream->real) ? stream->copy : stream->stand_in,
+                              .name = plan_has_steps(stream->real, STEPS_COPY) ? stream->copy
+                                                                               : stream->stand_in,
                               .err = err};
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", with.name);
     enum fs_status status = query(

@@ -298,8 +298,9 @@ static struct step_ctx ctx_of_copy(struct executor *exec, size_t fence,
 static bool origin_has_leader(struct executor *exec, size_t index, struct plan_step *fence)
 {
     const char *const own = fence->region;
-    const char *beside =
-        api_has_domains(exec->options->api) ? NULL : api_route_beside(exec->options->api, own);
+    const char *beside = api_strategy(exec->options->api)->scope(own) != NULL
+                             ? NULL
+                             : api_route_beside(exec->options->api, own);
     int64_t until_ns = clock_mono_ns() + ROLLBACK_NS;
     struct api_reply reply = {0};
     enum step_check checked = STEP_CHECK_NO_RESPONSE;

@@ -69,7 +69,8 @@ static bool publish(struct run_copy *copy, const char *subject, const char *body
 {
     struct api_reply reply = {0};
     const char *region = api_route_to(copy->options.api, copy->options.region);
-    if (api_has_domains(copy->options.api) && !own_region_is_connected(copy->options.api, region)) {
+    if (own_regions_are_many(copy->options.api) &&
+        !own_region_is_connected(copy->options.api, region)) {
         (void)err_set(err, ST_TIMEOUT, "not connected to %s", region != NULL ? region : "a region");
         return false;
     }

@@ -14,6 +14,7 @@
 #include "actions/streams/journal_stream.h"
 #include "executor.h"
 #include "farshore/actions/journal_pieces.h"
+#include "farshore/actions/own_regions.h"
 #include "farshore/actions/run_takeover.h"
 #include "farshore/actions/shared_value.h"
 #include "farshore/base/file.h"
@@ -39,7 +40,7 @@ static bool has_last_piece(struct run_source *source)
     strbuf_init(&last, alloc_heap());
     bool is_so =
         name_subject(source, subject) &&
-        (api_has_domains(source->api) || access(source->path, F_OK) == 0) &&
+        (own_regions_are_many(source->api) || access(source->path, F_OK) == 0) &&
         journal_stream_newest(source->api, &source->region, subject, &last, NULL) == ST_OK &&
         file_read(source->path, FILE_ANY, BYTES_MOST, &own, NULL) == ST_OK && last.length > 0 &&
         memmem(own.text, own.length, last.text, last.length) != NULL;

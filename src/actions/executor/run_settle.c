@@ -4,7 +4,7 @@
  * Why:   each step checks its own goal, but a later step can undo that goal: the deleted origin
  *        exists again, or the promoted mirror is a mirror again. An outdated journal would repeat
  *        such a step on the wrong stream.
- * How:   the stage of each pair (core/move.h) shows which steps it has passed, as it does for a new
+ * How:   the state of each pair (core/lifecycle.h) shows which steps are left, as it does for a new
  *        plan.
  * See:   include/farshore/actions/run_takeover.h; tests/integration/keep_names/takeover.py
  */
@@ -16,6 +16,7 @@
 #include "farshore/actions/pair_store.h"
 #include "farshore/actions/run_takeover.h"
 #include "farshore/base/text.h"
+#include "farshore/core/strategy.h"
 
 struct settle_ctx {
     struct api *api;
@@ -54,25 +55,23 @@ static size_t next_of(const struct settle_ctx *ctx, size_t index)
     return ctx->graph.nodes[index].next;
 }
 
-/* The stage a pair reaches with this step. before and previous: the prior step and its stage. */
-static enum move_stage stage_after(const struct plan_step *step, const struct plan_step *before,
-                                   enum move_stage previous)
+/* The group (enum life_steps) of a reclaim's step. before and previous: the prior step and its group. */
+static unsigned group_of(const struct plan_step *step, const struct plan_step *before,
+                         unsigned previous)
 {
-    bool is_interim = plan_step_value(step, PLAN_INTERIM) != NULL;
-    if (!is_interim) {
-        bool is_promoting = previous <= MOVE_PROMOTED &&
-                            (before == NULL || !step_kind_has(before->kind, STEP_OPENS_WRITES)) &&
+    bool is_group_over = before != NULL && step_kind_has(before->kind, STEP_OPENS_WRITES);
+    if (plan_step_value(step, PLAN_INTERIM) == NULL) {
+        bool is_promoting = previous == STEPS_PROMOTE && !is_group_over &&
                             !step_kind_has(step->kind, STEP_KEEPS_NAMES);
-        return is_promoting ? MOVE_PROMOTED : MOVE_ERASED;
+        return is_promoting ? STEPS_PROMOTE : STEPS_ERASE;
     }
     if (plan_step_value(step, PLAN_CATCH_UP) != NULL) {
-        return MOVE_SWAPPED;
+        return STEPS_SWAP; /* the copy goes on until the swap */
     }
-    if (step->kind == DO_CLONE || previous > MOVE_REMOVED) {
-        return MOVE_REMOVED + 1; /* beyond every stage: these steps check their own goals */
+    if (step->kind == DO_CLONE || previous == STEPS_MIRROR) {
+        return STEPS_MIRROR;
     }
-    bool is_swapping = previous == MOVE_SWAPPED && !step_kind_has(before->kind, STEP_OPENS_WRITES);
-    return is_swapping ? MOVE_SWAPPED : MOVE_REMOVED;
+    return previous == STEPS_SWAP && !is_group_over ? STEPS_SWAP : STEPS_REMOVE;
 }
 
 static bool has_erased(const struct settle_ctx *ctx, const struct lane *lane)
@@ -87,20 +86,19 @@ static bool has_erased(const struct settle_ctx *ctx, const struct lane *lane)
 static void settle_reclaim(struct settle_ctx *ctx, const struct lane *lane,
                            const struct move_pair *pair)
 {
-    enum move_stage stage =
-        move_stage_of(&pair->stream_now, &pair->mirror_now, lane->interim, lane->goal);
-    bool is_failed_back = stage == MOVE_NOT_BEGUN && pair->stream_now.presence == MOVE_PRESENT &&
-                          has_erased(ctx, lane);
-    enum move_stage after = MOVE_NEW;
+    const struct strategy *strategy = &strategy_names_kept;
+    enum life_state state =
+        move_state(strategy, &pair->stream_now, &pair->mirror_now, lane->interim, lane->goal);
+    unsigned left = life_path(strategy, VERB_FAILOVER, state).steps, group = STEPS_PROMOTE;
+    bool is_failed_back = state == LIFE_PROTECTED && has_erased(ctx, lane);
     const struct plan_step *before = NULL;
     for (size_t i = lane->first; i != RUN_NONE; before = &ctx->steps[i], i = next_of(ctx, i)) {
-        after = stage_after(&ctx->steps[i], before, after);
+        group = group_of(&ctx->steps[i], before, group);
         /* An application's update also swaps the streams, and leaves these steps undone. */
         bool is_own_work = ctx->steps[i].kind == DO_UNRESERVE || ctx->steps[i].kind == DO_ADOPT;
-        if (is_failed_back ||
-            (stage >= MOVE_PROMOTED && stage >= (is_own_work ? MOVE_REMOVED : after))) {
+        if (is_failed_back || (left != 0 && (left & (is_own_work ? STEPS_REMOVE : group)) == 0)) {
             set_done(ctx, i);
-        } else if (ctx->is_fetched && stage >= MOVE_ERASED && after == MOVE_SWAPPED) {
+        } else if (ctx->is_fetched && life_is(state, LIFE_HALFWAY) && group == STEPS_SWAP) {
             /* The other machine has the only snapshot, and may have undone the fence: redo. */
             set_state(ctx, i, STEP_NOT_STARTED, NULL);
         }
@@ -140,17 +138,23 @@ static enum plan_kind find_passed(struct api *api, const struct lane *lane,
                                   const struct move_pair *pair)
 {
     struct json_span config = json_span_text(pair->stream_now.config);
-    enum move_stage stage = move_stage_across(&pair->stream_now, &pair->mirror_now, pair->mirror);
-    if (stage == MOVE_ERASED || stage == MOVE_COPYING) {
-        return DO_REMOVE;
-    }
-    if (stage < MOVE_SWAPPED || lane->target->kind == DO_REMOVE) {
+    enum life_state state =
+        move_state(&strategy_domains, &pair->stream_now, &pair->mirror_now, pair->mirror, NULL);
+    unsigned left = life_path(&strategy_domains, VERB_FAILBACK, state).steps;
+    if (left == 0 || (left & STEPS_ERASE) != 0) {
         return PLAN_KINDS;
     }
+    if ((left & STEPS_SWAP) != 0) {
+        return DO_REMOVE;
+    }
+    if (lane->target->kind == DO_REMOVE) {
+        return PLAN_KINDS;
+    }
+    if (move_is_half_restored(config)) {
+        return DO_UNMIRROR;
+    }
     /* Without the record it may be the old origin, whose successor an operator has fenced. */
-    return move_is_half_restored(config)                             ? DO_UNMIRROR
-           : stage == MOVE_REMOVED || is_recorded(api, lane->target) ? DO_PROMOTE
-                                                                     : PLAN_KINDS;
+    return (left & STEPS_REMOVE) == 0 || is_recorded(api, lane->target) ? DO_PROMOTE : PLAN_KINDS;
 }
 
 /* Consumer steps may have been postponed, and are safe to repeat. */
@@ -233,9 +237,12 @@ static void settle_pairs(struct settle_ctx *ctx, struct api *api)
     ctx->api = api;
     move_pairs_query(api, pairs, count);
     for (size_t i = 0; i < count; i++) {
-        (lanes[i].target != NULL       ? settle_swap
-         : lanes[i].interim[0] != '\0' ? settle_reclaim
-                                       : settle_detached)(ctx, &lanes[i], &pairs[i]);
+        if (lanes[i].target != NULL) {
+            settle_swap(ctx, &lanes[i], &pairs[i]);
+        } else {
+            (lanes[i].interim[0] != '\0' ? settle_reclaim : settle_detached)(ctx, &lanes[i],
+                                                                             &pairs[i]);
+        }
     }
     move_pairs_end(pairs, count);
     free(pairs);

@@ -16,6 +16,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/step_subjects.h"
+#include "farshore/core/view_subjects.h"
 
 #define RECLAIM_NS (20 * NS_PER_S)
 #define POLL_NS (50 * NS_PER_MS) /* longest pause between two checks */
@@ -452,7 +453,7 @@ static bool renew_fence(const struct attempt *attempt)
     }
     struct step_ctx ctx = executor_step_ctx(exec, fence);
     ctx.query_wait_ns = QUERY_FIRST_NS;
-    if (step_query_listed(&ctx, "_FENCED.>") == STEP_CHECK_NO &&
+    if (step_query_listed(&ctx, SUBJECT_PARKING ">") == STEP_CHECK_NO &&
         step_query_stream(&ctx, ctx.step->stream, &info) == STEP_CHECK_NO_RESPONSE) {
         run_step(exec, fence, &result);
     }

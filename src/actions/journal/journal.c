@@ -464,6 +464,18 @@ enum fs_status journal_value(struct journal *journal, const char *step, const ch
     return line_end(journal, LINE_SYNCED, err);
 }
 
+enum fs_status journal_status(struct journal *journal, const char *step, enum fs_status status,
+                              const struct err *err)
+{
+    struct journal_answer answer = {.outcome = OUTCOME_OK};
+    if (status != ST_OK) {
+        answer = (struct journal_answer){
+            .outcome = status == ST_REFUSED ? OUTCOME_REFUSED : OUTCOME_UNKNOWN, .text = err->text};
+    }
+    (void)journal_outcome(journal, step, &answer, NULL);
+    return status;
+}
+
 enum fs_status journal_outcome(struct journal *journal, const char *step,
                                const struct journal_answer *outcome, struct err *err)
 {

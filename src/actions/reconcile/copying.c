@@ -73,14 +73,18 @@ struct copying *copying_for_step(const struct plan_step *step, const struct copy
     options.recorded_in = is_recorded ? mirror : NULL;
     options.imports = plan_step_value(step, PLAN_IMPORTS);
     options.stream = options.imports != NULL ? step->expect : step->stream;
-    options.is_across_domains = step->expect_region != NULL;
-    options.region = options.is_across_domains ? step->region : home;
+
+    options.region = home;
     options.successor = step->expect;
-    options.successor_region = options.is_across_domains ? step->expect_region : step->region;
+    options.successor_region = step->region;
     options.successor_seq = json_u64(json_span_text(plan_step_value(step, PLAN_SUCCESSOR_SEQ)), "");
     options.is_tail_mirror = step->kind == DO_COPY && plan_step_value(step, PLAN_TAIL) != NULL;
-    options.reads_queues =
-        options.is_across_domains || step_kind_has(step->kind, STEP_DELETES_ORIGIN);
+    options.reads_queues = step_kind_has(step->kind, STEP_DELETES_ORIGIN);
+    if (step->expect_region != NULL) {
+        options.is_across_domains = options.reads_queues = true;
+        options.region = step->region;
+        options.successor_region = step->expect_region;
+    }
     return copying_new(&options);
 }
 

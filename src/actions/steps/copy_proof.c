@@ -111,7 +111,8 @@ static struct follower query_follower(const struct copy_scan *scan, const char *
     json_bool(&out, "streams", true);
     json_bool(&out, "exact_match", true);
     json_text(&out, "server_name", server);
-    if (api_has_domains(pair->api) && domain.length > 0) { /* a link may carry the system account */
+    if (api_strategy(pair->api)->scope(pair->origin.region) != NULL &&
+        domain.length > 0) { /* a link may carry the system account */
         json_raw_span(&out, "domain", domain);
     }
     json_close(&out, '}');

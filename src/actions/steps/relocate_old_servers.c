@@ -125,7 +125,7 @@ enum fs_status relocate_await_quiet(struct step_ctx *ctx, const struct position 
     const char *planned = ctx->body;
     enum fs_status status = ST_OK;
     bool is_quiet = false;
-    for (int i = 0; i < QUIET_TRIES && !is_quiet && !(i > 0 && relocate_is_stopping(ctx)); i++) {
+    for (int i = 0; i < QUIET_TRIES && !is_quiet && !(i > 0 && step_is_stopping(ctx)); i++) {
         struct json_span config = {0};
         struct api_reply info = {0};
         ctx->body = "\"true\"";

@@ -318,4 +318,10 @@ int64_t step_note_rescue(struct step_ctx *ctx);
 /* Send the rescue again, and return its time. */
 int64_t step_rescue_again(struct step_ctx *ctx);
 
+/* Has the run been asked to stop? A step that waits for long looks at this. */
+static inline bool step_is_stopping(const struct step_ctx *ctx)
+{
+    return ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
+}
+
 #endif

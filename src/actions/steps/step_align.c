@@ -13,9 +13,9 @@
 
 #include "actions/streams/stored_message.h"
 #include "farshore/base/clock.h"
-#include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/permission.h"
+#include "farshore/core/view_subjects.h"
 #include "step.h"
 
 #define COPIED_NS (3 * NS_PER_S)
@@ -95,7 +95,7 @@ static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *repl
     static const struct nats_header ttl = {"Nats-TTL", "1m"};
     char parking[STEP_SUBJECT_BYTES];
     struct ending ending = {0};
-    (void)snprintf(parking, sizeof(parking), "_FENCED.%s.align", ctx->step->stream);
+    (void)snprintf(parking, sizeof(parking), SUBJECT_PARKING "%s.align", ctx->step->stream);
     enum fs_status status = read_ending(ctx, parking, &ending, reply, err);
     const struct api_request marker = {.region = ctx->step->region,
                                        .subject = parking,

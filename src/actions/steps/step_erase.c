@@ -19,6 +19,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_limits.h"
+#include "farshore/core/view_subjects.h"
 #include "step_state.h"
 
 #define ORDER_NS (2 * NS_PER_MS) /* a meta leader works on several requests at once */
@@ -61,7 +62,7 @@ static enum step_check query_origin(struct step_ctx *ctx)
 {
     struct step_copy *copy = ctx->state;
     struct api_reply reply = {0};
-    enum step_check checked = step_query_listed(ctx, "_FENCED.>");
+    enum step_check checked = step_query_listed(ctx, SUBJECT_PARKING ">");
     copy->was_fenced = copy->was_fenced || checked == STEP_CHECK_YES;
     if (checked != STEP_CHECK_NO) {
         return checked;
@@ -100,7 +101,7 @@ static enum step_check check_erased(struct step_ctx *ctx)
 static enum fs_status check_fence(struct step_ctx *ctx, struct err *err)
 {
     char subject[STEP_SUBJECT_BYTES];
-    (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", ctx->step->stream);
+    (void)subject_parking_of(ctx->step->stream, subject);
     enum step_check checked = step_query_listed(ctx, subject);
     if (checked == STEP_CHECK_NO_RESPONSE) {
         return err_set(err, ST_TIMEOUT, "the meta leader did not respond: %.300s", ctx->text);
@@ -239,7 +240,7 @@ static enum fs_status delete_origin(struct step_ctx *ctx, struct api_reply *repl
     copy->has_cloned = true;
     reply->outcome = OUTCOME_UNKNOWN; /* the check reads it back */
     char subject[STEP_SUBJECT_BYTES];
-    (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", ctx->step->stream);
+    (void)subject_parking_of(ctx->step->stream, subject);
     return step_query_listed(ctx, subject) == STEP_CHECK_YES && !is_recreated(ctx)
                ? err_set(err, ST_TIMEOUT, "the servers have not deleted %.255s", ctx->step->stream)
                : ST_OK;

@@ -118,7 +118,7 @@ static enum step_check check_fenced(struct step_ctx *ctx)
                                   ? check_leader(ctx)
                                   : STEP_CHECK_NO_RESPONSE;
     if (checked == STEP_CHECK_NO_RESPONSE) {
-        checked = step_check_parked(ctx, "_FENCED.>", &fence->was_absent);
+        checked = step_check_parked(ctx, SUBJECT_PARKING ">", &fence->was_absent);
     }
     if (checked != STEP_CHECK_NO_RESPONSE) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", ctx->step->stream,
@@ -132,7 +132,8 @@ static enum step_check check_subjects(struct step_ctx *ctx)
 {
     struct step_fence *fence = ctx->state;
     char text[ERR_TEXT_BYTES];
-    if (ctx->step->kind == DO_FENCE && api_has_domains(ctx->api) && !fence->has_run) {
+    if (ctx->step->kind == DO_FENCE && api_strategy(ctx->api)->fence == FENCE_ON_RETURN &&
+        !fence->has_run) {
         return STEP_CHECK_NO;
     }
     enum step_check checked =
@@ -374,7 +375,7 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
 static enum fs_status execute_fence(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     ((struct step_fence *)ctx->state)->has_run = true;
-    if (api_has_domains(ctx->api)) {
+    if (api_strategy(ctx->api)->fence == FENCE_ON_RETURN) {
         return step_send_reserving(ctx, set_subjects, reply, err);
     }
     enum fs_status status = set_subjects(ctx, reply, err);
@@ -389,8 +390,9 @@ static enum fs_status execute_fence(struct step_ctx *ctx, struct api_reply *repl
 static enum fs_status execute_unfence(struct step_ctx *ctx, struct api_reply *reply,
                                       struct err *err)
 {
-    return api_has_domains(ctx->api) ? step_send_reserving(ctx, set_subjects, reply, err)
-                                     : set_subjects(ctx, reply, err);
+    return api_strategy(ctx->api)->fence == FENCE_ON_RETURN
+               ? step_send_reserving(ctx, set_subjects, reply, err)
+               : set_subjects(ctx, reply, err);
 }
 
 /* A fence of a dead region gets no reply; the meta group shows it within 3 s. */

@@ -78,14 +78,9 @@ static struct step_flip *state_of(const struct step_ctx *ctx)
 
 /* ---- rate limits ---- */
 
-static bool is_stopping(const struct step_ctx *ctx)
-{
-    return ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
-}
-
 static void pause_until(const struct step_ctx *ctx, int64_t until_ns)
 {
-    while (clock_mono_ns() < until_ns && !is_stopping(ctx)) {
+    while (clock_mono_ns() < until_ns && !step_is_stopping(ctx)) {
         clock_sleep_ns(100 * NS_PER_MS);
     }
 }
@@ -102,7 +97,7 @@ static enum fs_status recheck_guards(const struct step_ctx *ctx, struct err *err
             options->hooks.judge != NULL
                 ? options->hooks.judge(options->hooks.context, index, &is_of_stream, err)
                 : ST_OK;
-        if (status != ST_TIMEOUT || clock_mono_ns() >= until_ns || is_stopping(ctx)) {
+        if (status != ST_TIMEOUT || clock_mono_ns() >= until_ns || step_is_stopping(ctx)) {
             return status;
         }
         pause_until(ctx, clock_mono_ns() + GUARD_RETRY_NS);
@@ -130,7 +125,7 @@ static enum fs_status await_rate_limit(struct flip_ctx *flip, int64_t until_ns, 
         ctx->on_status(ctx->listener, text);
     }
     pause_until(ctx, free_ns);
-    return is_stopping(ctx)
+    return step_is_stopping(ctx)
                ? err_set(err, ST_REFUSED, "stopped while %.64s was rate limiting requests: %s",
                          provider, why)
                : ST_OK;
@@ -227,7 +222,7 @@ static enum found read_records(struct flip_ctx *flip)
     int64_t failing_ns = begin_ns;
     int64_t pause_ns = 0;
     enum fs_status status = read_once(flip, INT64_MAX, &err);
-    while (status == ST_TIMEOUT && !is_stopping(ctx)) {
+    while (status == ST_TIMEOUT && !step_is_stopping(ctx)) {
         flip->retry_ns = provider_throttled_until(flip->provider) - clock_mono_ns();
         if (flip->retry_ns > 0) {
             const struct err why = err;

@@ -445,10 +445,11 @@ static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *rep
         return promote_across(ctx, reply, err);
     }
     /* A reclaimed stream gets the whole planned config, with what it lacked as a copy. */
-    return plan_step_value(ctx->step, PLAN_INTERIM) != NULL
-               ? step_send_fitted(ctx, json_span_buf(&ctx->info.body), reply, err)
-           : config.length > 0 ? step_send_renewed(ctx, plan_renew, config, reply, err)
-                               : step_update(ctx, plan_renew, reply, err);
+    if (plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
+        return step_send_fitted(ctx, json_span_buf(&ctx->info.body), reply, err);
+    }
+    return config.length > 0 ? step_send_renewed(ctx, plan_renew, config, reply, err)
+                             : step_update(ctx, plan_renew, reply, err);
 }
 
 /* The servers' refusal names neither the other stream nor the subject. */

@@ -231,11 +231,6 @@ static bool are_known(struct listen_ctx *listen, const char *account, const char
     return is_known;
 }
 
-static bool is_stopping(const struct step_ctx *ctx)
-{
-    return ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
-}
-
 /* row: an entry of PLAN_PULLED. False if the step is over. */
 static bool await_stream(struct listen_ctx *listen, struct json_span row)
 {
@@ -258,10 +253,10 @@ static bool await_stream(struct listen_ctx *listen, struct json_span row)
             ctx->on_status(ctx->listener, ctx->text);
         }
         clock_sleep_ns(POLL_NS);
-        goes_on = may_wait(listen) && !is_stopping(ctx);
+        goes_on = may_wait(listen) && !step_is_stopping(ctx);
     }
     strbuf_destroy(&list);
-    return goes_on && !is_stopping(ctx) &&
+    return goes_on && !step_is_stopping(ctx) &&
            clock_mono_ns() - listen->begin_ns < OBSERVER_NS + PERIOD_MS * NS_PER_MS;
 }
 
@@ -271,7 +266,7 @@ static enum fs_status execute_listen(struct step_ctx *ctx, struct api_reply *rep
     struct json_list rows = json_list(json_span_text(plan_step_value(ctx->step, PLAN_PULLED)), "");
     while (json_list_object(&rows) && await_stream(&listen, rows.item)) {
     }
-    if (is_stopping(ctx)) {
+    if (step_is_stopping(ctx)) {
         return err_set(err, ST_REFUSED, "for the clients' pull requests");
     }
     reply->outcome = OUTCOME_OK;

@@ -32,6 +32,7 @@
 #include "farshore/core/move.h"
 #include "farshore/core/placement.h"
 #include "farshore/core/relocate.h"
+#include "farshore/core/server_space.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
@@ -135,11 +136,6 @@ static bool is_cancelled(const struct step_ctx *ctx, const struct position *at)
            !text_equal(at->region, ctx->step->expect);
 }
 
-bool relocate_is_stopping(const struct step_ctx *ctx)
-{
-    return ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
-}
-
 void relocate_report_status(const struct step_ctx *ctx, const char *text)
 {
     if (ctx->on_status != NULL) {
@@ -154,18 +150,6 @@ struct servers {
     size_t tagged;                    /* of those, with all tags of the declared placement */
     int64_t free_bytes[SERVERS_MOST]; /* largest first */
 };
-
-/* As the servers count it: a stream's max_bytes is reserved, however little it stores. */
-static int64_t free_bytes_of(struct json_span jsz, bool is_in_memory)
-{
-    uint64_t used = json_u64(jsz, is_in_memory ? "data.memory" : "data.storage");
-    uint64_t reserved = (uint64_t)wide_unwrapped(
-        json_u64(jsz, is_in_memory ? "data.reserved_memory" : "data.reserved_storage"));
-    uint64_t limit =
-        json_u64(jsz, is_in_memory ? "data.config.max_memory" : "data.config.max_storage");
-    used = reserved > used ? reserved : used;
-    return limit > used ? wide_signed(limit - used) : 0;
-}
 
 static void add_server(struct servers *servers, int64_t free_bytes)
 {
@@ -192,7 +176,9 @@ static enum fs_status query_servers(struct step_ctx *ctx, const char *region, bo
     for (const char *line = reply.body.text; status == ST_OK && line != NULL && *line != '\0';) {
         struct json_span jsz = json_span(line, strcspn(line, "\n"));
         if (json_is_text(jsz, "server.cluster", region) && out->count < SERVERS_MOST) {
-            add_server(out, free_bytes_of(jsz, is_in_memory));
+            const struct server_space space =
+                server_space_read(json_get(jsz, "data"), is_in_memory);
+            add_server(out, server_space_free(&space));
             out->tagged += placement_matches_tags(json_get(jsz, "server.tags"),
                                                   json_get(relocate_declared_of(ctx), "tags"))
                                ? 1
@@ -361,7 +347,7 @@ static enum fs_status await_space(struct step_ctx *ctx, const struct position *a
     relocate_report_status(ctx, "not enough free space: waiting for the other moves");
     move_space_count_waiting(ctx->space, 1);
     for (int64_t until_ns = clock_mono_ns() + FREED_NS;
-         status == ST_REFUSED && !relocate_is_stopping(ctx) && clock_mono_ns() < until_ns;) {
+         status == ST_REFUSED && !step_is_stopping(ctx) && clock_mono_ns() < until_ns;) {
         if (move_space_may_grow(ctx->space)) {
             until_ns = INT64_MAX;
         } else if (until_ns == INT64_MAX) {
@@ -568,13 +554,12 @@ static enum fs_status stop_waiting(const struct step_ctx *ctx, const struct watc
                                    const char *source, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    if (relocate_is_stopping(ctx) || !watch->is_held) {
+    if (step_is_stopping(ctx) || !watch->is_held) {
         return err_set(err, ST_REFUSED,
                        "%.100s has not arrived in %.100s%s. The servers continue the move; "
                        "--resume waits for it",
                        step->stream, step->expect,
-                       relocate_is_stopping(ctx) ? " yet"
-                                                 : ", and nothing was copied for 3 minutes");
+                       step_is_stopping(ctx) ? " yet" : ", and nothing was copied for 3 minutes");
     }
     return err_set(err, ST_REFUSED,
                    "%.60s is led from %.40s, but keeps its old replicas while a consumer is in "
@@ -700,7 +685,7 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
             relocate_report_status(
                 ctx, "the stream has no leader; waiting, because both regions are up");
         }
-        if (relocate_is_stopping(ctx) || now_ns - watch->progress_ns >= STALLED_NS) {
+        if (step_is_stopping(ctx) || now_ns - watch->progress_ns >= STALLED_NS) {
             return stop_waiting(ctx, watch, source, err);
         }
     }
@@ -730,7 +715,7 @@ static enum fs_status await_compaction(struct step_ctx *ctx, const struct positi
         relocate_report_status(ctx, text);
     }
     for (int64_t until_ns = clock_mono_ns() + left_ns; clock_mono_ns() < until_ns;) {
-        if (relocate_is_stopping(ctx)) {
+        if (step_is_stopping(ctx)) {
             return err_set(err, ST_REFUSED, "the run was stopped before %.200s began to move",
                            ctx->step->stream);
         }
@@ -873,7 +858,7 @@ static enum fs_status check_setbacks(const struct step_ctx *ctx, const struct po
         return relocate_refuse_fragile(ctx, at, err);
     }
     if (setbacks->crossed_ns != 0 &&
-        (relocate_is_stopping(ctx) || clock_mono_ns() - setbacks->crossed_ns >= STALLED_NS)) {
+        (step_is_stopping(ctx) || clock_mono_ns() - setbacks->crossed_ns >= STALLED_NS)) {
         return err_set(err, ST_REFUSED,
                        "%.100s has not begun to move, because another client keeps changing its "
                        "retention or placement. Stop that application, and resume the run",

@@ -133,7 +133,8 @@ static enum fs_status execute_detach(struct step_ctx *ctx, struct api_reply *rep
 {
     enum fs_status status = delete_old(ctx, reply, err);
     if (status == ST_OK && reply->outcome != OUTCOME_REFUSED &&
-        !coverage_is_own(ctx->step->stream) && !api_has_domains(ctx->api)) {
+        !coverage_is_own(ctx->step->stream) &&
+        !strategy_is_across_domains(api_strategy(ctx->api))) {
         if (ctx->on_status != NULL) {
             (void)snprintf(ctx->text, sizeof(ctx->text),
                            "waiting %d s for %.100s to drop the deleted mirror's consumer",

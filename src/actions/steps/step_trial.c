@@ -21,6 +21,7 @@
 #include "farshore/core/account_tier.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/move.h"
+#include "farshore/core/stream_limits.h"
 #include "step.h"
 
 #define RETRY_NS (250 * NS_PER_MS)
@@ -44,12 +45,6 @@ struct trial {
     struct api_reply *reply;
     struct err *err;
 };
-
-static int64_t read_number(struct json_span from, const char *path)
-{
-    int64_t number = 0;
-    return json_get_i64(from, path, &number) && number > 0 ? number : 0;
-}
 
 static enum fs_status send_request(const struct trial *trial, const char *verb, const char *body)
 {
@@ -104,7 +99,7 @@ static enum fs_status try_once(struct trial *trial, const char *verb, struct jso
     if (trial->reduced_bytes > 0 && strcmp(verb, "UPDATE") == 0) {
         return send_config(trial, verb, config, trial->reduced_bytes);
     }
-    int64_t own = read_number(config, "max_bytes");
+    int64_t own = stream_limit_read(config, "max_bytes");
     int64_t size = !is_sized ? 0
                    : own > 0 ? step_copy_room(trial->ctx->step, config, 0)
                              : trial->bytes;
@@ -193,9 +188,10 @@ static enum fs_status check_account(struct trial *trial)
     enum fs_status status =
         step_check_account_space(ctx, trial->replicas, trial->bytes,
                                  json_is_text(config, "storage", "memory"), &tier, trial->err);
-    int64_t before = read_number(json_span_text(plan_step_value(ctx->step, "origin_replicas")), "");
+    int64_t before =
+        stream_limit_read(json_span_text(plan_step_value(ctx->step, "origin_replicas")), "");
     trial->frees_stream = !tier.is_tiered || before == trial->replicas;
-    trial->freed_bytes = trial->frees_stream ? read_number(config, "max_bytes") : 0;
+    trial->freed_bytes = trial->frees_stream ? stream_limit_read(config, "max_bytes") : 0;
     return status;
 }
 
@@ -236,7 +232,7 @@ static bool put_likeness(const struct step_ctx *ctx, struct strbuf *out)
     static const struct edit replaced[] = {{"name", NULL}, {"subjects", NULL}, {"mirror", NULL}};
     for (size_t i = 0; i < ARRAY_COUNT(members); i++) {
         struct json_span config = json_get(json_span_text(ctx->body), members[i]);
-        if (read_number(config, "max_bytes") > 0 ||
+        if (stream_limit_read(config, "max_bytes") > 0 ||
             edit_object(config.text, config.length, replaced, ARRAY_COUNT(replaced), out, NULL) !=
                 ST_OK) {
             return false;
@@ -298,11 +294,12 @@ static enum fs_status execute_trial(struct step_ctx *ctx, struct api_reply *repl
 {
     const struct plan_step *step = ctx->step;
     struct err cause = {0};
-    struct trial trial = {.ctx = ctx,
-                          .replicas = read_number(json_span_text(ctx->body), "final.num_replicas"),
-                          .bytes = read_number(json_span_text(plan_step_value(step, "bytes")), ""),
-                          .reply = reply,
-                          .err = &cause};
+    struct trial trial = {
+        .ctx = ctx,
+        .replicas = stream_limit_read(json_span_text(ctx->body), "final.num_replicas"),
+        .bytes = stream_limit_read(json_span_text(plan_step_value(step, "bytes")), ""),
+        .reply = reply,
+        .err = &cause};
     move_trial_name(step->stream, trial.name);
     bool is_proven = step_await_record(ctx, NULL) == ST_OK && delete_stream(&trial) == ST_OK &&
                      is_proven_with_others(&trial);

@@ -23,10 +23,12 @@ struct step_value {
 /* Across domains, the same name in another region is another stream. */
 static bool is_of(const struct step_value *value, const struct plan_step *step)
 {
-    bool is_across = step->expect_region != NULL || value->step->expect_region != NULL;
-    return text_equal(value->step->stream, step->stream) &&
-           text_equal(value->step->account, step->account) &&
-           (!is_across || text_equal(value->step->region, step->region));
+    if (!text_equal(value->step->stream, step->stream) ||
+        !text_equal(value->step->account, step->account)) {
+        return false;
+    }
+    return (step->expect_region == NULL && value->step->expect_region == NULL) ||
+           text_equal(value->step->region, step->region);
 }
 
 bool step_values_add(struct step_value **values, const struct plan_step *step, const char *name,

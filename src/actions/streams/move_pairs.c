@@ -14,6 +14,7 @@
 #include "farshore/base/thread.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
+#include "farshore/core/view_subjects.h"
 
 #define THREADS_MOST 32
 #define ANSWER_NS (2 * NS_PER_S)
@@ -57,7 +58,7 @@ static enum move_presence query_fence(struct api *api, const char *region, const
     struct api_reply reply = {0};
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
-    (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", stream);
+    (void)subject_parking_of(stream, subject);
     struct json_out out = json_out_object(&body);
     json_text(&out, "subject", subject);
     json_close(&out, '}');
@@ -68,10 +69,8 @@ static enum move_presence query_fence(struct api *api, const char *region, const
     bool is_read = !body.has_failed && api_read(api, &request, &reply, NULL) == ST_OK &&
                    reply.outcome == OUTCOME_OK;
     enum move_presence presence = is_read ? MOVE_PRESENT : MOVE_SILENT;
-    for (struct json_list names = json_list(json_span_buf(&reply.body), "streams");
-         json_list_string(&names);) {
-        presence = json_is_text(names.item, "", stream) ? MOVE_FENCED : presence;
-    }
+    presence =
+        json_lists_text(json_span_buf(&reply.body), "streams", stream) ? MOVE_FENCED : presence;
     api_reply_end(&reply);
     strbuf_destroy(&body);
     return presence;

@@ -205,7 +205,7 @@ static int64_t next_time(struct api *api)
 enum fs_status move_store_write(struct api *api, const struct permit *permit, const char *region,
                                 struct json_span moves, struct err *err)
 {
-    struct writer writer = {api, permit, region, api_has_domains(api) ? next_time(api) : 0};
+    struct writer writer = {api, permit, region, own_regions_are_many(api) ? next_time(api) : 0};
     const struct own_regions regions = own_regions_responding(api, region);
     enum fs_status status = ST_TIMEOUT;
     for (size_t i = 0; i < regions.count; i++) {

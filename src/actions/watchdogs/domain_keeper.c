@@ -19,10 +19,10 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
-#include "farshore/core/move.h"
+#include "farshore/core/strategy.h"
+#include "farshore/core/view_subjects.h"
 
 #define QUICK_NS (100 * NS_PER_MS) /* between polls, until every origin is fenced */
 #define QUIET_NS (500 * NS_PER_MS)
@@ -206,7 +206,7 @@ static enum fs_status put_fenced(const struct pair *pair, struct json_span confi
 {
     char subject[NATS_SUBJECT_BYTES];
     struct strbuf wanted;
-    (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", pair->origin);
+    (void)subject_parking_of(pair->origin, subject);
     strbuf_init(&wanted, alloc_heap());
     struct json_out json = json_out_object(&wanted);
     json_open(&json, "subjects", '[');
@@ -277,15 +277,19 @@ static void fence_if_replaced(const struct watch *watch, struct pair *pair, stru
     }
     bool is_read = query_stream(watch, pair, false, &reply);
     struct json_span other = json_get(json_span_buf(&reply.body), "config");
-    if (reply.code == API_NO_STREAM ||
-        (is_read && (json_has(other, "mirror") || config_is_fenced(other.text, other.length)))) {
-        forget(watch, pair, "the other region accepts none of its writes");
-    } else if (!is_read || other.length == 0) {
+    enum stream_role role =
+        is_read && other.length > 0 ? stream_role_of(&strategy_domains, other) : STREAM_IS_UNKNOWN;
+    const struct life_evidence evidence = {
+        STREAM_IS_WRITER, reply.code == API_NO_STREAM ? STREAM_IS_ABSENT : role, 0};
+    enum life_state state = life_state_of(&evidence);
+    if (life_next(&strategy_domains, VERB_FENCE, state) != NULL) {
+        fence(watch, pair, config);
+    } else if (state == LIFE_UNKNOWN) {
         report_obstacle(watch, pair, "the stream that replaced it does not respond");
-    } else if (move_is_half_restored(other)) {
+    } else if (role == STREAM_IS_UNOPENED) {
         report_obstacle(watch, pair, "its failover is unfinished");
     } else {
-        fence(watch, pair, config);
+        forget(watch, pair, "the other region accepts none of its writes");
     }
     api_reply_end(&reply);
 }
@@ -330,7 +334,7 @@ static bool watch_all(const struct watch *watch)
             account = pair->account_key;
             has_leader =
                 query(api_in_account(options->api, account), options->from, "$JS.API.STREAM.NAMES",
-                      "{\"subject\":\"_FENCED.>\"}", ANSWER_NS, &fenced);
+                      "{\"subject\":\"" SUBJECT_PARKING ">\"}", ANSWER_NS, &fenced);
         }
         bool is_listed = has_leader &&
                          step_lists(json_get(json_span_buf(&fenced.body), "streams"), pair->origin);

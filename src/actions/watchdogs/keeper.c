@@ -27,6 +27,7 @@
 #include "farshore/core/json_out.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/listed.h"
+#include "farshore/core/strategy.h"
 
 #define GATHER_NS (300 * NS_PER_MS)
 #define RESEND_NS (200 * NS_PER_MS) /* plus GATHER_NS: resend every half second */
@@ -132,9 +133,11 @@ static void note_numbers(struct fence_status *shown, const struct listed_config 
 static void count_stream(void *context, const struct listed_config *row)
 {
     struct keeper *keeper = context;
-    bool is_fenced = config_is_fenced(row->config, row->length);
+    enum stream_role role =
+        stream_role_of(&strategy_names_not_kept, json_span(row->config, row->length));
+    bool is_fenced = role == STREAM_IS_FENCED;
     /* A mirror was recreated since the fence, or this server missed its promotion. */
-    bool is_mirror = json_has(json_span(row->config, row->length), "mirror");
+    bool is_mirror = role == STREAM_IS_MIRROR;
     for (size_t i = 0; i < keeper->options->fence_count; i++) {
         const struct plan_step *fence = &keeper->options->fences[i];
         if (listed_is_stream(row, fence->account_key, fence->account, fence->stream)) {

@@ -14,7 +14,6 @@
 #include <string.h>
 
 #include "farshore/base/clock.h"
-#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/guard_accepted.h"
 #include "forms_impl.h"
@@ -84,8 +83,8 @@ void forms_open_plan(struct forms *forms, enum action action, const char *words)
         return;
     }
     ask_words(&forms->ask, (enum plan_verb)verb, session_model(forms->host.session), words);
-    forms->ask.asked.request.keeps_names = verb_has((enum plan_verb)verb, VERB_TAKES_KEEP_NAMES) &&
-                                           forms->host.config->failover.keeps_names;
+    forms->ask.asked.request.keeps_names =
+        plan_wants_names((enum plan_verb)verb, forms->host.config, &(struct options){0});
     forms->ask.asked.request.priority = plan_priority_of(forms->host.config);
     forms->ask.asked.request.accept = plan_accept_of(forms->host.config);
     forms->ask.asked.request.kube = plan_kube_settings_of(forms->host.config);

@@ -123,8 +123,7 @@ static void add_naming(const struct plan_stream *stream, struct ui_form *out)
     strbuf_init(&words, alloc_heap());
     plan_naming_words(stream, &words);
     if (words.length > 0) {
-        bool is_harmless =
-            naming->is_reclaimed ? naming->unrecoverable == 0 : naming->stays_down == NULL;
+        bool is_harmless = naming->unrecoverable == 0 && naming->stays_down == NULL;
         ui_form_add(out, is_harmless ? SEV_INFO : SEV_WARN, "", "", -1, words.text);
     }
     strbuf_destroy(&words);
@@ -148,7 +147,7 @@ static void describe_stream(const struct plan *plan, const struct plan_stream *s
         describe_promoted(plan, stream, text, bytes);
     } else if (stream->is_relocated) {
         describe_relocated(plan, stream, text, bytes);
-    } else if (has_loss && (stream->naming.is_reclaimed || stream->naming.has_name)) {
+    } else if (has_loss && stream->naming.has_name) {
         (void)snprintf(text, bytes, "%s; continues in %.60s", loss, plan->to);
     } else if (has_loss) {
         (void)snprintf(text, bytes, "%s; %.60s takes over (%s)", loss, mirror,

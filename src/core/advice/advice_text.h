@@ -6,6 +6,7 @@
 #ifndef FARSHORE_CORE_ADVICE_TEXT_H
 #define FARSHORE_CORE_ADVICE_TEXT_H
 
+#include "core/util/line.h"
 #include "next_step.h"
 
 /* A server that wakes passes no gate, and serves its old streams at once. */
@@ -14,147 +15,91 @@
 /* Used instead of advice to start a run while another run is in progress. */
 void step_text_acting(const struct situation *now, struct step_view *out);
 
-void step_text_blind(const struct situation *now, const struct step_region *region,
-                     struct step_view *out);
-void step_text_refilling(const struct situation *now, const struct step_region *region,
-                         struct step_view *out);
-void step_text_partition(const struct situation *now, const struct step_region *region,
-                         struct step_view *out);
-void step_text_unreachable(const struct situation *now, const struct step_region *region,
-                           struct step_view *out);
-void step_text_flapping(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
-void step_text_suspect(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
-void step_text_no_target(const struct situation *now, const struct step_region *region,
-                         struct step_view *out);
-void step_text_rescue(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
-void step_text_no_quorum(const struct situation *now, const struct step_region *region,
-                         struct step_view *out);
-void step_text_no_leader(const struct situation *now, const struct step_region *region,
-                         struct step_view *out);
-void step_text_unconfigured(const struct situation *now, const struct step_region *region,
-                            struct step_view *out);
-void step_text_fence(const struct situation *now, const struct step_region *region,
-                     struct step_view *out);
-void step_text_unknown_loss(const struct situation *now, const struct step_region *region,
-                            struct step_view *out);
-void step_text_unknown_fence(const struct situation *now, const struct step_region *region,
-                             struct step_view *out);
-void step_text_promote(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
-void step_text_disabled(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
-void step_text_keeper(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
-void step_text_link(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_asleep(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
-void step_text_sick(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_stalled(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
-void step_text_unreported(const struct situation *now, const struct step_region *region,
-                          struct step_view *out);
-void step_text_late(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_no_lock(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
-void step_text_dead_observer(const struct situation *now, const struct step_region *region,
-                             struct step_view *out);
-void step_text_bare(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_clearing(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
-void step_text_trouble(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
-void step_text_retired(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
-void step_text_move(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_healthy(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
+void step_text_blind(const struct step_region *region, struct step_view *out);
+void step_text_refilling(const struct step_region *region, struct step_view *out);
+void step_text_partition(const struct step_region *region, struct step_view *out);
+void step_text_unreachable(const struct step_region *region, struct step_view *out);
+void step_text_flapping(const struct step_region *region, struct step_view *out);
+void step_text_suspect(const struct step_region *region, struct step_view *out);
+void step_text_no_target(const struct step_region *region, struct step_view *out);
+void step_text_rescue(const struct step_region *region, struct step_view *out);
+void step_text_no_quorum(const struct step_region *region, struct step_view *out);
+void step_text_no_leader(const struct step_region *region, struct step_view *out);
+void step_text_unconfigured(const struct step_region *region, struct step_view *out);
+void step_text_fence(const struct step_region *region, struct step_view *out);
+void step_text_unknown_loss(const struct step_region *region, struct step_view *out);
+void step_text_unknown_fence(const struct step_region *region, struct step_view *out);
+void step_text_promote(const struct step_region *region, struct step_view *out);
+void step_text_disabled(const struct step_region *region, struct step_view *out);
+void step_text_keeper(const struct step_region *region, struct step_view *out);
+void step_text_link(const struct step_region *region, struct step_view *out);
+void step_text_asleep(const struct step_region *region, struct step_view *out);
+void step_text_sick(const struct step_region *region, struct step_view *out);
+void step_text_stalled(const struct step_region *region, struct step_view *out);
+void step_text_unreported(const struct step_region *region, struct step_view *out);
+void step_text_late(const struct step_region *region, struct step_view *out);
+void step_text_no_lock(const struct step_region *region, struct step_view *out);
+void step_text_dead_observer(const struct step_region *region, struct step_view *out);
+void step_text_bare(const struct step_region *region, struct step_view *out);
+void step_text_clearing(const struct step_region *region, struct step_view *out);
+void step_text_trouble(const struct step_region *region, struct step_view *out);
+void step_text_retired(const struct step_region *region, struct step_view *out);
+void step_text_move(const struct step_region *region, struct step_view *out);
+void step_text_healthy(const struct step_region *region, struct step_view *out);
 
 /* advice_text_moved.c */
-void step_text_served(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
-void step_text_away(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_moving_back(const struct situation *now, const struct step_region *region,
-                           struct step_view *out);
-void step_text_returning(const struct situation *now, const struct step_region *region,
-                         struct step_view *out);
-void step_text_starting(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
-void step_text_split(const struct situation *now, const struct step_region *region,
-                     struct step_view *out);
-void step_text_back(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_open(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_unfinished(const struct situation *now, const struct step_region *region,
-                          struct step_view *out);
-void step_text_unserved(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
-void step_text_parted(const struct situation *now, const struct step_region *region,
-                      struct step_view *out);
+void step_text_served(const struct step_region *region, struct step_view *out);
+void step_text_away(const struct step_region *region, struct step_view *out);
+void step_text_moving_back(const struct step_region *region, struct step_view *out);
+void step_text_returning(const struct step_region *region, struct step_view *out);
+void step_text_starting(const struct step_region *region, struct step_view *out);
+void step_text_split(const struct step_region *region, struct step_view *out);
+void step_text_back(const struct step_region *region, struct step_view *out);
+void step_text_open(const struct step_region *region, struct step_view *out);
+void step_text_unfinished(const struct step_region *region, struct step_view *out);
+void step_text_unserved(const struct step_region *region, struct step_view *out);
+void step_text_parted(const struct step_region *region, struct step_view *out);
 
 /* advice_text_names.c */
-void step_text_reclaim(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
-void step_text_queue_reclaim(const struct situation *now, const struct step_region *region,
-                             struct step_view *out);
-void step_text_queue_stays(const struct situation *now, const struct step_region *region,
-                           struct step_view *out);
-void step_text_stale(const struct situation *now, const struct step_region *region,
-                     struct step_view *out);
-void step_text_held(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_failback(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
-void step_text_waiting(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
-void step_text_misplaced(const struct situation *now, const struct step_region *region,
-                         struct step_view *out);
-void step_text_harm(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_unplanned(const struct situation *now, const struct step_region *region,
-                         struct step_view *out);
-void step_text_unprotected(const struct situation *now, const struct step_region *region,
-                           struct step_view *out);
+void step_text_reclaim(const struct step_region *region, struct step_view *out);
+void step_text_queue_reclaim(const struct step_region *region, struct step_view *out);
+void step_text_queue_stays(const struct step_region *region, struct step_view *out);
+void step_text_stale(const struct step_region *region, struct step_view *out);
+void step_text_held(const struct step_region *region, struct step_view *out);
+void step_text_failback(const struct step_region *region, struct step_view *out);
+void step_text_waiting(const struct step_region *region, struct step_view *out);
+void step_text_misplaced(const struct step_region *region, struct step_view *out);
+void step_text_harm(const struct step_region *region, struct step_view *out);
+void step_text_unplanned(const struct step_region *region, struct step_view *out);
+void step_text_unprotected(const struct step_region *region, struct step_view *out);
 
 /* advice_text_domains.c */
-void step_text_fence_returned(const struct situation *now, const struct step_region *region,
-                              struct step_view *out);
-void step_text_two_writers(const struct situation *now, const struct step_region *region,
-                           struct step_view *out);
-void step_text_demote_loser(const struct situation *now, const struct step_region *region,
-                            struct step_view *out);
+void step_text_fence_returned(const struct step_region *region, struct step_view *out);
+void step_text_two_writers(const struct step_region *region, struct step_view *out);
+void step_text_demote_loser(const struct step_region *region, struct step_view *out);
 
 /* advice_text_login.c */
-void step_text_login(const struct situation *now, const struct step_region *region,
-                     struct step_view *out);
-void step_text_no_login(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
-void step_text_unjudged(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
+void step_text_login(const struct step_region *region, struct step_view *out);
+void step_text_no_login(const struct step_region *region, struct step_view *out);
+void step_text_unjudged(const struct step_region *region, struct step_view *out);
 
 /* advice_text_dns.c */
-void step_text_flip(const struct situation *now, const struct step_region *region,
-                    struct step_view *out);
-void step_text_diverted(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
-void step_text_unpinned(const struct situation *now, const struct step_region *region,
-                        struct step_view *out);
-void step_text_flip_blocked(const struct situation *now, const struct step_region *region,
-                            struct step_view *out);
-void step_text_spreading(const struct situation *now, const struct step_region *region,
-                         struct step_view *out);
-void step_text_foreign(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
-void step_text_nowhere(const struct situation *now, const struct step_region *region,
-                       struct step_view *out);
+void step_text_flip(const struct step_region *region, struct step_view *out);
+void step_text_diverted(const struct step_region *region, struct step_view *out);
+void step_text_unpinned(const struct step_region *region, struct step_view *out);
+void step_text_flip_blocked(const struct step_region *region, struct step_view *out);
+void step_text_spreading(const struct step_region *region, struct step_view *out);
+void step_text_foreign(const struct step_region *region, struct step_view *out);
+void step_text_nowhere(const struct step_region *region, struct step_view *out);
+
+static inline void step_say(struct step_view *out, const char *words)
+{
+    line_add(out->text, sizeof(out->text), words);
+}
+
+static inline void step_cost(struct step_view *out, const char *words)
+{
+    line_add(out->cost, sizeof(out->cost), words);
+}
 
 #endif

@@ -38,18 +38,17 @@ static void text_names(struct step_view *out, uint32_t count, const char *name)
     TEXT(out, " records still point");
 }
 
-void step_text_flip(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+void step_text_flip(const struct step_region *region, struct step_view *out)
 {
     bool is_down = region->verdict == VERDICT_DOWN;
     TEXT(out, "flip DNS to ");
-    TEXT(out, now->dns_home->name);
+    TEXT(out, region->now->dns_home->name);
     TEXT(out, ": ");
     text_names(out, region->dns_names, region->dns_name);
     TEXT(out, " to ");
     TEXT(out, region->name);
     TEXT(out, is_down ? ", which is DOWN" : ", which does not accept writes");
-    if (now->is_diversion_guessed) {
+    if (region->now->is_diversion_guessed) {
         COST(out, "a flip does not help if the provider's health checks moved the clients: "
                   "`farshore check` shows that");
     } else if (region->dns_ttl_s >= 0) {
@@ -59,34 +58,31 @@ void step_text_flip(const struct situation *now, const struct step_region *regio
     }
 }
 
-void step_text_diverted(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+void step_text_diverted(const struct step_region *region, struct step_view *out)
 {
     TEXT(out, "repair the DNS health check of ");
     TEXT(out, region->name);
     TEXT(out, ", or move the streams: the provider failed ");
-    text_name(out, now->dns_diverted);
+    text_name(out, region->now->dns_diverted);
     TEXT(out, " over by itself");
     COST(out, "only ");
     COST(out, region->name);
     COST(out, " accepts writes; a flip does not help, because the records are unchanged");
 }
 
-void step_text_unpinned(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+void step_text_unpinned(const struct step_region *region, struct step_view *out)
 {
     TEXT(out, "flip DNS to ");
     TEXT(out, region->name);
     TEXT(out, ": only a failing health check keeps ");
-    text_name(out, now->dns_unpinned);
+    text_name(out, region->now->dns_unpinned);
     TEXT(out, " there");
     COST(out, "without the flip, clients return to the old region when its check recovers");
 }
 
-void step_text_flip_blocked(const struct situation *now, const struct step_region *region,
-                            struct step_view *out)
+void step_text_flip_blocked(const struct step_region *region, struct step_view *out)
 {
-    (void)region;
+    const struct situation *now = region->now;
     TEXT(out, "do not flip DNS to ");
     TEXT(out, now->dns_home->name);
     TEXT(out, " yet: ");
@@ -108,10 +104,9 @@ static void text_value(struct step_view *out, const char *values)
     TEXT(out, length > VALUE_SHOWN ? "..." : values[length] != '\0' ? " and others" : "");
 }
 
-void step_text_foreign(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+void step_text_foreign(const struct step_region *region, struct step_view *out)
 {
-    (void)region;
+    const struct situation *now = region->now;
     TEXT(out, "flip DNS to ");
     TEXT(out, now->dns_home->name);
     TEXT(out, ": ");
@@ -122,24 +117,20 @@ void step_text_foreign(const struct situation *now, const struct step_region *re
     COST(out, "first find out who changed the record, and why: the change may be repeated");
 }
 
-void step_text_spreading(const struct situation *now, const struct step_region *region,
-                         struct step_view *out)
+void step_text_spreading(const struct step_region *region, struct step_view *out)
 {
     char left[DURATION_TEXT_BYTES];
-    (void)region;
-    out->left_ns = now->dns_left_ns;
-    (void)duration_print_age(left, now->dns_left_ns);
+    out->left_ns = region->now->dns_left_ns;
+    (void)duration_print_age(left, region->now->dns_left_ns);
     TEXT(out, "wait ");
     TEXT(out, left);
     TEXT(out, ": resolvers may still have the old DNS answer cached");
 }
 
-void step_text_nowhere(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+void step_text_nowhere(const struct step_region *region, struct step_view *out)
 {
-    (void)region;
     TEXT(out, "restore the DNS record ");
-    text_name(out, now->dns_empty);
+    text_name(out, region->now->dns_empty);
     TEXT(out, ": an authoritative server does not have it");
     COST(out, "until then clients cannot resolve the name");
 }

@@ -35,12 +35,11 @@ static bool is_abandoned(const struct step_region *region)
     return region->moved.streams > 0 && !region->has_origins && !region->is_target;
 }
 
-void step_text_fence_returned(const struct situation *now, const struct step_region *region,
-                              struct step_view *out)
+void step_text_fence_returned(const struct step_region *region, struct step_view *out)
 {
     TEXT(out, "fence ");
     if (!is_abandoned(region) && region->open_loser.stream != NULL) {
-        name_stream(now, region->open_loser.account, region->open_loser.stream, out);
+        name_stream(region->now, region->open_loser.account, region->open_loser.stream, out);
         TEXT(out, out->stream, " in ");
     }
     TEXT(out, region->name, ", and keep clients away");
@@ -52,14 +51,14 @@ void step_text_fence_returned(const struct situation *now, const struct step_reg
     COST(out, "writes there do not reach the promoted streams until a reconcile copies them");
 }
 
-void step_text_two_writers(const struct situation *now, const struct step_region *region,
-                           struct step_view *out)
+void step_text_two_writers(const struct step_region *region, struct step_view *out)
 {
+    const struct situation *now = region->now;
     const struct alarm_view *alarm = &now->alarms.first[ALARM_TWO_WRITERS];
     char text[ALARM_TEXT_BYTES];
     if (alarm->cause != WRITERS_ACCIDENT && alarm->cause != WRITERS_UNKNOWN &&
         is_abandoned(region)) {
-        step_text_fence_returned(now, region, out);
+        step_text_fence_returned(region, out);
         return;
     }
     if (alarm->cause == WRITERS_UNKNOWN) {
@@ -77,10 +76,9 @@ void step_text_two_writers(const struct situation *now, const struct step_region
     COST(out, text, "; after the fence, demote loses nothing");
 }
 
-void step_text_demote_loser(const struct situation *now, const struct step_region *region,
-                            struct step_view *out)
+void step_text_demote_loser(const struct step_region *region, struct step_view *out)
 {
-    name_stream(now, region->fenced_accident.account, region->fenced_accident.stream, out);
+    name_stream(region->now, region->fenced_accident.account, region->fenced_accident.stream, out);
     TEXT(out, "make ", out->stream, " in ", region->name, " a mirror again");
     name_command("demote", out);
     COST(out, "demote first copies the messages that only ", region->name,

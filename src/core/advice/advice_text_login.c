@@ -9,23 +9,13 @@
 #include "advice_text.h"
 #include "core/util/line.h"
 
-static void text(struct step_view *out, const char *words)
-{
-    line_add(out->text, sizeof(out->text), words);
-}
-
-static void cost(struct step_view *out, const char *words)
-{
-    line_add(out->cost, sizeof(out->cost), words);
-}
-
 /* Append the text, or as many whole words as fit. */
 static void text_words(struct step_view *out, const char *words)
 {
     static const char more[] = " ...";
     size_t used = strlen(out->text);
     size_t room = sizeof(out->text) - used - 1;
-    text(out, words);
+    step_say(out, words);
     if (strlen(words) <= room || room < sizeof(more)) {
         return;
     }
@@ -35,43 +25,37 @@ static void text_words(struct step_view *out, const char *words)
     }
     if (at > used) {
         out->text[at] = '\0';
-        text(out, more);
+        step_say(out, more);
     }
 }
 
-void step_text_login(const struct situation *now, const struct step_region *region,
-                     struct step_view *out)
+void step_text_login(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
-    text(out, "fix nats.view of ");
-    text(out, region->name);
-    text(out, ": ");
-    text(out, region->login_fault);
-    cost(out, "until then the region's servers and streams are unknown");
+    step_say(out, "fix nats.view of ");
+    step_say(out, region->name);
+    step_say(out, ": ");
+    step_say(out, region->login_fault);
+    step_cost(out, "until then the region's servers and streams are unknown");
 }
 
-void step_text_no_login(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+void step_text_no_login(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
-    text(out, "fix the credentials of ");
-    text(out, region->name);
-    text(out, ": ");
+    step_say(out, "fix the credentials of ");
+    step_say(out, region->name);
+    step_say(out, ": ");
     text_words(out, region->conn_fault + strlen(STEP_NO_LOGIN));
-    cost(out, "waiting does not help; `farshore config check` shows the line to fix");
+    step_cost(out, "waiting does not help; `farshore config check` shows the line to fix");
 }
 
-void step_text_unjudged(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+void step_text_unjudged(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     bool is_region = region->verdict == VERDICT_UNKNOWN || region->verdict == VERDICT_BLIND;
-    text(out, "wait: ");
-    text(out, is_region ? region->name : "the meta group");
-    text(out, is_region ? " has not responded yet" : "'s leader is not known yet");
+    step_say(out, "wait: ");
+    step_say(out, is_region ? region->name : "the meta group");
+    step_say(out, is_region ? " has not responded yet" : "'s leader is not known yet");
     if (is_region && region->conn_fault != NULL) {
-        text(out, ": ");
+        step_say(out, ": ");
         text_words(out, region->conn_fault);
-        cost(out, "if this lasts, check the region's nats.urls or context");
+        step_cost(out, "if this lasts, check the region's nats.urls or context");
     }
 }

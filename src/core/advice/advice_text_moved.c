@@ -24,10 +24,8 @@ static void cost_split_brain_writes(struct step_view *out, const struct moved_vi
     }
 }
 
-void step_text_split(const struct situation *now, const struct step_region *region,
-                     struct step_view *out)
+void step_text_split(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     bool has_name = region->moved.server != NULL && region->moved.server[0] != '\0';
     TEXT(out, "fence ");
     TEXT(out, region->name);
@@ -41,8 +39,7 @@ void step_text_split(const struct situation *now, const struct step_region *regi
     cost_split_brain_writes(out, &region->moved);
 }
 
-void step_text_back(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+void step_text_back(const struct step_region *region, struct step_view *out)
 {
     out->is_returning = true;
     TEXT(out, "keep clients away from ");
@@ -53,7 +50,7 @@ void step_text_back(const struct situation *now, const struct step_region *regio
         COST(out, "until then reads there may return old data, and writes may be lost");
         return;
     }
-    if (now->is_account_only) {
+    if (region->now->is_account_only) {
         TEXT(out, ": the region is back, but not every stream shows the fence yet");
     } else {
         TEXT(out, ": the region is back, and ");
@@ -66,10 +63,8 @@ void step_text_back(const struct situation *now, const struct step_region *regio
     cost_split_brain_writes(out, &region->moved);
 }
 
-void step_text_served(const struct situation *now, const struct step_region *region,
-                      struct step_view *out)
+void step_text_served(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     TEXT(out, "repair ");
     TEXT(out, region->name);
     TEXT(out, ": the region is DOWN, and has the only copy of ");
@@ -82,9 +77,9 @@ void step_text_served(const struct situation *now, const struct step_region *reg
     COST(out, "writes are failing; messages written since the failover exist only in that region");
 }
 
-void step_text_away(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+void step_text_away(const struct step_region *region, struct step_view *out)
 {
+    const struct situation *now = region->now;
     char clock[DURATION_TEXT_BYTES];
     char since[24] = "";
     out->plan = "return";
@@ -115,10 +110,8 @@ void step_text_away(const struct situation *now, const struct step_region *regio
     COST(out, ADVICE_STOP_FROZEN);
 }
 
-void step_text_moving_back(const struct situation *now, const struct step_region *region,
-                           struct step_view *out)
+void step_text_moving_back(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     out->plan = "return";
     LINE_ADD(out->text, ADVICE_BYTES, "cancel the move of ", region->misplaced, " back to ",
              region->name,
@@ -127,10 +120,8 @@ void step_text_moving_back(const struct situation *now, const struct step_region
              region->name, " returns");
 }
 
-void step_text_returning(const struct situation *now, const struct step_region *region,
-                         struct step_view *out)
+void step_text_returning(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     out->is_returning = true;
     LINE_ADD(out->text, ADVICE_BYTES, "finish the return of ", region->name, ": ");
     line_count(out->text, sizeof(out->text), region->servers_up);
@@ -140,10 +131,8 @@ void step_text_returning(const struct situation *now, const struct step_region *
     COST(out, "`farshore plan return` shows the progress; reconcile once all servers are up");
 }
 
-void step_text_starting(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+void step_text_starting(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     TEXT(out, "wait: ");
     TEXT(out, region->name);
     TEXT(out, " is coming back: ");
@@ -182,10 +171,9 @@ static bool advise_open_run(const struct situation *now, struct step_view *out)
     return now->open_run != NULL;
 }
 
-void step_text_open(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+void step_text_open(const struct step_region *region, struct step_view *out)
 {
-    (void)region;
+    const struct situation *now = region->now;
     advise_resume(now->open_run != NULL ? now->open_run : now->open_failover, out);
     COST(out,
          now->unopened != NULL ? now->unopened : "until then the streams that the run was moving");
@@ -194,13 +182,12 @@ void step_text_open(const struct situation *now, const struct step_region *regio
                   : " may reject writes");
 }
 
-void step_text_unfinished(const struct situation *now, const struct step_region *region,
-                          struct step_view *out)
+void step_text_unfinished(const struct step_region *region, struct step_view *out)
 {
+    const struct situation *now = region->now;
     const struct alarm_view *alarm = &now->alarms.first[ALARM_UNFINISHED];
     const char *run = now->unfinished.run;
     char text[ALARM_TEXT_BYTES];
-    (void)region;
     if (run != NULL) {
         advise_resume(run, out);
         out->kind = STEP_PROMOTE;
@@ -220,10 +207,9 @@ void step_text_unfinished(const struct situation *now, const struct step_region 
     COST(out, ": until then its writes, reads and consumers may fail");
 }
 
-void step_text_unserved(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+void step_text_unserved(const struct step_region *region, struct step_view *out)
 {
-    if (advise_open_run(now, out)) {
+    if (advise_open_run(region->now, out)) {
         COST(out, "until then writes to the streams that the run fenced are failing");
         return;
     }
@@ -250,10 +236,9 @@ static void text_unrecovered(struct step_view *out, const struct moved_view *mov
     TEXT(out, known == 1 && is_known ? " message" : " messages");
 }
 
-void step_text_parted(const struct situation *now, const struct step_region *region,
-                      struct step_view *out)
+void step_text_parted(const struct step_region *region, struct step_view *out)
 {
-    if (advise_open_run(now, out)) {
+    if (advise_open_run(region->now, out)) {
         COST(out, "until then the move is incomplete");
         return;
     }

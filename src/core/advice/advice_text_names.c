@@ -25,9 +25,9 @@ static struct stream_count to_reclaim(const struct step_region *region)
                                                                     : region->buckets.first};
 }
 
-void step_text_reclaim(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+void step_text_reclaim(const struct step_region *region, struct step_view *out)
 {
+    const struct situation *now = region->now;
     LINE_ADD(out->text, ADVICE_BYTES, "reclaim ");
     add_streams(out->text, to_reclaim(region));
     if (!now->are_users_home || now->dns_home != region->successor) {
@@ -46,10 +46,8 @@ void step_text_reclaim(const struct situation *now, const struct step_region *re
              ADVICE_STOP_FROZEN);
 }
 
-void step_text_queue_reclaim(const struct situation *now, const struct step_region *region,
-                             struct step_view *out)
+void step_text_queue_reclaim(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     LINE_ADD(out->text, ADVICE_BYTES, "reclaim ");
     add_streams(out->text, to_reclaim(region));
     LINE_ADD(out->text, ADVICE_BYTES, ": ", region->renamed_queue,
@@ -59,10 +57,8 @@ void step_text_queue_reclaim(const struct situation *now, const struct step_regi
              "fail back after reclaim");
 }
 
-void step_text_queue_stays(const struct situation *now, const struct step_region *region,
-                           struct step_view *out)
+void step_text_queue_stays(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     add_streams(out->text, region->queues);
     LINE_ADD(out->text, ADVICE_BYTES,
              " cannot fail back: a work queue or interest stream deletes consumed messages");
@@ -70,10 +66,8 @@ void step_text_queue_stays(const struct situation *now, const struct step_region
              ", delete the fenced stream, and create a mirror of the promoted one");
 }
 
-void step_text_stale(const struct situation *now, const struct step_region *region,
-                     struct step_view *out)
+void step_text_stale(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     const char *server = region->moved.stale_server != NULL ? region->moved.stale_server : "?";
     out->is_returning = true;
     LINE_ADD(out->text, ADVICE_BYTES, "keep clients away from ", region->name,
@@ -84,10 +78,8 @@ void step_text_stale(const struct situation *now, const struct step_region *regi
              server, " if this lasts over a minute");
 }
 
-void step_text_held(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+void step_text_held(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     if (region->set_aside.count > 0) { /* the console may cut the line */
         LINE_ADD(out->text, ADVICE_BYTES, "reconcile ", region->name,
                  " with its servers' `gate export` files: ");
@@ -104,10 +96,8 @@ void step_text_held(const struct situation *now, const struct step_region *regio
                  : "those messages are in its tail mirrors: delete nothing there by hand");
 }
 
-void step_text_failback(const struct situation *now, const struct step_region *region,
-                        struct step_view *out)
+void step_text_failback(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     LINE_ADD(out->text, ADVICE_BYTES, "fail back to ", region->name,
              ", or demote it to standby: it has no mirror of ");
     add_streams(out->text, region->displaced);
@@ -122,67 +112,58 @@ static void add_alarm(const struct situation *now, enum alarm_kind kind, struct 
     LINE_ADD(out->text, ADVICE_BYTES, text);
 }
 
-void step_text_waiting(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+void step_text_waiting(const struct step_region *region, struct step_view *out)
 {
     LINE_ADD(out->text, ADVICE_BYTES,
-             region->is_domain               ? "move the clients, or fail back: "
+             !strategy_has_verb(region->now->strategy, VERB_RECLAIM)
+                 ? "move the clients, or fail back: "
              : region->renamed_queue != NULL ? "reclaim: "
              : region->renamed.count > 0     ? "reclaim or fail back: "
                                              : "fail back: ");
-    add_alarm(now, ALARM_WAITING, out);
+    add_alarm(region->now, ALARM_WAITING, out);
     LINE_ADD(
         out->cost, ADVICE_BYTES,
         "until then these clients get no new messages, unless they bind to the promoted stream");
 }
 
-void step_text_misplaced(const struct situation *now, const struct step_region *region,
-                         struct step_view *out)
+void step_text_misplaced(const struct step_region *region, struct step_view *out)
 {
-    (void)region;
     LINE_ADD(out->text, ADVICE_BYTES, "cancel the move: ");
-    add_alarm(now, ALARM_MISPLACED, out);
+    add_alarm(region->now, ALARM_MISPLACED, out);
     LINE_ADD(out->cost, ADVICE_BYTES,
              "until then the stream accepts no writes; the runbook has the request to send");
 }
 
-void step_text_harm(const struct situation *now, const struct step_region *region,
-                    struct step_view *out)
+void step_text_harm(const struct step_region *region, struct step_view *out)
 {
+    const struct situation *now = region->now;
     char text[ALARM_TEXT_BYTES];
     enum alarm_kind kind = now->alarms.worst;
-    (void)region;
     alarms_print_brief(text, &now->alarms, kind);
     LINE_ADD(out->text, ADVICE_BYTES, text, ": ", alarm_remedy(&now->alarms.first[kind]));
     alarm_print(text, &now->alarms.first[kind], now->alarms.counts[kind] - 1);
     LINE_ADD(out->cost, ADVICE_BYTES, text);
 }
 
-void step_text_unplanned(const struct situation *now, const struct step_region *region,
-                         struct step_view *out)
+void step_text_unplanned(const struct step_region *region, struct step_view *out)
 {
-    (void)region;
     LINE_ADD(out->text, ADVICE_BYTES, "check placement: ");
-    add_alarm(now, ALARM_MOVED, out);
+    add_alarm(region->now, ALARM_MOVED, out);
     LINE_ADD(out->cost, ADVICE_BYTES,
              "an application or an operator such as NACK may set `placement`, and would undo "
              "a move back");
 }
 
-void step_text_unprotected(const struct situation *now, const struct step_region *region,
-                           struct step_view *out)
+void step_text_unprotected(const struct step_region *region, struct step_view *out)
 {
-    (void)region;
     LINE_ADD(out->text, ADVICE_BYTES, "move a copy out of ",
-             now->alarms.first[ALARM_UNPROTECTED].region, ": ");
-    add_alarm(now, ALARM_UNPROTECTED, out);
+             region->now->alarms.first[ALARM_UNPROTECTED].region, ": ");
+    add_alarm(region->now, ALARM_UNPROTECTED, out);
     LINE_ADD(out->cost, ADVICE_BYTES, "until then a failure of that region cannot be failed over");
 }
 
-void step_text_retired(const struct situation *now, const struct step_region *region,
-                       struct step_view *out)
+void step_text_retired(const struct step_region *region, struct step_view *out)
 {
-    (void)now;
     out->plan = "demote";
     LINE_ADD(out->text, ADVICE_BYTES,
              "build a new standby with empty disks, then run `farshore plan demote`: ",

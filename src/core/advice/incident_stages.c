@@ -71,11 +71,6 @@ static bool has_stopped(const struct run_view *run)
     return run->state == ACT_STOPPED || run->is_lost;
 }
 
-static bool is_up(const struct step_region *region)
-{
-    return region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED;
-}
-
 /* ---- the stages ---- */
 
 /* The shared time of death replaces this process's own. A death after a return is not the start. */
@@ -102,7 +97,8 @@ static void follow_failover(const struct stage_ctx *ctx)
     bool has_run = find_run(ctx, RUN_FAILS_OVER, &run) && text_equal(run.from, region->name);
 
     row->has_moved = row->has_moved || region->successor != NULL;
-    if (is_done(row, STAGE_FAILED_OVER) || (is_up(region) && region->successor == NULL)) {
+    if (is_done(row, STAGE_FAILED_OVER) ||
+        (step_region_is_up(region) && region->successor == NULL)) {
         return;
     }
     if (has_run && (has_stopped(&run) || run.state == ACT_RUNNING)) {
@@ -135,11 +131,10 @@ static void follow_applications(const struct stage_ctx *ctx)
         (!is_ours && row->stages[STAGE_APPLICATIONS].state != STAGE_PENDING)) {
         return;
     }
-    set_stage(row, STAGE_APPLICATIONS,
-              !is_ours || !view.is_known                    ? STAGE_UNKNOWN
-              : view.is_working                             ? STAGE_DONE
-              : view.consumers.back + view.clients.back > 0 ? STAGE_PARTIAL
-                                                            : STAGE_PENDING,
+    enum stage_state state =
+        view.consumers.back + view.clients.back > 0 ? STAGE_PARTIAL : STAGE_PENDING;
+    state = view.is_working ? STAGE_DONE : state;
+    set_stage(row, STAGE_APPLICATIONS, is_ours && view.is_known ? state : STAGE_UNKNOWN,
               view.working_at_ns);
 }
 
@@ -149,7 +144,7 @@ static void follow_return(const struct stage_ctx *ctx)
     const struct step_region *region = ctx->region;
     bool is_safe = region->moved.state == MOVED_NOTHING || region->moved.state == MOVED_FENCED;
 
-    if (is_up(region) && is_safe) {
+    if (step_region_is_up(region) && is_safe) {
         set_stage(ctx->row, STAGE_BACK, STAGE_DONE, ctx->seen_at_ns);
     } else if (region->verdict == VERDICT_DOWN || region->moved.state == MOVED_AWAY) {
         set_stage(ctx->row, STAGE_BACK, STAGE_PENDING, 0);
@@ -236,8 +231,8 @@ static void follow(struct model *model, const struct situation *now, uint32_t re
         if (is_done(row, STAGE_PROTECTED) || row->stages[STAGE_PROTECTED].state == STAGE_PARTIAL) {
             end_incident(&ctx, STAGE_PROTECTED, STAGE_UNKNOWN);
         }
-    } else if (is_done(row, STAGE_BACK) && is_up(ctx.region) && ctx.region->clear_left_ns < 0 &&
-               now->acting[0] == '\0') {
+    } else if (is_done(row, STAGE_BACK) && step_region_is_up(ctx.region) &&
+               ctx.region->clear_left_ns < 0 && now->acting[0] == '\0') {
         end_incident(&ctx, STAGE_BACK, STAGE_NOT_NEEDED);
     }
 }
@@ -261,7 +256,7 @@ static bool is_dead(const struct model *model, const struct region_row *region)
 }
 
 /* For a process that starts after the region's return. A switchover leaves the same traces for a moment. */
-static bool was_failed_over(const struct model *model, const struct region_row *region)
+static bool was_failed_over(const struct model *model, uint32_t region)
 {
     for (uint32_t i = 0; i < model->run_count; i++) {
         unsigned traits = model->runs[i].traits;
@@ -269,7 +264,7 @@ static bool was_failed_over(const struct model *model, const struct region_row *
             return false;
         }
     }
-    return model->incident_count == 0 && region->successors + region->displaced > 0;
+    return model->incident_count == 0 && view_has_failed_over(model, region);
 }
 
 /* Replace the row by an empty one; NULL if out of memory. */
@@ -317,7 +312,7 @@ static bool may_begin(const struct model *model, uint32_t index, uint32_t open)
     const struct region_row *region = &model->regions[index];
     return index != open && region->role != ROLE_ARBITER &&
            (open == ROW_NONE || !is_dead(model, &model->regions[open])) &&
-           (is_dead(model, region) || was_failed_over(model, region));
+           (is_dead(model, region) || was_failed_over(model, index));
 }
 
 static void sweep(struct model *model)

@@ -21,9 +21,8 @@
 struct rule {
     enum step_kind kind;
     enum severity severity;
-    bool (*fits)(const struct situation *now, const struct step_region *region);
-    void (*describe)(const struct situation *now, const struct step_region *region,
-                     struct step_view *out);
+    bool (*fits)(const struct step_region *region);
+    void (*describe)(const struct step_region *region, struct step_view *out);
 };
 
 bool step_region_is_concerned(const struct step_region *region)
@@ -32,188 +31,169 @@ bool step_region_is_concerned(const struct step_region *region)
            region->serves > 0;
 }
 
-bool step_region_was_left(const struct step_region *region)
+static bool has_alarm(const struct step_region *region, enum alarm_kind kind)
 {
-    return region->moved.displaced > 0 || region->moved.streams > 0;
+    return region->now->alarms.counts[kind] > 0 &&
+           text_equal(region->now->alarms.first[kind].region, region->name);
 }
 
 /* ---- our own link ---- */
 
-static bool fits_blind(const struct situation *now, const struct step_region *region)
+static bool fits_blind(const struct step_region *region)
 {
-    (void)region;
-    return now->is_blind;
+    return region->now->is_blind;
 }
 
-static bool fits_refilling(const struct situation *now, const struct step_region *region)
+static bool fits_refilling(const struct step_region *region)
 {
-    (void)region;
-    return now->is_blind && now->is_refilling;
+    return region->now->is_blind && region->now->is_refilling;
 }
 
 /* ---- a region that is back after its streams moved ---- */
 
 /* Other servers have applied the fence, but one server has not. */
-static bool fits_stuck(const struct situation *now, const struct step_region *region)
+static bool fits_stuck(const struct step_region *region)
 {
-    (void)now;
     return region->moved.state == MOVED_SPLIT && region->moved.fenced > 0 && region->keeper != NULL;
 }
 
-static bool fits_split(const struct situation *now, const struct step_region *region)
+static bool fits_split(const struct step_region *region)
 {
-    (void)now;
     return region->moved.state == MOVED_SPLIT;
 }
 
-static bool fits_split_domain(const struct situation *now, const struct step_region *region)
+static bool fits_split_domain(const struct step_region *region)
 {
-    return fits_split(now, region) && region->is_domain;
+    return fits_split(region) && region->now->strategy->fence == FENCE_ON_RETURN;
 }
 
-static bool fits_two_writers(const struct situation *now, const struct step_region *region)
+static bool fits_two_writers(const struct step_region *region)
 {
-    const struct alarm_view *alarm = &now->alarms.first[ALARM_TWO_WRITERS];
+    const struct alarm_view *alarm = &region->now->alarms.first[ALARM_TWO_WRITERS];
     return alarm->cause != WRITERS_NO_CAUSE && text_equal(alarm->from, region->name);
 }
 
-static bool fits_fenced_accident(const struct situation *now, const struct step_region *region)
+static bool fits_fenced_accident(const struct step_region *region)
 {
-    (void)now;
     return region->fenced_accident.stream != NULL && region->verdict == VERDICT_OK;
 }
 
-static bool fits_unfinished(const struct situation *now, const struct step_region *region)
+static bool fits_unfinished(const struct step_region *region)
 {
-    return now->unfinished.region == region && now->has_quorum == TRI_YES &&
-           now->has_lock != TRI_NO;
+    return region->now->unfinished.region == region && region->now->has_quorum == TRI_YES &&
+           region->now->has_lock != TRI_NO;
 }
 
-static bool fits_stale(const struct situation *now, const struct step_region *region)
+static bool fits_stale(const struct step_region *region)
 {
-    (void)now;
     return region->moved.state == MOVED_STALE && region->moved.stale > 0;
 }
 
-static bool fits_back(const struct situation *now, const struct step_region *region)
+static bool fits_back(const struct step_region *region)
 {
-    (void)now;
     /* STALE lasts until the next tick after the last server has erased its copy. */
     return region->moved.state == MOVED_UNREPORTED || region->moved.state == MOVED_STALE;
 }
 
 /* An unfence needs the lock and a quorum, so advice about those comes first. */
-static bool fits_unserved_no_lock(const struct situation *now, const struct step_region *region)
+static bool fits_unserved_no_lock(const struct step_region *region)
 {
-    return region->moved.state == MOVED_UNSERVED && now->has_lock == TRI_NO;
+    return region->moved.state == MOVED_UNSERVED && region->now->has_lock == TRI_NO;
 }
 
-static bool fits_unserved(const struct situation *now, const struct step_region *region)
+static bool fits_unserved(const struct step_region *region)
 {
-    return region->moved.state == MOVED_UNSERVED && now->has_quorum != TRI_NO;
+    return region->moved.state == MOVED_UNSERVED && region->now->has_quorum != TRI_NO;
 }
 
 /* Resume a stopped run even if its streams moved: DNS, Kubernetes or custom steps may remain. */
-static bool fits_open(const struct situation *now, const struct step_region *region)
+static bool fits_open(const struct step_region *region)
 {
-    (void)region;
-    return now->open_run != NULL || now->open_failover != NULL;
+    return region->now->open_run != NULL || region->now->open_failover != NULL;
 }
 
-static bool fits_parted(const struct situation *now, const struct step_region *region)
+static bool fits_parted(const struct step_region *region)
 {
-    (void)now;
     return region->moved.state == MOVED_FENCED && region->moved.streams > 0;
 }
 
-static bool fits_waiting(const struct situation *now, const struct step_region *region)
+static bool fits_waiting(const struct step_region *region)
 {
-    return fits_parted(now, region) && now->alarms.counts[ALARM_WAITING] > 0 &&
-           text_equal(now->alarms.first[ALARM_WAITING].region, region->name) &&
+    return fits_parted(region) && has_alarm(region, ALARM_WAITING) &&
            region->verdict == VERDICT_OK &&
            (region->renamed.count > 0 || region->queues.count < region->moved.streams);
 }
 
-static bool fits_waiting_reclaim(const struct situation *now, const struct step_region *region)
+static bool fits_waiting_reclaim(const struct step_region *region)
 {
-    return fits_waiting(now, region) && region->renamed.count > 0;
+    return fits_waiting(region) && region->renamed.count > 0;
 }
 
 /* A single renamed work queue or interest stream blocks a failback of all streams. */
-static bool fits_queue_reclaim(const struct situation *now, const struct step_region *region)
+static bool fits_queue_reclaim(const struct step_region *region)
 {
-    return fits_parted(now, region) && region->renamed_queue != NULL && now->open_run == NULL;
+    return fits_parted(region) && region->renamed_queue != NULL && region->now->open_run == NULL;
 }
 
-static bool fits_queue_stays(const struct situation *now, const struct step_region *region)
+static bool fits_queue_stays(const struct step_region *region)
 {
-    return fits_parted(now, region) && region->queues.count >= region->moved.streams;
-}
-
-static bool is_healthy(const struct step_region *region)
-{
-    return region != NULL && (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
+    return fits_parted(region) && region->queues.count >= region->moved.streams;
 }
 
 /* Held tail mirrors and set-aside folders outlast a reconcile, so only its run shows one. */
-static bool fits_held(const struct situation *now, const struct step_region *region)
+static bool fits_held(const struct step_region *region)
 {
-    return region->held.count + region->set_aside.count > 0 && is_healthy(region) &&
-           !now->is_reconciled;
+    return region->held.count + region->set_aside.count > 0 && step_region_is_up(region) &&
+           !region->now->is_reconciled;
 }
 
-static bool fits_failback(const struct situation *now, const struct step_region *region)
+static bool fits_failback(const struct step_region *region)
 {
-    (void)now;
     return region->displaced.count > 0 && region->verdict == VERDICT_OK &&
-           is_healthy(region->successor);
+           step_region_is_up(region->successor);
 }
 
-static bool fits_moving_back(const struct situation *now, const struct step_region *region)
+static bool fits_moving_back(const struct step_region *region)
 {
-    (void)now;
     return region->misplaced != NULL;
 }
 
 /* Without gates, its servers are started and stopped one by one, which also counts as flapping. */
-static bool fits_returning(const struct situation *now, const struct step_region *region)
+static bool fits_returning(const struct step_region *region)
 {
-    return step_region_was_left(region) && region->servers_up < region->servers &&
+    return region->has_failed_over && region->servers_up < region->servers &&
            (region->verdict == VERDICT_DEGRADED || region->verdict == VERDICT_FLAPPING) &&
-           !now->is_reconciled;
+           !region->now->is_reconciled;
 }
 
 /* ---- what forbids a failover ---- */
 
-static bool fits_partition(const struct situation *now, const struct step_region *region)
+static bool fits_partition(const struct step_region *region)
 {
-    (void)now;
     return region->verdict == VERDICT_PARTITION && step_region_is_concerned(region);
 }
 
-static bool fits_unreachable(const struct situation *now, const struct step_region *region)
+static bool fits_unreachable(const struct step_region *region)
 {
-    (void)now;
     return region->verdict == VERDICT_UNREACHABLE && step_region_is_concerned(region);
 }
 
-static bool fits_flapping(const struct situation *now, const struct step_region *region)
+static bool fits_flapping(const struct step_region *region)
 {
     return region->verdict == VERDICT_FLAPPING && step_region_is_concerned(region) &&
-           !fits_returning(now, region);
+           !fits_returning(region);
 }
 
 /* True if all its mirrored streams were failed over, so its hold-down timer is irrelevant. */
-static bool is_failed_over(const struct step_region *region)
+static bool has_nothing_left(const struct step_region *region)
 {
     return region->moved.state == MOVED_AWAY && region->successor != NULL && !region->has_origins;
 }
 
-static bool fits_suspect(const struct situation *now, const struct step_region *region)
+static bool fits_suspect(const struct step_region *region)
 {
-    (void)now;
     return region->verdict == VERDICT_SUSPECT && step_region_is_concerned(region) &&
-           !is_failed_over(region);
+           !has_nothing_left(region);
 }
 
 /* ---- a region that is down ---- */
@@ -223,173 +203,162 @@ static bool is_down(const struct step_region *region)
     return region->verdict == VERDICT_DOWN && region->has_origins;
 }
 
-static bool fits_no_target(const struct situation *now, const struct step_region *region)
+static bool fits_no_target(const struct step_region *region)
 {
-    (void)now;
     bool is_up = region->target_verdict == VERDICT_OK || region->target_verdict == VERDICT_DEGRADED;
     return is_down(region) && (!is_up || region->is_target_off || region->is_target_weak);
 }
 
-static bool fits_rescue(const struct situation *now, const struct step_region *region)
+static bool fits_rescue(const struct step_region *region)
 {
-    return is_down(region) && !region->is_domain && now->has_quorum == TRI_NO &&
-           now->has_rescue == TRI_YES;
+    return is_down(region) && strategy_has_verb(region->now->strategy, VERB_RESCUE) &&
+           region->now->has_quorum == TRI_NO && region->now->has_rescue == TRI_YES;
 }
 
-static bool fits_down_no_quorum(const struct situation *now, const struct step_region *region)
+static bool fits_down_no_quorum(const struct step_region *region)
 {
-    return is_down(region) && now->has_quorum == TRI_NO;
+    return is_down(region) && region->now->has_quorum == TRI_NO;
 }
 
-static bool fits_down_no_leader(const struct situation *now, const struct step_region *region)
+static bool fits_down_no_leader(const struct step_region *region)
 {
-    return is_down(region) && now->has_quorum == TRI_UNKNOWN;
+    return is_down(region) && region->now->has_quorum == TRI_UNKNOWN;
 }
 
 /* No run can start without the lock bucket. */
-static bool fits_no_lock(const struct situation *now, const struct step_region *region)
+static bool fits_no_lock(const struct step_region *region)
 {
-    return is_down(region) && now->has_lock == TRI_NO;
+    return is_down(region) && region->now->has_lock == TRI_NO;
 }
 
 /* A guard stops the fence of a stream whose config is unknown or outdated. */
-static bool fits_unconfigured(const struct situation *now, const struct step_region *region)
+static bool fits_unconfigured(const struct step_region *region)
 {
-    (void)now;
     return is_down(region) && region->unconfigured > 0;
 }
 
-static bool fits_fence(const struct situation *now, const struct step_region *region)
+static bool fits_fence(const struct step_region *region)
 {
-    (void)now;
     return is_down(region) && region->fence.window == FENCE_OPEN && !region->is_fenced;
 }
 
-static bool fits_unknown_loss(const struct situation *now, const struct step_region *region)
+static bool fits_unknown_loss(const struct step_region *region)
 {
-    (void)now;
     return is_down(region) && region->loss.unknown - region->loss.partial == region->loss.mirrors;
 }
 
-static bool fits_unknown_fence(const struct situation *now, const struct step_region *region)
+static bool fits_unknown_fence(const struct step_region *region)
 {
-    (void)now;
     return is_down(region) && region->fence.window == FENCE_UNKNOWN && !region->is_fenced;
 }
 
-static bool fits_promote(const struct situation *now, const struct step_region *region)
+static bool fits_promote(const struct step_region *region)
 {
-    (void)now;
-    return is_down(region) && (region->is_domain || region->fence.window != FENCE_NOT_NEEDED);
+    return is_down(region) && (region->now->strategy->fence == FENCE_ON_RETURN ||
+                               region->fence.window != FENCE_NOT_NEEDED);
 }
 
 /* A region that took over streams is down, and those streams have no mirror to fail over to. */
-static bool fits_served(const struct situation *now, const struct step_region *region)
+static bool fits_served(const struct step_region *region)
 {
-    (void)now;
     return region->verdict == VERDICT_DOWN && region->serves > 0;
 }
 
 /* The failover is done, and clients have to move to the new region. */
-static bool fits_away(const struct situation *now, const struct step_region *region)
+static bool fits_away(const struct step_region *region)
 {
-    (void)now;
     return (region->verdict == VERDICT_DOWN && region->moved.state == MOVED_AWAY &&
             region->successor != NULL) ||
-           (region->verdict == VERDICT_SUSPECT && is_failed_over(region));
+           (region->verdict == VERDICT_SUSPECT && has_nothing_left(region));
 }
 
-static bool fits_reclaim(const struct situation *now, const struct step_region *region)
+static bool fits_reclaim(const struct step_region *region)
 {
-    return fits_away(now, region) && region->renamed.count + region->buckets.count > 0 &&
-           is_healthy(region->successor) && now->has_quorum == TRI_YES && now->has_lock != TRI_NO;
+    return fits_away(region) && region->renamed.count + region->buckets.count > 0 &&
+           step_region_is_up(region->successor) && region->now->has_quorum == TRI_YES &&
+           region->now->has_lock != TRI_NO;
 }
 
-static bool fits_retired(const struct situation *now, const struct step_region *region)
+static bool fits_retired(const struct step_region *region)
 {
-    (void)now;
     return region->verdict == VERDICT_RETIRED;
 }
 
 /* ---- DNS ---- */
 
 /* DNS points to a region that does not accept writes, and can be flipped to the one that does. */
-static bool fits_flip(const struct situation *now, const struct step_region *region)
+static bool fits_flip(const struct step_region *region)
 {
-    return region->dns_names > 0 && is_healthy(now->dns_home) && now->flip_blocker == NULL;
+    return region->dns_names > 0 && step_region_is_up(region->now->dns_home) &&
+           region->now->flip_blocker == NULL;
 }
 
-static bool fits_blocked_of_dead(const struct situation *now, const struct step_region *region)
+static bool fits_blocked_of_dead(const struct step_region *region)
 {
-    return region->verdict == VERDICT_DOWN && region->dns_names > 0 && is_healthy(now->dns_home) &&
-           now->flip_blocker != NULL;
+    return region->verdict == VERDICT_DOWN && region->dns_names > 0 &&
+           step_region_is_up(region->now->dns_home) && region->now->flip_blocker != NULL;
 }
 
-static bool fits_flip_of_dead(const struct situation *now, const struct step_region *region)
+static bool fits_flip_of_dead(const struct step_region *region)
 {
     return (region->verdict == VERDICT_DOWN || region->verdict == VERDICT_RETIRED) &&
-           fits_flip(now, region);
+           fits_flip(region);
 }
 
-static bool fits_flip_of_no_writes(const struct situation *now, const struct step_region *region)
+static bool fits_flip_of_no_writes(const struct step_region *region)
 {
-    return now->has_no_writes && fits_flip(now, region);
+    return region->now->has_no_writes && fits_flip(region);
 }
 
 /* The provider's health checks took clients away from the region that accepts writes. */
-static bool fits_diverted(const struct situation *now, const struct step_region *region)
+static bool fits_diverted(const struct step_region *region)
 {
-    return now->dns_diverted != NULL && region == now->dns_home && is_healthy(region);
+    return region->now->dns_diverted != NULL && region == region->now->dns_home &&
+           step_region_is_up(region);
 }
 
-static bool fits_unpinned(const struct situation *now, const struct step_region *region)
+static bool fits_unpinned(const struct step_region *region)
 {
-    return now->dns_unpinned != NULL && region == now->dns_home && is_healthy(region) &&
-           now->flip_blocker == NULL;
+    return region->now->dns_unpinned != NULL && region == region->now->dns_home &&
+           step_region_is_up(region) && region->now->flip_blocker == NULL;
 }
 
 /* A DNS record points to an address that belongs to no region. */
-static bool fits_foreign(const struct situation *now, const struct step_region *region)
+static bool fits_foreign(const struct step_region *region)
 {
-    (void)region;
-    return now->dns_foreign != NULL && is_healthy(now->dns_home);
+    return region->now->dns_foreign != NULL && step_region_is_up(region->now->dns_home);
 }
 
-static bool fits_blocked_foreign(const struct situation *now, const struct step_region *region)
+static bool fits_blocked_foreign(const struct step_region *region)
 {
-    return fits_foreign(now, region) && now->flip_blocker != NULL;
+    return fits_foreign(region) && region->now->flip_blocker != NULL;
 }
 
 /* Resolvers still cache the old DNS answer, which will expire by itself. */
-static bool fits_spreading(const struct situation *now, const struct step_region *region)
+static bool fits_spreading(const struct step_region *region)
 {
-    (void)region;
-    return now->dns_left_ns > 0;
+    return region->now->dns_left_ns > 0;
 }
 
-static bool fits_nowhere(const struct situation *now, const struct step_region *region)
+static bool fits_nowhere(const struct step_region *region)
 {
-    (void)region;
-    return now->dns_empty != NULL;
+    return region->now->dns_empty != NULL;
 }
 
 /* ---- the regions are up ---- */
 
-static bool fits_no_quorum(const struct situation *now, const struct step_region *region)
+static bool fits_no_quorum(const struct step_region *region)
 {
-    (void)region;
-    return now->has_quorum == TRI_NO;
+    return region->now->has_quorum == TRI_NO;
 }
 
-static bool fits_disabled(const struct situation *now, const struct step_region *region)
+static bool fits_disabled(const struct step_region *region)
 {
-    (void)now;
     return region->disabled > 0;
 }
 
-static bool fits_keeper(const struct situation *now, const struct step_region *region)
+static bool fits_keeper(const struct step_region *region)
 {
-    (void)now;
     /* Advise a restart only if all servers are up. Otherwise it could cost a stream its quorum. */
     return region->keeper != NULL && region->servers_up == region->servers &&
            (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
@@ -401,130 +370,116 @@ static bool is_link_broken(const struct step_region *region)
            region->is_way_quiet;
 }
 
-static bool fits_link(const struct situation *now, const struct step_region *region)
+static bool fits_link(const struct step_region *region)
 {
-    (void)now;
     return region->stalled > 0 && is_link_broken(region);
 }
 
-static bool fits_asleep(const struct situation *now, const struct step_region *region)
+static bool fits_asleep(const struct step_region *region)
 {
-    (void)now;
     return region->asleep > 0 && !region->is_way_quiet;
 }
 
-static bool fits_sick(const struct situation *now, const struct step_region *region)
+static bool fits_sick(const struct step_region *region)
 {
-    (void)region;
-    return now->sick != NULL;
+    return region->now->sick != NULL;
 }
 
-static bool fits_stalled(const struct situation *now, const struct step_region *region)
+static bool fits_stalled(const struct step_region *region)
 {
-    (void)now;
     return region->stalled > 0;
 }
 
 /* A mirror's origin was never seen, so the loss of promoting it is unknown. */
-static bool fits_unreported(const struct situation *now, const struct step_region *region)
+static bool fits_unreported(const struct step_region *region)
 {
-    (void)now;
     return region->unreported > 0;
 }
 
-static bool fits_late(const struct situation *now, const struct step_region *region)
+static bool fits_late(const struct step_region *region)
 {
-    (void)now;
     return region->late > 0;
 }
 
 /* A stream that nothing in the standby copies. */
-static bool fits_bare(const struct situation *now, const struct step_region *region)
+static bool fits_bare(const struct step_region *region)
 {
-    return region->role == ROLE_PRIMARY && now->coverage.bare > 0;
+    return region->role == ROLE_PRIMARY && region->now->coverage.bare > 0;
 }
 
-static bool fits_misplaced(const struct situation *now, const struct step_region *region)
+static bool fits_misplaced(const struct step_region *region)
 {
-    return now->alarms.counts[ALARM_MISPLACED] > 0 &&
-           text_equal(now->alarms.first[ALARM_MISPLACED].region, region->name);
+    return has_alarm(region, ALARM_MISPLACED);
 }
 
-static bool fits_harm(const struct situation *now, const struct step_region *region)
+static bool fits_harm(const struct step_region *region)
 {
-    return now->alarms.all > 0 && alarm_is_of_return(now->alarms.worst) &&
-           text_equal(now->alarms.first[now->alarms.worst].region, region->name);
+    return region->now->alarms.all > 0 && alarm_is_of_return(region->now->alarms.worst) &&
+           text_equal(region->now->alarms.first[region->now->alarms.worst].region, region->name);
 }
 
-static bool fits_unplanned(const struct situation *now, const struct step_region *region)
+static bool fits_unplanned(const struct step_region *region)
 {
-    return now->alarms.counts[ALARM_MOVED] > 0 &&
-           text_equal(now->alarms.first[ALARM_MOVED].region, region->name);
+    return has_alarm(region, ALARM_MOVED);
 }
 
-static bool fits_unprotected(const struct situation *now, const struct step_region *region)
+static bool fits_unprotected(const struct step_region *region)
 {
-    return now->alarms.counts[ALARM_UNPROTECTED] > 0 &&
-           text_equal(now->alarms.first[ALARM_UNPROTECTED].region, region->name);
+    return has_alarm(region, ALARM_UNPROTECTED);
 }
 
 /* The region is healthy again, and only the clear time has to elapse. */
-static bool fits_clearing(const struct situation *now, const struct step_region *region)
+static bool fits_clearing(const struct step_region *region)
 {
-    (void)now;
     return region->verdict == VERDICT_DEGRADED && region->clear_left_ns >= 0;
 }
 
 /* The region's servers are still starting, one by one. */
-static bool fits_starting(const struct situation *now, const struct step_region *region)
+static bool fits_starting(const struct step_region *region)
 {
-    (void)now;
     return region->is_starting;
 }
 
-static bool fits_trouble(const struct situation *now, const struct step_region *region)
+static bool fits_trouble(const struct step_region *region)
 {
-    (void)now;
     return region->verdict != VERDICT_OK && region->verdict != VERDICT_UNKNOWN &&
            region->verdict != VERDICT_BLIND;
 }
 
-static bool fits_login(const struct situation *now, const struct step_region *region)
+static bool fits_login(const struct step_region *region)
 {
-    (void)now;
     return region->login_fault != NULL;
 }
 
 /* A credentials file, variable or context is missing, so waiting will not help. */
-static bool fits_no_login(const struct situation *now, const struct step_region *region)
+static bool fits_no_login(const struct step_region *region)
 {
-    (void)now;
     return region->conn_fault != NULL &&
            strncmp(region->conn_fault, STEP_NO_LOGIN, sizeof(STEP_NO_LOGIN) - 1) == 0;
 }
 
-static bool fits_unjudged(const struct situation *now, const struct step_region *region)
+static bool fits_unjudged(const struct step_region *region)
 {
-    bool is_leader_missing = now->has_jetstream && now->has_quorum == TRI_UNKNOWN;
+    bool is_leader_missing = region->now->has_jetstream && region->now->has_quorum == TRI_UNKNOWN;
     return region->verdict == VERDICT_UNKNOWN || region->verdict == VERDICT_BLIND ||
            is_leader_missing;
 }
 
-static bool fits_dead_observer(const struct situation *now, const struct step_region *region)
+static bool fits_dead_observer(const struct step_region *region)
 {
-    (void)region;
-    return now->dead_observer != NULL;
+    return region->now->dead_observer != NULL;
 }
 
-static bool fits_move(const struct situation *now, const struct step_region *region)
+static bool fits_move(const struct step_region *region)
 {
-    return region->role == ROLE_PRIMARY && !region->is_domain && now->leader_region != NULL &&
-           strcmp(now->leader_region, region->name) == 0 && now->survives_primary == TRI_YES;
+    return region->role == ROLE_PRIMARY && strategy_has_verb(region->now->strategy, VERB_LEADER) &&
+           region->now->leader_region != NULL &&
+           strcmp(region->now->leader_region, region->name) == 0 &&
+           region->now->survives_primary == TRI_YES;
 }
 
-static bool fits_healthy(const struct situation *now, const struct step_region *region)
+static bool fits_healthy(const struct step_region *region)
 {
-    (void)now;
     (void)region;
     return true;
 }
@@ -672,10 +627,10 @@ static void apply_rule(const struct rule *rule, const struct situation *now,
     out->severity = rule->severity;
     out->verb = verb_of(rule);
     out->region = is_about_region(rule) ? region->name : NULL;
-    rule->describe(now, region, out);
+    rule->describe(region, out);
 }
 
-void next_step(const struct situation *now, struct step_view *out)
+void next_step(struct situation *now, struct step_view *out)
 {
     memset(out, 0, sizeof(*out));
     out->severity = SEV_UNKNOWN;
@@ -685,11 +640,14 @@ void next_step(const struct situation *now, struct step_view *out)
         text_copy(out->text, sizeof(out->text), "wait: no region is known yet");
         return;
     }
+    for (uint32_t i = 0; i < now->region_count; i++) {
+        now->regions[i].now = now;
+    }
     for (size_t r = 0; r < ARRAY_COUNT(rules); r++) {
         const struct rule *rule = &rules[r];
         for (uint32_t i = 0; i < now->region_count; i++) {
             const struct step_region *region = &now->regions[i];
-            if (rule->fits(now, region)) {
+            if (rule->fits(region)) {
                 apply_rule(rule, now, region, out);
                 return;
             }

@@ -7,6 +7,7 @@
 #define FARSHORE_CORE_NEXT_STEP_H
 
 #include "farshore/core/advice.h"
+#include "farshore/core/strategy.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_moved.h"
@@ -26,7 +27,10 @@ struct step_stream_name {
 };
 
 /* One region, with what a failover away from it would need. Texts are borrowed. */
+struct situation;
+
 struct step_region {
+    const struct situation *now; /* that it is part of; next_step() sets it */
     const char *name;
     enum region_role role;
     enum verdict verdict;
@@ -38,7 +42,7 @@ struct step_region {
     bool is_lost;                        /* at this moment; a FLAPPING region may be up or not */
     bool is_starting;                    /* it was lost, and has just returned */
     bool was_apart;                      /* SUSPECT, but other regions lost it while it was alive */
-    bool is_domain;                      /* a JetStream domain of its own */
+    bool has_failed_over;                /* view_has_failed_over() */
     bool is_draining;                    /* its servers seem to be in lame duck mode */
     bool has_origins;                    /* streams of it are mirrored elsewhere */
     bool is_target;                      /* it has mirrors of another region's streams */
@@ -84,10 +88,11 @@ struct step_region {
 };
 
 struct situation {
-    const struct model *model; /* to compute the loss that a step names; may be NULL */
-    bool is_refilling;         /* this process has just been stalled */
-    bool is_link_blind;        /* our own link fails */
-    bool is_blind;             /* the same, or all data is stale */
+    const struct model *model;
+    const struct strategy *strategy; /* to compute the loss that a step names; may be NULL */
+    bool is_refilling;               /* this process has just been stalled */
+    bool is_link_blind;              /* our own link fails */
+    bool is_blind;                   /* the same, or all data is stale */
     bool has_jetstream;
     const char *dead_observer; /* the host of an observer that has stopped saving; NULL none */
     enum tri has_quorum, has_rescue;
@@ -134,10 +139,12 @@ struct situation {
 /* True if the region would be the source or the target of a failover. */
 bool step_region_is_concerned(const struct step_region *region);
 
-/* True if streams were failed over from the region, and have not come back. */
-bool step_region_was_left(const struct step_region *region);
-
 void situation_read(const struct model *model, struct situation *out);
-void next_step(const struct situation *now, struct step_view *out);
+void next_step(struct situation *now, struct step_view *out);
+
+static inline bool step_region_is_up(const struct step_region *region)
+{
+    return region != NULL && (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
+}
 
 #endif

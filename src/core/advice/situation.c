@@ -7,6 +7,7 @@
 
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
+#include "core/health/stream_life.h"
 #include "core/health/subject_drift.h"
 #include "core/health/witness_impl.h"
 #include "core/health/writers.h"
@@ -185,7 +186,7 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     /* Once one mirror was promoted, the origin's other mirrors need no promotion. */
     uint32_t successor = moved_successor_of(model, origin);
     bool is_left_behind =
-        (!region->is_domain || stream_cannot_move(origin)) &&
+        (strategy_has_verb(out->strategy, VERB_RECLAIM) || stream_cannot_move(origin)) &&
         (moved_is_left_behind(model, origin) || (region->successor != NULL && moved_stays(origin)));
     bool has_moved =
         is_left_behind || (successor != ROW_NONE && model->streams[successor].region != home);
@@ -255,17 +256,6 @@ static void read_mirrors(const struct model *model, uint32_t standby, struct sit
     }
 }
 
-static bool is_copied_elsewhere(const struct model *model, const struct stream_row *row)
-{
-    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
-        const struct mirror_row *mirror = &model->mirrors[m];
-        if (!mirror->is_gone && model->streams[mirror->stream].region != row->region) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* True unless the servers' versions or a known config rule it out. The plan checks in full. */
 static bool can_reclaim(const struct stream_row *row, bool is_from_2_10, bool is_from_2_12)
 {
@@ -324,7 +314,7 @@ static void read_displaced(const struct model *model, struct situation *out)
             view_has_gates(model, former)) {
             count_stream(&home->set_aside, row->stream);
         }
-        if (!is_copied_elsewhere(model, row)) {
+        if (stream_copies(model, row) < COPY_ELSEWHERE) {
             here->served = here->serves++ == 0 ? row->stream : here->served;
         }
     }
@@ -340,7 +330,7 @@ static void read_successors(const struct model *model, struct situation *out)
         }
         uint32_t promoted = moved_successor_of(model, row);
         uint32_t at = promoted != ROW_NONE ? model->streams[promoted].region : ROW_NONE;
-        uint32_t from = view_is_across_domains(model) ? stream_home(model, row) : row->region;
+        uint32_t from = stream_region(model, row);
         if (at >= out->region_count || from >= out->region_count || at == from) {
             continue;
         }
@@ -355,12 +345,12 @@ static void read_successors(const struct model *model, struct situation *out)
         struct step_region *successor = &out->regions[at];
         home->successor = successor;
         home->successor_at_ns = wide_later(home->successor_at_ns, row->successor_at_ns);
-        if (!is_copied_elsewhere(model, &model->streams[promoted])) {
+        if (stream_copies(model, &model->streams[promoted]) < COPY_ELSEWHERE) {
             successor->served = successor->serves++ == 0 ? row->stream : successor->served;
         }
     }
     for (uint32_t i = 0; i < out->region_count; i++) {
-        if (out->regions[i].successor != NULL && !out->regions[i].is_domain) {
+        if (out->regions[i].successor != NULL && strategy_has_verb(out->strategy, VERB_RECLAIM)) {
             read_renamed(model, i, &out->regions[i]);
         }
     }
@@ -492,7 +482,7 @@ static void read_region(const struct model *model, uint32_t index, struct role_p
     out->hold_left_ns = verdict.hold_left_ns;
     out->clear_left_ns = verdict.clear_left_ns;
     out->was_apart = row->verdict == VERDICT_SUSPECT && row->was_apart;
-    out->is_domain = row->wiring.configured_domain != NULL;
+    out->has_failed_over = view_has_failed_over(model, index);
     out->is_starting = row->verdict == VERDICT_DEGRADED && row->back_mono_ns != NEVER &&
                        model_age(model, row->back_mono_ns) < START_NS;
     view_fence(model, index, &out->fence);
@@ -556,11 +546,6 @@ static const struct step_region *find_region(const struct situation *now, const 
     return NULL;
 }
 
-static bool is_up(const struct step_region *region)
-{
-    return region != NULL && (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
-}
-
 /* After read_runs(). A failover is finished without its old region, or by a reclaim once that is back. */
 static void read_unfinished(struct situation *out)
 {
@@ -568,16 +553,17 @@ static void read_unfinished(struct situation *out)
     const struct step_region *from = find_region(out, alarm->from);
     const struct step_region *to = find_region(out, alarm->region);
     unsigned verb = 0;
-    if (from == NULL || !is_up(to) || !name_value(&names_plan_verb, alarm->verb, &verb)) {
+    if (from == NULL || !step_region_is_up(to) ||
+        !name_value(&names_plan_verb, alarm->verb, &verb)) {
         return;
     }
     bool is_silent = from->verdict == VERDICT_DOWN || from->verdict == VERDICT_SUSPECT ||
                      from->verdict == VERDICT_UNKNOWN;
     if (verb != VERB_FAILOVER && verb != VERB_RECLAIM) {
-        out->unfinished.region = is_up(from) ? to : NULL;
+        out->unfinished.region = step_region_is_up(from) ? to : NULL;
         out->unfinished.run = out->open_run;
         out->unfinished.verb = name_of(&names_plan_verb, verb);
-    } else if (is_silent || (is_up(from) && from->moved.state != MOVED_UNSERVED)) {
+    } else if (is_silent || (step_region_is_up(from) && from->moved.state != MOVED_UNSERVED)) {
         out->unfinished.region = to;
         out->unfinished.run = is_silent ? out->open_failover : NULL;
         out->unfinished.verb = is_silent ? name_of(&names_plan_verb, verb) : "reclaim";
@@ -620,7 +606,8 @@ static void read_runs(const struct model *model, struct situation *out)
         newest->for_ns < OPEN_NS) {
         bool is_live_move = (newest->traits & RUN_MOVES_LIVE) != 0;
         const struct step_region *from = find_region(out, newest->from);
-        bool is_moot = is_up(from) && from->successor == NULL; /* it is back, and has its streams */
+        bool is_moot = step_region_is_up(from) &&
+                       from->successor == NULL; /* it is back, and has its streams */
         /* A move needs both regions. Once the one that it leaves is dead, a failover replaces it. */
         bool is_dead = from != NULL && from->verdict == VERDICT_DOWN;
         out->open_run = is_live_move && !is_dead ? newest->run : NULL;
@@ -632,6 +619,7 @@ void situation_read(const struct model *model, struct situation *out)
 {
     memset(out, 0, sizeof(*out));
     out->model = model;
+    out->strategy = model_strategy(model);
     out->region_count =
         model->region_count < SITUATION_REGIONS ? model->region_count : SITUATION_REGIONS;
     struct session_view session;
@@ -648,6 +636,7 @@ void situation_read(const struct model *model, struct situation *out)
     }
     const struct role_pair roles = model_roles(model);
     for (uint32_t i = 0; i < out->region_count; i++) {
+
         read_region(model, i, roles, &out->regions[i]);
         out->is_blind = out->is_blind || out->regions[i].verdict == VERDICT_BLIND;
     }

@@ -21,39 +21,32 @@ static void begin_step(struct step_view *out, enum severity severity, const char
         .kind = STEP_WATCH, .severity = severity, .region = region, .left_ns = -1};
 }
 
-static void add(struct step_view *out, const char *text)
-{
-    line_add(out->text, sizeof(out->text), text);
-}
-
 static void add_stretch_status(const struct model *model, const struct situation *now,
                                struct step_view *out)
 {
     struct stretch_view stretch;
     view_stretch(model, &stretch);
     if (now->has_quorum == TRI_NO) {
-        add(out, "the meta group has lost its quorum; ");
+        step_say(out, "the meta group has lost its quorum; ");
     }
     line_count(out->text, sizeof(out->text), stretch.stopped);
-    add(out, " of ");
+    step_say(out, " of ");
     line_count(out->text, sizeof(out->text), stretch.streams);
-    add(out, " known streams are without a quorum");
+    step_say(out, " known streams are without a quorum");
 }
 
 static void advise_down(const struct model *model, const struct situation *now, const char *region,
                         struct step_view *out)
 {
     begin_step(out, SEV_CRIT, region);
-    add(out, "restore ");
-    add(out, region);
-    add(out, ": ");
+    step_say(out, "restore ");
+    step_say(out, region);
+    step_say(out, ": ");
     if (view_topology(model) == TOPOLOGY_STRETCH_CLUSTER) {
         add_stretch_status(model, now, out);
     } else {
-        add(out, now->region_count == 1 ? "there is no standby"
-                 : view_is_across_domains(model)
-                     ? "a failover needs the regions' `domain` corrected in the configuration"
-                     : "farshore cannot promote mirrors across JetStream domains");
+        step_say(out, now->region_count == 1 ? "there is no standby"
+                                             : model_strategy(model)->words->no_failover);
     }
 }
 
@@ -90,30 +83,30 @@ static void advise_virtual_down(const struct model *model, const struct situatio
 {
     begin_step(out, SEV_CRIT, dead->name);
     if (now->has_quorum == TRI_NO) {
-        step_text_no_quorum(now, dead, out);
+        step_text_no_quorum(dead, out);
         return;
     }
     if (now->has_dns && now->are_users_home) {
-        add(out, "restore ");
-        add(out, dead->name);
-        add(out, ": DNS points to ");
-        add(out, other->name);
+        step_say(out, "restore ");
+        step_say(out, dead->name);
+        step_say(out, ": DNS points to ");
+        step_say(out, other->name);
     } else if (!now->has_dns) {
-        add(out, "point the clients to ");
-        add(out, other->name);
-        add(out, ": no dns.records are configured");
+        step_say(out, "point the clients to ");
+        step_say(out, other->name);
+        step_say(out, ": no dns.records are configured");
     } else if (now->has_lock == TRI_NO) {
-        step_text_no_lock(now, dead, out);
+        step_text_no_lock(dead, out);
         return;
     } else {
         out->kind = STEP_FLIP;
         out->verb = "failover";
-        add(out, "fail over to ");
-        add(out, other->name);
-        add(out, ", which only flips DNS");
-        add(out, dead->role == ROLE_STANDBY ? " (--to " : "");
-        add(out, dead->role == ROLE_STANDBY ? other->name : "");
-        add(out, dead->role == ROLE_STANDBY ? ")" : "");
+        step_say(out, "fail over to ");
+        step_say(out, other->name);
+        step_say(out, ", which only flips DNS");
+        step_say(out, dead->role == ROLE_STANDBY ? " (--to " : "");
+        step_say(out, dead->role == ROLE_STANDBY ? other->name : "");
+        step_say(out, dead->role == ROLE_STANDBY ? ")" : "");
     }
     cost_unreplicated(model, dead->name, other->name, out);
 }
@@ -125,17 +118,17 @@ static void advise_stalled_source(const struct model *model, struct step_view *o
         view_source(model, i, &source);
         if (source.state == MIRROR_STALLED) {
             begin_step(out, SEV_WARN, source.region);
-            add(out, "check ");
-            add(out, source.stream);
-            add(out, ": its source ");
-            add(out, source.origin);
-            add(out, " is STALLED");
+            step_say(out, "check ");
+            step_say(out, source.stream);
+            step_say(out, ": its source ");
+            step_say(out, source.origin);
+            step_say(out, " is STALLED");
             return;
         }
     }
 }
 
-static void virtual_next_step(const struct model *model, const struct situation *now,
+static void virtual_next_step(const struct model *model, struct situation *now,
                               struct step_view *out)
 {
     const struct role_pair roles = model_roles(model);
@@ -163,7 +156,8 @@ void topology_next_step(const struct model *model, struct situation *now, struct
     struct meta_view meta;
     struct stretch_view stretch;
     view_meta(model, &meta);
-    if (meta.is_absent && (view_is_across_domains(model) || view_topology_refusal(model) != NULL)) {
+    if (meta.is_absent && (strategy_is_across_domains(model_strategy(model)) ||
+                           view_topology_refusal(model) != NULL)) {
         now->has_quorum = TRI_YES;
     }
     if (view_topology_refusal(model) == NULL) {
@@ -185,17 +179,18 @@ void topology_next_step(const struct model *model, struct situation *now, struct
     if (out->kind == STEP_NUDGE) {
         begin_step(out, SEV_WARN, out->region);
         out->kind = STEP_WAIT;
-        add(out,
+        step_say(
+            out,
             "wait: mirrors are in back-off, and reconnect by themselves within about a minute");
     } else if (is_refused(out->kind)) {
         begin_step(out, out->severity, out->region);
-        add(out, "check the streams by hand: farshore cannot move them in this topology");
+        step_say(out, "check the streams by hand: farshore cannot move them in this topology");
     }
     view_stretch(model, &stretch);
     if (out->kind == STEP_NOTHING && stretch.severity >= SEV_WARN) {
         begin_step(out, stretch.severity, NULL);
-        add(out, stretch.severity == SEV_CRIT ? "restore servers: "
-                                              : "spread replicas over three regions: ");
-        add(out, stretch.trouble);
+        step_say(out, stretch.severity == SEV_CRIT ? "restore servers: "
+                                                   : "spread replicas over three regions: ");
+        step_say(out, stretch.trouble);
     }
 }

@@ -29,7 +29,7 @@ static uint64_t add_history(uint64_t hash, const struct history *history)
 
 static uint64_t add_field(uint64_t hash, const struct state_field *field, const char *at)
 {
-    if (field->is_added && state_is_default(field, at)) {
+    if (field->is_derived || (field->is_added && state_is_default(field, at))) {
         return hash;
     }
     if (field->kind == STATE_TEXT || field->kind == STATE_RAW) {

@@ -168,8 +168,8 @@ static void log_gone(struct model *model, uint32_t stream, const char *why)
         mirror->state = MIRROR_LAST_KNOWN;
         model_begin_since(model, &mirror->since);
         model_set_text(model, &mirror->error, why);
-        CHANGE(model, is_settled ? SEV_WARN : SEV_CRIT, "mirror ", row->stream, " is gone: ", why,
-               is_settled ? "" : "; its origin is silent too");
+        CHANGE_OF(model, TOPIC_MIRROR, is_settled ? SEV_WARN : SEV_CRIT, "mirror ", row->stream,
+                  " is gone: ", why, is_settled ? "" : "; its origin is silent too");
     } else if (row->first_mirror != ROW_NONE) {
         CHANGE(model, SEV_WARN, "stream ", row->stream, " is gone, but its mirrors remain: ", why);
     }
@@ -196,7 +196,7 @@ static void sweep_stream(struct model *model, uint32_t stream, const struct list
         return;
     }
     if (row->mirror != ROW_NONE) {
-        CHANGE(model, SEV_INFO, "mirror ", row->stream, " is no longer shown");
+        CHANGE_OF(model, TOPIC_MIRROR, SEV_INFO, "mirror ", row->stream, " is no longer shown");
         forget_mirror(model, row->mirror);
     }
     free_stream(model, stream);
@@ -246,7 +246,8 @@ static void forget_server(struct model *model, uint32_t at)
 {
     uint32_t server = model->server_order[at];
     struct server_row *row = &model->servers[server];
-    CHANGE(model, SEV_INFO, "server ", row->name, " is no longer shown: it has left the cluster");
+    CHANGE_OF(model, TOPIC_SERVER, SEV_INFO, "server ", row->name,
+              " is no longer shown: it has left the cluster");
     model->server_order_count--;
     memmove(model->server_order + at, model->server_order + at + 1,
             (model->server_order_count - at) * sizeof(*model->server_order));

@@ -35,12 +35,6 @@ static void emit(const struct model *model, const struct event_sink *out, struct
     out->put(out->context, event);
 }
 
-/* -1 for NEVER. */
-static int64_t age_of(const struct model *model, int64_t mono_ns)
-{
-    return mono_ns == NEVER ? -1 : wide_count(model->mono_ns - mono_ns);
-}
-
 static void emit_regions(const struct model *model, const struct event_sink *out)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {
@@ -58,11 +52,12 @@ static void emit_incident(const struct model *model, const struct event_sink *ou
     if (row == NULL) {
         return;
     }
-    struct event event = {.type = EVT_PAST_INCIDENT,
-                          .u.past_incident = {.region = row->region,
-                                              .elapsed_ns = incident_after_ns(row, model->at_ns),
-                                              .over_ns = age_of(model, row->ended.mono_ns),
-                                              .has_moved = row->has_moved}};
+    struct event event = {
+        .type = EVT_PAST_INCIDENT,
+        .u.past_incident = {.region = row->region,
+                            .elapsed_ns = incident_after_ns(row, model->at_ns),
+                            .over_ns = model_age_or_none(model, row->ended.mono_ns),
+                            .has_moved = row->has_moved}};
     for (enum stage stage = 0; stage < STAGES; stage++) {
         int64_t after_ns = incident_after_ns(row, row->stages[stage].at_ns);
         event.u.past_incident.after_ns[stage] = row->stages[stage].state != STAGE_DONE ? -1
@@ -159,7 +154,7 @@ static void emit_streams(const struct model *model, const struct event_sink *out
                               .account_key = key_of(model, row),
                               .stream = row->stream,
                               .cluster = model->regions[row->region].name,
-                              .age_ns = age_of(model, row->sample_mono_ns),
+                              .age_ns = model_age_or_none(model, row->sample_mono_ns),
                               .created_ns = row->created_ns,
                               .msgs = row->msgs,
                               .bytes = row->bytes,
@@ -174,7 +169,7 @@ static void emit_streams(const struct model *model, const struct event_sink *out
                                                 ? row->peak_per_s
                                                 : wide_later(row->peak_per_s, row->bare_peak_per_s),
                               .samples = samples[0] != '\0' ? samples : NULL,
-                              .config_age_ns = age_of(model, row->config_mono_ns),
+                              .config_age_ns = model_age_or_none(model, row->config_mono_ns),
                               .raw = row->raw_config,
                               .before = row->raw_before,
                               .successor = row->successor,
@@ -213,7 +208,7 @@ static void emit_consumers(const struct model *model, const struct event_sink *o
                                              .stream = stream->stream,
                                              .consumer = row->name,
                                              .is_leader = row->is_from_leader,
-                                             .age_ns = age_of(model, row->mono_ns),
+                                             .age_ns = model_age_or_none(model, row->mono_ns),
                                              .created_ns = row->created_ns,
                                              .ack_seq = row->ack_seq,
                                              .delivered_seq = row->delivered_seq,
@@ -239,19 +234,20 @@ static void emit_servers(const struct model *model, const struct event_sink *out
         }
         bool has_responded = row->last_mono_ns != NEVER;
         int64_t contact_ns = has_responded ? row->last_mono_ns : row->past_mono_ns;
-        struct event event = {.type = EVT_PAST_SERVER,
-                              .u.past_server = {.server = row->name,
-                                                .cluster = model->regions[row->region].name,
-                                                .id = row->id,
-                                                .version = row->version,
-                                                .host = row->host,
-                                                .has_jetstream = row->has_jetstream,
-                                                .has_gate = row->has_gate,
-                                                .has_shut_down = row->has_shut_down,
-                                                .age_ns = age_of(model, contact_ns),
-                                                .push_age_ns = age_of(model, row->push_mono_ns),
-                                                .raw = row->raw_stats,
-                                                .lacks_consumers = row->consumers_mono_ns == 0}};
+        struct event event = {
+            .type = EVT_PAST_SERVER,
+            .u.past_server = {.server = row->name,
+                              .cluster = model->regions[row->region].name,
+                              .id = row->id,
+                              .version = row->version,
+                              .host = row->host,
+                              .has_jetstream = row->has_jetstream,
+                              .has_gate = row->has_gate,
+                              .has_shut_down = row->has_shut_down,
+                              .age_ns = model_age_or_none(model, contact_ns),
+                              .push_age_ns = model_age_or_none(model, row->push_mono_ns),
+                              .raw = row->raw_stats,
+                              .lacks_consumers = row->consumers_mono_ns == 0}};
         emit(model, out, &event);
     }
 }

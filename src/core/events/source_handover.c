@@ -202,12 +202,12 @@ static void apply_past_stream(struct model *model, const struct event *any)
     if (row->raw_before == NULL && config_is_parked(row->raw_config)) {
         model_set_raw(model, &row->raw_before, event->before);
     }
-    bool is_across = wiring_has_configured_domains(model);
-    if (is_across) {
+    bool is_outdated = false;
+    if (model_may_have_two_writers(model)) {
         pairs_note_handover(model, stream, event);
+        is_outdated = pairs_is_outdated(model, row, event);
     }
-    if (row->successor == NULL && row->mirror == ROW_NONE &&
-        !(is_across && pairs_is_outdated(model, row, event))) {
+    if (row->successor == NULL && row->mirror == ROW_NONE && !is_outdated) {
         model_set_text(model, &row->successor, event->successor);
         row->successor_seq = event->successor_seq;
     }

@@ -11,6 +11,7 @@
 
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
+#include "core/util/line.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/wide.h"
@@ -241,10 +242,11 @@ static void log_write(struct model *model, const struct write_row *row, enum wri
                row->stream, " instead of ", owner);
     } else {
         bool is_ok = row->result == WRITE_TAKEN;
-        CHANGE(model, is_ok ? SEV_INFO : SEV_WARN, "writes to ", row->subject, in, account,
-               " through ", model->regions[row->via].name, "  ",
-               is_first ? "" : name_of(&names_write_result, before), is_first ? "" : " -> ",
-               name_of(&names_write_result, row->result));
+        char result[64] = "";
+        LINE_ADD(result, sizeof(result), is_first ? "" : name_of(&names_write_result, before),
+                 is_first ? "" : " -> ", name_of(&names_write_result, row->result));
+        CHANGE_OF(model, TOPIC_WRITE_STATE, is_ok ? SEV_INFO : SEV_WARN, "writes to ", row->subject,
+                  in, account, " through ", model->regions[row->via].name, "  ", result);
     }
 }
 
@@ -324,7 +326,7 @@ static void apply_write(struct model *model, const struct event *any)
     }
     bool is_new = event->stream != NULL &&
                   (row->owner_region == ROW_NONE || !text_equal(owner, event->stream));
-    if (is_new || (row->stream != NULL && wiring_has_configured_domains(model))) {
+    if (is_new || (row->stream != NULL && model_may_have_two_writers(model))) {
         row->owner_region = region_of_answer(model, row);
     }
     log_write(model, row, before, has_owner ? owner : NULL, is_first);

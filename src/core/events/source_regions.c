@@ -82,8 +82,8 @@ static void apply_pace(struct model *model, const struct event *any)
     if (row->is_slowed != event->is_slowed) {
         char every[DURATION_TEXT_BYTES];
         duration_print_lag(every, interval_ns);
-        NOTE(model, SEV_INFO, "streams of ", row->name, " are polled every ", every,
-             event->is_slowed ? ", to limit the load on its servers" : " again");
+        NOTE_OF(model, TOPIC_POLLING, SEV_INFO, "streams of ", row->name, " are polled every ",
+                every, event->is_slowed ? ", to limit the load on its servers" : " again");
     }
     row->streams_interval_ns = interval_ns;
     row->is_slowed = event->is_slowed;

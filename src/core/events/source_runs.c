@@ -226,13 +226,14 @@ static void log_step(struct model *model, const struct evt_step *event)
     const char *text = or_else(event->text, "");
     const char *colon = text[0] != '\0' ? ": " : "";
     if (event->state == ACT_STEP_DONE) {
-        NOTE(model, SEV_INFO, "step ", id, " is done", colon, text);
+        NOTE_OF(model, TOPIC_STEP, SEV_INFO, "step ", id, " is done", colon, text);
     } else if (event->state == ACT_STEP_UNSURE) {
-        NOTE(model, SEV_CRIT, "step ", id, " is UNSURE, and may still take effect", colon, text);
+        NOTE_OF(model, TOPIC_STEP, SEV_CRIT, "step ", id, " is UNSURE, and may still take effect",
+                colon, text);
     } else if (event->state == ACT_STEP_REFUSED) {
-        NOTE(model, SEV_WARN, "step ", id, " was REFUSED", colon, text);
+        NOTE_OF(model, TOPIC_STEP, SEV_WARN, "step ", id, " was REFUSED", colon, text);
     } else if (is_running_approval(event) && text[0] != '\0') {
-        NOTE(model, SEV_WARN, "step ", id, " is waiting", colon, text);
+        NOTE_OF(model, TOPIC_STEP, SEV_WARN, "step ", id, " is waiting", colon, text);
     }
 }
 

@@ -150,7 +150,7 @@ static void apply_bye(struct model *model, const struct event *any)
     }
     if (event->kind == BYE_LAMEDUCK) {
         if (!row->is_lameduck) {
-            NOTE(model, SEV_WARN, "server ", row->name, " entered lame duck mode");
+            NOTE_OF(model, TOPIC_SERVER, SEV_WARN, "server ", row->name, " entered lame duck mode");
         }
         row->is_lameduck = true;
         return;

@@ -101,8 +101,10 @@ static void apply_note(struct model *model, const struct event *any)
 {
     const struct evt_note *event = &any->u.note;
     bool has_source = event->source != NULL;
-    NOTE(model, event->severity, has_source ? event->source : "", has_source ? ": " : "",
-         event->text != NULL ? event->text : "");
+    bool is_routine = event->severity == SEV_INFO && text_equal(event->source, NOTE_OF_WRITE_PROBE);
+    NOTE_OF(model, is_routine ? TOPIC_ROUTINE : TOPIC_OTHER, event->severity,
+            has_source ? event->source : "", has_source ? ": " : "",
+            event->text != NULL ? event->text : "");
 }
 /* ---- event types ---- */
 
@@ -319,6 +321,9 @@ static const struct state_field log_columns[] = {
     COLUMN("said_at_ns", at_ns, STATE_I64),
     COLUMN_ENUM("severity", severity, names_severity),
     COLUMN_ARRAY("text", text, STATE_CHARS, CHANGE_TEXT_BYTES - 1),
+    COLUMN_OF("topic", topic, STATE_NUMBER, .count = 1, .is_added = true, .is_derived = true),
+    COLUMN_OF("state_at", state_at, STATE_NUMBER, .count = 1, .is_added = true, .is_derived = true),
+    COLUMN_OF("region", region, STATE_NUMBER, .count = 1, .is_added = true, .is_derived = true),
 };
 #undef ROW
 
@@ -347,6 +352,7 @@ static void init(struct model *model)
 }
 
 const struct source source_session = {
+    .derive = change_upgrade,
     EVENTS(events),
     TABLES(&model_table, &log_table),
     .init = init,

@@ -193,7 +193,7 @@ static void link_mirror(struct model *model, uint32_t mirror, uint32_t origin)
     struct stream_row *copy = &model->streams[model->mirrors[mirror].stream];
     model_free_text(model, &copy->successor);
     copy->is_interim = false;
-    if (wiring_has_configured_domains(model)) {
+    if (model_may_have_two_writers(model)) {
         pairs_note_mirror(model, model->mirrors[mirror].stream);
     }
     row->is_interim =
@@ -461,7 +461,7 @@ static void apply_mirror(struct model *model, const struct event *any)
     moved_note_mirror(model, row);
     model_set_text(model, &row->external, event->external);
     if (event->error != NULL && !text_equal(row->error, event->error)) {
-        CHANGE(model, SEV_WARN, "mirror ", event->stream, ": ", event->error);
+        CHANGE_OF(model, TOPIC_MIRROR, SEV_WARN, "mirror ", event->stream, ": ", event->error);
     }
     model_set_text(model, &row->error, event->error);
     judge_mirror(model, mirror);
@@ -481,9 +481,9 @@ static bool is_config_needed(const struct model *model, const struct stream_row 
                              const char *raw)
 {
     /* An interrupted `retire` may have left the only record of a deleted origin's name there. */
-    bool has_home = raw != NULL && strstr(raw, "\"" PLAN_HOME "\"") != NULL;
+    bool has_home = plan_has_home(raw);
     /* Across domains, any stream may turn out to be one of a pair. */
-    bool may_be_paired = wiring_has_configured_domains(model) && !coverage_is_own(row->stream) &&
+    bool may_be_paired = model_may_have_two_writers(model) && !coverage_is_own(row->stream) &&
                          (row->wants_probe || row->pair.origin != NULL || row->pair.is_fenced ||
                           model->stream_count <= UNMIRRORED_CONFIGS_MOST);
     return row->first_mirror != ROW_NONE || row->successor != NULL || row->sources != NULL ||
@@ -518,15 +518,15 @@ static void apply_stream_config(struct model *model, const struct event *any)
         return;
     }
     struct stream_row *row = &model->streams[stream];
-    bool is_across = wiring_has_configured_domains(model);
+    bool has_pairs = model_may_have_two_writers(model);
     if (row->mirror != ROW_NONE && !model->mirrors[row->mirror].is_gone) {
         end_mirror(model, stream,
-                   is_across && pairs_is_accident(model, &model->mirrors[row->mirror], event));
+                   has_pairs && pairs_is_accident(model, &model->mirrors[row->mirror], event));
     }
     moved_note_config(model, row, event);
     subject_apply(model, row, event->server, event->subjects);
     origin_note_config(row, event); /* even before its mirror in another region is known */
-    if (is_across) {
+    if (has_pairs) {
         pairs_note_config(model, stream, event);
         row = &model->streams[stream]; /* the table may have grown */
     }
@@ -550,9 +550,9 @@ static void note_disabled(struct model *model, struct server_row *row, bool is_d
         return;
     }
     row->is_disabled = is_disabled;
-    CHANGE(model, is_disabled ? SEV_CRIT : SEV_INFO, "server ", row->name,
-           is_disabled ? ": JetStream is DISABLED. Check its disk space, then restart it"
-                       : ": JetStream is enabled again");
+    CHANGE_OF(model, TOPIC_SERVER, is_disabled ? SEV_CRIT : SEV_INFO, "server ", row->name,
+              is_disabled ? ": JetStream is DISABLED. Check its disk space, then restart it"
+                          : ": JetStream is enabled again");
 }
 
 static void apply_streams(struct model *model, const struct event *any)
@@ -589,8 +589,8 @@ static void apply_advisory(struct model *model, const struct event *any)
     } else if (event->kind == ADVISORY_QUORUM_LOST) {
         NOTE(model, SEV_CRIT, "stream ", stream, " lost its quorum");
     } else {
-        NOTE(model, SEV_INFO, "stream ", stream, " elected leader ",
-             event->leader != NULL ? event->leader : "?");
+        NOTE_OF(model, TOPIC_ROUTINE, SEV_INFO, "stream ", stream, " elected leader ",
+                event->leader != NULL ? event->leader : "?");
     }
 }
 

@@ -83,7 +83,7 @@ static void replace_stream(struct model *model, uint32_t stream, uint32_t region
 {
     struct stream_row *row = &model->streams[stream];
     const char *from = model->regions[row->region].name;
-    bool is_reclaimed = row->successor != NULL || moved_is_reclaiming(model, region);
+    bool is_by_failover = row->successor != NULL || moved_is_reclaiming(model, region);
     uint32_t successor = model_find_stream(model, row->account, row->successor);
     if (successor != ROW_NONE && model->streams[successor].mirror == ROW_NONE) {
         model->streams[successor].is_interim = true;
@@ -107,7 +107,7 @@ static void replace_stream(struct model *model, uint32_t stream, uint32_t region
     row->replaced_mono_ns = model->mono_ns;
     stream_set_region(model, row, region);
     writes_moved(model, row->stream);
-    if (is_reclaimed) {
+    if (is_by_failover) {
         identity_note_reclaimed(model, row);
     }
 }
@@ -146,7 +146,7 @@ void identity_note_home(struct model *model, uint32_t holder, uint32_t stream, c
         char home[HOME_BYTES];
     } config = {""};
     static const struct json_field fields[] = {
-        {"farshore.home", JSON_AS_TEXT(struct config, home)},
+        {PLAN_HOME, JSON_AS_TEXT(struct config, home)},
         {0},
     };
     char cluster[HOME_BYTES];

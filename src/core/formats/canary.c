@@ -11,10 +11,11 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/view_subjects.h"
 
 const char *const canary_subjects[] = {CANARY_SUBJECT,
-                                       "_FENCED." CANARY_STREAM ".>",
-                                       "_FENCED." CANARY_MIRROR ".>",
+                                       SUBJECT_PARKING CANARY_STREAM ".>",
+                                       SUBJECT_PARKING CANARY_MIRROR ".>",
                                        "_RESTORED." CANARY_STREAM ".>",
                                        "_RESTORED." CANARY_MIRROR ".>",
                                        NULL};

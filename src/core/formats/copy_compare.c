@@ -58,13 +58,6 @@ bool copy_state_read(struct json_span info, struct copy_state *out)
                                out->msgs <= out->last_seq - out->first_seq + 1));
 }
 
-/* 0: unlimited, which servers also write as -1. */
-static int64_t read_limit(struct json_span config, const char *name)
-{
-    int64_t limit = 0;
-    return json_get_i64(config, name, &limit) && limit > 0 ? limit : 0;
-}
-
 bool copy_is_comparable(struct json_span origin_config, struct json_span mirror_config)
 {
     struct jsz_config mirror;
@@ -76,15 +69,16 @@ bool copy_is_comparable(struct json_span origin_config, struct json_span mirror_
 bool copy_drops_inside(struct json_span config)
 {
     return !json_is_text(config, "retention", "limits") ||
-           read_limit(config, "max_msgs_per_subject") > 0 ||
+           stream_limit_read(config, "max_msgs_per_subject") > 0 ||
            json_is_true(config, "allow_rollup_hdrs") || json_is_true(config, "allow_msg_ttl") ||
            json_is_true(config, "allow_msg_schedules");
 }
 
 bool copy_drops_messages(struct json_span config)
 {
-    bool is_bounded = read_limit(config, "max_msgs") > 0 || read_limit(config, "max_bytes") > 0;
-    return copy_drops_inside(config) || read_limit(config, "max_age") > 0 ||
+    bool is_bounded =
+        stream_limit_read(config, "max_msgs") > 0 || stream_limit_read(config, "max_bytes") > 0;
+    return copy_drops_inside(config) || stream_limit_read(config, "max_age") > 0 ||
            (is_bounded && !json_is_text(config, "discard", "new"));
 }
 
@@ -93,7 +87,7 @@ static int64_t read_setting(struct json_span config, size_t at)
 {
     const char *name = settings[at].name;
     return settings[at].kind <= SETTING_SIZE
-               ? read_limit(config, name)
+               ? stream_limit_read(config, name)
                : json_is_true(config, name) || json_is_text(config, name, "new");
 }
 
@@ -193,8 +187,8 @@ bool copy_apply_settings(struct json_span mirror_config, struct json_span member
             count++;
         }
     }
-    int64_t age_ns = read_limit(members, "max_age");
-    if (age_ns > 0 && read_limit(mirror_config, "duplicate_window") > age_ns) {
+    int64_t age_ns = stream_limit_read(members, "max_age");
+    if (age_ns > 0 && stream_limit_read(mirror_config, "duplicate_window") > age_ns) {
         (void)number_print_i64(values[count], age_ns); /* servers refuse a longer window */
         edits[count] = (struct edit){"duplicate_window", values[count]};
         count++;
@@ -207,7 +201,7 @@ uint64_t copy_count_excess(struct json_span config, const struct copy_state *str
                            const struct copy_state *copy, bool is_later)
 {
     bool has_caught_up = copy->last_seq >= stream->last_seq;
-    int64_t age_ns = read_limit(config, "max_age");
+    int64_t age_ns = stream_limit_read(config, "max_age");
     if (copy_drops_messages(config) && !(is_later && has_caught_up)) {
         return 0;
     }

@@ -1,5 +1,5 @@
 /*
- * move.c - read a move's record, and recognize the stage of a move from its two streams.
+ * move.c - read a move's record, and the temporary subjects of its two streams.
  *
  * See: include/farshore/core/move.h; tests/unit/core/plan/test_plan_reclaim.c
  */
@@ -95,11 +95,6 @@ bool move_is_reserving(struct json_span config)
     return false;
 }
 
-static bool is_mirror(const struct move_side *side)
-{
-    return json_has(json_span_text(side->config), "mirror");
-}
-
 bool move_is_half_restored(struct json_span config)
 {
     char start[sizeof(PLAN_RESTORED)] = "";
@@ -108,60 +103,6 @@ bool move_is_half_restored(struct json_span config)
         (void)json_get_text(subjects.item, "", start, sizeof(start));
     }
     return strcmp(start, PLAN_RESTORED) == 0;
-}
-
-static bool is_lost(const struct move_side *side)
-{
-    return side->presence == MOVE_ABSENT || move_is_half_restored(json_span_text(side->config));
-}
-
-enum move_stage move_stage_of(const struct move_side *target, const struct move_side *source,
-                              const char *source_name, const char *region)
-{
-    if (source->presence == MOVE_SILENT) {
-        return MOVE_UNKNOWN;
-    }
-    bool is_writing = !is_lost(source) && !is_mirror(source); /* or fenced for the swap */
-    if (target->presence == MOVE_FENCED) {
-        bool is_whole = is_mirror(source) || move_is_being_filled(json_span_text(source->config));
-        return is_writing ? MOVE_PROMOTED : is_whole ? MOVE_NOT_BEGUN : MOVE_IN_SNAPSHOT;
-    }
-    if (target->presence == MOVE_SILENT) {
-        return MOVE_UNKNOWN;
-    }
-    if (is_lost(target)) {
-        return is_writing ? MOVE_ERASED : MOVE_FOREIGN;
-    }
-    if (is_mirror(target)) {
-        bool is_copy = json_is_text(json_span_text(target->config), "mirror.name", source_name);
-        return is_copy && is_writing ? MOVE_COPYING : MOVE_FOREIGN;
-    }
-    if (!text_equal(target->region, region)) {
-        return is_mirror(source) ? MOVE_NOT_BEGUN : MOVE_FOREIGN;
-    }
-    return !is_writing                       ? MOVE_REMOVED
-           : source->presence == MOVE_FENCED ? MOVE_SWAPPED
-                                             : MOVE_FOREIGN;
-}
-
-enum move_stage move_stage_across(const struct move_side *target, const struct move_side *source,
-                                  const char *source_name)
-{
-    if (source->presence == MOVE_SILENT || target->presence == MOVE_SILENT) {
-        return MOVE_UNKNOWN;
-    }
-    bool has_messages = !is_lost(source) && !is_mirror(source);
-    if (target->presence == MOVE_ABSENT) {
-        return has_messages ? MOVE_ERASED : MOVE_FOREIGN;
-    }
-    if (is_mirror(target)) {
-        bool is_copy = json_is_text(json_span_text(target->config), "mirror.name", source_name);
-        return is_copy && has_messages ? MOVE_COPYING : MOVE_FOREIGN;
-    }
-    if (target->presence == MOVE_FENCED || (has_messages && source->presence != MOVE_FENCED)) {
-        return has_messages ? MOVE_PROMOTED : MOVE_FOREIGN;
-    }
-    return has_messages ? MOVE_SWAPPED : is_lost(target) ? MOVE_FOREIGN : MOVE_REMOVED;
 }
 
 void move_put_cancel(const char *account_key, const char *stream, struct strbuf *out)

@@ -4,6 +4,7 @@
  * See: include/farshore/core/placement.h; tests/unit/core/parse/test_placement.c
  */
 #include "farshore/core/placement.h"
+#include "farshore/base/text.h"
 
 #define NAME_BYTES 256
 #define NO_PLACEMENT_TAG "!jetstream" /* a server with this tag gets no new streams */
@@ -47,21 +48,20 @@ bool placement_matches_tags(struct json_span own, struct json_span wanted)
 }
 
 enum placement_fit placement_fit_in(struct json_span config, const char *region,
-                                    const char *servers, int64_t replicas)
+                                    struct server_stores servers, int64_t replicas)
 {
     struct json_span placement = json_get(config, "placement");
     struct json_list tags = json_list(placement, "tags");
     char cluster[NAME_BYTES] = "";
     (void)json_get_text(placement, "cluster", cluster, sizeof(cluster));
     bool is_here = cluster[0] == '\0' || json_is_text(placement, "cluster", region);
-    int64_t count = 0, matching = 0;
-    for (struct json_list list = json_list(json_span_text(servers), ""); json_list_object(&list);) {
-        struct json_span own = json_get(list.item, "tags");
+    int64_t matching = 0;
+    for (size_t i = 0; i < servers.count; i++) {
+        struct json_span own = json_span_text(servers.rows[i].tags);
         bool is_match = placement_matches_tags(own, json_get(placement, "tags")) &&
                         !has_tag(own, NO_PLACEMENT_TAG);
-        is_here = is_here || json_is_text(list.item, "cluster", cluster);
+        is_here = is_here || text_equal(servers.rows[i].cluster, cluster);
         matching += is_match ? 1 : 0;
-        count++;
     }
     if (!is_here) {
         return PLACEMENT_OTHER_CLUSTER;
@@ -69,5 +69,5 @@ enum placement_fit placement_fit_in(struct json_span config, const char *region,
     if (!json_list_string(&tags) || (matching > 0 && matching >= replicas)) {
         return PLACEMENT_KEPT;
     }
-    return count > 0 ? PLACEMENT_LACKS_TAGS : PLACEMENT_TAGS_UNKNOWN;
+    return servers.count > 0 ? PLACEMENT_LACKS_TAGS : PLACEMENT_TAGS_UNKNOWN;
 }

@@ -12,6 +12,7 @@
 #include "farshore/core/canary.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/move.h"
+#include "farshore/core/view_subjects.h"
 
 #define RUN_DIGITS 8
 
@@ -66,7 +67,7 @@ static bool is_set(struct json_span from, const char *path)
 
 static bool is_own_subject(const char *subject)
 {
-    static const char *const prefixes[] = {REHEARSAL_SUBJECTS, "$O.", "_FENCED.", "_TRIAL."};
+    static const char *const prefixes[] = {REHEARSAL_SUBJECTS, "$O.", SUBJECT_PARKING, "_TRIAL."};
     for (size_t i = 0; i < ARRAY_COUNT(prefixes); i++) {
         if (after(after_name(after(subject, prefixes[i])), ".") != NULL) {
             return true;
@@ -130,7 +131,7 @@ static const struct {
     {"$JS.API.CONSUMER.RESET.", NULL},
     {"$JS.API.CONSUMER.PAUSE.", NULL},
     {"$JS.API.CONSUMER.MSG.NEXT.", NULL},
-    {"_FENCED.", NULL},
+    {SUBJECT_PARKING, NULL},
 };
 
 bool rehearsal_may_send(const char *const *readable, const char *subject, const char *body)

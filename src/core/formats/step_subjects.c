@@ -8,6 +8,7 @@
 #include "farshore/core/step_subjects.h"
 
 #include "farshore/base/assert.h"
+#include "farshore/core/view_subjects.h"
 
 #define REQUIRED true
 #define SOMETIMES false
@@ -144,8 +145,8 @@ DECLARE(clone,
         .reclaim = ORIGIN);
 DECLARE(prune, LIST(READS_BOTH, FETCHES("{stream}"), STREAM(SOMETIMES, "PURGE.{stream}")));
 DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
-                    APP(SOMETIMES, "_FENCED.{stream}.align"), STREAM(SOMETIMES, "PURGE.{expect}"),
-                    STREAM(SOMETIMES, "PURGE.{stream}")));
+                    APP(SOMETIMES, SUBJECT_PARKING "{stream}.align"),
+                    STREAM(SOMETIMES, "PURGE.{expect}"), STREAM(SOMETIMES, "PURGE.{stream}")));
 DECLARE(unreserve,
         LIST(UPDATES, STREAM(SOMETIMES, "INFO.{expect}"), FETCHES("{stream}"), FETCHES("{expect}"),
              CONSUMER(SOMETIMES, "INFO.{expect}.*")),
@@ -177,10 +178,10 @@ DECLARE(handover,
              CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"),
              STREAM(SOMETIMES, "MSG.GET.{expect}"), STREAM(SOMETIMES, "MSG.GET.{stream}"),
              STREAM(SOMETIMES, "PURGE.{stream}")),
-        .is_only_across_domains = true);
+        .only = &strategy_domains);
 DECLARE(kick,
         LIST(SYS(REQUIRED, "$SYS.REQ.SERVER.PING.CONNZ"), SYS(REQUIRED, "$SYS.REQ.SERVER.*.KICK")),
-        .is_only_across_domains = true);
+        .only = &strategy_domains);
 #define READS_PULLS                                                                                \
     OWN(SOMETIMES, "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.pulls.*")
 DECLARE(listen, LIST(READS_PULLS, LISTS(SOMETIMES, "{stream}")));

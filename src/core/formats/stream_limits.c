@@ -70,13 +70,6 @@ static void put_difference(const char *name, const char *has, const char *had, s
                                                 " instead of ", had, NULL});
 }
 
-/* 0: unlimited. */
-static int64_t read_limit(struct json_span config, const char *name)
-{
-    int64_t limit = 0;
-    return json_get_i64(config, name, &limit) && limit > 0 ? limit : 0;
-}
-
 static const char *print_limit(char out[VALUE_BYTES], const char *name, int64_t limit)
 {
     if (limit == 0) {
@@ -105,10 +98,17 @@ void stream_limits_put_differences(struct json_span origin, struct json_span mir
         }
     }
     for (size_t i = 0; i < ARRAY_COUNT(limits) && mirror.length > 0; i++) {
-        int64_t now = read_limit(mirror, limits[i]), before = read_limit(origin, limits[i]);
+        int64_t now = stream_limit_read(mirror, limits[i]),
+                before = stream_limit_read(origin, limits[i]);
         if (now != before) {
             put_difference(limits[i], print_limit(has, limits[i], now),
                            print_limit(had, limits[i], before), begin, out);
         }
     }
+}
+
+int64_t stream_limit_read(struct json_span config, const char *name)
+{
+    int64_t limit = 0;
+    return json_get_i64(config, name, &limit) && limit > 0 ? limit : 0;
 }

@@ -103,6 +103,7 @@ static void judge_bucket(struct ready_ctx *ctx, const struct bucket *bucket, con
 {
     const struct found found = find_bucket(ctx, region, bucket->stream, account);
     const char *other = found.other != NULL ? found.other->account : NULL;
+    const char *scope = ctx->strategy->scope(region);
     ctx->item_account = account;
     if (found.own != NULL) {
         judge_found(ctx, bucket, region, found.own);
@@ -122,8 +123,8 @@ static void judge_bucket(struct ready_ctx *ctx, const struct bucket *bucket, con
         advice->listed = is_listed ? other : advice->listed;
         advice->is_missing = advice->is_missing || !is_listed;
     } else {
-        ITEM(ctx, bucket->missing, bucket->name, "missing", ctx->is_across_domains ? " in " : "",
-             ctx->is_across_domains ? region : "", "; the bucket ", bucket->purpose);
+        ITEM(ctx, bucket->missing, bucket->name, "missing", scope != NULL ? " in " : "",
+             scope != NULL ? scope : "", "; the bucket ", bucket->purpose);
         advice->is_missing = true;
     }
 }
@@ -175,7 +176,7 @@ static void check_buckets(struct ready_ctx *ctx)
     }
     uint32_t found = ready_count(ctx, READY_GO);
     EVIDENCE(ctx, ready_print(&there, found), " of 3 buckets are in ", region);
-    if (ctx->is_across_domains && ctx->primary != NULL) {
+    if (ctx->strategy->lock == LOCK_IN_EACH_DOMAIN && ctx->primary != NULL) {
         /* A failover works without the primary's buckets, but the way back does not. */
         for (size_t i = 0; i < ARRAY_COUNT(buckets); i++) {
             struct bucket bucket = buckets[i];

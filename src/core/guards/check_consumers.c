@@ -16,13 +16,14 @@ void ready_fit_consumers(const struct ready_ctx *ctx, const struct ready_stream 
                          const struct ready_stream *mirror, bool keeps_name,
                          struct consumer_set *out)
 {
+    bool has_scope = origin->scope != NULL;
     const struct consumer_pair pair = {.account = view_account_name(ctx->model, origin->account),
                                        .origin = origin->name,
                                        .mirror = mirror->name,
                                        .origin_region = origin->scope,
                                        .mirror_region = mirror->scope,
                                        .keeps_name = keeps_name,
-                                       .is_adopted = origin->scope != NULL};
+                                       .is_adopted = has_scope};
     consumer_set_begin(out, ctx->model, &pair, ctx->report->alloc);
     consumer_set_add_sampled(out);
     consumer_set_fit(out);

@@ -92,7 +92,7 @@ static uint64_t count_deleted(const struct samples *origin, const struct samples
 static bool is_pruned_by_failover(const struct ready_ctx *ctx, const struct samples *origin)
 {
     const char *name = origin->first->stream;
-    return (ctx->facts->keeps_names || ctx->is_across_domains) && stream_is_bucket(name) &&
+    return ctx->strategy != &strategy_names_not_kept && stream_is_bucket(name) &&
            !stream_is_kv(name) && origin->last->state.msgs > 0;
 }
 

@@ -42,7 +42,7 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
     enum ready_result worst = READY_GO;
     all->streams++;
     ready_name_item(ctx, name, key, fate->stream);
-    if (fate->action != FATE_PROMOTE && scanned != NULL && ready_is_fenced(scanned)) {
+    if (fate->action != FATE_PROMOTE && scanned != NULL && subjects_are_fenced(scanned->subjects)) {
         ctx->has_fenced = true;
         ITEM(ctx, READY_WARN, name,
              "fenced: another stream has its subjects; fail back, or demote the region");
@@ -156,7 +156,7 @@ static void report_primary(struct ready_ctx *ctx, const struct coverage *all)
     } else {
         ready_add_fate_remedies(ctx);
     }
-    if (all->has_unprotected && !ctx->is_across_domains) {
+    if (all->has_unprotected && ctx->strategy->cluster(ctx->standby) != NULL) {
         ADD_REMEDY(
             ctx, "move each mirror out of its origin's region: nats stream edit MIRROR --cluster ");
         strbuf_put_shell(&ctx->check->remedy, ctx->standby);
@@ -173,7 +173,7 @@ static void check_coverage(struct ready_ctx *ctx)
         (void)ready_need_region(ctx, ctx->standby);
     } else {
         judge_primary(ctx, &all);
-        uint32_t lacking = ctx->is_across_domains ? judge_local_mirrors(ctx) : 0;
+        uint32_t lacking = strategy_is_across_domains(ctx->strategy) ? judge_local_mirrors(ctx) : 0;
         report_primary(ctx, &all);
         if (lacking > 0) {
             ADD_REMEDY(ctx, "give ", ctx->standby,

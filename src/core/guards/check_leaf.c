@@ -18,11 +18,6 @@
 #define UPDATE_PREFIX "$JS.API.STREAM.UPDATE."
 #define NAMED_MOST 3
 
-static bool is_across_domains(const struct ready_ctx *ctx)
-{
-    return ctx->is_across_domains;
-}
-
 /* False if the check has nothing to go by; it has then said why. */
 static bool need_pairs(struct ready_ctx *ctx, const char *what)
 {
@@ -97,7 +92,7 @@ const struct ready_check_def ready_check_link = {
     .id = "link",
     .title = "the link carries only replication",
     .is_of_any_topology = true,
-    .applies = is_across_domains,
+    .only = &strategy_domains,
     .run = check_link,
 };
 
@@ -249,6 +244,6 @@ const struct ready_check_def ready_check_updaters = {
     .id = "updaters",
     .title = "no application can promote a mirror or undo a fence",
     .is_of_any_topology = true,
-    .applies = is_across_domains,
+    .only = &strategy_domains,
     .run = check_updaters,
 };

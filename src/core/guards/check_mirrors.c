@@ -176,7 +176,7 @@ static void check_lag(struct ready_ctx *ctx)
     }
     ready_report_counts(ctx, "mirrors are within their limits");
     if (ready_count(ctx, READY_WARN) > ctx->contact.groups[MIRROR_ASLEEP].count) {
-        REMEDY(ctx, "find out what slows the ", ctx->is_across_domains ? "link" : "gateway",
+        REMEDY(ctx, "find out what slows the ", ctx->strategy->words->lagging,
                " or the mirror; a failover now would lose the messages not yet mirrored");
     }
     ready_contact_remedy(ctx);
@@ -203,7 +203,7 @@ static void judge_subjects(struct ready_ctx *ctx, const struct ready_stream *mir
     const struct ready_finding *overlap = ready_find_finding(ctx, origin, "G8", NULL);
     if (overlap != NULL) {
         ITEM(ctx, overlap->result, name, overlap->text);
-    } else if (ready_is_fenced(origin)) {
+    } else if (subjects_are_fenced(origin->subjects)) {
         ctx->has_fenced = true;
         ITEM(ctx, READY_UNKNOWN, name, "its origin ", origin->name, " is fenced (",
              origin->subjects,

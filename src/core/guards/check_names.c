@@ -164,7 +164,8 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
              "has reached its max_consumers, so a server older than 2.12 refuses a new mirror: "
              "it is unprotected after a failover");
     }
-    if (ctx->is_across_domains && origin->has_schedules && ready_is_before(ctx, 2, 15)) {
+    if (strategy_is_across_domains(ctx->strategy) && origin->has_schedules &&
+        ready_is_before(ctx, 2, 15)) {
         ready_add_effect(ctx, "no-failback", -1);
         ITEM(ctx, READY_WARN, name,
              "allows message schedules, at which a mirror stalls before nats-server 2.15: it "
@@ -188,8 +189,7 @@ static void report_without(struct ready_ctx *ctx, const struct name_counts *coun
     }
     if (counts->consumers + counts->buckets > 0) {
         REMEDY(ctx, ready_is_before(ctx, 2, 10) ? "upgrade all servers to 2.10 or newer, " : "",
-               "set `failover: {keep_names: true}`",
-               ctx->is_across_domains ? "" : " and run `farshore setup --tail-mirrors`");
+               "set `failover: {keep_names: true}`", ctx->strategy->words->needs_tails);
     }
 }
 
@@ -228,7 +228,7 @@ static void check_names(struct ready_ctx *ctx)
             judge_stream(ctx, origin, mirror, &counts);
         }
     }
-    if (ctx->facts->keeps_names || (ctx->is_across_domains && counts.kept == counts.streams)) {
+    if (ctx->facts->keeps_names || (counts.kept > 0 && counts.kept == counts.streams)) {
         report_with(ctx, &counts);
         ready_need_plan(ctx);
     } else {

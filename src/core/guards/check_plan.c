@@ -313,7 +313,7 @@ const struct ready_check_def ready_check_plan = {
 static void check_reclaim(struct ready_ctx *ctx)
 {
     const struct ready_plan *plan = &ctx->facts->plan;
-    if (!ctx->facts->keeps_names && ready_knows_streams(ctx)) {
+    if (!strategy_erases_origins(ctx->strategy) && ready_knows_streams(ctx)) {
         ready_note_age(ctx, ctx->facts_age_ns);
         EVIDENCE(ctx, "not needed: keep_names is off");
         return;
@@ -337,6 +337,6 @@ static void check_reclaim(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_reclaim = {
     .id = "reclaim",
     .title = "the standby has space to restore the original stream names",
-    .is_within_domain = true,
+    .except = &strategy_domains,
     .run = check_reclaim,
 };

@@ -10,7 +10,6 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
-#include "farshore/core/stream_ref.h"
 #include "farshore/core/view_topology.h"
 #include "readiness_impl.h"
 
@@ -24,6 +23,11 @@ static bool is_promoted(const struct ready_ctx *ctx, const struct ready_stream *
 {
     return ctx->facts->keeps_names || !stream_is_bucket(mirror->origin) ||
            text_equal(mirror->name, mirror->origin);
+}
+
+static bool can_restore(const struct ready_ctx *ctx)
+{
+    return ctx->strategy->restored == STREAM_IS_RESTORING;
 }
 
 static void judge_recipe(struct ready_ctx *ctx, const struct ready_stream *mirror, bool in_place)
@@ -51,7 +55,7 @@ int64_t ready_snapshot_bytes(const struct ready_ctx *ctx, bool *is_certain)
     const char *text = NULL;
     int64_t bytes = 0;
     *is_certain = ready_lowest_version(ctx, &lowest, &text);
-    if (ctx->is_across_domains || view_topology_refusal(ctx->model) != NULL ||
+    if (!can_restore(ctx) || view_topology_refusal(ctx->model) != NULL ||
         (*is_certain && is_in_place(&lowest))) {
         *is_certain = true;
         return 0;
@@ -113,7 +117,7 @@ static void check_promotion(struct ready_ctx *ctx)
         return;
     }
     bool in_place = is_in_place(&lowest);
-    if (ctx->is_across_domains && !in_place) {
+    if (!can_restore(ctx) && !in_place) {
         ready_raise(ctx, READY_STOP);
         EVIDENCE(ctx, ctx->standby, " runs ", text, ", which cannot promote a mirror in place");
         REMEDY(ctx, "see the check `versions`");
@@ -230,23 +234,22 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
     strbuf_init(&other, ctx->report->alloc);
     if (!is_recreated(ctx, origin, mirror) && is_promoted(ctx, mirror) &&
         !text_equal(origin->region, mirror->region)) {
-        bool has_name = ctx->is_across_domains && text_equal(origin->name, mirror->name);
+        bool has_name = text_equal(origin->name, mirror->name);
         const struct ready_limits limits =
             has_name ? fit_limits(mirror, &origin->limits) : mirror->limits;
         put_other_limits(&limits, &origin->limits, &other);
         has_other_limits = other.length > 0;
         has_other_replicas =
-            ctx->is_across_domains && mirror->replicas != origin->replicas &&
+            strategy_is_across_domains(ctx->strategy) && mirror->replicas != origin->replicas &&
             (!has_name || count_servers(ctx->facts, mirror->region) < origin->replicas);
         if (has_other_replicas) {
             ready_add_effect(ctx, "other-replicas", -1);
             put_limit(&other, "num_replicas", mirror->replicas, origin->replicas, ready_print);
         }
         if (has_name && other.length > 0) {
-            STRBUF_PUT(&other, ", so ",
-                       stream_is_kv(origin->name)       ? "CreateKeyValue"
-                       : stream_is_bucket(origin->name) ? "CreateObjectStore"
-                                                        : "CreateStream",
+            const char *other_call =
+                stream_is_bucket(origin->name) ? "CreateObjectStore" : "CreateStream";
+            STRBUF_PUT(&other, ", so ", stream_is_kv(origin->name) ? "CreateKeyValue" : other_call,
                        " with the origin's config fails");
         }
     }
@@ -312,10 +315,11 @@ static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mi
         judge_limits(ctx, name, origin, mirror, notes);
     } else {
         const struct ready_finding *finding = ready_find_finding(ctx, origin, "G23", NULL);
-        bool is_other = !is_recreated(ctx, origin, mirror) && mirror->retention != NULL &&
-                        !text_equal(mirror->retention, origin->retention) &&
-                        !(ctx->is_across_domains && text_equal(origin->retention, "interest") &&
-                          text_equal(mirror->retention, "limits"));
+        bool is_other =
+            !is_recreated(ctx, origin, mirror) && mirror->retention != NULL &&
+            !text_equal(mirror->retention, origin->retention) &&
+            !(strategy_is_across_domains(ctx->strategy) &&
+              text_equal(origin->retention, "interest") && text_equal(mirror->retention, "limits"));
         notes->deleting++;
         notes->keeping += is_other ? 0 : 1;
         if (is_other && finding != NULL && finding->result != READY_GO) {
@@ -353,9 +357,7 @@ static void report_retention(struct ready_ctx *ctx, const struct retention_notes
         EVIDENCE(ctx, "; ", ready_print(&streams, notes->other_limits),
                  " would have other limits once promoted, such as ", notes->example.text);
         ADD_REMEDY(ctx, "give the mirrors their origins' limits with `nats stream edit`",
-                   ctx->facts->keeps_names || ctx->is_across_domains
-                       ? ""
-                       : ", or set failover.keep_names");
+                   ctx->strategy == &strategy_names_not_kept ? ", or set failover.keep_names" : "");
     }
 }
 

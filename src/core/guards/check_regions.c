@@ -189,7 +189,7 @@ bool ready_lowest_version(const struct ready_ctx *ctx, struct version *out, cons
     struct meta_view meta;
     int64_t known = 0;
     *text = NULL;
-    if (ctx->is_across_domains) {
+    if (ctx->strategy->scope(ctx->standby) != NULL) {
         return lowest_version_in(ctx, ctx->standby, out, text);
     }
     if (!view_has_system_account(ctx->model)) {
@@ -285,7 +285,7 @@ static void check_versions(struct ready_ctx *ctx)
     struct version lowest = {0};
     const char *text = NULL;
     bool is_whole = ready_lowest_version(ctx, &lowest, &text);
-    if (ctx->is_across_domains) {
+    if (strategy_is_across_domains(ctx->strategy)) {
         is_whole = judge_domain(ctx, ctx->primary, "failback", READY_WARN);
         is_whole = judge_domain(ctx, ctx->standby, "failover", READY_STOP) && is_whole;
         ready_note_age(ctx, oldest_answer(ctx, true));

@@ -51,7 +51,7 @@ static int64_t count_unnamed(const struct ready_ctx *ctx)
 {
     struct meta_view meta;
     int64_t named = 0;
-    if (ctx->is_across_domains) {
+    if (strategy_is_across_domains(ctx->strategy)) {
         return ready_unknown_peers(ctx, ctx->primary) + ready_unknown_peers(ctx, ctx->standby);
     }
     view_meta(ctx->model, &meta);
@@ -129,16 +129,14 @@ static void judge_store(struct ready_ctx *ctx, const struct ready_server *server
     struct ready_number used;
     struct ready_number limit;
     struct ready_number share;
-    if (!server->has_store || server->store_limit_bytes <= 0) {
+    if (!server->has_store || server->space[0].limit_bytes <= 0) {
         ITEM(ctx, READY_UNKNOWN, server->name, "did not report its storage");
         return;
     }
-    int64_t taken = server->store_used_bytes > server->store_reserved_bytes
-                        ? server->store_used_bytes
-                        : server->store_reserved_bytes;
-    int64_t part = percent(taken, server->store_limit_bytes);
+    int64_t taken = server_space_taken(&server->space[0]);
+    int64_t part = percent(taken, server->space[0].limit_bytes);
     ITEM(ctx, result_of_share(part), server->name, ready_print_bytes(&used, taken), " of ",
-         ready_print_bytes(&limit, server->store_limit_bytes), " used or reserved (",
+         ready_print_bytes(&limit, server->space[0].limit_bytes), " used or reserved (",
          ready_print(&share, part), " %)");
 }
 

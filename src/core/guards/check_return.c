@@ -16,7 +16,6 @@
 #include "readiness_impl.h"
 
 /* A source has a heartbeat each second, and reconnects after 10 s without one. */
-#define SILENCE_MOST_NS (10 * NS_PER_S)
 
 struct tail_counts {
     uint32_t origins, missing, broken, impossible, held, gated, cleared;
@@ -119,7 +118,7 @@ static bool is_replaced(const struct ready_ctx *ctx, const struct ready_stream *
 {
     const struct ready_stream *mirror = ready_any_mirror(ctx, stream);
     return mirror != NULL && ready_keeps_name(ctx, stream, mirror) &&
-           ready_is_application(ctx, stream) && !ready_is_fenced(stream);
+           ready_is_application(ctx, stream) && !subjects_are_fenced(stream->subjects);
 }
 
 static void check_gate(struct ready_ctx *ctx)
@@ -162,7 +161,7 @@ static void check_gate(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_gate = {
     .id = "gate",
     .title = "a region that returns by itself harms no application",
-    .is_within_domain = true,
+    .except = &strategy_domains,
     .run = check_gate,
 };
 
@@ -193,11 +192,11 @@ static bool judge_existing(struct ready_ctx *ctx, const char *name,
     } else if (tail->tail.active_ns < 0) {
         ITEM(ctx, READY_WARN, name, tail->name,
              " is not replicating: it has had no contact with the origin");
-    } else if (tail->tail.active_ns > SILENCE_MOST_NS) {
+    } else if (tail->tail.active_ns > TAIL_LAG_NS) {
         ITEM(ctx, READY_WARN, name, tail->name,
              " is not replicating: its last contact with the origin was ",
              ready_print_time(&number, tail->tail.active_ns), " ago");
-    } else if (lag_ns(origin, tail) > SILENCE_MOST_NS) {
+    } else if (lag_ns(origin, tail) > TAIL_LAG_NS) {
         ITEM(ctx, READY_WARN, name, tail->name,
              " is not replicating: the origin's last message is ",
              ready_print_time(&number, lag_ns(origin, tail)), " newer than its own");
@@ -264,7 +263,7 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
 {
     struct ready_number good;
     struct ready_number all;
-    if (ctx->facts->keeps_names) {
+    if (strategy_erases_origins(ctx->strategy)) {
         EVIDENCE(ctx, ready_print(&good, ready_count(ctx, READY_GO) - counts->cleared), " of ",
                  ready_print(&all, counts->origins), " origins have ",
                  counts->gated > 0 ? "gates or " : "", "a working tail mirror");
@@ -294,7 +293,7 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
 static void check_tail_mirrors(struct ready_ctx *ctx)
 {
     struct tail_counts counts = {0};
-    bool is_needed = ctx->facts->keeps_names;
+    bool is_needed = strategy_erases_origins(ctx->strategy);
     if ((is_needed || !ready_knows_streams(ctx)) && !ready_need_region(ctx, ctx->primary)) {
         return;
     }
@@ -318,6 +317,6 @@ static void check_tail_mirrors(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_tail_mirrors = {
     .id = "tails",
     .title = "unreplicated messages survive a failover that keeps names",
-    .is_within_domain = true,
+    .except = &strategy_domains,
     .run = check_tail_mirrors,
 };

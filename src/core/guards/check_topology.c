@@ -96,7 +96,7 @@ static void check_own_groups(struct ready_ctx *ctx)
     }
     for (size_t i = 0; i < view_domains(ctx->model); i++) {
         view_domain(ctx->model, i, &domain);
-        if (ctx->is_across_domains && !text_equal(domain.region, ctx->primary) &&
+        if (strategy_is_across_domains(ctx->strategy) && !text_equal(domain.region, ctx->primary) &&
             !text_equal(domain.region, ctx->standby)) {
             continue; /* a hub only forwards */
         }
@@ -209,9 +209,6 @@ void ready_run_in_topology(struct ready_ctx *ctx, const struct ready_check_def *
     if (has_id(check, "regions") && refusal != NULL && !is_stretched) {
         ready_raise(ctx, READY_STOP);
         EVIDENCE(ctx, "; no failover is possible: ", refusal);
-        ADD_REMEDY(ctx,
-                   ctx->is_across_domains
-                       ? "correct `domain` of the regions in the configuration"
-                       : "a failover needs a primary and a standby cluster, joined by gateways");
+        ADD_REMEDY(ctx, ctx->strategy->words->topology_remedy);
     }
 }

@@ -14,11 +14,9 @@
 #include "farshore/base/text.h"
 #include "farshore/core/estimate.h"
 #include "farshore/core/guard.h"
-#include "farshore/core/json_out.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/view_topology.h"
-#include "farshore/core/wide.h"
 
 const char *forecast_primary(const struct model *model)
 {
@@ -51,52 +49,34 @@ static struct ready_planned *planned_of(const struct model *model, struct ready_
 
 /* ---- the free space, without the operator's logins ---- */
 
-/* The region's servers as in plan_room.servers; NULL unless all are known. */
-static const char *describe_stores(const struct model *model, const char *region, int64_t expected,
-                                   struct ready_facts *survey)
+/* The standby's servers, if all are known. stores has a row for each of the survey's servers. */
+static struct server_stores list_stores(const struct model *model, const struct plan *plan,
+                                        const struct ready_facts *survey,
+                                        struct server_store *stores)
 {
-    struct strbuf text;
-    int64_t count = 0;
-    strbuf_init(&text, survey->alloc);
-    struct json_out out = json_out(&text);
-    json_open(&out, NULL, '[');
+    size_t count = 0;
     for (uint32_t i = 0; i < survey->server_count; i++) {
         const struct ready_server *server = &survey->servers[i];
-        if (!server->has_jetstream || !server->has_store || !text_equal(server->region, region)) {
-            continue;
+        if (server->has_jetstream && server->has_store && text_equal(server->region, plan->to)) {
+            stores[count++] = (struct server_store){
+                server->cluster, server->tags, {server->space[0], server->space[1]}};
         }
-        count++;
-        json_open(&out, NULL, '{');
-        json_text_if_any(&out, "cluster", server->cluster);
-        if (server->tags != NULL) {
-            json_raw(&out, "tags", server->tags);
-        }
-        json_int(&out, "storage", wide_count(server->store_used_bytes));
-        json_int(&out, "reserved_storage", wide_count(server->store_reserved_bytes));
-        json_int(&out, "memory", wide_count(server->memory_used_bytes));
-        json_int(&out, "reserved_memory", wide_count(server->memory_reserved_bytes));
-        json_open(&out, "config", '{');
-        json_int(&out, "max_storage", wide_count(server->store_limit_bytes));
-        json_int(&out, "max_memory", wide_count(server->memory_limit_bytes));
-        json_close(&out, '}');
-        json_close(&out, '}');
     }
-    json_close(&out, ']');
-    const char *list = keep_end(survey, &text);
-    return count >= expected || !view_has_system_account(model) ? list : NULL;
+    bool is_whole = (int64_t)count >= plan->standby_servers || !view_has_system_account(model);
+    return is_whole ? (struct server_stores){stores, count} : (struct server_stores){0};
 }
 
 /* usages has a row for each of the survey's accounts. */
 static struct plan_room room_of_survey(const struct model *model, const struct plan *plan,
-                                       struct ready_facts *survey, struct plan_usage *usages)
+                                       struct ready_facts *survey, struct plan_usage *usages,
+                                       struct server_store *stores)
 {
-    struct plan_room room = {.usages = usages};
-    room.servers = describe_stores(model, plan->to, plan->standby_servers, survey);
+    struct plan_room room = {.servers = list_stores(model, plan, survey, stores), .usages = usages};
     for (uint32_t i = 0; i < survey->account_count; i++) {
         const struct ready_account *account = &survey->accounts[i];
         const char *name = account->key != NULL ? view_account_name(model, account->key) : NULL;
         bool is_new = name != NULL && account->info != NULL &&
-                      (!plan->is_across_domains || text_equal(account->region, plan->to));
+                      strategy_shares_names(plan->strategy, account->region, plan->to);
         for (size_t k = 0; k < room.usage_count; k++) {
             is_new = is_new && !text_equal(usages[k].account, name);
         }
@@ -251,12 +231,16 @@ static void take_plan(const struct model *model, struct plan_facts facts, const 
     size_t most = out->account_count + 1;
     struct plan_usage *usages = alloc_zeroed(out->alloc, most, sizeof(*usages));
     struct guard_report report;
-    if (usages == NULL) {
+    size_t stores_bytes = (out->server_count + 1) * sizeof(struct server_store);
+    struct server_store *stores = usages != NULL ? alloc_zeroed(out->alloc, stores_bytes, 1) : NULL;
+    if (stores == NULL) {
+        alloc_release(out->alloc, usages, most * sizeof(*usages));
         out->has_failed = true;
         return;
     }
     facts.survey = out;
-    facts.room = facts.logins.is_asked ? facts.room : room_of_survey(model, plan, out, usages);
+    facts.room =
+        facts.logins.is_asked ? facts.room : room_of_survey(model, plan, out, usages, stores);
     guard_evaluate(model, &facts, plan, GUARD_ALL, out->alloc, &report);
     take_streams(model, plan, out);
     for (uint32_t i = 0; i < report.count; i++) {
@@ -272,6 +256,7 @@ static void take_plan(const struct model *model, struct plan_facts facts, const 
     out->has_failed = out->has_failed || report.has_failed;
     guard_report_end(&report);
     alloc_release(out->alloc, usages, most * sizeof(*usages));
+    alloc_release(out->alloc, stores, stores_bytes);
 }
 
 static enum ready_plan_state state_of_refusal(const struct model *model, const struct plan *plan)

@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "core/health/hold_served.h"
-#include "core/health/witness_impl.h"
 #include "core/plan/plan_select.h"
 #include "core/util/store.h"
 #include "farshore/base/array.h"
@@ -304,7 +303,7 @@ bool guard_needs_owners(const struct plan *plan, size_t step)
 {
     enum plan_kind kind = plan->steps[step].kind;
     return step_kind_has(kind, guard_writers.before) &&
-           (kind != DO_PROMOTE || plan->is_across_domains);
+           (kind != DO_PROMOTE || plan->strategy->fence == FENCE_ON_RETURN);
 }
 
 static bool is_due(const struct guard_ctx *ctx)
@@ -344,10 +343,18 @@ static void evaluate(const struct model *model, const struct plan_facts *facts,
     read_region_health(&ctx);
     for (size_t i = 0; i < guard_count; i++) {
         ctx.guard = guard_table[i];
-        if (is_due(&ctx)) {
-            ctx.first_finding = out->count;
-            ctx.next_step = next_step(&ctx);
-            ctx.guard->judge(&ctx);
+        bool is_variant = ctx.guard->variant.strategy == plan->strategy;
+        void (*judge)(struct guard_ctx *) =
+            is_variant ? ctx.guard->variant.judge : ctx.guard->judge;
+        if ((judge == NULL && !is_variant) || !is_due(&ctx)) {
+            continue;
+        }
+        ctx.first_finding = out->count;
+        ctx.next_step = next_step(&ctx);
+        if (judge != NULL) {
+            judge(&ctx);
+        } else {
+            NOT_APPLICABLE(&ctx, ctx.guard->variant.not_applicable);
         }
     }
     guard_find_worst(out);

@@ -9,7 +9,6 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/lock_value.h"
-#include "farshore/core/view_topology.h"
 #include "guard_impl.h"
 
 /* A region whose lock is lacking, and in which the plan changes a stream; NULL if there is none. */
@@ -46,17 +45,10 @@ static void check_both_locks(struct guard_ctx *ctx)
     }
 }
 
-static void check_domains(struct guard_ctx *ctx)
-{
-    if (view_is_across_domains(ctx->model)) {
-        check_both_locks(ctx);
-    }
-}
-
 const struct guard guard_both_locks = {
     .id = LOCK_SPLIT_GUARD,
     .title = "Both locks",
-    .judge = check_domains,
+    .variant = {&strategy_domains, .judge = check_both_locks},
     .day = {.outlook = OUTLOOK_MOMENTARY},
     .waiver = WAIVE_WARN,
     .accepts = "that two runs may have acted at the same time",

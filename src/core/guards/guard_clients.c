@@ -29,7 +29,7 @@ static bool has_custom_cutover(const struct plan *plan)
 static void check_clients(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    if (!plan->is_across_domains || !has_step(plan, DO_VERIFY) || plan->stream_count == 0 ||
+    if (!has_step(plan, DO_VERIFY) || plan->stream_count == 0 ||
         canary_is_stream(plan->streams[0].origin)) {
         return;
     }
@@ -60,7 +60,7 @@ static void check_clients(struct guard_ctx *ctx)
 const struct guard guard_clients = {
     .id = "G63",
     .title = "Clients of the old side",
-    .judge = check_clients,
+    .variant = {&strategy_domains, .judge = check_clients},
     .verbs = VERB_MOVES_LIVE,
     .waiver = WAIVE_WARN,
     .accepts = "that clients may stay in the old region",

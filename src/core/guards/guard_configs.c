@@ -3,6 +3,7 @@
  */
 #include "core/plan/plan_accounts.h"
 #include "core/plan/plan_unseen.h"
+#include "core/views/saved_config.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "guard_impl.h"
@@ -21,13 +22,12 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
         SET_REMEDY(ctx, ctx->plan->from,
                    " is up, but has not reported the config yet: ", "try again with --for 15s.",
                    or_else);
-    } else if (is_missing && !ctx->plan->is_across_domains &&
-               model_has_system_account(ctx->model)) {
+    } else if (is_missing && saved_config_is_replaceable(ctx->model)) {
         SET_REMEDY(ctx,
                    "Have the meta leader list the config now: `farshore plan offline`. Wait up to ",
                    "4 minutes otherwise, or add --stream-config FILE, the saved output of ",
                    "`nats stream info STREAM --json`.", or_else);
-    } else if (is_missing && !ctx->plan->is_across_domains) {
+    } else if (is_missing && strategy_has_verb(ctx->plan->strategy, VERB_OFFLINE)) {
         SET_REMEDY(ctx, "Wait: the meta leader lists a dead stream's config within 4 minutes of ",
                    "the crash, and farshore waits for it unless --for is given. Or add ",
                    "--stream-config FILE, the saved output of `nats stream info STREAM --json`.",
@@ -114,8 +114,7 @@ static void check_configs(struct guard_ctx *ctx)
                                      : " streams have a known config",
              from_files > 0 ? "; " : "", from_files > 0 ? ready_print(&files, from_files) : "",
              from_files > 0 ? " from --stream-config" : "",
-             from_files > 0 && !plan->is_across_domains ? ", which the fence writes to the origin"
-                                                        : "");
+             from_files > 0 ? plan->strategy->words->config_use : "");
     }
 }
 

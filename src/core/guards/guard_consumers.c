@@ -151,7 +151,8 @@ static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream
                          struct tally *tally)
 {
     struct consumer_set set;
-    bool keeps_policies = stream->naming.is_reclaimed || ctx->plan->is_across_domains;
+    bool keeps_policies =
+        stream->naming.has_name || strategy_is_across_domains(ctx->plan->strategy);
     plan_fit_consumers(ctx->model, stream, ctx->report->alloc, &set);
     tally->is_all_ok = check_consumers_known(ctx, stream, &set) && tally->is_all_ok;
     for (enum consumer_issue issue = 0; issue < CONSUMER_ISSUES; issue++) {
@@ -175,7 +176,7 @@ static void count_recorded(struct guard_ctx *ctx, const struct plan_stream *stre
 {
     (void)ctx;
     struct json_list rows = json_list(json_span_text(stream->record), "consumers");
-    while (stream->earlier.stage < MOVE_REMOVED && json_list_object(&rows)) {
+    while (stream->state != LIFE_REMIRRORING && json_list_object(&rows)) {
         tally->created++;
     }
 }

@@ -165,8 +165,8 @@ static void find_mirror_settings(struct guard_ctx *ctx, const struct plan_stream
     const struct plan_naming *naming = &stream->naming;
     uint32_t at = plan_mirror_row(ctx->model, stream);
     const char *mirror = at != ROW_NONE ? ctx->model->streams[at].raw_config : NULL;
-    bool is_in_place =
-        naming->has_name && !naming->is_copied && naming->emptied == EMPTY_NOT_CHOSEN;
+    bool is_promoted = !plan_has_steps(stream, STEPS_MIRROR) && naming->emptied == EMPTY_NOT_CHOSEN;
+    bool is_in_place = is_promoted && !naming->is_copied;
     const char *setting =
         is_in_place && mirror != NULL ? find_fixed_setting(config, json_span_text(mirror)) : NULL;
     if (setting != NULL) {
@@ -180,7 +180,7 @@ static void find_mirror_settings(struct guard_ctx *ctx, const struct plan_stream
         placement_fit_in(config, ctx->plan->to, ctx->facts->room.servers, 1) == PLACEMENT_KEPT) {
         NOTE_DIFFERENCE(ctx, &placed, stream, "keeps its mirror's placement");
     }
-    if (naming->has_name && naming->emptied == EMPTY_NOT_CHOSEN && json_has(config, "sources")) {
+    if (is_promoted && json_has(config, "sources")) {
         NOTE_DIFFERENCE(ctx, &sourced, stream, "loses its sources");
     }
 }
@@ -228,14 +228,13 @@ static void check_declarations(struct guard_ctx *ctx)
         if (config.length == 0 && at != ROW_NONE) {
             config = json_span_text(ctx->model->streams[at].raw_config);
         }
-        if (!plan_takes_over(stream) || config.length == 0 ||
-            !(naming->is_reclaimed || naming->has_name)) {
+        if (!plan_takes_over(stream) || config.length == 0 || !naming->has_name) {
             continue;
         }
         find_placement(ctx, stream, config);
         find_raised_limits(ctx, stream, config);
         find_mirror_settings(ctx, stream, config);
-        if (plan_reclaims(stream)) {
+        if (plan_has_steps(stream, STEPS_MIRROR) && naming->emptied == EMPTY_NOT_CHOSEN) {
             find_sources(ctx, stream, config);
         }
     }

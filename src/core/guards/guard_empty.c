@@ -6,12 +6,17 @@
 #include "farshore/core/mqtt.h"
 #include "guard_impl.h"
 
-static const char *recovery_of(const struct plan_naming *naming)
+static const char *recovery_of(const struct plan_stream *stream)
 {
-    return naming->has_name                  ? " until `reconcile` copies them from the old origin"
-           : naming->tail == PLAN_TAIL_GATE  ? "; the gates set them aside for `reconcile --import`"
-           : naming->tail == PLAN_TAIL_SMALL ? "; only those in its tail mirror can be recovered"
-                                             : ", and cannot be recovered";
+    const struct plan_naming *naming = &stream->naming;
+    if (naming->has_name && !plan_has_steps(stream, STEPS_MIRROR)) {
+        return " until `reconcile` copies them from the old origin";
+    }
+    if (naming->tail == PLAN_TAIL_GATE) {
+        return "; the gates set them aside for `reconcile --import`";
+    }
+    return naming->tail == PLAN_TAIL_SMALL ? "; only those in its tail mirror can be recovered"
+                                           : ", and cannot be recovered";
 }
 
 static void find_emptied(struct guard_ctx *ctx, const struct plan_stream *stream)
@@ -30,7 +35,7 @@ static void find_emptied(struct guard_ctx *ctx, const struct plan_stream *stream
                    " is created EMPTY in ", ctx->plan->to, ": ",
                    lost >= 0 ? "up to " : "an unknown number of",
                    lost >= 0 ? ready_print(&number, lost) : "",
-                   lost == 1 ? " message is lost" : " messages are lost", recovery_of(naming),
+                   lost == 1 ? " message is lost" : " messages are lost", recovery_of(stream),
                    choices[naming->emptied]);
     if (needs_limit) {
         guard_set_risk(ctx, RISK_EMPTY, lost);
@@ -66,20 +71,17 @@ const struct guard guard_emptied = {
     .warn = "The stream has more messages than that limit, or their number is unknown.",
 };
 
-static bool keeps_name(const struct plan *plan, const struct stream_fate *fate)
-{
-    const struct plan_stream *stream = plan_find_stream(plan, fate->account, fate->stream);
-    return stream != NULL &&
-           (stream->naming.is_reclaimed || stream->naming.has_name || stream->lack != NULL);
-}
-
 static void check_mqtt(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->fate_count; i++) {
         const struct stream_fate *fate = &plan->fates[i];
         /* G4 reports a stream above that level, and G7 one that cannot be planned. */
-        if (mqtt_is_stream(fate->stream) && fate->level == FATE_NOTE && !keeps_name(plan, fate)) {
+        const struct plan_stream *stream = mqtt_is_stream(fate->stream)
+                                               ? plan_find_stream(plan, fate->account, fate->stream)
+                                               : NULL;
+        bool is_down = stream == NULL || (!stream->naming.has_name && stream->lack == NULL);
+        if (mqtt_is_stream(fate->stream) && fate->level == FATE_NOTE && is_down) {
             FIND_REASON(ctx, "mqtt-down", fate->account, fate->stream, GUARD_WARN, 0,
                         "no MQTT client of account ", fate->account, " can connect in ", plan->to,
                         ": ", fate->stream, " does not get its name there");

@@ -32,11 +32,16 @@ struct guard_ctx;
 struct guard {
     const char *id; /* stored in journals and typed in waivers: never change or reuse one */
     const char *title;
-    void (*judge)(struct guard_ctx *ctx);
-    struct guard_day day; /* the default for its findings; guard_day() changes one */
-    unsigned verbs;       /* applies to verbs with any of these traits; 0 for all verbs */
-    unsigned except;      /* does not apply to verbs with any of these traits */
-    unsigned before;      /* evaluated again before each step with any of these traits */
+    void (*judge)(struct guard_ctx *ctx); /* NULL: it exists only in the strategy of `variant` */
+    struct {
+        const struct strategy *strategy;
+        void (*judge)(struct guard_ctx *ctx);
+        const char *not_applicable; /* without a judge: the finding */
+    } variant;                      /* replaces `judge` in plans of that strategy */
+    struct guard_day day;           /* the default for its findings; guard_day() changes one */
+    unsigned verbs;                 /* applies to verbs with any of these traits; 0 for all verbs */
+    unsigned except;                /* does not apply to verbs with any of these traits */
+    unsigned before;                /* evaluated again before each step with any of these traits */
     enum guard_waiver waiver;
     const char *accepts;     /* completes "You accept ..." beside a phrase that waives the guard */
     bool has_plain_findings; /* with WAIVE_STOP: some are waived without a stream name */

@@ -55,9 +55,7 @@ static void judge_result(struct guard_ctx *ctx, const struct leaf_result *result
 static void check_closed_link(struct guard_ctx *ctx)
 {
     struct leaf_result result;
-    if (!ctx->plan->is_across_domains) {
-        return;
-    }
+
     if (!ctx->facts->logins.is_asked) {
         NOT_CHECKED(ctx, "the link's last test is read with the operator's logins");
     } else if (leaf_result_read(json_span_text(ctx->facts->link_result), &result)) {
@@ -73,7 +71,7 @@ static void check_closed_link(struct guard_ctx *ctx)
 const struct guard guard_closed_link = {
     .id = "G60",
     .title = "Closed link",
-    .judge = check_closed_link,
+    .variant = {&strategy_domains, .judge = check_closed_link},
     .day =
         {.check = "link",
          .remedy =

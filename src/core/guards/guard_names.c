@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "core/util/versions.h"
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
 #include "farshore/core/wide.h"
@@ -16,20 +15,15 @@
 
 static bool needs_tail_check(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    return plan_reclaims(stream) && !plan_is_past_origin(stream) && guard_is_about(ctx, stream);
-}
-
-/* True if the plan creates a second copy of the stream in the standby. */
-static bool needs_space(const struct plan_naming *naming)
-{
-    return naming->is_reclaimed || naming->is_copied;
+    return plan_has_steps(stream, STEPS_ERASE) && stream->naming.emptied == EMPTY_NOT_CHOSEN &&
+           guard_is_about(ctx, stream);
 }
 
 static int64_t count_reclaimed(const struct plan *plan)
 {
     int64_t count = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        count += needs_space(&plan->streams[i].naming) ? 1 : 0;
+        count += plan_naming_recreates(&plan->streams[i].naming) ? 1 : 0;
     }
     return count;
 }
@@ -164,7 +158,7 @@ static struct need space_needed(const struct plan *plan, bool is_in_memory, cons
     struct need need = {0};
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_naming *naming = &plan->streams[i].naming;
-        if (needs_space(naming) && naming->is_in_memory == is_in_memory &&
+        if (plan_naming_recreates(naming) && naming->is_in_memory == is_in_memory &&
             (account == NULL || text_equal(account, plan->streams[i].account)) &&
             (replicas == 0 || replicas == naming->replicas)) {
             int64_t one = wide_later(naming->bytes, naming->max_bytes);
@@ -176,11 +170,6 @@ static struct need space_needed(const struct plan *plan, bool is_in_memory, cons
         }
     }
     return need;
-}
-
-static int64_t read_bytes(struct json_span from, const char *path)
-{
-    return wide_unwrapped(json_u64(from, path));
 }
 
 static bool find_shortage(struct guard_ctx *ctx, const char *who, const char *name, int64_t needed,
@@ -226,28 +215,22 @@ static void find_full_accounts(struct guard_ctx *ctx)
     }
 }
 
-/* Report a STOP if the standby's servers lack space. Returns how many servers responded. */
-static int64_t find_full_servers(struct guard_ctx *ctx, bool is_in_memory)
+/* Report a STOP if the standby's servers lack space. */
+static void find_full_servers(struct guard_ctx *ctx, bool is_in_memory)
 {
     const struct need need = space_needed(ctx->plan, is_in_memory, NULL, 0);
-    int64_t all = 0, most = 0, least = INT64_MAX, count = 0;
-    for (struct json_list servers = json_list(json_span_text(ctx->facts->room.servers), "");
-         json_list_object(&servers); count++) {
-        struct json_span jsz = servers.item;
-        int64_t taken =
-            wide_later(read_bytes(jsz, is_in_memory ? "memory" : "storage"),
-                       read_bytes(jsz, is_in_memory ? "reserved_memory" : "reserved_storage"));
-        int64_t left = wide_count(
-            read_bytes(jsz, is_in_memory ? "config.max_memory" : "config.max_storage") - taken);
+    int64_t all = 0, most = 0, least = INT64_MAX;
+    const struct server_stores servers = ctx->facts->room.servers;
+    for (size_t i = 0; i < servers.count; i++) {
+        int64_t left = server_space_free(&servers.rows[i].space[is_in_memory]);
         all = wide_add(all, left);
         most = wide_later(most, left);
         least = left < least ? left : least;
     }
-    if (count > 0 && !find_shortage(ctx, "", ctx->plan->to, need.reserved, all) &&
+    if (servers.count > 0 && !find_shortage(ctx, "", ctx->plan->to, need.reserved, all) &&
         !find_shortage(ctx, "the emptiest server of ", ctx->plan->to, need.largest, most)) {
         (void)find_shortage(ctx, "the fullest server of ", ctx->plan->to, need.each, least);
     }
-    return count;
 }
 
 /* Servers refuse to create a stream with more replicas than they can place. */
@@ -257,7 +240,8 @@ static void find_unplaceable(struct guard_ctx *ctx, int64_t servers)
     struct ready_number replicas, count;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (needs_space(&stream->naming) && stream->earlier.stage <= MOVE_ERASED &&
+        if (plan_naming_recreates(&stream->naming) &&
+            (!plan_is_past_origin(stream) || plan_has_steps(stream, STEPS_COPY)) &&
             stream->naming.replicas > servers) {
             FIND_REASON(ctx, "few-servers", stream->account, stream->origin, GUARD_STOP, 0,
                         stream->origin, " needs ", ready_print(&replicas, stream->naming.replicas),
@@ -286,7 +270,7 @@ static bool has_usage(const struct plan_room *room, const char *account)
 static bool is_first_of_account(const struct plan *plan, uint32_t index)
 {
     for (uint32_t i = index; i-- > 0;) {
-        if (needs_space(&plan->streams[i].naming) &&
+        if (plan_naming_recreates(&plan->streams[i].naming) &&
             text_equal(plan->streams[i].account, plan->streams[index].account)) {
             return false;
         }
@@ -298,8 +282,8 @@ static void find_unknown_limits(struct guard_ctx *ctx)
 {
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
-        if (needs_space(&stream->naming) && !has_usage(&ctx->facts->room, stream->account) &&
-            is_first_of_account(ctx->plan, i)) {
+        if (plan_naming_recreates(&stream->naming) &&
+            !has_usage(&ctx->facts->room, stream->account) && is_first_of_account(ctx->plan, i)) {
             FIND_REASON(ctx, "limits-unknown", NULL, stream->account, GUARD_WARN, -1,
                         "the limits of account ", stream->account,
                         " are unknown: no response to $JS.API.INFO");
@@ -315,7 +299,7 @@ static void check_second_copy(struct guard_ctx *ctx)
     if (count_reclaimed(plan) == 0) {
         return;
     }
-    if (ctx->facts->room.servers == NULL) {
+    if (ctx->facts->room.servers.rows == NULL) {
         FIND_REASON(ctx, "room-unknown", NULL, NULL, GUARD_WARN, -1, "the free space in ", plan->to,
                     " was not queried");
         guard_day(ctx)->outlook = OUTLOOK_UNOBSERVED;
@@ -324,8 +308,9 @@ static void check_second_copy(struct guard_ctx *ctx)
     bool sees_servers = model_has_system_account(ctx->model);
     find_full_accounts(ctx);
     if (sees_servers) {
-        (void)find_full_servers(ctx, true);
-        find_unplaceable(ctx, find_full_servers(ctx, false));
+        find_full_servers(ctx, true);
+        find_full_servers(ctx, false);
+        find_unplaceable(ctx, (int64_t)ctx->facts->room.servers.count);
     }
     find_unknown_limits(ctx);
     if (guard_has_found(ctx)) {
@@ -368,11 +353,12 @@ static void check_ahead(struct guard_ctx *ctx)
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->naming.is_reclaimed && stream->naming.ahead != NULL) {
+        if (stream->naming.ahead != NULL) {
             FIND_BY_STREAM(ctx, "ahead", stream, GUARD_STOP, stream->naming.ahead);
         }
     }
-    if (!guard_has_found(ctx) && count_reclaimed(plan) > 0 && !plan->is_across_domains) {
+    if (!guard_has_found(ctx) && count_reclaimed(plan) > 0 &&
+        strategy_has_verb(plan->strategy, VERB_RECLAIM)) {
         FIND(ctx, GUARD_GO, 0,
              "other mirrors and sourcing streams, if any, will skip no new message");
     }
@@ -435,7 +421,7 @@ static void check_names(struct guard_ctx *ctx)
     find_renamed(ctx);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if ((plan_reclaims(stream) || stream->naming.is_copied) && stream->naming.older > 0) {
+        if (stream->lack == NULL && stream->naming.older > 0) {
             FIND_REASON(
                 ctx, "older", stream->account, stream->origin, GUARD_GO, 0, stream->mirror,
                 " has up to ", ready_print(&count, stream->naming.older), " old messages that ",

@@ -10,7 +10,6 @@
 #include "core/plan/plan_select.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
-#include "farshore/core/view_topology.h"
 #include "guard_impl.h"
 
 #define COOLDOWN_NS (3600 * NS_PER_S) /* reversing a run sooner than this needs a waiver */
@@ -104,7 +103,7 @@ static void check_lock(struct guard_ctx *ctx)
     }
     const char *name = ctx->plan->steps[0].region;
     uint32_t region = model_find_region(ctx->model, name);
-    if (view_is_across_domains(ctx->model)) { /* that region itself has reported it */
+    if (ctx->plan->strategy->lock == LOCK_IN_EACH_DOMAIN) { /* that region itself has reported it */
         FIND(ctx, GUARD_GO, 0, "the bucket FARSHORE_LOCK does not exist in ", name,
              ": the run creates it in each region that responds, then acquires the locks");
     } else if (view_stream_created(ctx->model, "KV_FARSHORE_LOCK") > 0) {

@@ -127,12 +127,9 @@ static void remedy_life(struct guard_ctx *ctx)
         SET_REMEDY(ctx, "Move a region that is alive with `farshore plan switchover`, or stop ",
                    "all of its servers first.");
     } else if (verdict == VERDICT_PARTITION) {
-        SET_REMEDY(ctx,
-                   ctx->plan->is_across_domains ? "Repair the leaf node connection to "
-                                                : "Repair the gateways to ",
-                   from_name(ctx),
+        SET_REMEDY(ctx, ctx->plan->strategy->words->repair_link, from_name(ctx),
                    ", or stop all of its servers, so that it accepts no more writes.");
-    } else if (verdict == VERDICT_SUSPECT && ctx->plan->is_across_domains &&
+    } else if (verdict == VERDICT_SUSPECT && ctx->plan->strategy->death == DEATH_OUTSIDE_LINK &&
                ctx->model->regions[ctx->from].was_apart) {
         SET_REMEDY(ctx,
                    "A JetStream domain that is only cut off goes on accepting writes. Confirm from "
@@ -506,10 +503,7 @@ static void check_quorum(struct guard_ctx *ctx)
     struct meta_view meta;
     struct ready_number alive;
     struct ready_number size;
-    if (ctx->plan->is_across_domains) {
-        check_domain_quorums(ctx);
-        return;
-    }
+
     if (!model_has_system_account(ctx->model)) {
         check_meta_leader(ctx);
         return;
@@ -544,6 +538,7 @@ const struct guard guard_quorum = {
     .id = "G21",
     .title = "JetStream meta quorum",
     .judge = check_quorum,
+    .variant = {&strategy_domains, .judge = check_domain_quorums},
     .day = {.check = "quorum",
             .remedy = "add an arbiter in a third region, or upgrade to nats-server 2.15, whose "
                       "quorum a failover can rescue"},

@@ -183,10 +183,7 @@ static bool is_outside(const struct model *model, uint32_t server)
 static void check_joined(struct guard_ctx *ctx)
 {
     const struct model *model = ctx->model;
-    if (ctx->plan->is_across_domains) {
-        NOT_APPLICABLE(ctx, "across JetStream domains, no server is removed from a meta group");
-        return;
-    }
+
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
         if (row->name != NULL && row->region == ctx->from && row->state == SERVER_UP &&
@@ -205,6 +202,8 @@ const struct guard guard_joined = {
     .id = "G53",
     .title = "New servers have joined",
     .judge = check_joined,
+    .variant = {&strategy_domains, NULL,
+                "across JetStream domains, no server is removed from a meta group"},
     .verbs = VERB_DEMOTES,
     .waiver = WAIVE_WARN,
     .accepts = "that a new server has not joined yet",

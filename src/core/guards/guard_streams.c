@@ -52,10 +52,11 @@ static bool take_owner(const struct guard_ctx *ctx, const struct plan_stream *st
         }
         is_reported = true;
         if (row->stream == NULL || is_allowed(ctx, stream, row->stream) ||
-            (ctx->plan->is_across_domains && strcmp(row->stream, PAIR_NOTES) == 0)) {
+            strcmp(row->stream, PAIR_NOTES) == 0) {
             continue;
         }
-        if (strcmp(row->stream, stream->origin) == 0 && !ctx->plan->is_across_domains) {
+        if (strcmp(row->stream, stream->origin) == 0 &&
+            strategy_shares_names(ctx->plan->strategy, ctx->plan->from, ctx->plan->to)) {
             out->is_origin = true;
         } else {
             out->other = row->stream;
@@ -192,10 +193,7 @@ static void check_fence(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     uint32_t count = 0;
-    if (plan->is_across_domains) { /* there is no fence window, and G60 checks the link instead */
-        NOT_APPLICABLE(ctx, "across JetStream domains, a dead region is not fenced");
-        return;
-    }
+
     if (guard_has_step(ctx, STEP_FENCES)) {
         check_fence_window(ctx);
         return;
@@ -232,6 +230,7 @@ const struct guard guard_fence = {
     .id = "G5",
     .title = "Fence of the origins",
     .judge = check_fence,
+    .variant = {&strategy_domains, NULL, "across JetStream domains, a dead region is not fenced"},
     .day = {.outlook = OUTLOOK_MOMENTARY},
     .verbs = VERB_ONLY_FENCES | VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .before = STEP_FENCES | STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR,
@@ -279,7 +278,7 @@ static bool check_writer(struct guard_ctx *ctx, const struct plan_stream *stream
     struct owners owners = owners_of(ctx, stream);
     const char *rival = owners.other == NULL ? find_overlap(ctx, stream) : NULL;
     if (verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES) && stream->is_promoted &&
-        !ctx->plan->is_across_domains) { /* there, G61 */
+        ctx->plan->strategy->fence == FENCE_BY_META_GROUP) { /* else G61 */
         FIND_REASON(ctx, "promoted", stream->account, stream->origin, GUARD_STOP, 0, stream->mirror,
                     " has replaced ", stream->origin,
                     ": after an unfence, both would accept writes");
@@ -411,7 +410,7 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
             return;
         }
     }
-    if (count == 0 && ctx->plan->is_across_domains) {
+    if (count == 0 && plan_has_steps(stream, STEPS_OPEN)) {
         FIND(ctx, GUARD_GO, 0, "the mirror of ", stream->origin,
              " has no message to deliver again");
         return;
@@ -437,11 +436,12 @@ static void check_retention(struct guard_ctx *ctx)
         }
         if (stream->retention == NULL || strcmp(stream->retention, "limits") == 0) {
             unknown += stream->retention == NULL && stream->lack != NULL ? 1 : 0;
-        } else if (plan->is_across_domains && verb_has(plan->verb, VERB_MOVES_LIVE)) {
+        } else if (strategy_is_across_domains(plan->strategy) &&
+                   verb_has(plan->verb, VERB_MOVES_LIVE)) {
             FIND(ctx, GUARD_GO, 0, stream->origin, " keeps its retention ", stream->retention,
                  ": its consumers resume at their ack floors");
         } else if (stream->naming.is_reclaimed ||
-                   (stream->record != NULL && plan->is_across_domains &&
+                   (stream->record != NULL && plan_has_steps(stream, STEPS_OPEN) &&
                     plan->verb == VERB_FAILOVER && !plan_keeps_finished_jobs(ctx->model, stream))) {
             find_redelivered(ctx, stream);
         } else {
@@ -498,7 +498,7 @@ static int64_t saved_bytes(const struct guard_ctx *ctx, const struct plan_stream
     bool is_moving_home = verb_has(verb, VERB_RETURNS_HOME);
     bool is_saved = verb_has(verb, VERB_DEMOTES);
     bool is_restored = stream->recipe == RECIPE_RESTORE && (is_moving_home || !stream->is_promoted);
-    bool is_swapped = stream->recipe == RECIPE_RESTORE && stream->naming.is_reclaimed;
+    bool is_swapped = stream->recipe == RECIPE_RESTORE && stream->naming.has_name;
     return (is_saved ? bytes_of(ctx, plan_origin_row(ctx->model, stream)) : 0) +
            (is_restored && !stream->naming.is_left
                 ? bytes_of(ctx, plan_mirror_row(ctx->model, stream))
@@ -556,9 +556,7 @@ static bool needs_no_probe(const struct plan *plan, const struct plan_step *step
         const struct plan_stream *stream = &plan->streams[i];
         if (plan_is_about(step, stream) &&
             (stream->is_relocated ||
-             ((stream->naming.is_reclaimed ||
-               (plan->is_across_domains && text_equal(stream->origin, stream->successor))) &&
-              stream_is_bucket(stream->origin)))) {
+             (plan_ends_with_name(plan, stream) && stream_is_bucket(stream->origin)))) {
             return true;
         }
     }

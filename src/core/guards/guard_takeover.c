@@ -4,49 +4,41 @@
  * Why:   no server knows both streams of a pair, so none refuses two writers, or none at all.
  * See:   docs/TOPOLOGIES.md; tests/unit/core/domains/test_plan_takeover.c
  */
+#include "core/health/stream_life.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "guard_impl.h"
 
 /* ---- the other side of a fence ---- */
 
-enum writer {
-    WRITER_IS_UNKNOWN,
-    WRITER_IS_CLOSED,   /* a mirror, fenced, or missing */
-    WRITER_IS_UNOPENED, /* a failover has ended its mirroring, and has not finished */
-    WRITER_IS_OPEN,
-};
-
-static enum writer other_writer(const struct guard_ctx *ctx, const struct plan_stream *stream)
+static enum stream_role other_writer(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     uint32_t at = plan_mirror_row(ctx->model, stream);
-    const struct stream_row *row = at != ROW_NONE ? &ctx->model->streams[at] : NULL;
     if (!judge_answers(ctx->model, ctx->to)) {
-        return WRITER_IS_UNKNOWN;
+        return STREAM_IS_UNKNOWN;
     }
-    if (row == NULL || row->gone_mono_ns != NEVER || row->mirror != ROW_NONE) {
-        return WRITER_IS_CLOSED;
+    if (at == ROW_NONE) {
+        return STREAM_IS_ABSENT;
     }
-    return row->raw_config == NULL             ? WRITER_IS_UNKNOWN
-           : row->is_restored                  ? WRITER_IS_UNOPENED
-           : config_is_parked(row->raw_config) ? WRITER_IS_CLOSED
-                                               : WRITER_IS_OPEN;
+    enum stream_role role = stream_last_role(ctx->model, &ctx->model->streams[at]);
+    bool needs_config = role != STREAM_IS_ABSENT && role != STREAM_IS_MIRROR;
+    return needs_config && ctx->model->streams[at].raw_config == NULL ? STREAM_IS_UNKNOWN : role;
 }
 
 static void check_fence_of(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     const struct plan *plan = ctx->plan;
-    enum writer other = other_writer(ctx, stream);
-    if (other == WRITER_IS_UNOPENED) {
+    enum stream_role other = other_writer(ctx, stream);
+    if (other == STREAM_IS_UNOPENED) {
         FIND_REASON(ctx, "unopened", stream->account, stream->origin, GUARD_WARN, 0, stream->mirror,
                     " in ", plan->to, " has no subjects yet: after the fence, no stream accepts ",
                     "the writes until its failover is finished");
         SET_REMEDY(ctx, "Accept it with --waive G61, and then run `farshore run failover`.");
-    } else if (other != WRITER_IS_OPEN) {
+    } else if (other != STREAM_IS_WRITER) {
         FIND_REASON(ctx, "no-writer", stream->account, stream->origin, GUARD_STOP, 0,
                     stream->mirror, " in ", plan->to,
-                    other == WRITER_IS_CLOSED ? " accepts no writes"
-                                              : " is not known to accept writes",
+                    other != STREAM_IS_UNKNOWN ? " accepts no writes"
+                                               : " is not known to accept writes",
                     ": after the fence, no stream would");
     }
 }
@@ -54,14 +46,14 @@ static void check_fence_of(struct guard_ctx *ctx, const struct plan_stream *stre
 static void check_unfence_of(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     const struct plan *plan = ctx->plan;
-    enum writer other = other_writer(ctx, stream);
-    if (other == WRITER_IS_UNKNOWN) {
+    enum stream_role other = other_writer(ctx, stream);
+    if (other == STREAM_IS_UNKNOWN) {
         FIND_REASON(ctx, "writer-unknown", stream->account, stream->origin, GUARD_WARN, -1,
                     "it is unknown whether ", stream->mirror, " in ", plan->to,
                     " accepts writes: after the unfence, both streams may");
         SET_REMEDY(ctx, "Make sure that the servers of ", plan->to,
                    " are stopped, and accept it with --waive G61.");
-    } else if (other == WRITER_IS_OPEN) {
+    } else if (other == STREAM_IS_WRITER) {
         FIND_REASON(ctx, "two-writers", stream->account, stream->origin, GUARD_STOP, 0,
                     stream->mirror, " in ", plan->to,
                     " accepts writes: after the unfence, both streams would");
@@ -73,9 +65,7 @@ static void check_other_side(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     bool is_fence = verb_has(plan->verb, VERB_ONLY_FENCES);
-    if (!plan->is_across_domains) {
-        return;
-    }
+
     if (!judge_answers(ctx->model, ctx->from)) {
         FIND(ctx, GUARD_STOP, ctx->life_age_ns, plan->from,
              " does not respond, and only its own servers can change its streams");
@@ -97,7 +87,7 @@ static void check_other_side(struct guard_ctx *ctx)
 const struct guard guard_other_side = {
     .id = "G61",
     .title = "One writer across domains",
-    .judge = check_other_side,
+    .variant = {&strategy_domains, .judge = check_other_side},
     .verbs = VERB_ONLY_FENCES | VERB_ONLY_UNFENCES,
     .before = STEP_FENCES | STEP_UNFENCES,
     .waiver = WAIVE_WARN,
@@ -170,9 +160,7 @@ static void find_differences(struct guard_ctx *ctx, const struct plan_stream *st
 static void check_in_place(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    if (!plan->is_across_domains) {
-        return;
-    }
+
     check_versions(ctx, verb_has(plan->verb, VERB_RETURNS_HOME) ? ctx->from : ctx->to);
     for (uint32_t i = 0; i < plan->stream_count && verb_has(plan->verb, VERB_LOSES_MESSAGES); i++) {
         const struct plan_stream *stream = &plan->streams[i];
@@ -186,7 +174,7 @@ static void check_in_place(struct guard_ctx *ctx)
 const struct guard guard_in_place = {
     .id = "G62",
     .title = "Promotion across domains",
-    .judge = check_in_place,
+    .variant = {&strategy_domains, .judge = check_in_place},
     .day = {.remedy = "upgrade the region's servers to nats-server 2.12 or later"},
     .verbs = VERB_PROMOTES | VERB_RETURNS_HOME,
     .waiver = WAIVE_WARN,

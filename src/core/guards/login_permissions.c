@@ -123,7 +123,7 @@ static void test_entry(struct search *search, const struct step_subject *entry, 
 static unsigned roles_of(const struct search *search, const struct step_subjects *declared)
 {
     if (declared->is_never_urgent ||
-        (declared->is_only_across_domains && !ready_has_domains(search->ctx->facts))) {
+        !step_subjects_apply(declared, ready_strategy(search->ctx->facts))) {
         return 0;
     }
     if (!search->is_failover) {
@@ -134,7 +134,7 @@ static unsigned roles_of(const struct search *search, const struct step_subjects
     if (declared->recipe != RECIPE_BY_VERSION && declared->recipe != recipe) {
         return 0;
     }
-    bool reclaims = search->ctx->facts->keeps_names && !search->ctx->is_across_domains;
+    bool reclaims = strategy_erases_origins(search->ctx->strategy);
     return declared->failover | (reclaims ? declared->reclaim : 0);
 }
 

@@ -17,7 +17,6 @@
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/view_coverage.h"
-#include "farshore/core/view_subjects.h"
 #include "farshore/core/view_topology.h"
 #include "readiness_impl.h"
 
@@ -78,7 +77,7 @@ const struct name_table names_ready_result = {result_words, 4};
 const char *ready_check_id(size_t n)
 {
     for (size_t i = 0; i < CHECKS; i++) {
-        if (checks[i]->applies == NULL && n-- == 0) {
+        if (checks[i]->applies == NULL && checks[i]->only == NULL && n-- == 0) {
             return checks[i]->id;
         }
     }
@@ -271,18 +270,6 @@ static bool is_own_stream(const struct ready_ctx *ctx, const struct ready_stream
            tail_mirror_origin(stream->name) != NULL;
 }
 
-bool ready_is_fenced(const struct ready_stream *stream)
-{
-    for (const char *at = stream->subjects; at != NULL && *at != '\0';) {
-        const char *end = strchr(at, ' ');
-        if (subject_is_parking(at, end != NULL ? (size_t)(end - at) : strlen(at))) {
-            return true;
-        }
-        at = end != NULL ? end + 1 : NULL;
-    }
-    return false;
-}
-
 bool ready_is_application(const struct ready_ctx *ctx, const struct ready_stream *stream)
 {
     return stream->origin == NULL && !is_own_stream(ctx, stream);
@@ -373,7 +360,8 @@ void ready_evaluate(const struct model *model, const struct ready_facts *facts,
     if (facts->mono_ns > 0) {
         ctx.facts_age_ns = model_age_of_clock(model, facts->mono_ns);
     }
-    ctx.is_across_domains = view_is_across_domains(model);
+    ctx.strategy =
+        strategy_choose(strategy_is_across_domains(model_strategy(model)), facts->keeps_names);
     ctx.failover = fate_as_configured(model);
     ctx.primary = ctx.failover.from;
     ctx.standby = ctx.failover.to;
@@ -382,7 +370,8 @@ void ready_evaluate(const struct model *model, const struct ready_facts *facts,
     ready_contact_begin(&ctx);
     for (size_t i = 0; i < CHECKS; i++) {
         if ((checks[i]->applies != NULL && !checks[i]->applies(&ctx)) ||
-            (checks[i]->is_within_domain && ctx.is_across_domains)) {
+            checks[i]->except == ctx.strategy ||
+            (checks[i]->only != NULL && checks[i]->only != ctx.strategy)) {
             continue;
         }
         ctx.check = &out->checks[out->count++];

@@ -82,7 +82,7 @@ bool ready_has_no_urls(const struct ready_ctx *ctx, const char *region)
 
 const char *ready_acting_region(const struct ready_ctx *ctx)
 {
-    if (ctx->is_across_domains || !ready_has_no_urls(ctx, ctx->standby)) {
+    if (ctx->strategy->scope(ctx->standby) != NULL || !ready_has_no_urls(ctx, ctx->standby)) {
         return ctx->standby;
     }
     for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
@@ -148,7 +148,9 @@ const char *ready_lock_region(const struct ready_ctx *ctx)
 {
     const char *reported = ctx->facts->lock_region;
     bool is_in_danger = text_equal(reported, ctx->primary) && ctx->standby != NULL;
-    return reported != NULL && !is_in_danger && !ctx->is_across_domains ? reported : ctx->standby;
+    return reported != NULL && !is_in_danger && ctx->strategy->lock == LOCK_IN_ONE_REGION
+               ? reported
+               : ctx->standby;
 }
 
 const struct ready_account *ready_find_account(const struct ready_ctx *ctx, const char *region,

@@ -17,10 +17,7 @@ static const char *remedy_of(const struct ready_ctx *ctx, enum mirror_state stat
 {
     switch (state) {
     case MIRROR_STALLED:
-        return ctx->is_across_domains ? "repair the leaf node link or its permissions; if it is "
-                                        "healthy, reconnect the mirror with `farshore run nudge`"
-                                      : "repair the gateways to the origin's region; if they are "
-                                        "healthy, reconnect the mirror with `farshore run nudge`";
+        return ctx->strategy->words->repair_mirror;
     case MIRROR_ASLEEP:
         return "the mirror reconnects by itself, or at once with `farshore run nudge`";
     case MIRROR_LAST_KNOWN:

@@ -164,19 +164,18 @@ struct ready_user *ready_add_user(struct ready_facts *facts)
     return row;
 }
 
-bool ready_has_domains(const struct ready_facts *facts)
+const struct strategy *ready_strategy(const struct ready_facts *facts)
 {
-    for (uint32_t i = 0; i < facts->region_count; i++) {
-        if (facts->regions[i].domain != NULL) {
-            return true;
-        }
+    uint32_t at = 0;
+    while (at < facts->region_count && facts->regions[at].domain == NULL) {
+        at++;
     }
-    return false;
+    return strategy_choose(at < facts->region_count, facts->keeps_names);
 }
 
 const char *ready_scope(const struct ready_facts *facts, const char *region)
 {
-    return ready_has_domains(facts) ? region : NULL;
+    return ready_strategy(facts)->scope(region);
 }
 
 /* A single server has no cluster, or one of its own name. A region without a domain is the hub. */
@@ -193,7 +192,10 @@ const char *ready_region_of_server(const struct ready_facts *facts, const char *
             hub = region->name;
         }
     }
-    return !ready_has_domains(facts) ? cluster : hub != NULL ? hub : "";
+    if (!strategy_is_across_domains(ready_strategy(facts))) {
+        return cluster;
+    }
+    return hub != NULL ? hub : "";
 }
 
 const char *ready_region_of_api(const struct ready_facts *facts, const char *prefix)

@@ -15,6 +15,8 @@
 #include "farshore/core/readiness.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_coverage.h"
+#include "farshore/core/view_subjects.h"
+#include "farshore/core/view_topology.h"
 
 /* Mirrors of the standby in one state; names of the first ones. */
 #define READY_GROUP_NAMES 3
@@ -49,7 +51,7 @@ struct ready_ctx {
     const char *item_account;      /* key of the account that the next item concerns; NULL none */
     struct ready_effect effects[READY_EFFECTS_MOST]; /* of the next item */
     uint32_t effect_count;
-    bool is_across_domains;
+    const struct strategy *strategy;
     int64_t facts_age_ns; /* -1: no survey */
     struct fate_options failover;
     struct ready_contact contact;
@@ -66,7 +68,7 @@ struct ready_check_def {
     const char *title;       /* what GO means */
     bool affects_promotion;  /* a plan's guards repeat its WARN or STOP */
     bool is_of_any_topology; /* it does not depend on how the NATS servers are joined */
-    bool is_within_domain;   /* the report leaves it out across JetStream domains */
+    const struct strategy *only, *except; /* the strategy that alone has it, or lacks it; or NULL */
     /* False: the report leaves the check out. NULL: it always applies. */
     bool (*applies)(const struct ready_ctx *ctx);
     /* Fill ctx->check, which starts as GO. What could not be verified must raise UNKNOWN. */
@@ -131,7 +133,6 @@ bool ready_is_origin(const struct ready_ctx *ctx, const struct ready_stream *str
 bool ready_is_mirror(const struct ready_ctx *ctx, const struct ready_stream *stream);
 
 /* Has a failover parked its subjects? */
-bool ready_is_fenced(const struct ready_stream *stream);
 /* Is it an application's stream, in any region, that is no mirror? */
 bool ready_is_application(const struct ready_ctx *ctx, const struct ready_stream *stream);
 /* A mirror of the origin in another region, else one in its own; NULL none. */

@@ -28,7 +28,7 @@ const struct ready_server *ready_find_server(const struct ready_ctx *ctx,
     for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
         const struct ready_server *row = &ctx->facts->servers[i];
         if (text_equal(row->name, server->name) &&
-            (!ctx->is_across_domains || text_equal(row->region, server->region))) {
+            strategy_shares_names(ctx->strategy, row->region, server->region)) {
             return row;
         }
     }
@@ -82,7 +82,7 @@ int64_t ready_unknown_peers(const struct ready_ctx *ctx, const char *region)
 {
     struct meta_view meta;
     int64_t known = 0;
-    if (ctx->is_across_domains) {
+    if (ctx->strategy->scope(region) != NULL) {
         return count_unknown_in_domain(ctx, region);
     }
     view_meta(ctx->model, &meta);
@@ -140,7 +140,7 @@ const char *ready_unknown_region(const struct ready_ctx *ctx)
 {
     for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
         const struct ready_region *region = &ctx->facts->regions[i];
-        bool is_hub = ctx->is_across_domains && region->domain == NULL;
+        bool is_hub = ctx->strategy->scope(region->name) != NULL && region->domain == NULL;
         if (!is_hub && !ready_has_region(ctx, region->name) && !has_no_jetstream(ctx, region)) {
             return region->name;
         }

@@ -42,7 +42,7 @@ static bool is_younger(const struct stream_row *row, const struct stream_row *th
 
 static bool has_real_subjects(const char *subjects)
 {
-    return subjects != NULL && !subject_is_parking(subjects, strlen(subjects)) &&
+    return subjects != NULL && !subjects_are_fenced(subjects) &&
            strncmp(subjects, PLAN_RESTORED, sizeof(PLAN_RESTORED) - 1) != 0;
 }
 
@@ -132,8 +132,7 @@ void pairs_note_config(struct model *model, uint32_t stream, const struct evt_st
     }
     bool is_first = pair->report_mono_ns == 0;
     bool is_open = has_real_subjects(event->subjects);
-    bool is_fenced =
-        event->subjects != NULL && subject_is_parking(event->subjects, strlen(event->subjects));
+    bool is_fenced = subjects_are_fenced(event->subjects);
     if (is_first || is_open != (pair->subjects_hash != 0) || is_fenced != pair->is_fenced) {
         pair->since_mono_ns = model->mono_ns;
     }
@@ -394,7 +393,7 @@ void pairs_evaluate(struct model *model)
 {
     struct alarm_log log = {0};
     uint32_t before = 0, after = 0;
-    if (!wiring_has_configured_domains(model)) {
+    if (!model_may_have_two_writers(model)) {
         return;
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {

@@ -16,6 +16,7 @@
 #include "moved.h"
 #include "origin_break.h"
 #include "sourcing.h"
+#include "stream_life.h"
 
 #define MIRROR_DUE_NS (10 * NS_PER_S) /* time allowed for a new stream to get its mirror */
 
@@ -80,22 +81,23 @@ static void evaluate_mirrored(const struct model *model, const struct mirror_cho
         return;
     }
     /* In another domain, a mirror may have its origin's name from the start. */
-    keeps_names = keeps_names || (!mirror_is_foreign(model, row) &&
-                                  has_same_name(&model->streams[choice->best], origin));
-    bool keeps_name = keeps_names && !row->is_partial && !row->renames;
+    bool may_have_name = keeps_names || (!mirror_is_foreign(model, row) &&
+                                         has_same_name(&model->streams[choice->best], origin));
+    bool is_renamed = !may_have_name || row->is_partial || row->renames;
     /* Only a stream that gets its name back is sealed again. */
-    add_if(out, origin->traits.is_sealed && !keeps_name, FATE_SEALED);
-    add_if(out, origin->traits.is_aggregate && !keeps_name, FATE_AGGREGATE);
+    add_if(out, origin->traits.is_sealed && is_renamed, FATE_SEALED);
+    add_if(out, origin->traits.is_aggregate && is_renamed, FATE_AGGREGATE);
     add_if(out, origin->mirror != ROW_NONE && model->mirrors[origin->mirror].origin != choice->best,
            FATE_CHAINED); /* in a switchover the two can seem to mirror each other */
     add_if(out, mirror_is_foreign(model, row), FATE_EXTERNAL);
-    add_if(out, out->reasons == 0 && !keeps_names && stream_is_bucket(origin->stream), FATE_BUCKET);
+    add_if(out, out->reasons == 0 && !may_have_name && stream_is_bucket(origin->stream),
+           FATE_BUCKET);
     out->action = out->reasons != 0 ? FATE_LEAVE_OUT : FATE_PROMOTE;
     loss_of_mirror(model, row, writes, &out->loss);
     add_content_reasons(model, row, out);
     if (out->action == FATE_PROMOTE) {
-        add_if(out, out->sources != NULL && !keeps_name, FATE_HAS_SOURCES);
-        add_if(out, out->sourcer != NULL && !keeps_name, FATE_IS_SOURCE);
+        add_if(out, out->sources != NULL && is_renamed, FATE_HAS_SOURCES);
+        add_if(out, out->sourcer != NULL && is_renamed, FATE_IS_SOURCE);
         add_if(out, choice->why != CHOICE_ONLY, FATE_CHOICE);
     }
 }
@@ -170,9 +172,8 @@ static void evaluate_unmirrored(const struct model *model, const struct stream_r
  * only from its mirror's config. */
 static bool has_fate(const struct model *model, const struct stream_row *row, uint32_t to)
 {
-    if (row->account == NULL || to == ROW_NONE || wiring_is_stretched(model) || row->region == to ||
-        (wiring_has_configured_domains(model) && stream_home(model, row) == to) ||
-        coverage_is_own(row->stream) ||
+    if (row->account == NULL || to == ROW_NONE || wiring_is_stretched(model) ||
+        stream_region(model, row) == to || coverage_is_own(row->stream) ||
         (row->mirror != ROW_NONE && row->first_mirror == ROW_NONE)) {
         return false;
     }
@@ -187,9 +188,7 @@ static bool evaluate_fate(const struct model *model, const struct stream_row *ro
 {
     uint32_t successor = moved_successor_of(model, row);
     out->has_successor = successor != ROW_NONE && model->streams[successor].region == to;
-    if (out->has_successor &&
-        (row->raw_before != NULL || row->region == ROW_NONE || row->first_mirror != ROW_NONE ||
-         wiring_has_configured_domains(model) || !judge_answers(model, row->region))) {
+    if (out->has_successor && (row->first_mirror != ROW_NONE || stream_is_replaced(model, row))) {
         out->action = FATE_PROMOTED;
         out->mirror = model->streams[successor].stream;
         return true;
@@ -210,11 +209,11 @@ static bool evaluate_fate(const struct model *model, const struct stream_row *ro
 struct fate_options fate_as_configured(const struct model *model)
 {
     const struct role_pair roles = model_roles(model);
-    return (struct fate_options){
-        .from = roles.primary != ROW_NONE ? model->regions[roles.primary].name : NULL,
-        .to = roles.standby != ROW_NONE ? model->regions[roles.standby].name : NULL,
-        .keeps_names = model->keeps_names,
-        .creates_empty = model->keeps_names};
+    struct fate_options options = {.keeps_names = model->keeps_names,
+                                   .creates_empty = model->keeps_names};
+    options.from = roles.primary != ROW_NONE ? model->regions[roles.primary].name : NULL;
+    options.to = roles.standby != ROW_NONE ? model->regions[roles.standby].name : NULL;
+    return options;
 }
 
 static void set_level(struct stream_fate *fate)

@@ -12,6 +12,7 @@
 #include "farshore/core/view_coverage.h"
 #include "fate_impl.h"
 #include "judge.h"
+#include "stream_life.h"
 
 #define PREFIXES 16u
 #define NAMES_AHEAD 8u /* rows; each name is a block of its own, and would be waited for */
@@ -95,14 +96,6 @@ static void link_foreign_mirror(const struct model *model, const struct prefixes
     }
 }
 
-/* True if the stream was failed over and is fenced or unreachable, so it needs no mirror. */
-static bool is_replaced(const struct model *model, const struct stream_row *row)
-{
-    return row->successor != NULL &&
-           (row->raw_before != NULL || wiring_has_configured_domains(model) ||
-            !judge_answers(model, row->region));
-}
-
 void fate_link_copies(struct model *model)
 {
     const struct role_pair roles = model_roles(model);
@@ -116,7 +109,7 @@ void fate_link_copies(struct model *model)
         struct stream_row *row = &model->streams[i];
         bool is_origin = row->account != NULL && row->region == roles.primary &&
                          row->mirror == ROW_NONE && row->gone_mono_ns == NEVER;
-        if (!is_origin || row->is_copied || is_replaced(model, row)) {
+        if (!is_origin || row->is_copied || stream_is_replaced(model, row)) {
             row->bare_mono_ns = NEVER;
             continue;
         }

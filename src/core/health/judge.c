@@ -65,13 +65,17 @@ void judge_server(struct model *model, uint32_t server)
         return; /* the row is a region's account API, whose state is the region's verdict */
     }
     if (state == SERVER_GONE) {
-        CHANGE(model, SEV_WARN, "server ", row->name, " was shut down");
+        CHANGE_OF(model, TOPIC_SERVER, SEV_WARN, "server ", row->name, " was shut down");
     } else if (before == SERVER_UNKNOWN && state == SERVER_UP) {
-        CHANGE(model, SEV_INFO, "server ", row->name, " is up, version ",
-               row->version != NULL ? row->version : "?");
+        CHANGE_OF(model, TOPIC_SERVER, SEV_INFO, "server ", row->name, " is up, version ",
+                  row->version != NULL ? row->version : "?");
     } else {
-        CHANGE(model, severity_of_server(state), "server ", row->name, " ",
-               name_of(&names_server_state, before), " -> ", name_of(&names_server_state, state));
+        struct change_row *line = CHANGE_OF(
+            model, TOPIC_SERVER_STATE, severity_of_server(state), "server ", row->name, " ",
+            name_of(&names_server_state, before), " -> ", name_of(&names_server_state, state));
+        if (line != NULL) {
+            line->region = row->region + 1;
+        }
     }
 }
 
@@ -243,9 +247,10 @@ static void judge_link(struct model *model, struct link_row *link)
         note_healing(model, link);
         const char *from = model->regions[link->from].name;
         const char *to = model->regions[link->to].name;
-        CHANGE(model, severity_of_link(state), wiring_link_name(model, link->from, link->to), " ",
-               from, " -> ", to, "  ", name_of(&names_link_state, before), " -> ",
-               name_of(&names_link_state, state));
+        bool is_gateway = wiring_link_kind(model, link->from, link->to) == LINK_BY_GATEWAYS;
+        CHANGE_OF(model, is_gateway ? TOPIC_GATEWAY_STATE : TOPIC_LINK, severity_of_link(state),
+                  wiring_link_name(model, link->from, link->to), " ", from, " -> ", to, "  ",
+                  name_of(&names_link_state, before), " -> ", name_of(&names_link_state, state));
     }
     draw_bar(model, link);
 }

@@ -14,7 +14,6 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "farshore/base/duration.h"
 #include "farshore/core/wide.h"
 #include "witness_impl.h"
 
@@ -192,6 +191,7 @@ void judge_mirror(struct model *model, uint32_t mirror)
     enum mirror_state before = row->state;
     row->state = state;
     model_begin_since(model, &row->since);
-    CHANGE(model, severity_of_mirror(state), "mirror ", model->streams[row->stream].stream, "  ",
-           name_of(&names_mirror_state, before), " -> ", name_of(&names_mirror_state, state));
+    CHANGE_OF(model, TOPIC_MIRROR_STATE, severity_of_mirror(state), "mirror ",
+              model->streams[row->stream].stream, "  ", name_of(&names_mirror_state, before),
+              " -> ", name_of(&names_mirror_state, state));
 }

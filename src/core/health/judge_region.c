@@ -322,9 +322,9 @@ static void change_verdict(struct model *model, uint32_t region, enum verdict ve
     model_begin_since(model, &row->since);
     update_reason(model, region, witnesses, count);
     witness_note_transition(model, region, before, before_for_ns, witnesses, count);
-    CHANGE(model, severity_of_verdict(verdict), "region ", row->name, " ",
-           name_of(&names_verdict, before), " -> ", name_of(&names_verdict, verdict), "  (",
-           row->reason, ")");
+    CHANGE_OF(model, TOPIC_REGION, severity_of_verdict(verdict), "region ", row->name, " ",
+              name_of(&names_verdict, before), " -> ", name_of(&names_verdict, verdict), "  (",
+              row->reason, ")");
 }
 
 /* True if mirrors report silence. Only they know its duration; gateways report just the present. */
@@ -537,8 +537,8 @@ void apply_past(struct model *model, const struct event *any)
     row->flap_next = (uint32_t)(flaps % FLAPS);
     row->was_apart = event->was_apart;
     model->changes++;
-    NOTE(model, SEV_INFO, "region ", row->name, ": ", name_of(&names_verdict, event->verdict),
-         ", taken over from another farshore process");
+    NOTE_OF(model, TOPIC_REGION, SEV_INFO, "region ", row->name, ": ",
+            name_of(&names_verdict, event->verdict), ", taken over from another farshore process");
 }
 
 void view_past(const struct model *model, size_t region_index, struct evt_past *out)

@@ -13,7 +13,6 @@
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/view.h"
-#include "farshore/core/view_kube.h"
 
 #define LINES_PER_MINUTE 10 /* of warnings, and as many of the others */
 
@@ -167,11 +166,12 @@ void kube_log_change(struct model *model, const struct kube_list_row *list,
     line_add(prefix, sizeof(prefix), ": ");
     size_t count = recent_lines(model, prefix, finding.severity == SEV_WARN);
     if (count == LINES_PER_MINUTE) {
-        CHANGE(model, finding.severity == SEV_WARN ? SEV_WARN : SEV_INFO, prefix,
-               "more objects changed; the Kubernetes page lists them all");
+        CHANGE_OF(model, TOPIC_KUBERNETES, finding.severity == SEV_WARN ? SEV_WARN : SEV_INFO,
+                  prefix, "more objects changed; the Kubernetes page lists them all");
     } else if (count < LINES_PER_MINUTE) {
-        CHANGE(model, finding.severity, prefix, name_of(&names_kube_kind, ref->kind), " ",
-               ref->namespace != NULL ? ref->namespace : "", ref->namespace != NULL ? "/" : "",
-               ref->name, " ", finding.text, finding.reason != NULL ? ": " : NULL, finding.reason);
+        CHANGE_OF(
+            model, TOPIC_KUBERNETES, finding.severity, prefix, name_of(&names_kube_kind, ref->kind),
+            " ", ref->namespace != NULL ? ref->namespace : "", ref->namespace != NULL ? "/" : "",
+            ref->name, " ", finding.text, finding.reason != NULL ? ": " : NULL, finding.reason);
     }
 }

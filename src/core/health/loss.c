@@ -144,11 +144,6 @@ static int64_t arrived_since(const struct model *model, const struct mirror_row 
     return wide_later(by_climb, by_peak);
 }
 
-static int64_t sub_floor(int64_t a, int64_t b)
-{
-    return a > b ? a - b : 0;
-}
-
 /* The loss of a recreated origin. If its sequence has passed the mirror's, the mirror holds an
  * unknown number of its messages. */
 static void lose_all(const struct stream_row *origin, const struct stream_row *mirror,
@@ -169,7 +164,7 @@ static int64_t unseen_writes(const struct model *model, const struct stream_row 
     int64_t delay_ns = delay_of(model, origin);
     /* Always allow about one more second, because publishers write in bursts. */
     int64_t blur_ns = delay_ns > NS_PER_S ? delay_ns : NS_PER_S - 1;
-    int64_t unseen_ns = wide_add(sub_floor(end_ns, origin->sample_mono_ns), blur_ns);
+    int64_t unseen_ns = wide_add(wide_minus(end_ns, origin->sample_mono_ns), blur_ns);
     return origin->traits.is_sealed ? 0 : wide_scale(peak, unseen_ns, NS_PER_S);
 }
 
@@ -182,12 +177,12 @@ static void time_loss(const struct model *model, const struct stream_row *origin
         passed_ns = origin->history.count > 0 ? passed_ns : origin->sample_mono_ns;
     }
     int64_t until_ns = end_ns < model->mono_ns ? end_ns : model->mono_ns;
-    out->rpo_ns = sub_floor(until_ns, passed_ns);
+    out->rpo_ns = wide_minus(until_ns, passed_ns);
     bool has_stamps = origin->last_ts_ns > 0 && mirror->last_ts_ns > 0;
     if (out->is_rpo_at_least && has_stamps) {
         /* Both timestamps are from the origin's clock, because a mirror preserves them. */
-        int64_t apart_ns = sub_floor(origin->last_ts_ns, mirror->last_ts_ns);
-        int64_t rest_ns = sub_floor(until_ns, origin->sample_mono_ns);
+        int64_t apart_ns = wide_minus(origin->last_ts_ns, mirror->last_ts_ns);
+        int64_t rest_ns = wide_minus(until_ns, origin->sample_mono_ns);
         int64_t stamped_ns = wide_add(apart_ns, rest_ns);
         out->rpo_ns = stamped_ns > out->rpo_ns ? stamped_ns : out->rpo_ns;
     }
@@ -220,8 +215,8 @@ static void narrow_by_crash(const struct model *model, const struct mirror_row *
         wide_later(taken_ns, origin->sample_mono_ns) > died_ns + CRASH_NS) {
         return;
     }
-    int64_t silent_ns = sub_floor(died_ns, row->contact_mono_ns);
-    int64_t since_ns = sub_floor(died_ns, origin->sample_mono_ns);
+    int64_t silent_ns = wide_minus(died_ns, row->contact_mono_ns);
+    int64_t since_ns = wide_minus(died_ns, origin->sample_mono_ns);
     int64_t ahead = wide_signed(mirror->last_seq - origin->last_seq);
     int64_t behind = 0;
     int64_t saved_ns = burst_ns; /* for what publishers had saved up at the sample */
@@ -230,7 +225,8 @@ static void narrow_by_crash(const struct model *model, const struct mirror_row *
         ahead = 0;
     } else if (origin->last_ts_ns > 0) {
         /* Count from the last sampled message. A mirror preserves the origin's timestamps. */
-        int64_t stamped_ns = wide_add(sub_floor(mirror->last_ts_ns, origin->last_ts_ns), silent_ns);
+        int64_t stamped_ns =
+            wide_add(wide_minus(mirror->last_ts_ns, origin->last_ts_ns), silent_ns);
         since_ns = wide_clamp(stamped_ns, since_ns, wide_add(since_ns, NS_PER_S));
         saved_ns = 0;
     }
@@ -238,7 +234,7 @@ static void narrow_by_crash(const struct model *model, const struct mirror_row *
     int64_t rate = wide_later(wide_later(origin->peak_per_s, 1),
                               wide_scale(ahead, NS_PER_S, wide_later(since_ns, CRASH_NS)));
     int64_t written = wide_scale(rate, wide_add(since_ns, saved_ns + slack_ns), NS_PER_S);
-    int64_t by_sample = wide_add(behind, sub_floor(written, ahead));
+    int64_t by_sample = wide_add(behind, wide_minus(written, ahead));
     int64_t unheard_ns = wide_later(silent_ns, burst_ns) + slack_ns;
     int64_t by_contact = wide_add(row->lag, wide_scale(rate, unheard_ns, NS_PER_S));
     int64_t lost = wide_add(wide_later(by_sample, by_contact), 1); /* both were rounded down */
@@ -328,8 +324,8 @@ static void estimate(const struct model *model, const struct mirror_row *row,
     int64_t unseen = unseen_writes(model, origin, peak, end_ns);
     int64_t apart =
         origin->last_seq > mirror->last_seq ? wide_signed(origin->last_seq - mirror->last_seq) : 0;
-    out->low = sub_floor(apart, wide_add(arrived_since(model, row, peak),
-                                         unacknowledged(model, origin, peak, delay_ns)));
+    out->low = wide_minus(apart, wide_add(arrived_since(model, row, peak),
+                                          unacknowledged(model, origin, peak, delay_ns)));
     out->low = wide_add(out->low, out->missing.low);
     out->high = wide_add(wide_add(apart, unseen), out->missing.high);
     if (broken == ORIGIN_RECREATED) {

@@ -17,7 +17,6 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/base/array.h"
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/plan_step.h"
@@ -180,7 +179,7 @@ void moved_note_config(struct model *model, struct stream_row *row,
         return;
     }
     struct moved_words *reports = &model->servers[server].moved_taken;
-    bool is_parked = subject_is_parking(event->subjects, strlen(event->subjects));
+    bool is_parked = subjects_are_fenced(event->subjects);
     reports->fenced += is_parked ? 1 : 0;
     reports->split += !is_parked && stream_is_failed_over(row) ? 1 : 0;
     reports->unserved +=
@@ -244,6 +243,11 @@ static struct reports sum_reports(const struct model *model, uint32_t region)
         reports.split += row->moved.split > 0 ? 1 : 0;
     }
     return reports;
+}
+
+bool view_has_failed_over(const struct model *model, size_t region_index)
+{
+    return model->regions[region_index].successors + model->regions[region_index].displaced > 0;
 }
 
 static enum moved_state state_of(const struct model *model, uint32_t region)

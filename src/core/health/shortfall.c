@@ -21,11 +21,6 @@ static int64_t above(uint64_t a, uint64_t b)
     return a > b ? wide_signed(a - b) : 0;
 }
 
-static int64_t minus(int64_t a, int64_t b)
-{
-    return a > b ? a - b : 0;
-}
-
 /* Does a new message remove an older one? */
 static bool displaces(const struct stream_traits *traits)
 {
@@ -82,14 +77,14 @@ struct shortfall shortfall_of(const struct model *model, const struct mirror_row
     bool is_dropped = !row->is_partial && is_head_dropped(model, origin, mirror, holes.head);
     int64_t head = is_dropped ? 0 : holes.head;
     int64_t displaced = displaces(&origin->traits) ? above(mirror->last_seq, origin->last_seq) : 0;
-    int64_t head_low = minus(head, wide_add(holes_inner(&side), displaced));
+    int64_t head_low = wide_minus(head, wide_add(holes_inner(&side), displaced));
     /* The origin's first message exists, so the mirror lacks at least that one. */
     head_low = head_low == 0 && head > 0 && displaced == 0 ? 1 : head_low;
     bool expires = mirror->traits.has_ttls && origin->traits.has_ttls && !has_cause;
     out.low = wide_add(head_low, expires ? 0 : holes.low);
     if (head > 0 || has_cause) {
         int64_t lag = above(origin->last_seq, mirror->last_seq);
-        out.low = wide_later(out.low, minus(origin->msgs, wide_add(lag, mirror->msgs)));
+        out.low = wide_later(out.low, wide_minus(origin->msgs, wide_add(lag, mirror->msgs)));
     }
     if (out.low > 0 || has_cause || !makes_gaps(&origin->traits)) {
         out.high = holes.high - (holes.head - head);

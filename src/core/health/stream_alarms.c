@@ -13,7 +13,6 @@
 #include "core/model/wiring.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json_decode.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_alarms.h"
@@ -21,6 +20,7 @@
 #include "farshore/core/wide.h"
 #include "judge.h"
 #include "moved.h"
+#include "stream_life.h"
 
 #define RUN_DELAY_NS (5 * NS_PER_S)        /* time for another process's run to become known */
 #define MOVE_SHOWN_NS (60 * NS_PER_MINUTE) /* longer only while the stream is unprotected */
@@ -187,19 +187,6 @@ static void evaluate_quorum(struct model *model, struct stream_row *row)
 
 /* ---- an origin with all its mirrors in one region ---- */
 
-static bool has_only_local_mirrors(const struct model *model, const struct stream_row *row)
-{
-    bool has_local = false;
-    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
-        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
-        if (mirror->gone_mono_ns == NEVER && mirror->region != row->region) {
-            return false;
-        }
-        has_local = has_local || mirror->gone_mono_ns == NEVER;
-    }
-    return has_local;
-}
-
 /* The primary and the standby, and whether a mirror in each would be known by now. */
 struct pair {
     struct role_pair roles;
@@ -219,7 +206,7 @@ static bool is_unprotected(const struct model *model, const struct pair *pair,
     bool was_watched = row->is_unprotected || row->former_region != NULL || row->moved_from != NULL;
     bool is_in_pair = row->region == pair->roles.primary || row->region == pair->roles.standby;
     return is_in_pair && (is_other_known || was_watched) && !is_sourced &&
-           has_only_local_mirrors(model, row) && !coverage_is_own(row->stream) &&
+           stream_copies(model, row) == COPY_HERE && !coverage_is_own(row->stream) &&
            !judge_is_loss_accepted(model, row->account, row->stream);
 }
 
@@ -311,18 +298,6 @@ void alarms_evaluate(struct model *model)
 
 /* ---- views ---- */
 
-/* For some minutes after a region's death, servers accept a move to it, which costs the stream its quorum. */
-static bool is_misplaced(const struct model *model, const struct stream_row *row)
-{
-    if (row->former_region == NULL || row->is_from_leader || row->raw_config == NULL ||
-        row->account == NULL || row->gone_mono_ns != NEVER) {
-        return false;
-    }
-    uint32_t former = model_find_region(model, row->former_region);
-    return former != ROW_NONE && former != row->region && !judge_answers(model, former) &&
-           json_is_text(json_span_text(row->raw_config), "placement.cluster", row->former_region);
-}
-
 /* A failover that changed nothing before its old region came back has nothing to finish. */
 static bool is_still_home(const struct model *model, const struct move_row *move,
                           const char *account)
@@ -331,8 +306,8 @@ static bool is_still_home(const struct model *model, const struct move_row *move
     uint32_t at = model_find_stream_in(model, from, account, move->stream);
     const struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
     return (move->traits & RUN_FULL_FAILOVER) != 0 && row != NULL && from != ROW_NONE &&
-           row->region == from && row->gone_mono_ns == NEVER && row->successor == NULL &&
-           judge_answers(model, from) && !config_is_parked(row->raw_config);
+           row->region == from && row->successor == NULL &&
+           life_is(stream_life(model, row), LIFE_WRITABLE);
 }
 
 static bool read_unfinished(const struct model *model, const struct move_row *move,
@@ -393,17 +368,25 @@ static bool read_of_pair(const struct model *model, const struct stream_row *row
     return true;
 }
 
+static bool is_raised_by(const struct model *model, enum alarm_kind kind,
+                         const struct stream_row *row)
+{
+    if (kind == ALARM_MISPLACED) {
+        return row->former_region != NULL && stream_life(model, row) == LIFE_MISPLACED;
+    }
+    if (kind == ALARM_MOVED) {
+        return row->is_move_raised && row->moved_from != NULL;
+    }
+    return kind == ALARM_UNPROTECTED ? row->is_unprotected : alarms_kind_of_harm(row) == kind;
+}
+
 static bool read_of_stream(const struct model *model, enum alarm_kind kind,
                            const struct stream_row *row, struct alarm_view *out)
 {
     if (kind == ALARM_TWO_WRITERS && row->pair.alarm != WRITERS_NO_CAUSE) {
         return read_of_pair(model, row, out);
     }
-    bool is_raised = kind == ALARM_MISPLACED     ? is_misplaced(model, row)
-                     : kind == ALARM_MOVED       ? row->is_move_raised && row->moved_from != NULL
-                     : kind == ALARM_UNPROTECTED ? row->is_unprotected
-                                                 : alarms_kind_of_harm(row) == kind;
-    if (!is_raised || row->account == NULL) {
+    if (row->account == NULL || !is_raised_by(model, kind, row)) {
         return false;
     }
     *out = alarm_of(model, row, kind);
@@ -485,8 +468,7 @@ void view_alarms(const struct model *model, struct alarms_view *out)
 
 bool view_has_two_writers(const struct model *model)
 {
-    uint32_t count = wiring_has_configured_domains(model) ? model->stream_count : 0;
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         if (model->streams[i].pair.alarm != WRITERS_NO_CAUSE) {
             return true;
         }

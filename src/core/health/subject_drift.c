@@ -14,7 +14,6 @@
 #include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
-#include "farshore/base/text.h"
 
 #define REPORTS_SURE 3 /* per side: three reports span two whole rounds */
 #define KNOWN_SURE 4   /* reports of one hash before a split: more than one round of it */
@@ -230,9 +229,9 @@ static void log_split(struct model *model, struct split_row *split)
         return;
     }
     split->is_said = true;
-    CHANGE(model, SEV_WARN, "server ", model->servers[entry->server].name,
-           " has different subjects for ", model->streams[split->stream].stream,
-           " than its peers: restart it");
+    CHANGE_OF(model, TOPIC_SERVER, SEV_WARN, "server ", model->servers[entry->server].name,
+              " has different subjects for ", model->streams[split->stream].stream,
+              " than its peers: restart it");
 }
 
 static void end_split(struct model *model, struct split_row *split)

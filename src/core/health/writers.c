@@ -10,7 +10,7 @@
 #include "core/health/sourcing.h"
 #include "core/util/line.h"
 #include "farshore/core/view_coverage.h"
-#include "judge.h"
+#include "stream_life.h"
 
 /* Did a stream of that region take over from this one? */
 static bool has_successor_in(const struct model *model, const struct stream_row *origin,
@@ -69,7 +69,7 @@ static enum writer_state known_state_of(const struct model *model, uint32_t stre
     if (!row->wants_probe && !is_virtual_writer(model, row)) {
         return WRITER_NONE;
     }
-    return config_is_parked(row->raw_config) || row->is_restored ? WRITER_FENCED : WRITER_READY;
+    return stream_last_role(model, row) == STREAM_IS_WRITER ? WRITER_READY : WRITER_FENCED;
 }
 
 /* True if the other region of the pair is SUSPECT or DOWN, and never responded to this process. */

@@ -7,6 +7,7 @@
 #ifndef FARSHORE_CORE_MODEL_IMPL_H
 #define FARSHORE_CORE_MODEL_IMPL_H
 
+#include "farshore/core/wide.h"
 #include "rows_account_api.h"
 #include "rows_applications.h"
 #include "rows_dns.h"
@@ -191,13 +192,28 @@ int64_t series_delta(const struct series *series);
 /* ---- change.c ---- */
 
 /* Log the concatenation of parts, which ends with NULL. */
-void change_log(struct model *model, enum severity severity, const char *const *parts);
+struct change_row *change_log(struct model *model, enum change_topic topic, enum severity severity,
+                              const char *const *parts);
 /* The row that the next line goes into; NULL when memory is out. */
 struct change_row *change_next_row(struct model *model);
-void change_note(struct model *model, enum severity severity, const char *const *parts);
+struct change_row *change_note(struct model *model, enum change_topic topic, enum severity severity,
+                               const char *const *parts);
 
 /* Log a line that is not a state change. */
-#define NOTE(model, severity, ...) change_note((model), (severity), TEXT_PARTS(__VA_ARGS__))
-#define CHANGE(model, severity, ...) change_log((model), (severity), TEXT_PARTS(__VA_ARGS__))
+#define NOTE_OF(model, topic, severity, ...)                                                       \
+    change_note((model), (topic), (severity), TEXT_PARTS(__VA_ARGS__))
+#define NOTE(model, ...) NOTE_OF((model), TOPIC_OTHER, __VA_ARGS__)
+#define CHANGE_OF(model, topic, severity, ...)                                                     \
+    change_log((model), (topic), (severity), TEXT_PARTS(__VA_ARGS__))
+#define CHANGE(model, ...) CHANGE_OF((model), TOPIC_OTHER, __VA_ARGS__)
+
+/* Give the lines of a snapshot from before 0.4.0 their topics, by their text. */
+void change_upgrade(struct model *model);
+
+/* Like model_age(), but -1 for NEVER. */
+static inline int64_t model_age_or_none(const struct model *model, int64_t mono_ns)
+{
+    return mono_ns == NEVER ? -1 : wide_count(model->mono_ns - mono_ns);
+}
 
 #endif

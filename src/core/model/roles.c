@@ -11,11 +11,7 @@
 
 static uint32_t region_of(const struct model *model, uint32_t stream)
 {
-    if (stream == ROW_NONE) {
-        return ROW_NONE;
-    }
-    const struct stream_row *row = &model->streams[stream];
-    return wiring_has_configured_domains(model) ? stream_home(model, row) : row->region;
+    return stream != ROW_NONE ? stream_region(model, &model->streams[stream]) : ROW_NONE;
 }
 
 void roles_count_mirror(struct model *model, uint32_t mirror)

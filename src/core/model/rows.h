@@ -174,6 +174,8 @@ struct change_row {
     int64_t at_ns;
     enum severity severity;
     char text[CHANGE_TEXT_BYTES];
+    uint32_t topic, state_at; /* enum change_topic; where its last part begins */
+    uint32_t region;          /* a row plus 1, or 0; not checked when a snapshot is read */
 };
 
 #endif

@@ -287,7 +287,10 @@ uint32_t model_find_across(const struct model *model, const struct stream_row *r
                            const char *stream);
 /* The row of its successor, which may be gone or a mirror again; ROW_NONE. */
 uint32_t model_find_successor(const struct model *model, const struct stream_row *row);
-/* Its region. An origin that was never seen counts as its configured domain's, else as the primary's. */
+/* Its region. An origin that was never seen counts as its configured domain's; else ROW_NONE. */
+uint32_t stream_region(const struct model *model, const struct stream_row *row);
+
+/* The same, with the primary instead of ROW_NONE. */
 uint32_t stream_home(const struct model *model, const struct stream_row *row);
 /* Is its origin in another account, or in a domain that farshore does not move streams from? */
 bool mirror_is_foreign(const struct model *model, const struct mirror_row *row);

@@ -38,8 +38,9 @@ enum state_kind {
 struct state_field {
     const char *name; /* key in JSON */
     enum state_kind kind;
-    uint16_t count; /* of an array; else 1 */
-    bool is_added;  /* left out of the digest while it is 0 or absent: older digests stay valid */
+    uint16_t count;  /* of an array; else 1 */
+    bool is_derived; /* never in the digest: it says what other columns do */
+    bool is_added;   /* left out of the digest while it is 0 or absent: older digests stay valid */
     uint32_t offset;
     uint32_t limit;
     const struct name_table *names;

@@ -61,11 +61,17 @@ uint32_t model_find_stream_in(const struct model *model, uint32_t region, const 
                : model_find_stream(model, account, stream);
 }
 
+uint32_t stream_region(const struct model *model, const struct stream_row *row)
+{
+    return row->region == ROW_NONE && wiring_has_configured_domains(model)
+               ? wiring_first_region(model, row->domain)
+               : row->region;
+}
+
 uint32_t stream_home(const struct model *model, const struct stream_row *row)
 {
-    return row->region != ROW_NONE                ? row->region
-           : wiring_has_configured_domains(model) ? wiring_first_region(model, row->domain)
-                                                  : model_region_of_role(model, ROLE_PRIMARY);
+    uint32_t region = stream_region(model, row);
+    return region != ROW_NONE ? region : model_region_of_role(model, ROLE_PRIMARY);
 }
 
 uint32_t model_find_across(const struct model *model, const struct stream_row *row,

@@ -26,6 +26,16 @@ bool wiring_has_configured_domains(const struct model *model)
     return false;
 }
 
+const struct strategy *model_strategy(const struct model *model)
+{
+    return strategy_choose(wiring_has_configured_domains(model), model->keeps_names);
+}
+
+bool model_may_have_two_writers(const struct model *model)
+{
+    return model_strategy(model)->fence == FENCE_ON_RETURN;
+}
+
 uint32_t wiring_partner(const struct model *model, uint32_t region)
 {
     if (region >= model->region_count || model->regions[region].wiring.configured_domain == NULL) {

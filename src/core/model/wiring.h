@@ -21,6 +21,9 @@ bool wiring_has_domains(const struct model *model);
 /* Does the configuration name the regions' domains? Only then does farshore move streams between them. */
 bool wiring_has_configured_domains(const struct model *model);
 
+/* Can both streams of a pair have the subjects, without any server's fault? */
+bool model_may_have_two_writers(const struct model *model);
+
 /* The other region with a configured domain; ROW_NONE if this one has none. */
 uint32_t wiring_partner(const struct model *model, uint32_t region);
 

@@ -68,6 +68,17 @@ static struct json_span limiting_config(const struct consumer_target *target)
     return json_span_text(target->keeps_name ? NULL : target->mirror_config);
 }
 
+static struct json_span own_config(const struct consumer_target *target)
+{
+    return json_span_text(target->keeps_name ? target->origin_config : target->mirror_config);
+}
+
+/* Are consumers created with their own deliver policy, and then advanced? */
+static bool keeps_policies(const struct consumer_target *target)
+{
+    return target->keeps_name || target->is_adopted;
+}
+
 int64_t consumer_limit(const struct consumer_target *target, enum consumer_issue issue)
 {
     struct json_span config = limiting_config(target);
@@ -77,14 +88,16 @@ int64_t consumer_limit(const struct consumer_target *target, enum consumer_issue
         return own > 0 && (servers == 0 || own < servers) ? own : servers;
     }
     if (issue == CONSUMER_OVER_DEFAULT) {
-        const char *raw = target->keeps_name ? target->origin_config : target->mirror_config;
-        return read_count(json_span_text(raw), "max_consumers") > 0 ? 0 : target->max_consumers;
+        return read_count(own_config(target), "max_consumers") > 0 ? 0 : target->max_consumers;
     }
-    return issue == CONSUMER_EXPIRES      ? read_count(config, "consumer_limits.inactive_threshold")
-           : issue == CONSUMER_OVER_LIMIT ? read_count(config, "max_consumers")
-           : issue == CONSUMER_MAX_BATCH  ? target->max_batch
-           : issue == CONSUMER_REPLICAS   ? target->replicas
-                                          : 0;
+    if (issue == CONSUMER_EXPIRES || issue == CONSUMER_OVER_LIMIT) {
+        return read_count(config, issue == CONSUMER_EXPIRES ? "consumer_limits.inactive_threshold"
+                                                            : "max_consumers");
+    }
+    if (issue == CONSUMER_MAX_BATCH) {
+        return target->max_batch;
+    }
+    return issue == CONSUMER_REPLICAS ? target->replicas : 0;
 }
 
 static bool exceeds(int64_t value, int64_t limit)
@@ -193,8 +206,7 @@ static bool is_filtered(struct fit_ctx *ctx, const struct consumer_fit *row)
 
 bool consumer_keeps_jobs(const struct consumer_target *target)
 {
-    struct json_span config =
-        json_span_text(target->keeps_name ? target->origin_config : target->mirror_config);
+    struct json_span config = own_config(target);
     return json_is_text(config, "retention", "workqueue") &&
            (json_is_true(config, "deny_purge") || target->has_other_history);
 }
@@ -218,7 +230,7 @@ static void fit_messages(struct fit_ctx *ctx, struct consumer_fit *row)
     /* The search for the start reads the mirror, which must not drop what is read. */
     struct json_span mirror = json_span_text(target->mirror_config);
     bool can_search =
-        (target->keeps_name || target->is_adopted) && row->created_ns > 0 &&
+        keeps_policies(target) && row->created_ns > 0 &&
         (!json_has(mirror, "retention") || json_is_text(mirror, "retention", "limits"));
     note(row, CONSUMER_REPLAYS_HISTORY, consumer_hides_start(row) && !ctx->is_queue && !can_search);
     note(row, CONSUMER_REPLACED_VALUES,
@@ -321,10 +333,11 @@ static const char *keep_policy(struct fit_ctx *ctx, struct consumer_fit *row)
 
 static void fit_policy(struct fit_ctx *ctx, struct consumer_fit *row)
 {
-    row->policy_reason = ctx->target->keeps_name || ctx->target->is_adopted ? keep_policy(ctx, row)
-                         : ctx->is_queue || !row->has_position
-                             ? NULL
-                             : "its stream does not keep its name";
+    if (keeps_policies(ctx->target)) {
+        row->policy_reason = keep_policy(ctx, row);
+    } else if (!ctx->is_queue && row->has_position) {
+        row->policy_reason = "its stream does not keep its name";
+    }
     note(row, CONSUMER_POLICY, row->policy_reason != NULL);
 }
 

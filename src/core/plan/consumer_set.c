@@ -75,15 +75,15 @@ void consumer_set_begin(struct consumer_set *set, const struct model *model,
     const struct stream_row *mirror =
         find_row(model, pair->mirror_region, pair->account, pair->mirror);
     struct consumer_target *target = &set->target;
-    *set = (struct consumer_set){
-        .model = model,
-        .alloc = alloc,
-        .pair = *pair,
-        .target = {.mirror_config = pair->mirror_config,
-                   .keeps_name = pair->keeps_name,
-                   .is_adopted = pair->is_adopted,
-                   .is_empty = pair->is_empty || home_marker_origin(pair->mirror) != NULL},
-        .age_ns = -1};
+    bool is_empty = pair->is_empty || home_marker_origin(pair->mirror) != NULL;
+    *set = (struct consumer_set){.model = model,
+                                 .alloc = alloc,
+                                 .pair = *pair,
+                                 .target = {.mirror_config = pair->mirror_config,
+                                            .keeps_name = pair->keeps_name,
+                                            .is_adopted = pair->is_adopted,
+                                            .is_empty = is_empty},
+                                 .age_ns = -1};
     if (origin != NULL && target->is_empty) {
         target->origin_config =
             origin->raw_before != NULL ? origin->raw_before : origin->raw_config;

@@ -73,10 +73,11 @@ static void record_stream(struct plan_ctx *ctx, struct plan_stream *stream,
     const char *tail_config = NULL;
     struct strbuf text;
     ctx->raws = &(struct plan_raws){.now = raws->now, .own = raws->own, .copy = "{}"};
-    struct json_out out = plan_begin_record(
-        ctx, stream, ctx->plan->is_across_domains ? MOVE_TAKEOVER : MOVE_EMPTY, &text);
+    bool is_takeover = plan_has_steps(stream, STEPS_OPEN);
+    struct json_out out =
+        plan_begin_record(ctx, stream, is_takeover ? MOVE_TAKEOVER : MOVE_EMPTY, &text);
     ctx->raws = NULL;
-    if (ctx->plan->is_across_domains) {
+    if (is_takeover) {
         json_text(&out, "successor", stream->origin);
         json_bool(&out, "is_empty", true);
     }
@@ -109,13 +110,13 @@ static const char *find_lack(struct plan_ctx *ctx, const struct plan_stream *str
     if (!stream_name_is_intact(stream->origin)) {
         return "its name contains control or invisible characters, which farshore does not send";
     }
-    if (ctx->plan->is_across_domains && ctx->plan->verb == VERB_FAILOVER) {
+    if (plan_has_steps(stream, STEPS_OPEN)) {
         uint32_t rival = plan_mirror_row(ctx->model, stream);
         if (rival != ROW_NONE && ctx->model->streams[rival].gone_mono_ns == NEVER) {
             return JOIN(ctx->plan, "another stream in ", ctx->plan->to, " has its name");
         }
     }
-    if (!ctx->plan->is_across_domains &&
+    if (stream->mirror != stream->origin &&
         !text_equal(home_marker_origin(stream->mirror), stream->origin)) {
         return "its name is too long for the prefix " HOME_MARKER_PREFIX;
     }
@@ -132,7 +133,7 @@ static const char *find_lack(struct plan_ctx *ctx, const struct plan_stream *str
         return "creating it empty needs nats-server 2.10 or later on every server";
     }
     return stream->unseen.is_unseen && stream->unseen.consumers == NULL &&
-                   !ctx->plan->is_across_domains
+                   plan_has_steps(stream, STEPS_ERASE)
                ? "its consumers are not listed yet, and would be deleted with it: plan again"
                : plan_obstacle_of_unseen(ctx, stream);
 }
@@ -151,7 +152,13 @@ static struct plan_stream *add_stream(struct plan_ctx *ctx, const struct stream_
     stream->account = plan_keep(plan, fate->account);
     stream->account_key = plan_keep(plan, view_account_key(ctx->model, fate->account));
     stream->origin = stream->successor = plan_keep(plan, fate->stream);
-    stream->mirror = plan->is_across_domains ? stream->origin : plan_keep(plan, marker);
+    /* Where the origin stays, the new stream is its counterpart, and needs no marker. */
+    stream->mirror = strategy_shares_names(plan->strategy, plan->from, plan->to)
+                         ? plan_keep(plan, marker)
+                         : stream->origin;
+    plan_set_state(
+        plan, stream,
+        life_state_of(&(struct life_evidence){STREAM_IS_DEAD, STREAM_IS_ABSENT, FACT_EMPTIED}));
     stream->loss = fate->loss;
     stream->naming.emptied = fate->emptied;
     *raws = plan_raws_of(ctx, stream);
@@ -175,13 +182,13 @@ static void add_emptied(struct plan_ctx *ctx, const struct stream_fate *fate)
     }
     struct plan_naming *naming = &stream->naming;
     int64_t servers = plan_count_servers(ctx->model, ctx->to);
-    naming->has_name = ctx->plan->is_across_domains;
-    naming->is_reclaimed = !naming->has_name;
+    naming->has_name = true;
+    naming->is_reclaimed = plan_has_steps(stream, STEPS_ERASE);
     naming->is_in_memory = json_is_text(json_span_text(raws.own), "storage", "memory");
     naming->max_bytes = wide_count(plan_read_number(raws.own, "max_bytes"));
     naming->replicas =
         wide_clamp(plan_read_number(raws.own, "num_replicas"), 1, servers > 0 ? servers : 1);
-    if (naming->is_reclaimed) {
+    if (plan_has_steps(stream, STEPS_ERASE)) {
         take_recovery(ctx, stream, raws.own);
     }
     record_stream(ctx, stream, &raws);

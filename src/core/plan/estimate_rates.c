@@ -131,10 +131,11 @@ struct step_cost rates_price(const struct plan *plan, const struct plan_step *st
     bool copies_nothing = step_kind_has(step->kind, STEP_COPIES_DATA) && step->copy.replicas == 0;
     const struct kind_rate *rate = copies_nothing ? &changing_rate : rate_of(step->kind);
     int64_t measured_ns = copies_nothing ? 0 : rates->measured.step_ns[step->kind];
+    bool is_one_jetstream = !strategy_is_across_domains(plan->strategy);
     /* The meta leader may be in another region, and its quorum always needs one. */
-    int64_t trip_ns = wide_add(
-        rtt_or_assumed(rates->request_rtt_ns),
-        rate->changes > 0 && !plan->is_across_domains ? rtt_or_assumed(rates->link_rtt_ns) : 0);
+    int64_t trip_ns =
+        wide_add(rtt_or_assumed(rates->request_rtt_ns),
+                 rate->changes > 0 && is_one_jetstream ? rtt_or_assumed(rates->link_rtt_ns) : 0);
     struct step_cost cost = {
         .own_ns = measured_ns > 0
                       ? measured_ns
@@ -145,8 +146,8 @@ struct step_cost rates_price(const struct plan *plan, const struct plan_step *st
                 : rate->changes * (CHANGE_NS + CHANGE_PER_STREAM_NS * (int64_t)plan->stream_count),
         .uses_measured = measured_ns > 0,
         .uses_built_in = measured_ns == 0 && !copies_nothing};
-    if (step->kind == DO_DETACH && measured_ns == 0 && !plan->is_across_domains &&
-        step->stream != NULL && !coverage_is_own(step->stream)) {
+    if (step->kind == DO_DETACH && measured_ns == 0 && is_one_jetstream && step->stream != NULL &&
+        !coverage_is_own(step->stream)) {
         cost.own_ns += PLAN_LINGER_S * NS_PER_S;
     }
     if (step->copy.replicas > 0) {

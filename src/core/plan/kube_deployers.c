@@ -61,7 +61,8 @@ struct kube_deployer *kube_deployer_of_nack(const struct kube_ctx *ctx,
 bool kube_restarts_nack(const struct kube_ctx *ctx, const struct kube_side *side)
 {
     return ctx->is_move && !verb_has(ctx->plan->verb, VERB_NEEDS_DEATH) &&
-           (side == &ctx->kube->target || !ctx->plan->is_across_domains) &&
+           (side == &ctx->kube->target ||
+            strategy_shares_names(ctx->plan->strategy, ctx->plan->from, ctx->plan->to)) &&
            view_kube_is_configured_primary(ctx->model, ctx->pair.standby);
 }
 

@@ -25,21 +25,12 @@ static struct json_out *change(struct pause *pause, const char *key)
     return &pause->patch;
 }
 
-static bool has_text(struct json_span from, const char *path, const char *text)
-{
-    for (struct json_list list = json_list(from, path); json_list_string(&list);) {
-        if (json_is_text(list.item, "", text)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool ignores_sync_policy(struct json_span spec)
 {
     for (struct json_list rules = json_list(spec, "ignoreApplicationDifferences");
          json_list_object(&rules);) {
-        if (!json_has(rules.item, "name") && has_text(rules.item, "jsonPointers", SYNC_POLICY)) {
+        if (!json_has(rules.item, "name") &&
+            json_lists_text(rules.item, "jsonPointers", SYNC_POLICY)) {
             return true;
         }
     }
@@ -49,7 +40,7 @@ static bool ignores_sync_policy(struct json_span spec)
 bool kube_set_allows_pause(struct json_span spec)
 {
     return ignores_sync_policy(spec) &&
-           has_text(spec, "preservedFields.annotations", KUBE_PAUSED_POLICY);
+           json_lists_text(spec, "preservedFields.annotations", KUBE_PAUSED_POLICY);
 }
 
 /* A merge patch replaces an array, so its elements are repeated. */

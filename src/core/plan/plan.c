@@ -113,6 +113,12 @@ struct plan_step *plan_add_step(struct plan_ctx *ctx, enum plan_kind kind, const
     return step;
 }
 
+void plan_send_to(struct plan *plan, struct plan_step *step, const char *verb, const char *name)
+{
+    step->stream = name;
+    step->subject = JOIN(plan, "$JS.API.STREAM.", verb, ".", name);
+}
+
 void plan_add_value(struct plan_step *step, const char *name, const char *json)
 {
     step->values[step->value_count++] = (struct plan_value){name, json};
@@ -196,10 +202,10 @@ static void refuse_if_already_failed_over(struct plan *plan)
     is_left = is_left || (plan->custom.configured > 0 && plan->custom.left_out == NULL);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        is_left = is_left ||
-                  (!stream->is_left_out && ((!stream->is_promoted && !stream->naming.is_left) ||
-                                            stream->lack != NULL || stream->naming.is_reclaimed ||
-                                            stream->naming.is_unopened || plan_continues(stream)));
+        is_left = is_left || (!stream->is_left_out &&
+                              ((!stream->is_promoted && !stream->naming.is_left) ||
+                               stream->lack != NULL || plan_has_steps(stream, STEPS_ERASE) ||
+                               stream->naming.is_unopened || plan_continues(stream)));
         is_any_moved = is_any_moved || stream->is_promoted;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
@@ -216,11 +222,11 @@ static void refuse_if_already_failed_over(struct plan *plan)
 static void add_steps(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
+    void (*add_own)(struct plan_ctx * ctx) = plan->strategy->planner->add_steps[plan->verb];
     if (plan->is_virtual) {
         plan_add_virtual(ctx);
-    } else if (plan->is_across_domains &&
-               verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS)) {
-        takeover_add_steps(ctx);
+    } else if (add_own != NULL) {
+        add_own(ctx);
     } else {
         verb_of(plan->verb)->add_steps(ctx);
     }
@@ -241,7 +247,8 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->is_without_kubernetes = request->is_without_kubernetes;
     plan->keeps_names = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS);
     plan->assumes_death = request->assumes_death;
-    plan->is_across_domains = view_is_across_domains(model);
+    plan->strategy =
+        strategy_choose(strategy_is_across_domains(model_strategy(model)), plan->keeps_names);
     plan->recipe = request->recipe;
     plan->floors = request->floors;
     plan->parallel_moves = request->parallel_moves > 0 ? request->parallel_moves : PLAN_MOVES_MOST;
@@ -253,7 +260,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     loss_begin(&plan->loss);
     if (plan_take_regions(&ctx)) {
         plan->standby_servers = plan_count_servers(model, ctx.to);
-        plan->has_gates = !plan->is_across_domains && view_has_gates(model, ctx.from);
+        plan->has_gates = view_has_gates(model, ctx.from);
         if (request->verb == VERB_FAILOVER && sourcing_is_virtual(model)) {
             plan_take_virtual(&ctx);
         } else if (verb->select != NULL) {
@@ -290,6 +297,7 @@ struct plan *plan_make_leads(const struct plan_record *records, size_t count, co
     }
     plan->alloc = alloc;
     plan->verb = VERB_FLIP;
+    plan->strategy = &strategy_names_not_kept; /* no stream is planned */
     plan->to = plan_keep(plan, to);
     if (!plan->has_failed) {
         plan_take_leads(&(struct plan_ctx){.facts = &facts, .request = &request, .plan = plan});

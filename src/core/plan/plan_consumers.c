@@ -162,6 +162,8 @@ static void add_lost_consumer(struct plan_ctx *ctx, const struct plan_stream *st
 
 static struct consumer_pair pair_of(const struct plan_stream *stream)
 {
+    bool is_adopted = stream->origin_region != NULL,
+         is_empty = stream->naming.emptied != EMPTY_NOT_CHOSEN;
     return (struct consumer_pair){.account = stream->account,
                                   .origin = stream->origin,
                                   .mirror = stream->mirror,
@@ -169,10 +171,9 @@ static struct consumer_pair pair_of(const struct plan_stream *stream)
                                   .mirror_region = stream->mirror_region,
                                   .mirror_config = stream->read_config,
                                   .is_promoted = stream->is_promoted,
-                                  .keeps_name =
-                                      stream->naming.is_reclaimed || stream->naming.is_copied,
-                                  .is_adopted = stream->origin_region != NULL,
-                                  .is_empty = stream->naming.emptied != EMPTY_NOT_CHOSEN};
+                                  .keeps_name = plan_naming_recreates(&stream->naming),
+                                  .is_adopted = is_adopted,
+                                  .is_empty = is_empty};
 }
 
 void plan_fit_consumers(const struct model *model, const struct plan_stream *stream,

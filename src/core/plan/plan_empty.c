@@ -13,7 +13,6 @@
  *        tests/unit/core/empty/test_plan_empty.c
  */
 #include "farshore/base/array.h"
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/mqtt.h"
 #include "farshore/core/step_kind.h"
@@ -31,32 +30,20 @@ static bool is_planned(const struct plan_stream *stream)
     return plan_takes_over(stream) && stream->naming.emptied != EMPTY_NOT_CHOSEN;
 }
 
-static struct plan_step *add_request(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                     enum plan_kind kind, const char *id, const char *verb,
-                                     const char *title)
-{
-    struct plan_step *step = plan_add_step_of(ctx, stream, kind, id, title);
-    step->stream = stream->origin;
-    step->subject =
-        verb != NULL ? JOIN(ctx->plan, "$JS.API.STREAM.", verb, ".", stream->origin) : NULL;
-    return step;
-}
-
 /* ---- configs ---- */
 
-/* Across domains, a request reaches only the standby's servers. */
+/* NULL if a request reaches only the standby's servers. */
 static const char *standby_placement(struct plan *plan)
 {
-    return plan->is_across_domains ? NULL
-                                   : JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}");
+    const char *cluster = plan->strategy->cluster(plan->to);
+    return cluster != NULL ? JOIN(plan, "{\"cluster\":", plan_quote(plan, cluster), "}") : NULL;
 }
 
 /* The owner's config, as far as the standby satisfies its placement and replicas. */
 static const char *final_config(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    char replicas[NUMBER_TEXT_BYTES];
-    number_print_i64(replicas, stream->naming.replicas);
+    const char *replicas = plan_print(plan, (uint64_t)stream->naming.replicas);
     const struct edit edits[] = {{"num_replicas", replicas},
                                  {"placement", standby_placement(plan)}};
     return plan_edit(plan, plan_raws_of(ctx, stream).own, edits,
@@ -78,17 +65,19 @@ static const char *closed_config(struct plan *plan, const struct plan_stream *st
 static void add_deletion(struct plan_ctx *ctx, const struct plan_stream *stream, const char *final)
 {
     struct plan *plan = ctx->plan;
-    struct plan_step *step = add_request(
-        ctx, stream, DO_TRIAL, "empty-trial", NULL,
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_TRIAL, "empty-trial",
         JOIN(plan, "prove that the servers accept a new ", stream->origin, " in ", plan->to));
+    step->stream = stream->origin;
     step->body = JOIN(plan, "{\"copying\":", closed_config(plan, stream, final),
                       ",\"open\":", final, ",\"final\":", final, "}");
     step->undo = "not needed: the step deletes its trial stream";
     plan_add_number(plan, step, "origin_replicas", plan_recorded(stream, "config.num_replicas"));
     plan_add_value(step, "in_place", "true");
-    step = add_request(ctx, stream, DO_ERASE, "empty-erase", "DELETE",
-                       JOIN(plan, "delete the origin ", stream->origin, " in ", plan->from,
-                            " with all its messages, unless that region responds"));
+    step = plan_add_step_of(ctx, stream, DO_ERASE, "empty-erase",
+                            JOIN(plan, "delete the origin ", stream->origin, " in ", plan->from,
+                                 " with all its messages, unless that region responds"));
+    plan_send_to(plan, step, "DELETE", stream->origin);
     plan_add_value(step, "home", plan_quote(plan, plan->from));
 }
 
@@ -103,9 +92,11 @@ static void add_creation(struct plan_ctx *ctx, const struct plan_stream *stream,
     struct plan *plan = ctx->plan;
     uint64_t unused = plan_recorded(stream, "first_seq"),
              own = plan_recorded(stream, "config.first_seq");
-    struct plan_step *step = add_request(ctx, stream, DO_CREATE, "empty", "CREATE",
-                                         JOIN(plan, "create ", stream->origin, " in ", plan->to,
-                                              " without messages; it accepts no writes yet"));
+    struct plan_step *step =
+        plan_add_step_of(ctx, stream, DO_CREATE, "empty",
+                         JOIN(plan, "create ", stream->origin, " in ", plan->to,
+                              " without messages; it accepts no writes yet"));
+    plan_send_to(plan, step, "CREATE", stream->origin);
     step->body =
         plan_with_placeholder(plan, closed_config(plan, stream, final), "first_seq", "first_seq");
     step->undo = "delete the stream";
@@ -134,21 +125,23 @@ DEFINE_STEP_KIND(activate, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
 static void add_replacement(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    enum move_stage stage = stream->earlier.stage;
+    bool is_closed = plan_has_steps(stream, STEPS_SWAP | STEPS_OPEN);
     const char *final = final_config(ctx, stream);
-    if (stage < MOVE_ERASED && !plan->is_across_domains) {
+    if (plan_has_steps(stream, STEPS_ERASE)) {
         add_deletion(ctx, stream, final);
     }
-    if (stage < MOVE_SWAPPED) {
+    if (is_closed) {
         add_creation(ctx, stream, final);
     }
     for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
          json_list_object(&rows);) {
         add_consumer(ctx, stream, rows.item);
     }
-    if (stage < MOVE_SWAPPED) {
-        struct plan_step *step = add_request(ctx, stream, DO_ACTIVATE, "empty-open", "UPDATE",
-                                             JOIN(plan, "give ", stream->origin, " its subjects"));
+    if (is_closed) {
+        struct plan_step *step =
+            plan_add_step_of(ctx, stream, DO_ACTIVATE, "empty-open",
+                             JOIN(plan, "give ", stream->origin, " its subjects"));
+        plan_send_to(plan, step, "UPDATE", stream->origin);
         step->body = final;
         plan_mark_promotion(plan, step, stream);
     }
@@ -172,26 +165,12 @@ void plan_add_emptied(struct plan_ctx *ctx)
 
 /* ---- afterwards ---- */
 
-/* A named value, because the plan's hash must not change with samples. */
-static const char *tail_of(struct plan *plan, const struct plan_stream *stream)
-{
-    const struct tail_record record = {.lost_at_least = plan_recorded(stream, "lost_at_least"),
-                                       .origin_created_ns =
-                                           wide_signed(plan_recorded(stream, "origin_created_ns")),
-                                       .has_gates = stream->naming.tail == PLAN_TAIL_GATE};
-    struct strbuf text;
-    strbuf_init(&text, plan->alloc);
-    tail_record_put(&record, &text);
-    return plan_quote(plan, plan_keep_end(plan, &text));
-}
-
 /* It has the stream's storage and replicas, because the account may have no other tier. */
 static void add_marker(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
     const struct plan_raws raws = plan_raws_of(ctx, stream);
-    char replicas[NUMBER_TEXT_BYTES];
-    number_print_i64(replicas, stream->naming.replicas);
+    const char *replicas = plan_print(plan, (uint64_t)stream->naming.replicas);
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_CREATE, "empty-mark",
                          JOIN(plan, "create ", stream->mirror, ", which tells a failback where ",
@@ -206,7 +185,7 @@ static void add_marker(struct plan_ctx *ctx, const struct plan_stream *stream)
              PLAN_HOME, "\":", plan_quote(plan, plan_home_placement(ctx, &raws)), ",\"",
              TAIL_RECORD_KEY, "\":{record}}}");
     step->undo = "delete that stream; a failback then leaves the emptied stream where it is";
-    plan_add_value(step, "record", tail_of(plan, stream));
+    plan_add_value(step, "record", plan_quote(plan, plan_tail_record(plan, stream)));
 }
 
 /* CONSUMER.CREATE of each consumer that a stored MQTT session names, and that does not exist. */
@@ -233,8 +212,7 @@ static void add_sessions(struct plan_ctx *ctx, const struct plan_stream *session
 {
     struct plan *plan = ctx->plan;
     const struct plan_stream *messages = plan_find_stream(plan, sessions->account, MQTT_MESSAGES);
-    if (messages == NULL || messages->lack != NULL ||
-        !(messages->naming.is_reclaimed || messages->naming.has_name)) {
+    if (messages == NULL || messages->lack != NULL || !messages->naming.has_name) {
         return;
     }
     struct plan_step *step = plan_add_step(
@@ -251,14 +229,15 @@ void plan_add_after_emptied(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (is_planned(&plan->streams[i]) && !plan->is_across_domains) {
+        if (is_planned(&plan->streams[i]) && plan_has_steps(&plan->streams[i], STEPS_MIRROR)) {
             add_marker(ctx, &plan->streams[i]);
         }
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        bool is_promoted = stream->naming.has_name && stream->naming.emptied == EMPTY_NOT_CHOSEN;
-        if ((plan_reclaims(stream) || is_promoted) && text_equal(stream->origin, MQTT_SESSIONS)) {
+        bool is_promoted = stream->lack == NULL && stream->naming.has_name &&
+                           stream->naming.emptied == EMPTY_NOT_CHOSEN;
+        if (is_promoted && text_equal(stream->origin, MQTT_SESSIONS)) {
             add_sessions(ctx, &plan->streams[i]);
         }
     }

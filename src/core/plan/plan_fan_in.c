@@ -290,7 +290,8 @@ static const char *list_replicated(struct plan_ctx *ctx, const struct plan_strea
          json_list_object(&rows);) {
         const struct plan_stream *source =
             plan_find_stream(plan, stream->account, plan_read_name(plan, rows.item, "name"));
-        if (source != NULL && plan_reclaims(source)) {
+        if (source != NULL && plan_has_steps(source, STEPS_MIRROR) &&
+            source->naming.emptied == EMPTY_NOT_CHOSEN) {
             json_open(&out, NULL, '{');
             json_text(&out, "name", source->origin);
             json_uint(&out, "seq", plan_replicated_seq(ctx, source));
@@ -315,9 +316,8 @@ static void add_attach(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_ATTACH, "attach",
         JOIN(plan, "give ", stream->origin, " its sources, each after its last copied message"));
-    step->stream = stream->origin;
+    plan_send_to(plan, step, "UPDATE", stream->origin);
     step->expect = stream->mirror;
-    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->origin);
     step->body = plan_keep(plan, config);
     step->undo = "remove the sources from the stream's config";
     plan_add_value(step, PLAN_REPLICATED, list_replicated(ctx, stream, config));

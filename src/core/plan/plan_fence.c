@@ -16,6 +16,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/number.h"
 #include "farshore/core/view_account_api.h"
+#include "farshore/core/view_subjects.h"
 #include "farshore/core/wide.h"
 #include "plan_impl.h"
 #include "plan_unseen.h"
@@ -201,8 +202,7 @@ static void add_announcement_by_name(struct plan_ctx *ctx, const char *name, uin
                                      bool is_undo)
 {
     struct plan *plan = ctx->plan;
-    char number[NUMBER_TEXT_BYTES];
-    number_print_u64(number, index);
+    const char *number = plan_print(plan, index);
     struct announcement announcement = {
         .name = name, .id = JOIN(plan, "FARSHORE", number), .statsz = "{}"};
     announcement.server =
@@ -273,11 +273,6 @@ static void add_announcements(struct plan_ctx *ctx, bool is_undo)
 
 /* ---- fence ---- */
 
-static const char *update_subject(struct plan *plan, const char *stream)
-{
-    return JOIN(plan, "$JS.API.STREAM.UPDATE.", stream);
-}
-
 static const char *with_subjects(struct plan *plan, const char *raw, const char *subjects)
 {
     struct edit edit = {"subjects", subjects};
@@ -286,7 +281,7 @@ static const char *with_subjects(struct plan *plan, const char *raw, const char 
 
 const char *plan_parking_subject(struct plan *plan, const char *stream)
 {
-    return plan_quote(plan, JOIN(plan, "_FENCED.", stream, ".>"));
+    return plan_quote(plan, JOIN(plan, SUBJECT_PARKING, stream, ".>"));
 }
 
 static const char *parking(struct plan *plan, const char *stream)
@@ -309,7 +304,8 @@ DEFINE_STEP_KIND(fence, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
 /* STREAM.UPDATE that restores the origin's subjects. */
 DEFINE_STEP_KIND(unfence, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_UNFENCES);
 
-void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_undo)
+struct plan_step *plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                 bool is_undo)
 {
     struct plan *plan = ctx->plan;
     struct plan_raws raws = plan_raws_of(ctx, stream);
@@ -324,20 +320,19 @@ void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool
                 : plan_add_step(ctx, DO_FENCE, plan_step_id(plan, "fence", stream),
                                 JOIN(plan, "fence ", name, ": remove its subjects"));
     step->account = stream->account;
-    step->stream = stream->origin;
+
     step->region = stream->origin_region != NULL ? stream->origin_region : ctx->way;
-    step->subject = update_subject(plan, stream->origin);
+    plan_send_to(plan, step, "UPDATE", stream->origin);
     step->body = is_undo ? own : fenced;
     step->expect = stream->origin;
     step->undo = is_undo ? "fence the stream again" : "unfence restores the stream's subjects";
     step->undo_subject = step->subject;
     step->undo_body = is_undo ? fenced : own;
-    if (plan->is_across_domains && verb_has(plan->verb, VERB_ONLY_FENCES)) {
-        plan_add_value(step, PLAN_WRITER, plan_quote(plan, stream->mirror));
-    }
+
     if (!is_undo && plan_from_responds(ctx)) {
         plan_add_number(plan, step, PLAN_AWAY, outage_time_of(ctx->model, stream));
     }
+    return step;
 }
 
 static bool may_be_refused(const struct plan_ctx *ctx)
@@ -357,18 +352,6 @@ static void add_watchdog(struct plan_ctx *ctx)
              plan->from, " has applied it"));
     step->region = plan->to;
     step->undo = "the watchdog exits when it is done, or after an unfence";
-}
-
-void plan_add_domain_watchdog(struct plan_ctx *ctx)
-{
-    struct plan *plan = ctx->plan;
-    struct plan_step *step =
-        plan_add_step(ctx, DO_KEEP, "watchdog",
-                      JOIN(plan, "start the fence watchdog: it fences the replaced streams of ",
-                           plan->from, " whenever they have their subjects"));
-    step->region = plan->to;
-    step->undo =
-        "the watchdog exits when those streams are mirrors, or with `farshore keep --stop`";
 }
 
 /* In a `reclaim` or a continued run, a promoted stream's origin is already fenced. */
@@ -418,9 +401,7 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wav
         plan_add_withdrawals(ctx);
     }
     /* The watchdog picks up later fences from the journal. Its checks need the system account. */
-    if (has_fenced && plan->is_across_domains) {
-        plan_add_domain_watchdog(ctx);
-    } else if (has_fenced && model_has_system_account(ctx->model)) {
+    if (has_fenced && model_has_system_account(ctx->model)) {
         add_watchdog(ctx);
     }
 }

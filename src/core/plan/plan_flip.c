@@ -290,11 +290,8 @@ void plan_take_leads(struct plan_ctx *ctx)
 static void add_writer(struct plan_ctx *ctx, const struct stream_row *row, enum writer_state state)
 {
     struct plan *plan = ctx->plan;
-    struct plan_stream *stream =
-        table_add(plan->alloc, (void **)&plan->streams, &plan->stream_count, &plan->capacities[0],
-                  sizeof(*plan->streams));
+    struct plan_stream *stream = plan_new_stream(plan);
     if (stream == NULL) {
-        plan->has_failed = true;
         return;
     }
     *stream = (struct plan_stream){
@@ -307,7 +304,7 @@ static void add_writer(struct plan_ctx *ctx, const struct stream_row *row, enum 
         .is_promoted = state == WRITER_READY,
         .config_age_ns = -1};
     stream->mirror = stream->successor = stream->origin;
-    stream->origin_region = stream->mirror_region = plan->is_across_domains ? plan->to : NULL;
+    stream->origin_region = stream->mirror_region = plan->strategy->scope(plan->to);
     stream->subjects = row->subject != NULL ? JOIN(plan, "[", plan_quote(plan, row->subject), "]")
                                             : "[]"; /* cannot be probed; a guard reports that */
 }
@@ -592,6 +589,7 @@ void plan_take_virtual(struct plan_ctx *ctx)
     struct plan *plan = ctx->plan;
     plan->is_virtual = true;
     plan->keeps_names = false; /* no stream is renamed */
+    plan->strategy = plan->strategy->without_names;
     if (ctx->request->stream_count > 0 || ctx->request->mirror_count > 0) {
         plan->lack =
             "a failover of virtual streams only flips DNS: leave out --streams and --mirror";

@@ -69,8 +69,8 @@ static const char *obstacle_of_return(const struct plan_ctx *ctx, const struct p
     return NULL;
 }
 
-const char *handover_obstacle(const struct plan_ctx *ctx, const struct plan_stream *stream,
-                              const struct plan_raws *raws)
+static const char *find_obstacle(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                 const struct plan_raws *raws)
 {
     enum plan_verb verb = ctx->plan->verb;
     if (verb_has(verb, VERB_MOVES_LIVE) && has_retention(raws->now, "workqueue") &&
@@ -87,28 +87,15 @@ const char *handover_obstacle(const struct plan_ctx *ctx, const struct plan_stre
                                                                                         raws);
 }
 
-/* ---- domains ---- */
-
-static const char *domain_of(const struct plan_ctx *ctx, const char *region)
-{
-    return wiring_domain_name(ctx->model,
-                              text_equal(region, ctx->plan->from) ? ctx->from : ctx->to);
-}
-
-void handover_pin_domains(struct plan_ctx *ctx, struct plan_step *step)
-{
-    plan_add_value(step, PLAN_DOMAIN, plan_quote(ctx->plan, domain_of(ctx, step->region)));
-    plan_add_value(step, PLAN_EXPECT_DOMAIN,
-                   plan_quote(ctx->plan, domain_of(ctx, step->expect_region)));
-}
+/* ---- the mirror ---- */
 
 /* A mirror has no consumers, so with retention by interest it would store nothing. */
-const char *handover_mirror_config(struct plan_ctx *ctx, const struct plan_stream *pair,
-                                   const char *raw)
+static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream *pair,
+                                 const char *raw)
 {
     static const char *const records[] = {PROMOTED_KEY, PLAN_COPIED_SEQ, PLAN_COPIED_NS};
     struct plan *plan = ctx->plan;
-    const char *api = JOIN(plan, "$JS.", domain_of(ctx, pair->mirror_region), ".API");
+    const char *api = plan_api_prefix(ctx, pair->mirror_region);
     const struct edit edits[] = {
         {"mirror", JOIN(plan, "{\"name\":", plan_quote(plan, pair->successor),
                         ",\"external\":{\"api\":", plan_quote(plan, api), "}}")},
@@ -144,7 +131,7 @@ static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *pair, 
         JOIN(plan, "pause the consumers of ", pair->origin, " in ", pair->origin_region,
              ", and create them in ", pair->mirror_region, " at their ack floors: ", names));
     plan_expect_origin(step, pair);
-    handover_pin_domains(ctx, step);
+    plan_pin_domains(ctx, step);
     step->body = body;
     step->undo = "delete the new consumers, and resume the old ones with `nats consumer resume`";
     if (versions_all_from(ctx->model, ROW_NONE, 2, 14, 0) == TRI_YES) {
@@ -155,7 +142,7 @@ static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *pair, 
     }
 }
 
-void handover_add_promotion(struct plan_ctx *ctx, const struct plan_stream *pair, const char *now)
+static void add_promotion(struct plan_ctx *ctx, const struct plan_stream *pair, const char *now)
 {
     const struct plan_raws raws = plan_raws_of(ctx, pair);
     bool is_open = now != NULL && !move_is_half_restored(json_span_text(now));
@@ -177,7 +164,7 @@ DEFINE_STEP_KIND(kick, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = S
 
 static bool is_moved(const struct plan_stream *stream)
 {
-    return plan_takes_over(stream) && stream->earlier.stage < MOVE_REMOVED;
+    return plan_takes_over(stream) && stream->state != LIFE_REMIRRORING;
 }
 
 /* Write the keys of the moved streams' accounts, and return their names; NULL if there is none. */
@@ -213,14 +200,14 @@ static uint64_t address_ttl_s(const struct plan *plan)
 }
 
 /* If only some streams move, the clients stay with the others, as DNS does. */
-void handover_add_kick(struct plan_ctx *ctx)
+static void add_kick(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     const char *region = verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->to : plan->from;
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     struct json_out out = json_out_object(&text);
-    json_text(&out, "domain", domain_of(ctx, region));
+    json_text(&out, "domain", plan_domain_of(ctx, region));
     const char *accounts = put_accounts(plan, &out);
     json_close(&out, '}');
     const char *body = plan_keep_end(plan, &text);
@@ -237,3 +224,75 @@ void handover_add_kick(struct plan_ctx *ctx)
     step->undo = "not needed: clients reconnect by themselves";
     plan_add_number(plan, step, PLAN_WAIT_S, address_ttl_s(plan));
 }
+
+/* ---- the verbs ---- */
+
+/* An old stream is deleted only when its clients have been sent to the new one. */
+static void add_client_move(struct plan_ctx *ctx)
+{
+    plan_add_cutover(ctx);
+    add_kick(ctx);
+    plan_add_unfinished_swaps(ctx, SWAP_MIRRORS);
+}
+
+static void add_switchover(struct plan_ctx *ctx)
+{
+    plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
+    plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
+    plan_add_unfinished_swaps(ctx, SWAP_WRITES);
+    plan_add_switches(ctx, SWAP_WRITES);
+    add_client_move(ctx);
+    plan_add_switches(ctx, SWAP_MIRRORS);
+}
+
+/* A failover fences nothing, and its watchdog may not have done so since, or not have reserved the
+ * subjects. */
+static void add_fenced_demotions(struct plan_ctx *ctx)
+{
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        if (plan_swaps(&ctx->plan->streams[i])) {
+            plan_add_fence(ctx, &ctx->plan->streams[i], false);
+        }
+    }
+    plan_add_demotions(ctx);
+}
+
+static void add_demote(struct plan_ctx *ctx)
+{
+    add_fenced_demotions(ctx);
+    plan_add_unfinished_swaps(ctx, SWAP_ALL);
+}
+
+static void add_failback(struct plan_ctx *ctx)
+{
+    plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
+    add_fenced_demotions(ctx);
+    plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
+    plan_add_unfinished_swaps(ctx, SWAP_WRITES);
+    plan_add_returns(ctx, SWAP_WRITES);
+    add_client_move(ctx);
+    plan_add_returns(ctx, SWAP_MIRRORS);
+}
+
+static bool is_origin(const struct plan_ctx *ctx, const struct stream_row *row)
+{
+    return stream_home(ctx->model, row) == ctx->from &&
+           (row->region != ROW_NONE || row->first_mirror != ROW_NONE || row->successor != NULL);
+}
+
+const struct planner planner_of_domains = {
+    .add_steps = {[VERB_FENCE] = takeover_add_fences,
+                  [VERB_PROMOTE] = takeover_add_steps,
+                  [VERB_CONSUMERS] = takeover_add_steps,
+                  [VERB_FAILOVER] = takeover_add_steps,
+                  [VERB_SWITCHOVER] = add_switchover,
+                  [VERB_DEMOTE] = add_demote,
+                  [VERB_FAILBACK] = add_failback},
+    .recipe = RECIPE_IN_PLACE,
+    .is_origin = is_origin,
+    .take_naming = plan_take_name_in_domain,
+    .obstacle_of_swap = find_obstacle,
+    .add_handover = add_promotion,
+    .mirror_config = mirror_config,
+    .after_drain = &plan_compares, /* the clients are moved in between */
+};

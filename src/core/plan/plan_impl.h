@@ -35,6 +35,28 @@ struct plan_ctx {
     struct plan_step nowhere; /* dummy step that is returned when memory runs out */
 };
 
+/* What planning does differently in a strategy (strategy.h). */
+struct planner {
+    void (*add_steps[VERBS])(struct plan_ctx *ctx); /* instead of the verb's own; or NULL */
+    enum plan_recipe recipe;                        /* the only one, or RECIPE_BY_VERSION for any */
+    /* May this stream of the model be an origin of the region `from`? */
+    bool (*is_origin)(const struct plan_ctx *ctx, const struct stream_row *row);
+    /* Fill in stream->naming and its record, for a failover. */
+    void (*take_naming)(struct plan_ctx *ctx, struct plan_stream *stream,
+                        const struct plan_raws *raws);
+    /* Why the pair cannot swap roles, or its origin cannot be demoted. May be NULL, or return it. */
+    const char *(*obstacle_of_swap)(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                    const struct plan_raws *raws);
+    /* Give a drained mirror the subjects and the consumers. `now` is its config, if an earlier run has
+     * ended its mirroring. */
+    void (*add_handover)(struct plan_ctx *ctx, const struct plan_stream *pair, const char *now);
+    /* The config that makes the origin, whose config is raw, a mirror of its successor. */
+    const char *(*mirror_config)(struct plan_ctx *ctx, const struct plan_stream *pair,
+                                 const char *raw);
+    /* The value of a REMOVE that follows a drain; NULL if that drain still proves the copy. */
+    const struct plan_value *after_drain;
+};
+
 /* Adjacent streams of a plan, which are fenced together and then promoted. */
 struct plan_wave {
     uint32_t first, end;
@@ -143,6 +165,9 @@ const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct pla
                                     const struct plan_raws *raws);
 
 enum plan_recipe plan_recipe_of(const struct plan_ctx *ctx);
+/* Set the stream's state and its steps. */
+void plan_set_state(const struct plan *plan, struct plan_stream *stream, enum life_state state);
+
 /* Add a stream that is zeroed except for its regions; NULL without memory. */
 struct plan_stream *plan_new_stream(struct plan *plan);
 
@@ -182,8 +207,12 @@ struct plan_step *plan_add_step(struct plan_ctx *ctx, enum plan_kind kind, const
 struct plan_step *plan_add_step_of(struct plan_ctx *ctx, const struct plan_stream *stream,
                                    enum plan_kind kind, const char *id, const char *title);
 
+/* Let the step act on this stream, with the request $JS.API.STREAM.VERB.NAME. */
+void plan_send_to(struct plan *plan, struct plan_step *step, const char *verb, const char *name);
+
 /* Add the steps for one stream. With is_undo, plan_add_fence() adds an unfence. */
-void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_undo);
+struct plan_step *plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                 bool is_undo);
 void plan_add_snapshot(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Add a step that creates the consumer on `target`. The caller sets its start position. */
@@ -215,8 +244,8 @@ void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *strea
  * reclaim, make them pull again. */
 void plan_add_listen(struct plan_ctx *ctx);
 void plan_add_client_wake(struct plan_ctx *ctx, const struct plan_stream *stream);
-/* Fence a live origin, wait for its mirror to catch up, and promote the mirror. */
-void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream);
+/* Fence a live origin, and wait for its mirror to catch up. */
+void plan_add_drain(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* True if the stream's newest messages may be gone, so that its swap needs an ALIGN. */
 bool plan_may_end_in_gap(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* The subject that a fence gives the stream, as a JSON string. */
@@ -227,7 +256,7 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
                       const struct plan_value *had, const char *readers);
 /* Build the config of a promoted mirror, and the config that makes a stream a mirror of `of`. */
 const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                 const char *subjects, const struct plan_raws *sampled);
+                                 const char *subjects, const struct plan_raws *raws);
 const char *plan_mirror_config(struct plan *plan, const char *raw, const char *of);
 void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_proof(struct plan_ctx *ctx, const struct plan_stream *stream);
@@ -254,8 +283,11 @@ uint64_t plan_recorded(const struct plan_stream *stream, const char *member);
 
 /* ---- keeping names: plan_naming.c, plan_reclaim.c ---- */
 
-void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
-                      const struct plan_raws *raws);
+/* planner.take_naming, where a name is unique and where each domain has its own. */
+void plan_take_unique_name(struct plan_ctx *ctx, struct plan_stream *stream,
+                           const struct plan_raws *raws);
+void plan_take_name_in_domain(struct plan_ctx *ctx, struct plan_stream *stream,
+                              const struct plan_raws *raws);
 /* A stream that only has sources gets a temporary subject, because it is moved without them. */
 void plan_lend_subject(struct plan *plan, struct plan_stream *stream, const char *config);
 bool plan_has_lent_subject(const struct plan_stream *stream);
@@ -285,6 +317,9 @@ void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream);
 /* Note the imported folders that belong to no stream of the plan. */
 void plan_note_other_imports(struct plan_ctx *ctx);
 
+/* The stream's tail_record.h as JSON. It is a named value, because samples must not change the hash. */
+const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream);
+
 /* Stop the origin's tail mirror, if it has one. The step's id starts with `id`. */
 void plan_add_hold(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id);
 
@@ -311,29 +346,40 @@ void takeover_add_opening(struct plan_ctx *ctx, const struct plan_stream *stream
 /* Across domains, let a step that promotes the stream write the record of that (promoted.h). */
 void plan_mark_promotion(struct plan *plan, struct plan_step *step,
                          const struct plan_stream *stream);
-void plan_add_domain_watchdog(struct plan_ctx *ctx);
+void takeover_add_watchdog(struct plan_ctx *ctx);
+void takeover_add_fences(struct plan_ctx *ctx); /* of the verb `fence` */
 /* True if the jobs that a work queue had finished cannot be purged from its mirror. */
 bool plan_keeps_finished_jobs(const struct model *model, const struct plan_stream *stream);
 
-/* ---- a switchover, demote or failback across JetStream domains; plan_move.c orders the steps ---- */
+/* ---- the parts of a switchover, demote or failback, which each strategy orders: plan_move.c ---- */
 
-/* Why the pair cannot swap roles, or its origin cannot be demoted; NULL if it can. */
-const char *handover_obstacle(const struct plan_ctx *ctx, const struct plan_stream *stream,
-                              const struct plan_raws *raws);
+enum swap_part {
+    SWAP_WRITES = 1 << 0,
+    SWAP_MIRRORS = 1 << 1,
+    SWAP_ALL = SWAP_WRITES | SWAP_MIRRORS,
+};
 
-/* Make a step check the domain of each STREAM.INFO, by its region and expect_region. */
-void handover_pin_domains(struct plan_ctx *ctx, struct plan_step *step);
+/* True if the stream gets a full swap: it is plannable, not relocated and not half-moved. */
+bool plan_swaps(const struct plan_stream *stream);
+void plan_add_unfinished_swaps(struct plan_ctx *ctx, enum swap_part parts);
+void plan_add_switches(struct plan_ctx *ctx, enum swap_part part); /* from `from` to `to` */
+void plan_add_demotions(struct plan_ctx *ctx); /* reconcile, and turn the origins into mirrors */
+void plan_add_returns(struct plan_ctx *ctx, enum swap_part part); /* back, after those */
 
-/* The config that makes the origin, whose config is raw, a mirror of its successor. */
-const char *handover_mirror_config(struct plan_ctx *ctx, const struct plan_stream *pair,
-                                   const char *raw);
+/* Lets a REMOVE compare the streams itself. */
+extern const struct plan_value plan_compares;
 
-/* Give a drained mirror the consumers, and then the subjects. `now` is its config, if an earlier run
- * has ended its mirroring. */
-void handover_add_promotion(struct plan_ctx *ctx, const struct plan_stream *pair, const char *now);
+/* Make a step check the domain of each STREAM.INFO, if its two streams have different ones. */
+void plan_pin_domains(struct plan_ctx *ctx, struct plan_step *step);
 
-/* Disconnect the clients of the region that has lost the writes. */
-void handover_add_kick(struct plan_ctx *ctx);
+/* The API prefix with which a mirror in the other region names a stream of this one; NULL if none. */
+const char *plan_api_prefix(const struct plan_ctx *ctx, const char *region);
+
+/* The name of the region's JetStream domain. */
+const char *plan_domain_of(const struct plan_ctx *ctx, const char *region);
+
+/* A stream as titles name it: with its region, unless that is NULL. */
+const char *plan_label(struct plan *plan, const char *name, const char *region);
 
 /* Write the consumers that move with the writes as the member "consumers", and return their names as
  * "a, b"; NULL if there is none (plan_readers.c). */

@@ -12,8 +12,6 @@
 #include "farshore/core/listed.h"
 #include "farshore/core/stream_limits.h"
 #include "plan_accounts.h"
-#include "plan_select.h"
-#include "plan_unseen.h"
 
 struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *stream)
 {
@@ -48,7 +46,7 @@ static void apply_plan_config(const struct plan_ctx *ctx, const struct plan_stre
     const char *config = plan_raws_of(ctx, stream).now;
     struct json_span source = json_get(json_span_text(config), "mirror.name");
     bool is_recreated =
-        ctx->plan->keeps_names && stream->naming.obstacle == NULL && !ctx->plan->is_across_domains;
+        strategy_erases_origins(ctx->plan->strategy) && stream->naming.obstacle == NULL;
     stream_traits_read(config, &traits);
     /* After its region's death, only its config shows that an origin is itself a mirror. */
     if (verb_has(ctx->plan->verb, VERB_NEEDS_DEATH) && source.length > 0 &&
@@ -153,9 +151,8 @@ static void add_fate(struct plan *plan, const struct stream_fate *fate)
 bool plan_fate_of_listed(const struct plan_ctx *ctx, const struct plan_origin *row,
                          struct stream_fate *out)
 {
-    size_t length = row->raw != NULL ? strlen(row->raw) : 0;
-    bool is_copy_or_fenced = row->raw != NULL && (plan_is_set(row->raw, length, "mirror") ||
-                                                  config_is_fenced(row->raw, length));
+    enum stream_role role = stream_role_of(ctx->plan->strategy, json_span_text(row->raw));
+    bool is_copy_or_fenced = role == STREAM_IS_MIRROR || role == STREAM_IS_FENCED;
     if (!row->is_assigned || is_copy_or_fenced || coverage_is_own(row->stream) ||
         model_find_stream_in(ctx->model, ctx->from, row->account, row->stream) != ROW_NONE) {
         return false;

@@ -79,7 +79,7 @@ static const char *lack_after_failover(const struct plan_ctx *ctx, const struct 
     if (copy != ROW_NONE && ctx->model->streams[copy].is_restored) {
         return "its failover is unfinished: run `farshore run failover` first";
     }
-    if (!ctx->plan->is_across_domains &&
+    if (!strategy_is_across_domains(ctx->plan->strategy) &&
         (json_is_text(json_span_text(raws->now), "retention", "workqueue") ||
          json_is_text(json_span_text(raws->now), "retention", "interest"))) {
         return "it deletes consumed messages, so it cannot be compared with its promoted stream: "
@@ -88,10 +88,14 @@ static const char *lack_after_failover(const struct plan_ctx *ctx, const struct 
     if (!verb_has(ctx->request->verb, VERB_DEMOTES)) {
         return NULL; /* no config is changed */
     }
-    return raws->copy == NULL                 ? "its promoted stream's config was not reported yet"
-           : stream->subjects == NULL         ? "its promoted stream has no subjects"
-           : stream->has_unreported_consumers ? "its consumers were not reported yet"
-                                              : plan_obstacle_of_return(ctx, stream, raws);
+    if (raws->copy == NULL) {
+        return "its promoted stream's config was not reported yet";
+    }
+    if (stream->subjects == NULL) {
+        return "its promoted stream has no subjects";
+    }
+    return stream->has_unreported_consumers ? "its consumers were not reported yet"
+                                            : plan_obstacle_of_return(ctx, stream, raws);
 }
 
 const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -122,7 +126,7 @@ const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct pla
     if (verb_has(ctx->request->verb,
                  VERB_PROMOTES | VERB_AFTER_FAILOVER | VERB_RECREATES_CONSUMERS) &&
         copy != ROW_NONE && ctx->model->streams[copy].is_restored &&
-        !ctx->plan->is_across_domains) {
+        ctx->plan->strategy->restored == STREAM_IS_RESTORING) {
         return JOIN(ctx->plan, stream->mirror,
                     " was restored but has no subjects yet, and may be empty: finish that run with "
                     "`farshore run --resume RUN`");
@@ -136,10 +140,7 @@ const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct pla
     if (stream->subjects == NULL) {
         return "it has no subjects and only sources other streams, so farshore cannot move it";
     }
-    if (ctx->plan->is_across_domains && ctx->request->verb == VERB_CONSUMERS &&
-        !stream->is_promoted) {
-        return "its mirror is not promoted yet";
-    }
+
     if (verb_has(ctx->request->verb, VERB_PROMOTES) && !stream->is_promoted) {
         const char *lack = lack_of_mirror(ctx, stream, raws);
         bool is_live_move = lack == NULL && verb_has(ctx->request->verb, VERB_MOVES_LIVE);

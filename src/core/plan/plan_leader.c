@@ -65,11 +65,8 @@ static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
 {
     struct plan *plan = ctx->plan;
     const struct stream_row *row = &ctx->model->streams[mirror->stream];
-    struct plan_stream *stream =
-        table_add(plan->alloc, (void **)&plan->streams, &plan->stream_count, &plan->capacities[0],
-                  sizeof(*plan->streams));
+    struct plan_stream *stream = plan_new_stream(plan);
     if (stream == NULL) {
-        plan->has_failed = true;
         return;
     }
     *stream = (struct plan_stream){
@@ -81,9 +78,11 @@ static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
         .note = note_of(ctx->model, mirror),
         .config_age_ns = -1};
     stream->successor = stream->mirror;
-    if (plan->is_across_domains && row->region != ROW_NONE) {
-        stream->mirror_region = plan_keep(plan, ctx->model->regions[row->region].name);
-        stream->origin_region = row->region == ctx->to ? plan->from : plan->to;
+    if (row->region != ROW_NONE) {
+        stream->mirror_region =
+            plan->strategy->scope(plan_keep(plan, ctx->model->regions[row->region].name));
+        stream->origin_region =
+            plan->strategy->scope(row->region == ctx->to ? plan->from : plan->to);
     }
     stream->note = stream->note != NULL ? stream->note : plan_obstacle_of_login(ctx, row->account);
 }

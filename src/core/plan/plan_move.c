@@ -5,8 +5,7 @@
  * How:   fence, drain, promote and recreate consumers, one stream at a time, to keep each write
  *        outage short. The old origin is then deleted and recreated as a mirror of its successor,
  *        because servers cannot convert a stream into a mirror. A failback uses the same steps in
- *        the opposite direction. Across JetStream domains the origins are replaced last, once
- *        their clients have left (plan_handover.c).
+  * the opposite direction. Across JetStream domains, plan_handover.c orders these steps.
  * Rules: an origin is deleted only after a quorum check, and only if its successor has all its
  *        messages.
  * See:   plan.c; step_remove.c; tests/unit/core/plan/test_plan_move.c
@@ -16,7 +15,6 @@
 #include "core/util/store.h"
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
-#include "farshore/base/number.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
 
@@ -107,7 +105,7 @@ const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct pla
         return "it allows message schedules, at which its new mirror would stall before "
                "nats-server 2.15: upgrade the servers, or leave it out with --streams";
     }
-    bool is_queue = ctx->plan->is_across_domains && stream->retention != NULL &&
+    bool is_queue = stream->retention != NULL &&
                     !text_equal(stream->retention, "limits"); /* its first sequence says nothing */
     if (!is_queue && has_stricter_limits(raws->copy, raws->now) &&
         model->streams[successor].first_seq > origin->first_seq) {
@@ -132,8 +130,7 @@ const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct pla
 
 /* ---- steps for one stream ---- */
 
-/* True if the stream gets a full swap: it is plannable, not relocated and not half-moved. */
-static bool is_swapped(const struct plan_stream *stream)
+bool plan_swaps(const struct plan_stream *stream)
 {
     return stream->lack == NULL && !stream->is_relocated && !plan_continues(stream);
 }
@@ -142,12 +139,12 @@ void plan_record_swap(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     const struct plan_raws raws = plan_raws_of(ctx, stream);
     struct strbuf text;
-    if (!verb_has(ctx->plan->verb, VERB_MOVES_LIVE | VERB_DEMOTES) || !is_swapped(stream) ||
+    if (!verb_has(ctx->plan->verb, VERB_MOVES_LIVE | VERB_DEMOTES) || !plan_swaps(stream) ||
         raws.copy == NULL) {
         return;
     }
-    if (ctx->plan->is_across_domains) {
-        stream->lack = handover_obstacle(ctx, stream, &raws);
+    if (ctx->plan->strategy->planner->obstacle_of_swap != NULL) {
+        stream->lack = ctx->plan->strategy->planner->obstacle_of_swap(ctx, stream, &raws);
     }
     if (stream->lack == NULL) {
         struct json_out out = plan_begin_record(ctx, stream, MOVE_SWAP, &text);
@@ -161,7 +158,7 @@ void plan_continue_move(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     if (stream->is_relocated) {
         plan_continue_relocation(ctx, stream);
-    } else if (stream->earlier.stage < MOVE_REMOVED && verb_has(ctx->plan->verb, VERB_MOVES_LIVE)) {
+    } else if (plan_has_steps(stream, STEPS_REMOVE)) {
         bool is_home = verb_has(ctx->plan->verb, VERB_RETURNS_HOME);
         stream->has_unreported_consumers = !plan_knows_consumers(ctx, stream, is_home);
         stream->lack =
@@ -185,29 +182,8 @@ const char *plan_mirror_config(struct plan *plan, const char *raw, const char *o
     return plan_edit_mark(plan, plan_edit(plan, raw, edits, count), NULL);
 }
 
-/* The config that makes the pair's origin, whose config is raw, a mirror of its successor. */
-static const char *demoted_config(struct plan_ctx *ctx, const struct plan_stream *pair,
-                                  const char *raw)
-{
-    return ctx->plan->is_across_domains ? handover_mirror_config(ctx, pair, raw)
-                                        : plan_mirror_config(ctx->plan, raw, pair->successor);
-}
-
-/* A stream as titles name it: across domains with its region. */
-static const char *label_of(struct plan *plan, const char *name, const char *region)
-{
-    return region != NULL ? JOIN(plan, name, " in ", region) : name;
-}
-
-static const char *origin_label(struct plan *plan, const struct plan_stream *pair)
-{
-    return label_of(plan, pair->origin, pair->origin_region);
-}
-
-static const char *successor_label(struct plan *plan, const struct plan_stream *pair)
-{
-    return label_of(plan, pair->successor, pair->mirror_region);
-}
+#define ORIGIN_LABEL(plan, pair) plan_label((plan), (pair)->origin, (pair)->origin_region)
+#define SUCCESSOR_LABEL(plan, pair) plan_label((plan), (pair)->successor, (pair)->mirror_region)
 
 static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream *stream,
                                   enum plan_kind kind, const char *id, const char *title)
@@ -215,9 +191,7 @@ static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream
     struct plan_step *step = plan_add_step_of(ctx, stream, kind, id, title);
     plan_aim_at_origin(step, stream);
     step->expect = stream->successor;
-    if (ctx->plan->is_across_domains) {
-        handover_pin_domains(ctx, step);
-    }
+    plan_pin_domains(ctx, step);
     return step;
 }
 
@@ -230,8 +204,8 @@ static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *strea
     struct plan *plan = ctx->plan;
     struct plan_step *step =
         add_step(ctx, stream, DO_DRAIN, "compare",
-                 JOIN(plan, "check that ", successor_label(plan, stream), " matches ",
-                      origin_label(plan, stream), " message by message"));
+                 JOIN(plan, "check that ", SUCCESSOR_LABEL(plan, stream), " matches ",
+                      ORIGIN_LABEL(plan, stream), " message by message"));
     step->undo = "nothing changes";
     step->is_read = true;
     plan_add_value(step, PLAN_BEFORE, "true");
@@ -250,7 +224,7 @@ bool plan_may_end_in_gap(struct plan_ctx *ctx, const struct plan_stream *stream)
  * expired, their sequences would be reused, so advance it. */
 static void add_alignment(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    if (plan_may_end_in_gap(ctx, stream) && stream->naming.is_reclaimed) {
+    if (plan_may_end_in_gap(ctx, stream) && verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)) {
         struct plan_step *step =
             add_step(ctx, stream, DO_ALIGN, "align",
                      JOIN(ctx->plan, "if the newest messages of ", stream->origin,
@@ -259,33 +233,26 @@ static void add_alignment(struct plan_ctx *ctx, const struct plan_stream *stream
     }
 }
 
-void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream)
+void plan_add_drain(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
     plan_add_fence(ctx, stream, false);
     add_alignment(ctx, stream);
     struct plan_step *step = add_step(ctx, stream, DO_DRAIN, "drain",
-                                      JOIN(plan, "wait until ", successor_label(plan, stream),
-                                           " has all messages of ", origin_label(plan, stream)));
+                                      JOIN(plan, "wait until ", SUCCESSOR_LABEL(plan, stream),
+                                           " has all messages of ", ORIGIN_LABEL(plan, stream)));
     step->undo = "nothing changes";
     step->is_read = true;
     if (stream->recipe == RECIPE_RESTORE) {
         plan_add_snapshot(ctx, stream);
-    }
-    if (stream->origin_region != NULL) {
-        handover_add_promotion(ctx, stream, NULL);
-    } else {
-        plan_add_promotion(ctx, stream);
     }
 }
 
 /* Move the writes and the consumers to the successor. */
 static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    plan_add_swap(ctx, stream);
-    if (!ctx->plan->is_across_domains) { /* there, they precede the subjects */
-        plan_add_followers(ctx, stream);
-    }
+    plan_add_drain(ctx, stream);
+    ctx->plan->strategy->planner->add_handover(ctx, stream, NULL);
 }
 
 /* STREAM.DELETE of an origin whose messages are all in its successor. */
@@ -307,8 +274,8 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
     }
     struct plan_step *step =
         add_step(ctx, stream, DO_REMOVE, "remove",
-                 JOIN(plan, "delete ", origin_label(plan, stream), ", whose messages are all in ",
-                      successor_label(plan, stream)));
+                 JOIN(plan, "delete ", ORIGIN_LABEL(plan, stream), ", whose messages are all in ",
+                      SUCCESSOR_LABEL(plan, stream)));
     step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
     if (had != NULL) {
         step->values[step->value_count++] = *had;
@@ -322,23 +289,22 @@ static void add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream, c
 {
     struct plan *plan = ctx->plan;
     struct plan_step *step = add_step(ctx, stream, DO_MIRROR, "mirror",
-                                      JOIN(plan, "recreate ", origin_label(plan, stream),
-                                           " as a mirror of ", successor_label(plan, stream)));
+                                      JOIN(plan, "recreate ", ORIGIN_LABEL(plan, stream),
+                                           " as a mirror of ", SUCCESSOR_LABEL(plan, stream)));
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->origin);
-    step->body = demoted_config(ctx, stream, raw);
+    step->body = ctx->plan->strategy->planner->mirror_config(ctx, stream, raw);
     step->undo = "delete the mirror; it is only a copy";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
 }
 
-/* Lets a REMOVE compare the streams itself, if another process ran the drain. */
-static const struct plan_value compares = {PLAN_COMPARES, "true"};
+const struct plan_value plan_compares = {PLAN_COMPARES, "true"};
 
 /* Replace the old origin with a mirror of its successor. raw is the origin's config, fenced or not.
- * `had` is the successor's sequence at promotion, or NULL if a drain has compared the streams. */
+ * `had` is the successor's sequence at promotion, or planner.after_drain. */
 static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream, const char *raw,
                          const struct plan_value *had)
 {
-    had = had == NULL && ctx->plan->is_across_domains ? &compares : had;
+
     plan_add_removal(ctx, stream, had, plan_list_readers(ctx, stream));
     add_mirror(ctx, stream, raw);
     plan_add_readers(ctx, stream);
@@ -351,9 +317,8 @@ static struct plan_value successor_seq_value(const struct plan_ctx *ctx,
                                              const struct plan_stream *stream)
 {
     uint32_t origin = plan_origin_row(ctx->model, stream);
-    char seq[NUMBER_TEXT_BYTES];
-    number_print_u64(seq, origin != ROW_NONE ? ctx->model->streams[origin].successor_seq : 0);
-    return (struct plan_value){PLAN_SUCCESSOR_SEQ, plan_keep(ctx->plan, seq)};
+    uint64_t seq = origin != ROW_NONE ? ctx->model->streams[origin].successor_seq : 0;
+    return (struct plan_value){PLAN_SUCCESSOR_SEQ, plan_print(ctx->plan, seq)};
 }
 
 /* Publish the messages that only a fenced origin has to its successor. */
@@ -365,8 +330,8 @@ static void add_copy(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     struct plan_step *step =
         add_step(ctx, stream, DO_COPY, "copy",
-                 JOIN(plan, "copy to ", label_of(plan, stream->mirror, stream->mirror_region),
-                      " the messages that only ", origin_label(plan, stream), " has"));
+                 JOIN(plan, "copy to ", plan_label(plan, stream->mirror, stream->mirror_region),
+                      " the messages that only ", ORIGIN_LABEL(plan, stream), " has"));
     step->expect = stream->mirror;
     step->values[step->value_count++] = successor_seq_value(ctx, stream);
     plan_add_value(step, "home", plan_quote(plan, plan->from));
@@ -377,7 +342,7 @@ static void add_copies(struct plan_ctx *ctx)
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         uint32_t before = plan->step_count;
-        if (is_swapped(&plan->streams[i])) {
+        if (plan_swaps(&plan->streams[i])) {
             add_copy(ctx, &plan->streams[i]);
         } else if (plan->streams[i].is_relocated && plan_takes_over(&plan->streams[i])) {
             plan_add_recovery(ctx, &plan->streams[i]);
@@ -392,56 +357,45 @@ static void add_copies(struct plan_ctx *ctx)
 
 /* ---- the verbs ---- */
 
-/* The two halves of a swap. Across domains, the clients are moved between them. */
-enum swap_part {
-    SWAP_WRITES = 1 << 0,
-    SWAP_MIRRORS = 1 << 1,
-    SWAP_ALL = SWAP_WRITES | SWAP_MIRRORS,
-};
-
 /* An object store's mirror keeps the chunks that its origin has purged. */
 static void add_pruning(struct plan_ctx *ctx, const struct plan_stream *pair)
 {
-    if (ctx->plan->is_across_domains && text_equal(pair->origin, pair->successor)) {
+    if (text_equal(pair->origin, pair->successor)) {
         plan_add_prune(ctx, pair, "chunks");
     }
 }
 
-static void add_old_origins(struct plan_ctx *ctx)
+void plan_add_switches(struct plan_ctx *ctx, enum swap_part part)
 {
     const struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        if (is_swapped(stream)) {
-            add_pruning(ctx, stream);
-            add_demotion(ctx, stream, plan_raws_of(ctx, stream).own, NULL);
-        }
-    }
-}
-
-static void add_moves(struct plan_ctx *ctx)
-{
-    const struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (is_swapped(&plan->streams[i])) {
+    for (uint32_t i = 0; i < plan->stream_count && part == SWAP_WRITES; i++) {
+        if (plan_swaps(&plan->streams[i])) {
             add_comparison(ctx, &plan->streams[i]);
         }
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (is_swapped(&plan->streams[i])) {
-            add_move(ctx, &plan->streams[i]);
+        const struct plan_stream *stream = &plan->streams[i];
+        if (plan_swaps(stream) && part == SWAP_WRITES) {
+            add_move(ctx, stream);
+        } else if (plan_swaps(stream)) {
+            add_pruning(ctx, stream);
+            add_demotion(ctx, stream, plan_raws_of(ctx, stream).own,
+                         plan->strategy->planner->after_drain);
         }
     }
-    plan_add_checks(ctx);
+    if (part == SWAP_WRITES) {
+        plan_add_checks(ctx);
+    }
 }
 
-/* Demote each origin, after saving a local snapshot in case any of its messages were not copied. */
-static void add_demotions(struct plan_ctx *ctx)
+/* A local snapshot is saved first, in case any of an origin's messages were not copied. */
+void plan_add_demotions(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
+    add_copies(ctx);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (!is_swapped(stream)) {
+        if (!plan_swaps(stream)) {
             continue;
         }
         struct plan_stream old = *stream;
@@ -462,23 +416,23 @@ static struct plan_stream reverse_roles(struct plan_ctx *ctx, const struct plan_
                                         struct plan_raws *raws)
 {
     const struct plan_raws then = plan_raws_of(ctx, stream);
-    *raws = (struct plan_raws){.now = then.copy,
-                               .own = then.copy,
-                               .copy = demoted_config(ctx, stream, then.now),
-                               .age_ns = then.age_ns};
+    *raws = (struct plan_raws){
+        .now = then.copy,
+        .own = then.copy,
+        .copy = ctx->plan->strategy->planner->mirror_config(ctx, stream, then.now),
+        .age_ns = then.age_ns};
     return plan_reverse_pair(ctx->plan, stream);
 }
 
-/* One pass of a failback: move the writes back or, if is_moved, demote the standby's stream. */
-static void add_return(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_moved)
+static void add_return(struct plan_ctx *ctx, const struct plan_stream *stream, enum swap_part part)
 {
     struct plan_raws raws;
     struct plan_stream back = reverse_roles(ctx, stream, &raws);
     ctx->raws = &raws;
     ctx->way = ctx->plan->from;
-    if (is_moved) {
+    if (part == SWAP_MIRRORS) {
         add_pruning(ctx, &back);
-        add_demotion(ctx, &back, raws.own, NULL);
+        add_demotion(ctx, &back, raws.own, ctx->plan->strategy->planner->after_drain);
     } else {
         add_move(ctx, &back);
         plan_add_check(ctx, &back);
@@ -487,12 +441,12 @@ static void add_return(struct plan_ctx *ctx, const struct plan_stream *stream, b
     ctx->raws = NULL;
 }
 
-static void add_returns(struct plan_ctx *ctx, bool is_moved)
+void plan_add_returns(struct plan_ctx *ctx, enum swap_part part)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (is_swapped(&plan->streams[i])) {
-            add_return(ctx, &plan->streams[i], is_moved);
+        if (plan_swaps(&plan->streams[i])) {
+            add_return(ctx, &plan->streams[i], part);
         }
     }
 }
@@ -503,26 +457,24 @@ static void add_returns(struct plan_ctx *ctx, bool is_moved)
 static void add_rest_of_swap(struct plan_ctx *ctx, const struct plan_stream *pair, const char *key,
                              enum swap_part parts)
 {
-    enum move_stage stage = pair->earlier.stage;
-    bool is_across = ctx->plan->is_across_domains;
-    if ((parts & SWAP_WRITES) != 0 && stage < MOVE_REMOVED) {
-        if (stage < MOVE_SWAPPED) {
-            add_move(ctx, pair);
-        } else if (is_across) {
-            const struct plan_earlier *earlier = &pair->earlier;
-            handover_add_promotion(ctx, pair,
-                                   (pair->is_reversed ? earlier->stream : earlier->mirror).config);
+    const struct planner *planner = ctx->plan->strategy->planner;
+    bool is_drained = !plan_has_steps(pair, STEPS_SWAP); /* by another process */
+    if ((parts & SWAP_WRITES) != 0 && plan_has_steps(pair, STEPS_REMOVE)) {
+        if (is_drained) {
+            planner->add_handover(
+                ctx, pair,
+                (pair->is_reversed ? pair->earlier.stream : pair->earlier.mirror).config);
         } else {
-            plan_add_followers(ctx, pair);
+            add_move(ctx, pair);
         }
         plan_add_check(ctx, pair);
     }
     if ((parts & SWAP_MIRRORS) == 0) {
         return;
     }
-    if (stage < MOVE_REMOVED) {
+    if (plan_has_steps(pair, STEPS_REMOVE)) {
         add_pruning(ctx, pair);
-        plan_add_removal(ctx, pair, stage == MOVE_SWAPPED || is_across ? &compares : NULL,
+        plan_add_removal(ctx, pair, is_drained ? &plan_compares : planner->after_drain,
                          plan_list_readers(ctx, pair));
     }
     add_mirror(ctx, pair, ctx->raws->own);
@@ -535,7 +487,8 @@ static void add_rest(struct plan_ctx *ctx, const struct plan_stream *stream, enu
     bool is_home = plan->verb != VERB_SWITCHOVER;
     struct plan_raws raws = plan_raws_of(ctx, stream), turned_raws;
     const struct plan_stream turned = reverse_roles(ctx, stream, &turned_raws);
-    bool needs_mirror = (parts & SWAP_WRITES) != 0 && stream->earlier.stage < MOVE_SWAPPED;
+    bool needs_mirror =
+        (parts & SWAP_WRITES) != 0 && plan_has_steps(stream, STEPS_COPY | STEPS_SWAP);
     if (needs_mirror) { /* create the mirror that will be promoted */
         add_mirror(ctx, is_home ? stream : &turned, is_home ? raws.now : raws.copy);
     }
@@ -552,7 +505,7 @@ static void add_rest(struct plan_ctx *ctx, const struct plan_stream *stream, enu
     }
 }
 
-static void add_unfinished_swaps(struct plan_ctx *ctx, enum swap_part parts)
+void plan_add_unfinished_swaps(struct plan_ctx *ctx, enum swap_part parts)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -563,30 +516,16 @@ static void add_unfinished_swaps(struct plan_ctx *ctx, enum swap_part parts)
     }
 }
 
-/* Across domains, an old stream is deleted only when its clients have been sent to the new one. */
-static void add_client_move(struct plan_ctx *ctx)
-{
-    plan_add_cutover(ctx);
-    handover_add_kick(ctx);
-    add_unfinished_swaps(ctx, SWAP_MIRRORS);
-}
-
 static void add_switchover_steps(struct plan_ctx *ctx)
 {
     plan_add_listen(ctx);
     plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
-    if (ctx->plan->is_across_domains) {
-        add_unfinished_swaps(ctx, SWAP_WRITES);
-        add_moves(ctx);
-        add_client_move(ctx);
-        add_old_origins(ctx);
-        return;
-    }
-    add_unfinished_swaps(ctx, SWAP_ALL);
-    if (!ctx->plan->keeps_names) {
-        add_moves(ctx);
-        add_old_origins(ctx);
+
+    plan_add_unfinished_swaps(ctx, SWAP_ALL);
+    if (life_next(ctx->plan->strategy, VERB_SWITCHOVER, LIFE_PROTECTED)->steps == STEPS_SWAP) {
+        plan_add_switches(ctx, SWAP_WRITES);
+        plan_add_switches(ctx, SWAP_MIRRORS);
     }
     plan_add_relocations(ctx);
     plan_add_cutover(ctx); /* first, so that clients do not wait for farshore's own streams */
@@ -632,28 +571,12 @@ const struct verb verb_reconcile = {
     .promoted_prefix = "its unreplicated messages are copied to ",
 };
 
-/* A failover across domains fences nothing, and its watchdog may not have done so since, or
- * not have reserved the subjects. */
-static void add_late_fences(struct plan_ctx *ctx)
-{
-    const struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->stream_count && plan->is_across_domains; i++) {
-        if (is_swapped(&plan->streams[i])) {
-            plan_add_fence(ctx, &plan->streams[i], false);
-        }
-    }
-}
-
 static void add_demote_steps(struct plan_ctx *ctx)
 {
-    add_late_fences(ctx);
-    add_copies(ctx);
-    add_demotions(ctx);
-    add_unfinished_swaps(ctx, SWAP_ALL);
-    if (!ctx->plan->is_across_domains) {
-        plan_add_relocations(ctx);
-        plan_add_follows(ctx);
-    }
+    plan_add_demotions(ctx);
+    plan_add_unfinished_swaps(ctx, SWAP_ALL);
+    plan_add_relocations(ctx);
+    plan_add_follows(ctx);
 }
 
 const struct verb verb_demote = {
@@ -671,18 +594,11 @@ static void add_failback_steps(struct plan_ctx *ctx)
 {
     plan_add_listen(ctx);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
-    add_late_fences(ctx);
-    add_copies(ctx);
-    add_demotions(ctx);
+    plan_add_demotions(ctx);
     plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
-    add_unfinished_swaps(ctx, ctx->plan->is_across_domains ? SWAP_WRITES : SWAP_ALL);
-    add_returns(ctx, false);
-    if (ctx->plan->is_across_domains) {
-        add_client_move(ctx);
-        add_returns(ctx, true);
-        return;
-    }
-    add_returns(ctx, true);
+    plan_add_unfinished_swaps(ctx, SWAP_ALL);
+    plan_add_returns(ctx, SWAP_WRITES);
+    plan_add_returns(ctx, SWAP_MIRRORS);
     plan_add_relocations(ctx);
     plan_add_cutover(ctx);
     plan_add_follows(ctx);
@@ -699,4 +615,35 @@ const struct verb verb_failback = {
     .undo = "run a switchover",
     .promoted_prefix = "accepts writes again, instead of ",
     .promoted_suffix = "; nothing is lost",
+};
+
+/* ---- the planner of a super-cluster ---- */
+
+/* An origin that no server has reported may be in any region, unless it is in another domain. */
+static bool is_origin(const struct plan_ctx *ctx, const struct stream_row *row)
+{
+    bool is_unseen = row->region == ROW_NONE && row->first_mirror != ROW_NONE &&
+                     ctx->model->mirrors[row->first_mirror].external == NULL;
+    return row->region == ctx->from || is_unseen;
+}
+
+static void add_handover(struct plan_ctx *ctx, const struct plan_stream *pair, const char *now)
+{
+    if (now == NULL) {
+        plan_add_promotion(ctx, pair);
+    }
+    plan_add_followers(ctx, pair);
+}
+
+static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream *pair,
+                                 const char *raw)
+{
+    return plan_mirror_config(ctx->plan, raw, pair->successor);
+}
+
+const struct planner planner_of_super_cluster = {
+    .is_origin = is_origin,
+    .take_naming = plan_take_unique_name,
+    .add_handover = add_handover,
+    .mirror_config = mirror_config,
 };

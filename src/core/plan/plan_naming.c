@@ -14,10 +14,8 @@
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/wide.h"
-#include "plan_unfinished.h"
 #include "plan_unseen.h"
 
-#define TAIL_LAG_NS (5 * NS_PER_S)
 #define CONSUMERS_NAMED 8
 #define LENT_SUBJECT "_SOURCING."
 
@@ -51,7 +49,8 @@ uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_strea
 
 bool plan_takes_over(const struct plan_stream *stream)
 {
-    return stream->lack == NULL && !stream->naming.is_left && stream->earlier.stage != MOVE_FOREIGN;
+    return stream->lack == NULL && !stream->naming.is_left &&
+           !life_is(stream->state, LIFE_UNEXPECTED);
 }
 
 bool plan_reclaims(const struct plan_stream *stream)
@@ -60,9 +59,16 @@ bool plan_reclaims(const struct plan_stream *stream)
            stream->naming.emptied == EMPTY_NOT_CHOSEN;
 }
 
+bool plan_ends_with_name(const struct plan *plan, const struct plan_stream *stream)
+{
+    bool may_share_name = !strategy_shares_names(plan->strategy, plan->from, plan->to);
+    return stream->naming.has_name || stream->is_relocated ||
+           (may_share_name && text_equal(stream->origin, stream->successor));
+}
+
 bool plan_has_other_names(const struct plan *plan)
 {
-    bool has_other = !plan->is_across_domains;
+    bool has_other = false;
     for (uint32_t i = 0; i < plan->stream_count && !has_other; i++) {
         has_other = !text_equal(plan->streams[i].origin, plan->streams[i].mirror);
     }
@@ -195,7 +201,7 @@ const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *str
     if (!tail_mirror_name(stream->origin, name)) {
         return NULL;
     }
-    if (plan_continues(stream) && stream->naming.is_reclaimed) {
+    if (plan_continues(stream) && verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)) {
         *config =
             plan_keep_json(ctx->plan, json_get(json_span_text(stream->record), "tail_config"));
         return stream->naming.has_tail_mirror ? plan_keep(ctx->plan, name) : NULL;
@@ -416,12 +422,16 @@ static void take_lost_name(struct plan_ctx *ctx, struct plan_stream *stream,
 }
 
 /* Across domains the name is free in the standby, and usually the mirror has it already. */
-static void take_naming_across(struct plan_ctx *ctx, struct plan_stream *stream,
-                               const struct plan_raws *raws)
+void plan_take_name_in_domain(struct plan_ctx *ctx, struct plan_stream *stream,
+                              const struct plan_raws *raws)
 {
     struct plan_naming *naming = &stream->naming;
     bool is_same = text_equal(stream->origin, stream->mirror);
     bool wants_copy = !is_same && !stream->is_promoted && ctx->plan->keeps_names;
+    if (ctx->plan->verb == VERB_CONSUMERS && !stream->is_promoted) {
+        stream->lack = "its mirror is not promoted yet";
+        return;
+    }
     if (raws->copy == NULL) {
         stream->is_unread = true;
         stream->lack = "the promoted stream's config is not known yet";
@@ -442,25 +452,18 @@ static void take_naming_across(struct plan_ctx *ctx, struct plan_stream *stream,
     }
 }
 
-void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
-                      const struct plan_raws *raws)
+void plan_take_unique_name(struct plan_ctx *ctx, struct plan_stream *stream,
+                           const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
     struct plan_naming *naming = &stream->naming;
-    if (plan->verb == VERB_CONSUMERS) { /* skip buckets whose mirror was not promoted */
-        naming->is_left = stream_is_bucket(stream->origin) && !stream->is_promoted;
-    }
-    if (plan->is_across_domains && stream->lack == NULL &&
-        verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS)) {
-        take_naming_across(ctx, stream, raws);
+    if (!verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
         return;
     }
-    if (!verb_has(plan->verb, VERB_LOSES_MESSAGES) || stream->lack != NULL) {
-        return;
-    }
-    naming->obstacle = plan->keeps_names ? find_obstacle(ctx, stream, raws) : NULL;
-    naming->is_reclaimed = plan->keeps_names && naming->obstacle == NULL;
-    if (naming->is_reclaimed) {
+    bool is_wanted = strategy_erases_origins(plan->strategy);
+    naming->obstacle = is_wanted ? find_obstacle(ctx, stream, raws) : NULL;
+    if (is_wanted && naming->obstacle == NULL) {
+        naming->is_reclaimed = naming->has_name = true;
         take_size(ctx, stream, raws->own);
         take_tail(ctx, stream);
         plan_take_other_copies(ctx, stream,
@@ -471,6 +474,7 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
         plan_record_reclaim(ctx, stream);
         return;
     }
+    stream->steps = life_path(plan->strategy->without_names, plan->verb, stream->state).steps;
     /* e.g. a sealed stream with an obstacle */
     stream->lack = plan_why_left_out(ctx, stream);
     stream->is_left_out = stream->lack != NULL;

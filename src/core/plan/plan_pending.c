@@ -22,8 +22,8 @@ static bool is_silent(enum verdict verdict)
 static bool is_unlisted(const struct plan *plan, const struct plan_stream *stream)
 {
     const struct plan_unseen *unseen = &stream->unseen;
-    if (!unseen->is_unseen || plan->is_across_domains || unseen->is_assigned == TRI_NO ||
-        verb_has(plan->verb, VERB_ONLY_RESCUES)) {
+    if (!unseen->is_unseen || !strategy_has_verb(plan->strategy, VERB_OFFLINE) ||
+        unseen->is_assigned == TRI_NO || verb_has(plan->verb, VERB_ONLY_RESCUES)) {
         return false;
     }
     if (unseen->outdated_ns > 0 && !plan->has_offline_peer) {

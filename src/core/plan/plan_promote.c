@@ -14,7 +14,6 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
-#include "farshore/base/text.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/plan_pending.h"
 #include "plan_impl.h"
@@ -59,29 +58,11 @@ static const char *window_of(struct plan *plan, const struct plan_raws *raws)
     return plan_keep(plan, text);
 }
 
-/* No later step recreates a stream that is promoted under its origin's name. */
-static const char *with_settings(struct plan *plan, const char *config, const char *origin)
-{
-    struct strbuf text;
-    strbuf_init(&text, plan->alloc);
-    if (plan_renew_settings(config, strlen(config), origin, strlen(origin), &text, NULL) != ST_OK) {
-        strbuf_destroy(&text);
-        return config;
-    }
-    return plan_keep_end(plan, &text);
-}
-
 /* Keep the edited members in step with plan_renew(), which repeats these edits at run time. */
 const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                 const char *subjects, const struct plan_raws *sampled)
+                                 const char *subjects, const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
-    struct plan_raws settled = *sampled;
-    const struct plan_raws *raws = &settled;
-    if (plan->is_across_domains && text_equal(stream->successor, stream->origin) &&
-        sampled->own != NULL) {
-        settled.copy = with_settings(plan, sampled->copy, sampled->own);
-    }
     struct edit edits[4 + PLAN_PRIMARY_MEMBERS] = {{"mirror", NULL},
                                                    {"subjects", subjects},
                                                    {"duplicate_window", window_of(plan, raws)},
@@ -133,15 +114,6 @@ DEFINE_STEP_KIND(promote, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES,
                  .recipe = RECIPE_IN_PLACE);
 
-void plan_mark_promotion(struct plan *plan, struct plan_step *step,
-                         const struct plan_stream *stream)
-{
-    if (plan->is_across_domains) {
-        plan_add_value(step, PLAN_PROMOTED_FROM, plan_quote(plan, stream->origin_region));
-        plan_add_value(step, PLAN_PROMOTED_ORIGIN, plan_quote(plan, stream->origin));
-    }
-}
-
 static void add_in_place(struct plan_ctx *ctx, const struct plan_stream *stream, const char *config)
 {
     struct plan *plan = ctx->plan;
@@ -151,7 +123,6 @@ static void add_in_place(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
     step->body = config;
     step->expect = stream->mirror;
-    plan_mark_promotion(plan, step, stream);
 }
 
 /* An update that changes nothing: its acknowledgement proves that there is a quorum. */
@@ -241,16 +212,14 @@ static void add_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream,
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_SOURCE, "source",
                          JOIN(plan, "create ", name, " and copy ", stream->mirror, " into it"));
-    step->stream = name;
-    step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", name);
+    plan_send_to(plan, step, "CREATE", name);
     step->body = plan_edit(plan, raws->copy, edits, ARRAY_COUNT(edits) - 1);
     step->expect = stream->mirror;
     step->undo = "delete the new stream; the mirror stays";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", name);
     step = plan_add_step_of(ctx, stream, DO_OPEN, "open",
                             JOIN(plan, "give ", name, " the subjects of ", stream->origin));
-    step->stream = name;
-    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
+    plan_send_to(plan, step, "UPDATE", name);
     step->body = plan_edit(plan, raws->copy, edits, ARRAY_COUNT(edits));
     step->expect = name;
 }
@@ -305,7 +274,7 @@ static void add_consumers(struct plan_ctx *ctx, struct plan_wave wave)
     struct plan *plan = ctx->plan;
     for (uint32_t i = wave.first; i < wave.end; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (plan_takes_over(stream) && !stream->naming.is_reclaimed) {
+        if (plan_takes_over(stream) && !plan_has_steps(stream, STEPS_MIRROR)) {
             plan_add_consumers_of(ctx, stream);
         }
     }

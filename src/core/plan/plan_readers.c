@@ -77,7 +77,7 @@ static int64_t read_mark_of(const struct plan_ctx *ctx, const struct plan_stream
     struct json_span mark = plan_find_mark(json_span_text(is_mirror ? raws.copy : raws.now));
     struct kept_config notes = {0};
     int64_t mark_ns = 0;
-    if (mark.length == 0 && ctx->plan->is_across_domains &&
+    if (mark.length == 0 &&
         view_kept_config_in(ctx->model, is_mirror ? stream->mirror_region : stream->origin_region,
                             stream->account, PAIR_NOTES, &notes)) {
         mark = pair_note_find(json_span_text(notes.raw), NOTE_READERS,
@@ -97,7 +97,7 @@ static bool is_declared_early(const struct plan_ctx *ctx, const struct plan_stre
                               const struct plan_consumer *reader)
 {
     const struct plan_consumer *row =
-        ctx->plan->is_across_domains ? first_consumer(ctx, stream) : NULL;
+        strategy_is_across_domains(ctx->plan->strategy) ? first_consumer(ctx, stream) : NULL;
     while (row != NULL && strcmp(row->consumer, reader->consumer) != 0) {
         row = next_of(ctx->facts, row);
     }
@@ -208,10 +208,11 @@ void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
         (needs_origin && find_marker_row(facts, stream, false) == NULL) ||
         find_marker_row(facts, stream, true) == NULL;
     for (; row != NULL; row = next_of(facts, row)) {
-        stream->readers = is_declared_early(ctx, stream, row) ? stream->readers
-                          : stream->readers == NULL
-                              ? plan_keep(plan, row->consumer)
-                              : JOIN(plan, stream->readers, ", ", row->consumer);
+        if (!is_declared_early(ctx, stream, row)) {
+            stream->readers = stream->readers == NULL
+                                  ? plan_keep(plan, row->consumer)
+                                  : JOIN(plan, stream->readers, ", ", row->consumer);
+        }
     }
 }
 
@@ -356,9 +357,10 @@ void plan_put_readers(struct plan_ctx *ctx, const struct plan_stream *stream, bo
     json_open(out, key, '[');
     for (const struct plan_consumer *row = (is_mirror ? first_reader : first_consumer)(ctx, stream);
          row != NULL; row = next_of(ctx->facts, row)) {
-        if (stream->naming.is_reclaimed ? is_interim_reader(ctx, stream, row)
-            : is_mirror                 ? row->created_ns <= mark_ns
-                                        : is_reader(ctx, stream, row, mark_ns)) {
+        bool is_wanted =
+            is_mirror ? row->created_ns <= mark_ns : is_reader(ctx, stream, row, mark_ns);
+        if (verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES) ? is_interim_reader(ctx, stream, row)
+                                                           : is_wanted) {
             json_open(out, NULL, '{');
             json_text(out, "name", row->consumer);
             json_raw(out, "config", row->raw);

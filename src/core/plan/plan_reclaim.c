@@ -9,7 +9,7 @@
  *        up, the two swap as in a switchover. The interim stream then becomes X's mirror again, so
  *        that a failback only has to move X.
  * Rules: all steps are built from the stream's move record (core/move.h), so a plan that continues
- *        an earlier run has the same steps, from the stage that was reached.
+ *        an earlier run has the same steps, from the state that was reached.
  *        X ends with its owner's config, unless the standby cannot satisfy its placement or
  *        replicas. Work queue retention is set at creation, because no update can change it.
  *        Applications may declare X and its consumers at any moment, and their update promotes X.
@@ -22,7 +22,6 @@
 
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/placement.h"
 #include "farshore/core/stream_limits.h"
@@ -31,7 +30,6 @@
 #include "farshore/core/wide.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
-#include "plan_unseen.h"
 
 #define KEEPS_PLACEMENT "keeps_placement" /* records of 0.3.0 and older lack it */
 
@@ -136,10 +134,12 @@ void plan_recall_naming(struct plan_stream *stream)
     unsigned state = PLAN_TAIL_UNKNOWN;
     (void)json_get_text(record, "tail", tail, sizeof(tail));
     (void)name_value(&names_plan_tail_state, tail, &state);
+    bool has_tail_mirror = state != PLAN_TAIL_MISSING && !json_is_true(record, "lacks_tail_mirror");
     *naming = (struct plan_naming){
         .is_reclaimed = true,
+        .has_name = true,
         .tail = (enum plan_tail_state)state,
-        .has_tail_mirror = state != PLAN_TAIL_MISSING && !json_is_true(record, "lacks_tail_mirror"),
+        .has_tail_mirror = has_tail_mirror,
         .recoverable = -1,
         .unrecoverable = -1,
         .is_in_memory = json_is_text(record, "config.storage", "memory"),
@@ -147,7 +147,7 @@ void plan_recall_naming(struct plan_stream *stream)
     (void)json_get_i64(record, "recoverable", &naming->recoverable);
     (void)json_get_i64(record, "unrecoverable", &naming->unrecoverable);
     /* later, the space is already in use */
-    if (stream->earlier.stage <= MOVE_ERASED) {
+    if (plan_has_steps(stream, STEPS_COPY)) {
         naming->bytes = wide_signed(plan_recorded(stream, "bytes"));
         naming->max_bytes = wide_signed(plan_recorded(stream, "config.max_bytes"));
     }
@@ -209,9 +209,8 @@ static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
         plan_add_step_of(ctx, stream, DO_ERASE, "erase",
                          JOIN(plan, "delete the origin ", stream->origin, " in ", plan->from,
                               "; if that region responds, reconcile the origin first"));
-    step->stream = stream->origin;
+    plan_send_to(plan, step, "DELETE", stream->origin);
     step->expect = stream->mirror;
-    step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
     plan_add_number(plan, step, PLAN_SUCCESSOR_SEQ, plan_replicated_seq(ctx, stream));
     plan_add_value(step, "home", plan_quote(plan, plan->from));
     if (tail != NULL) {
@@ -424,9 +423,8 @@ static struct plan_step *add_clone(struct plan_ctx *ctx, const struct plan_strea
 {
     struct plan *plan = ctx->plan;
     struct plan_step *step = plan_add_step_of(ctx, stream, DO_CLONE, "mirror", title);
-    step->stream = stream->origin;
+    plan_send_to(plan, step, "CREATE", stream->origin);
     step->expect = stream->mirror;
-    step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->origin);
     step->body = config;
     step->undo = "delete the stream; it is only a copy";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
@@ -499,9 +497,8 @@ static void add_unreserve(struct plan_ctx *ctx, const struct plan_stream *stream
         plan_add_step_of(ctx, &pair, DO_UNRESERVE, "unreserve",
                          JOIN(plan, "let ", stream->origin,
                               " have its subjects, once it has all messages of ", stream->mirror));
-    step->stream = stream->mirror;
+    plan_send_to(plan, step, "UPDATE", stream->mirror);
     step->expect = stream->origin;
-    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
     step->body = JOIN(plan, "{\"subjects\":[", plan_parking_subject(plan, stream->mirror), "]}");
     step->undo = "unfence restores the stream's subjects";
     if (stream->recipe == RECIPE_IN_PLACE) {
@@ -537,7 +534,8 @@ static void add_swap(struct plan_ctx *ctx, const struct plan_stream *stream,
     const struct plan_raws open = {.now = interim, .own = configs->open, .copy = configs->open};
     uint32_t first = plan->step_count;
     ctx->raws = &then;
-    plan_add_swap(ctx, &pair);
+    plan_add_drain(ctx, &pair);
+    plan_add_promotion(ctx, &pair);
     add_unreserve(ctx, stream);
     if (!plan->has_failed) {
         struct plan_step *step = &plan->steps[plan->step_count - 1], unreserve = *step;
@@ -613,8 +611,7 @@ static void add_configure(struct plan_ctx *ctx, const struct plan_stream *stream
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_CONFIGURE, "configure",
                          JOIN(plan, "restore ", configs->postponed, " of ", stream->origin));
-    step->stream = stream->origin;
-    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->origin);
+    plan_send_to(plan, step, "UPDATE", stream->origin);
     step->body = configs->final;
     if (json_has(json_span_text(stream->record), KEEPS_PLACEMENT)) {
         plan_add_value(step, PLAN_PROVISIONAL, "true");
@@ -622,6 +619,12 @@ static void add_configure(struct plan_ctx *ctx, const struct plan_stream *stream
 }
 
 /* ---- all streams ---- */
+
+/* Does the stream take these steps here? plan_empty.c adds those of a stream that is created empty. */
+static bool takes(const struct plan_stream *stream, unsigned steps)
+{
+    return plan_has_steps(stream, steps) && stream->naming.emptied == EMPTY_NOT_CHOSEN;
+}
 
 /* Tag steps with PLAN_INTERIM, so that guards and the fence watchdog ignore the old region. */
 static void mark_steps(struct plan *plan, uint32_t first, const struct plan_stream *stream)
@@ -644,7 +647,7 @@ static void add_recorded_consumers(struct plan_ctx *ctx, const struct plan_strea
 static void add_handover(struct plan_ctx *ctx, const struct plan_stream *stream,
                          const struct configs *configs)
 {
-    bool is_swapped = stream->earlier.stage == MOVE_SWAPPED;
+    bool is_swapped = !plan_has_steps(stream, STEPS_SWAP);
     /* Interest retention drops the messages of a consumer that is missing. A copy that is promoted
      * by a restore gets its consumers with its snapshot instead. */
     bool are_consumers_first =
@@ -672,16 +675,16 @@ static void add_handover(struct plan_ctx *ctx, const struct plan_stream *stream,
 static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    enum move_stage stage = stream->earlier.stage;
+
     const struct configs configs = configs_of(ctx, stream);
     const struct plan_stream pair = reversed(plan, stream);
-    if (stage < MOVE_ERASED) {
+    if (plan_has_steps(stream, STEPS_ERASE)) {
         add_trial(ctx, stream, &configs);
         plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_ERASE);
         add_erase(ctx, stream);
     }
     uint32_t first = plan->step_count;
-    if (stage < MOVE_REMOVED) {
+    if (plan_has_steps(stream, STEPS_REMOVE)) {
         add_handover(ctx, stream, &configs);
     }
     if (!json_is_true(json_span_text(configs.final), "sealed")) {
@@ -690,7 +693,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
         plan_add_check(ctx, &pair);
         ctx->raws = NULL;
     }
-    if (stage < MOVE_REMOVED) {
+    if (plan_has_steps(stream, STEPS_REMOVE)) {
         add_configure(ctx, stream, &configs);
         plan_add_fan_in(ctx, stream, FAN_IN_AFTER_SWAP);
         plan_add_client_wake(ctx, stream);
@@ -698,9 +701,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     mark_steps(plan, first, stream);
 }
 
-/* A named value and not part of the body, because the plan's hash must not change with samples. */
-static void add_tail_record(struct plan *plan, const struct plan_stream *stream,
-                            struct plan_step *step)
+const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream)
 {
     const struct tail_record record = {.after_seq = plan_recorded(stream, "settled_seq"),
                                        .lost_at_least = plan_recorded(stream, "lost_at_least"),
@@ -710,25 +711,25 @@ static void add_tail_record(struct plan *plan, const struct plan_stream *stream,
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     tail_record_put(&record, &text);
-    plan_add_value(step, PLAN_TAIL_RECORD, plan_keep_end(plan, &text));
+    return plan_keep_end(plan, &text);
 }
 
 /* Replace the interim stream with a mirror of the new stream, which has all its messages. */
 static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    static const struct plan_value compares = {PLAN_COMPARES, "true"};
+
     struct plan *plan = ctx->plan;
     const struct plan_raws raws = plan_raws_of(ctx, stream);
     const struct plan_stream pair = reversed(plan, stream);
     uint32_t first = plan->step_count;
-    if (stream->earlier.stage < MOVE_REMOVED) {
-        plan_add_removal(ctx, &pair, stream->earlier.stage == MOVE_SWAPPED ? &compares : NULL,
+    if (plan_has_steps(stream, STEPS_REMOVE)) {
+        plan_add_removal(ctx, &pair, plan_has_steps(stream, STEPS_SWAP) ? NULL : &plan_compares,
                          plan_list_recorded_readers(plan, stream, "mirror_consumers"));
     }
     struct plan_step *step =
         add_clone(ctx, &pair, mirror_config(ctx, stream, &raws),
                   JOIN(plan, "recreate ", stream->mirror, " as a mirror of ", stream->origin));
-    add_tail_record(plan, stream, step);
+    plan_add_value(step, PLAN_TAIL_RECORD, plan_tail_record(plan, stream));
     plan_add_recorded_readers(ctx, stream, "mirror_consumers", stream->mirror, "reader");
     plan_add_fan_in(ctx, stream, FAN_IN_LAST);
     mark_steps(plan, first, stream);
@@ -749,7 +750,7 @@ static void add_renamings(struct plan_ctx *ctx, bool is_past_origin)
         for (int are_kv = 1; are_kv >= 0; are_kv--) {
             for (uint32_t i = begin; i < end; i++) {
                 const struct plan_stream *stream = &plan->streams[i];
-                if (plan_reclaims(stream) && plan_is_past_origin(stream) == is_past_origin &&
+                if (takes(stream, STEPS_MIRROR) && plan_is_past_origin(stream) == is_past_origin &&
                     stream_is_kv(stream->origin) == (are_kv == 1)) {
                     add_renaming(ctx, stream);
                 }
@@ -767,20 +768,20 @@ void plan_add_reclaims(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan_reclaims(&plan->streams[i]) && !plan_is_past_origin(&plan->streams[i])) {
+        if (takes(&plan->streams[i], STEPS_ERASE)) {
             plan_add_hold(ctx, &plan->streams[i], "hold");
         }
     }
     add_renamings(ctx, false);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         uint32_t first = plan->step_count;
-        if (plan_reclaims(&plan->streams[i]) && plan->streams[i].earlier.stage < MOVE_REMOVED) {
+        if (takes(&plan->streams[i], STEPS_REMOVE)) {
             plan_add_fan_in(ctx, &plan->streams[i], FAN_IN_AFTER_NAMES);
         }
         mark_steps(ctx->plan, first, &plan->streams[i]);
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan_reclaims(&plan->streams[i])) {
+        if (takes(&plan->streams[i], STEPS_MIRROR)) {
             add_mirroring(ctx, &plan->streams[i]);
         }
     }

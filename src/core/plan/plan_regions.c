@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/model/wiring.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_topology.h"
 #include "plan_relocate.h"
@@ -43,25 +44,19 @@ static uint32_t partner_of(struct plan_ctx *ctx, uint32_t region)
     return region == primary ? region_of(ctx, ROLE_STANDBY) : primary;
 }
 
-/* True if a stream in `from` has been replaced by a promoted stream in `to`. */
-static bool has_successors(const struct model *model, uint32_t from, uint32_t to)
+/* True if a stream of `from` has a successor in `to`, also by accident, or has its own name there. */
+static bool has_gone_to(const struct plan_ctx *ctx, uint32_t from, uint32_t to)
 {
-    for (uint32_t i = 0; i < model->stream_count; i++) {
-        const struct stream_row *row = &model->streams[i];
-        uint32_t successor = row->stream != NULL && row->region == from && row->successor != NULL
-                                 ? model_find_stream_in(model, to, row->account, row->successor)
+    const struct model *model = ctx->model;
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
+        uint32_t successor = model->streams[i].region == from
+                                 ? model_find_successor(model, &model->streams[i])
                                  : ROW_NONE;
         if (successor != ROW_NONE && model->streams[successor].region == to) {
             return true;
         }
     }
-    return false;
-}
-
-/* True if a stream of `from` was failed over to `to`, under its mirror's name or its own. */
-static bool has_failed_over(const struct plan_ctx *ctx, uint32_t from, uint32_t to)
-{
-    return has_successors(ctx->model, from, to) || plan_has_displaced(ctx, from, to);
+    return plan_has_displaced(ctx, from, to);
 }
 
 static void choose_default_regions(struct plan_ctx *ctx)
@@ -73,8 +68,7 @@ static void choose_default_regions(struct plan_ctx *ctx)
     if (verb_has(ctx->request->verb,
                  /* these verbs start from the replaced origins */
                  VERB_AFTER_FAILOVER | VERB_RECLAIMS | VERB_RETIRES)) {
-        bool is_turned =
-            !has_failed_over(ctx, primary, standby) && has_failed_over(ctx, standby, primary);
+        bool is_turned = !has_gone_to(ctx, primary, standby) && has_gone_to(ctx, standby, primary);
         roles.primary = is_turned ? standby : primary;
         roles.standby = is_turned ? primary : standby;
     }
@@ -101,23 +95,13 @@ bool plan_from_responds(const struct plan_ctx *ctx)
     return !ctx->plan->assumes_death && judge_answers(ctx->model, ctx->from);
 }
 
-static const char *refusal_across_domains(const struct plan_request *request)
+static const char *find_refusal(const struct plan *plan)
 {
-    static const char *const refusals[VERBS] = {
-        [VERB_RESCUE] =
-            "across JetStream domains there is nothing to rescue: each has its own meta quorum",
-        [VERB_OFFLINE] = "across JetStream domains no meta leader lists the other region's streams",
-        [VERB_REOPEN] = "across JetStream domains a failover opens no fence window to reopen",
-        [VERB_RECLAIM] =
-            "across JetStream domains there is no name to reclaim: a failover deletes no origin",
-        [VERB_RETIRE] =
-            "across JetStream domains there is nothing to retire: no meta group has both regions",
-        [VERB_LEADER] =
-            "across JetStream domains there is no meta leader to move: each region has its own"};
-    if (request->recipe != RECIPE_BY_VERSION && request->recipe != RECIPE_IN_PLACE) {
+    enum plan_recipe only = plan->strategy->planner->recipe;
+    if (only != RECIPE_BY_VERSION && plan->recipe != RECIPE_BY_VERSION && plan->recipe != only) {
         return "across JetStream domains a mirror is only promoted in place: leave out --recipe";
     }
-    return refusals[request->verb];
+    return plan->strategy->refusals[plan->verb];
 }
 
 bool plan_take_regions(struct plan_ctx *ctx)
@@ -125,8 +109,7 @@ bool plan_take_regions(struct plan_ctx *ctx)
     const struct plan_request *request = ctx->request;
     struct plan *plan = ctx->plan;
     const char *refusal = view_topology_refusal(ctx->model);
-    refusal =
-        refusal == NULL && plan->is_across_domains ? refusal_across_domains(request) : refusal;
+    refusal = refusal == NULL ? find_refusal(plan) : refusal;
     if (refusal != NULL && !verb_has(request->verb, VERB_ONLY_DNS | VERB_ONLY_KUBERNETES)) {
         plan->lack = refusal;
         return false;
@@ -214,9 +197,40 @@ struct plan_stream plan_reverse_pair(struct plan *plan, const struct plan_stream
     return back;
 }
 
+const char *plan_label(struct plan *plan, const char *name, const char *region)
+{
+    return region != NULL ? JOIN(plan, name, " in ", region) : name;
+}
+
+const char *plan_domain_of(const struct plan_ctx *ctx, const char *region)
+{
+    return wiring_domain_name(ctx->model,
+                              text_equal(region, ctx->plan->from) ? ctx->from : ctx->to);
+}
+
+const char *plan_api_prefix(const struct plan_ctx *ctx, const char *region)
+{
+    const char *const *parts = ctx->plan->strategy->api_prefix;
+    return parts[0] != NULL ? JOIN(ctx->plan, parts[0], plan_domain_of(ctx, region), parts[1])
+                            : NULL;
+}
+
+void plan_pin_domains(struct plan_ctx *ctx, struct plan_step *step)
+{
+    if (step->expect_region != NULL) {
+        plan_add_value(step, PLAN_DOMAIN, plan_quote(ctx->plan, plan_domain_of(ctx, step->region)));
+        plan_add_value(step, PLAN_EXPECT_DOMAIN,
+                       plan_quote(ctx->plan, plan_domain_of(ctx, step->expect_region)));
+    }
+}
+
+const char *plan_route_to(const struct plan *plan, const char *region)
+{
+    return plan->strategy->scope(region) != NULL ? region : plan->to;
+}
+
 const char *plan_gives_subjects_in(const struct plan *plan)
 {
-    return plan->is_across_domains && verb_has(plan->verb, VERB_RETURNS_HOME | VERB_ONLY_UNFENCES)
-               ? plan->from
-               : plan->to;
+    return plan_route_to(
+        plan, verb_has(plan->verb, VERB_RETURNS_HOME | VERB_ONLY_UNFENCES) ? plan->from : plan->to);
 }

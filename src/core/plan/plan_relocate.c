@@ -108,7 +108,7 @@ static bool is_unfinished(const struct plan_ctx *ctx, const struct stream_row *o
     if (verb == VERB_SWITCHOVER) {
         bool is_going_home = origin->region == from && mirror->region == from &&
                              has_home(mirror->raw_config, regions[to].name);
-        return ctx->request->keeps_names &&
+        return life_next(ctx->plan->strategy, verb, LIFE_PROTECTED)->steps == STEPS_MOVE &&
                (is_going_home || (is_from_home && origin->region == to));
     }
     if (verb_has(verb, VERB_RETIRES)) {
@@ -118,12 +118,18 @@ static bool is_unfinished(const struct plan_ctx *ctx, const struct stream_row *o
            (origin->region == to || (origin->region == from && verb != VERB_DEMOTE));
 }
 
+/* No server moves a stream to another JetStream domain. */
+static bool can_relocate(const struct plan *plan)
+{
+    return life_next(plan->strategy, VERB_FAILBACK, LIFE_UNPROTECTED) != NULL;
+}
+
 uint32_t plan_find_displaced(const struct plan_ctx *ctx, uint32_t origin, uint32_t from,
                              uint32_t to)
 {
     const struct model *model = ctx->model;
     const struct stream_row *row = &model->streams[origin];
-    if (row->account == NULL || row->gone_mono_ns != NEVER || ctx->plan->is_across_domains) {
+    if (row->account == NULL || row->gone_mono_ns != NEVER || !can_relocate(ctx->plan)) {
         return ROW_NONE;
     }
     uint32_t marker = moved_marker_of(model, row);
@@ -468,11 +474,11 @@ void plan_continue_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
 bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    if (plan->is_across_domains) { /* no server moves a stream to another domain */
-        return false;
-    }
-    if (verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
+    if (can_relocate(plan) && verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
         text_equal(pair_of(ctx, stream).origin.region, plan->to)) {
+        plan_set_state(
+            plan, stream,
+            life_state_of(&(struct life_evidence){STREAM_IS_DEAD, STREAM_IS_MIRROR, FACT_MOVING}));
         stream->successor = stream->mirror;
         struct strbuf command;
         strbuf_init(&command, plan->alloc);
@@ -483,8 +489,7 @@ bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
         strbuf_destroy(&command);
         return true;
     }
-    if (stream->is_promoted || !(verb_has(plan->verb, VERB_AFTER_FAILOVER) ||
-                                 (plan->verb == VERB_SWITCHOVER && plan->keeps_names))) {
+    if (stream->is_promoted || !plan_has_steps(stream, STEPS_MOVE | STEPS_RECONCILE)) {
         return false;
     }
     struct plan_raws raws = plan_raws_of(ctx, stream);
@@ -626,8 +631,7 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
             ? JOIN(plan, "check that ", name, " has all of its replicas in ", region)
             : JOIN(plan, "move ", name, " with its consumers to ", region,
                    is_retained ? ", under the retention limits" : ""));
-    step->stream = name;
-    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
+    plan_send_to(plan, step, "UPDATE", name);
     step->body = JOIN(plan, "{\"placement\":", goal_in_record(plan, stream, is_mirror),
                       is_retained ? ",\"retention\":\"limits\"}" : "}");
     step->expect = region;
@@ -695,8 +699,7 @@ static void add_tail(struct plan_ctx *ctx, const struct plan_stream *stream, con
     struct strbuf config;
     strbuf_init(&config, plan->alloc);
     tail_mirror_put_config(&spec, &config);
-    step->stream = spec.name;
-    step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", spec.name);
+    plan_send_to(plan, step, "CREATE", spec.name);
     step->body = plan_keep_end(plan, &config);
     step->expect = stream->mirror;
 }
@@ -713,8 +716,7 @@ static void add_detach(struct plan_ctx *ctx, const struct plan_stream *stream, c
         ctx, stream, DO_DETACH, id,
         has_marker(stream) ? JOIN(plan, "delete ", name, ", which is no longer needed")
                            : JOIN(plan, "delete ", name, " until ", stream->origin, " has moved"));
-    step->stream = name;
-    step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", name);
+    plan_send_to(plan, step, "DELETE", name);
     step->expect = stream->origin;
 }
 
@@ -731,8 +733,7 @@ static void add_retention(struct plan_ctx *ctx, const struct plan_stream *stream
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_RETAIN, "release",
                          JOIN(plan, "give ", stream->origin, " its retention by interest back"));
-    step->stream = stream->origin;
-    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->origin);
+    plan_send_to(plan, step, "UPDATE", stream->origin);
     step->body = "{\"retention\":\"interest\"}";
     step->undo = "set the other retention again";
 }

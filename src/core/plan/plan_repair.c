@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "core/health/origin_break.h"
-#include "core/model/wiring.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
@@ -43,6 +42,8 @@ static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
         return;
     }
     *stream = (struct plan_stream){
+        .origin_region = stream->origin_region,
+        .mirror_region = stream->mirror_region,
         .account = plan_keep(plan, row->account),
         .account_key = plan_keep(plan, view_account_key(ctx->model, row->account)),
         .origin = plan_keep(plan, ctx->model->streams[mirror->origin].stream),
@@ -51,19 +52,13 @@ static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
         .lack = find_known_obstacle(ctx, mirror),
         .config_age_ns = -1};
     stream->successor = stream->mirror;
-    if (plan->is_across_domains) {
-        stream->origin_region = plan->from;
-        stream->mirror_region = plan->to;
-    }
 }
 
 /* Is the mirror's origin one that the run can read: in the same JetStream, or in the other domain? */
 static bool has_origin_in_reach(const struct plan_ctx *ctx, const struct mirror_row *mirror)
 {
-    return ctx->plan->is_across_domains
-               ? mirror->external != NULL &&
-                     wiring_region_of_api(ctx->model, mirror->external) == ctx->from
-               : mirror->external == NULL;
+    const char *prefix = plan_api_prefix(ctx, ctx->plan->from);
+    return prefix != NULL ? text_equal(mirror->external, prefix) : mirror->external == NULL;
 }
 
 static bool is_before(const void *rows, uint32_t a, uint32_t b)
@@ -161,8 +156,7 @@ static void add_step(struct plan_ctx *ctx, struct plan_stream *stream, const str
     struct plan *plan = ctx->plan;
     bool erases = stream->lack == NULL;
     stream->note = describe(plan, copy, erases);
-    const char *label =
-        plan->is_across_domains ? JOIN(plan, stream->mirror, " in ", plan->to) : stream->mirror;
+    const char *label = plan_label(plan, stream->mirror, stream->mirror_region);
     struct plan_step *step = plan_add_step(ctx, DO_REPAIR, JOIN(plan, "repair.", stream->name),
                                            JOIN(plan, label, ": ", stream->note));
     step->account = stream->account;

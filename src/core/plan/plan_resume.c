@@ -36,20 +36,15 @@ static struct plan_stream *find_stream(struct plan *plan, const struct plan_step
             return stream;
         }
     }
-    struct plan_stream *stream =
-        table_add(plan->alloc, (void **)&plan->streams, &plan->stream_count, &plan->capacities[0],
-                  sizeof(*plan->streams));
+    struct plan_stream *stream = plan_new_stream(plan);
     if (stream == NULL) {
-        plan->has_failed = true;
         return NULL;
     }
-    *stream = (struct plan_stream){.account = plan_keep(plan, account),
-                                   .account_key = plan_keep(plan, plan_step_key(step)),
-                                   .origin = plan_keep(plan, origin),
-                                   .loss = {.sample_age_ns = -1, .high = -1, .rpo_ns = -1},
-                                   .config_age_ns = -1};
-    stream->origin_region = plan->is_across_domains ? plan->from : NULL;
-    stream->mirror_region = plan->is_across_domains ? plan->to : NULL;
+    stream->account = plan_keep(plan, account);
+    stream->account_key = plan_keep(plan, plan_step_key(step));
+    stream->origin = plan_keep(plan, origin);
+    stream->loss = (struct loss_view){.sample_age_ns = -1, .high = -1, .rpo_ns = -1};
+    stream->config_age_ns = -1;
     return stream;
 }
 

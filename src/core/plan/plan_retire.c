@@ -347,8 +347,7 @@ static void add_home(struct plan_ctx *ctx, const struct plan_stream *stream, con
 {
     struct plan *plan = ctx->plan;
     struct plan_step *step = plan_add_step_of(ctx, stream, DO_HOME, id, title);
-    step->stream = target;
-    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", target);
+    plan_send_to(plan, step, "UPDATE", target);
     step->body = JOIN(plan, "{\"metadata\":{\"" PLAN_HOME "\":", home, "}}");
     step->undo = "not needed: only farshore reads this metadata";
 }
@@ -388,8 +387,7 @@ static void add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan_step *step = plan_add_step_of(ctx, stream, DO_CLONE, "mirror",
                                               JOIN(plan, "create ", stream->origin, " in ",
                                                    plan->to, " as a mirror of ", stream->mirror));
-    step->stream = stream->origin;
-    step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->origin);
+    plan_send_to(plan, step, "CREATE", stream->origin);
     step->body = plan_edit_metadata(plan, config, PLAN_HOME,
                                     home_with(plan, stream, PLAN_HOME_SURVIVOR, plan->to));
     step->expect = stream->mirror;

@@ -18,6 +18,7 @@
 #include "farshore/core/home_marker.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/wide.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
 #include "plan_relocate.h"
@@ -112,12 +113,12 @@ struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stre
     }
     raws.own = raws.own != NULL ? raws.own : plan_recorded_config(ctx, stream);
     raws.own = raws.own != NULL ? raws.own : file;
-    if (raws.own == NULL && raws.now != NULL && ctx->plan->is_across_domains) {
+    if (raws.own == NULL && raws.now != NULL && ctx->plan->strategy->fence == FENCE_ON_RETURN) {
         raws.own = with_subjects_of(ctx->plan, raws.now,
                                     config_is_parked(raws.copy) ? copy.before : raws.copy);
     }
     bool is_known = raws.now != NULL && (raws.copy != NULL || stream->is_promoted);
-    raws.age_ns = !is_known ? -1 : origin.age_ns > copy.age_ns ? origin.age_ns : copy.age_ns;
+    raws.age_ns = is_known ? wide_later(origin.age_ns, copy.age_ns) : -1;
     return raws;
 }
 
@@ -142,8 +143,8 @@ const char *plan_read_subjects(struct plan *plan, const char *raw)
 
 enum plan_recipe plan_recipe_of(const struct plan_ctx *ctx)
 {
-    if (ctx->plan->is_across_domains) {
-        return RECIPE_IN_PLACE; /* G62 checks the versions */
+    if (ctx->plan->strategy->planner->recipe != RECIPE_BY_VERSION) {
+        return ctx->plan->strategy->planner->recipe; /* G62 checks the versions */
     }
     if (ctx->request->recipe != RECIPE_BY_VERSION) {
         return ctx->request->recipe;
@@ -167,11 +168,43 @@ struct plan_stream *plan_new_stream(struct plan *plan)
         table_add(plan->alloc, (void **)&plan->streams, &plan->stream_count, &plan->capacities[0],
                   sizeof(*plan->streams));
     plan->has_failed = plan->has_failed || stream == NULL;
-    if (stream != NULL && plan->is_across_domains) {
-        stream->origin_region = plan->from;
-        stream->mirror_region = plan->to;
+    if (stream != NULL) {
+        stream->origin_region = plan->strategy->scope(plan->from);
+        stream->mirror_region = plan->strategy->scope(plan->to);
     }
     return stream;
+}
+
+void plan_set_state(const struct plan *plan, struct plan_stream *stream, enum life_state state)
+{
+    stream->state = state;
+    stream->steps = life_path(plan->strategy, plan->verb, state).steps;
+}
+
+bool plan_has_steps(const struct plan_stream *stream, unsigned steps)
+{
+    return stream->lack == NULL && (stream->steps & steps) != 0;
+}
+
+/* A verb that follows a failover selects an origin with a mirror only if the two were left together. */
+static enum life_state assume_state(const struct plan *plan, const struct plan_stream *stream)
+{
+    bool is_dead = stream->is_promoted || verb_has(plan->verb, VERB_NEEDS_DEATH);
+    return life_state_of(
+        &(struct life_evidence){is_dead ? STREAM_IS_DEAD : STREAM_IS_WRITER,
+                                stream->is_promoted ? STREAM_IS_WRITER : STREAM_IS_MIRROR,
+                                verb_has(plan->verb, VERB_AFTER_FAILOVER) ? FACT_ONE_REGION : 0});
+}
+
+static void take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
+                        const struct plan_raws *raws)
+{
+    enum plan_verb verb = ctx->plan->verb;
+    stream->naming.is_left =
+        verb == VERB_CONSUMERS && stream_is_bucket(stream->origin) && !stream->is_promoted;
+    if (stream->lack == NULL && verb_has(verb, VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS)) {
+        ctx->plan->strategy->planner->take_naming(ctx, stream, raws);
+    }
 }
 
 /* copy is the row of the mirror, or of the promoted stream. */
@@ -189,6 +222,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->origin = plan_keep(plan, row->stream);
     stream->mirror = plan_keep(plan, other->stream);
     stream->is_promoted = other->mirror == ROW_NONE && home_marker_origin(other->stream) == NULL;
+    plan_set_state(plan, stream, assume_state(plan, stream));
     stream->recipe = plan_recipe_of(ctx);
     stream->loss = (struct loss_view){.sample_age_ns = -1, .high = -1, .rpo_ns = -1};
     stream->holes = -1;
@@ -211,8 +245,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     }
     struct plan_raws raws = plan_raws_of(ctx, stream);
     stream->subjects = plan_read_subjects(plan, is_after_failover ? raws.copy : raws.own);
-    if (plan->keeps_names && !plan->is_across_domains &&
-        verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+    if (strategy_erases_origins(plan->strategy) && verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
         plan_lend_subject(plan, stream, raws.own);
     }
     stream->retention = read_text(plan, raws.own, "retention");
@@ -232,7 +265,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->lack = stream->is_left_out ? stream->lack : plan_obstacle_of_stream(ctx, stream, &raws);
     bool is_new = !stream->is_promoted && stream->recipe == RECIPE_SOURCES;
     stream->successor = is_new ? JOIN(plan, stream->mirror, SOURCED) : stream->mirror;
-    plan_take_naming(ctx, stream, &raws);
+    take_naming(ctx, stream, &raws);
     plan_record_swap(ctx, stream);
 }
 
@@ -253,7 +286,7 @@ static uint32_t sourced_of(const struct plan_ctx *ctx, uint32_t mirror)
 static uint32_t rival_of(const struct plan_ctx *ctx, const struct stream_row *row)
 {
     const struct model *model = ctx->model;
-    if (!ctx->plan->is_across_domains || ctx->request->stream_count == 0 ||
+    if (ctx->plan->strategy->fence != FENCE_ON_RETURN || ctx->request->stream_count == 0 ||
         row->mirror != ROW_NONE ||
         !verb_has(ctx->plan->verb, VERB_ONLY_FENCES | VERB_ONLY_UNFENCES) ||
         !plan_is_asked(ctx, row)) {
@@ -288,15 +321,7 @@ static uint32_t copy_of(const struct plan_ctx *ctx, const struct stream_row *ori
 
 static bool is_of_region(const struct plan_ctx *ctx, const struct stream_row *row)
 {
-    if (ctx->plan->is_across_domains) {
-        return row->account != NULL && stream_home(ctx->model, row) == ctx->from &&
-               (row->region != ROW_NONE || row->first_mirror != ROW_NONE || row->successor != NULL);
-    }
-    /* An origin that no server has reported may be in any region, so include it, unless it is in
-     * another domain. */
-    bool is_unseen = row->region == ROW_NONE && row->first_mirror != ROW_NONE &&
-                     ctx->model->mirrors[row->first_mirror].external == NULL;
-    return row->account != NULL && (row->region == ctx->from || is_unseen);
+    return row->account != NULL && ctx->plan->strategy->planner->is_origin(ctx, row);
 }
 
 static bool is_before(const void *rows, uint32_t a, uint32_t b)
@@ -341,9 +366,9 @@ const char *plan_lack_of_news(struct plan_ctx *ctx)
     struct plan *plan = ctx->plan;
     bool is_from_needed =
         verb_has(plan->verb, VERB_AFTER_FAILOVER | VERB_MOVES_LIVE | VERB_ONLY_UNFENCES);
-    const char *unreported = is_unlisted(ctx->model, ctx->to)                       ? plan->to
-                             : is_from_needed && is_unlisted(ctx->model, ctx->from) ? plan->from
-                                                                                    : NULL;
+    const char *unreported =
+        is_from_needed && is_unlisted(ctx->model, ctx->from) ? plan->from : NULL;
+    unreported = is_unlisted(ctx->model, ctx->to) ? plan->to : unreported;
     return unreported == NULL
                ? NULL
                : JOIN(plan, "no stream list from ", unreported, ": check the connection and retry");

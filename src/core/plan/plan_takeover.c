@@ -16,11 +16,6 @@
 #include "farshore/core/wide.h"
 #include "plan_unfinished.h"
 
-static struct json_span record_of(const struct plan_stream *stream)
-{
-    return json_span_text(stream->record);
-}
-
 static struct plan_step *add_request(struct plan_ctx *ctx, const struct plan_stream *stream,
                                      enum plan_kind kind, const char *id, const char *verb,
                                      const char *title)
@@ -73,10 +68,10 @@ void takeover_record(struct plan_ctx *ctx, struct plan_stream *stream)
 void takeover_recall(struct plan_stream *stream)
 {
     struct plan_naming *naming = &stream->naming;
-    naming->has_name = json_is_text(record_of(stream), "successor", stream->origin);
+    naming->has_name = json_is_text(json_span_text(stream->record), "successor", stream->origin);
     naming->is_copied = naming->has_name && !text_equal(stream->origin, stream->mirror);
-    naming->emptied =
-        json_is_true(record_of(stream), "is_empty") ? EMPTY_BY_RECORD : EMPTY_NOT_CHOSEN;
+    naming->emptied = json_is_true(json_span_text(stream->record), "is_empty") ? EMPTY_BY_RECORD
+                                                                               : EMPTY_NOT_CHOSEN;
     naming->replicas = wide_clamp(wide_signed(plan_recorded(stream, "replicas")), 1, 5);
     naming->is_unopened = true;
     stream->successor = naming->has_name ? stream->origin : stream->mirror;
@@ -88,8 +83,7 @@ void takeover_recall(struct plan_stream *stream)
 static const char *copy_config(struct plan *plan, const struct plan_stream *stream,
                                const struct plan_raws *raws)
 {
-    char replicas[NUMBER_TEXT_BYTES];
-    number_print_i64(replicas, stream->naming.replicas);
+    const char *replicas = plan_print(plan, (uint64_t)stream->naming.replicas);
     const struct edit edits[] = {{"placement", plan_read_set(plan, raws->copy, "placement")},
                                  {"num_replicas", replicas},
                                  {"retention", "\"limits\""}};
@@ -120,6 +114,15 @@ static void add_copy(struct plan_ctx *ctx, const struct plan_stream *stream, con
 }
 
 /* ---- the end of the mirroring ---- */
+
+void plan_mark_promotion(struct plan *plan, struct plan_step *step,
+                         const struct plan_stream *stream)
+{
+    if (stream->origin_region != NULL) {
+        plan_add_value(step, PLAN_PROMOTED_FROM, plan_quote(plan, stream->origin_region));
+        plan_add_value(step, PLAN_PROMOTED_ORIGIN, plan_quote(plan, stream->origin));
+    }
+}
 
 static void mark_promotion(struct plan *plan, struct plan_step *step,
                            const struct plan_stream *stream)
@@ -165,8 +168,7 @@ static void add_purge(struct plan_ctx *ctx, const struct plan_stream *stream, st
 {
     struct plan *plan = ctx->plan;
     const char *name = plan_read_name(plan, row, "name");
-    char number[NUMBER_TEXT_BYTES];
-    number_print_u64(number, index);
+    const char *number = plan_print(plan, index);
     struct plan_step *step = add_request(
         ctx, stream, DO_PURGE, "purge", "PURGE",
         JOIN(plan, "purge the jobs that ", name, " had finished from ", stream->successor));
@@ -222,9 +224,9 @@ static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *stream
 {
     struct plan *plan = ctx->plan;
     bool is_queue = json_is_text(json_span_text(raws->copy), "retention", "workqueue");
-    for (struct json_list rows = json_list(record_of(stream), "consumers");
+    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
          json_list_object(&rows);) {
-        if (is_queue && !json_is_true(record_of(stream), "keeps_jobs")) {
+        if (is_queue && !json_is_true(json_span_text(stream->record), "keeps_jobs")) {
             add_purges(ctx, stream, rows.item);
         }
         struct plan_step *step = plan_add_adoption(ctx, stream, stream->successor, rows.item,
@@ -254,9 +256,8 @@ static const char *owners_config(struct plan_ctx *ctx, const struct plan_stream 
     int64_t replicas = plan_read_number(raws->own, "num_replicas");
     int64_t mirrors = plan_read_number(raws->copy, "num_replicas");
     char number[NUMBER_TEXT_BYTES];
-    number_print_i64(number, is_home ? wide_later(replicas, mirrors)
-                             : replicas > plan_count_servers(ctx->model, region) ? mirrors
-                                                                                 : replicas);
+    int64_t fitting = replicas > plan_count_servers(ctx->model, region) ? mirrors : replicas;
+    number_print_i64(number, is_home ? wide_later(replicas, mirrors) : fitting);
     bool is_placed = is_home || plan_read_set(plan, raws->own, "placement") != NULL;
     const struct edit edits[] = {
         {"subjects", stream->subjects},
@@ -271,6 +272,18 @@ static const char *owners_config(struct plan_ctx *ctx, const struct plan_stream 
     return plan_edit_mark(plan, plan_keep_end(plan, &text), NULL);
 }
 
+/* No later step recreates a stream that is promoted under its origin's name. */
+static const char *with_settings(struct plan *plan, const char *config, const char *origin)
+{
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    if (plan_renew_settings(config, strlen(config), origin, strlen(origin), &text, NULL) != ST_OK) {
+        strbuf_destroy(&text);
+        return config;
+    }
+    return plan_keep_end(plan, &text);
+}
+
 void takeover_add_opening(struct plan_ctx *ctx, const struct plan_stream *stream,
                           const struct plan_raws *raws)
 {
@@ -279,7 +292,11 @@ void takeover_add_opening(struct plan_ctx *ctx, const struct plan_stream *stream
                                          JOIN(plan, "promote ", stream->successor, " in ",
                                               stream->mirror_region, ": give it the subjects of ",
                                               stream->origin, " in ", stream->origin_region));
-    const char *config = plan_promoted_config(ctx, stream, stream->subjects, raws);
+    struct plan_raws settled = *raws;
+    if (text_equal(stream->successor, stream->origin) && raws->own != NULL) {
+        settled.copy = with_settings(plan, raws->copy, raws->own);
+    }
+    const char *config = plan_promoted_config(ctx, stream, stream->subjects, &settled);
     struct json_span readers = plan_find_mark(json_span_text(config));
     step->body = plan_edit_mark(plan, config, NULL);
     mark_promotion(plan, step, stream);
@@ -329,7 +346,7 @@ static void add_cleanup(struct plan_ctx *ctx, const struct plan_stream *stream)
     if (stream->naming.has_name && (!stream->is_promoted || stream->naming.is_unopened)) {
         plan_add_prune(ctx, stream, "chunks");
     }
-    if (stream->naming.is_copied && !json_is_true(record_of(stream), "has_readers")) {
+    if (stream->naming.is_copied && !json_is_true(json_span_text(stream->record), "has_readers")) {
         struct plan_step *step =
             plan_add_step_of(ctx, stream, DO_DETACH, "drop-mirror",
                              JOIN(plan, "delete the mirror ", stream->mirror, ", which ",
@@ -341,6 +358,35 @@ static void add_cleanup(struct plan_ctx *ctx, const struct plan_stream *stream)
 }
 
 /* ---- the verbs ---- */
+
+void takeover_add_watchdog(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_step *step =
+        plan_add_step(ctx, DO_KEEP, "watchdog",
+                      JOIN(plan, "start the fence watchdog: it fences the replaced streams of ",
+                           plan->from, " whenever they have their subjects"));
+    step->region = plan->to;
+    step->undo =
+        "the watchdog exits when those streams are mirrors, or with `farshore keep --stop`";
+}
+
+/* The watchdog needs the stream that has the writes, which a failover's journal would name. */
+void takeover_add_fences(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    uint32_t before = plan->step_count;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (plan_needs_fence(plan, stream)) {
+            plan_add_value(plan_add_fence(ctx, stream, false), PLAN_WRITER,
+                           plan_quote(plan, stream->mirror));
+        }
+    }
+    if (plan->step_count > before) {
+        takeover_add_watchdog(ctx);
+    }
+}
 
 /* The watchdog starts before the cutover, which may wait for an approval or fail. */
 void takeover_add_steps(struct plan_ctx *ctx)
@@ -359,7 +405,7 @@ void takeover_add_steps(struct plan_ctx *ctx)
     if (verb_has(plan->verb, VERB_PROMOTES)) {
         plan_add_checks(ctx);
         plan_add_emptied(ctx);
-        plan_add_domain_watchdog(ctx);
+        takeover_add_watchdog(ctx);
     }
     if (is_failover) {
         plan_add_cutover(ctx);

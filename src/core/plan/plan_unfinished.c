@@ -3,9 +3,9 @@
  *
  * Why:   halfway through a move, a stream or its mirror does not exist, so the model cannot show
  *        what is missing. The machine that began the move may be gone.
- * How:   each stored record and the current state of its two streams give a stage. The stream is
- *        planned from its record alone, by the usual functions, which skip the steps of completed
- *        stages.
+ * How:   each stored record and the current state of its two streams give its state. The stream is
+ *        planned from its record alone, by the usual functions, with the steps that the table of
+ *        transitions has left.
  * Rules: as long as nothing was deleted and the model knows the stream, the model is used, because
  *        it is newer.
  * See:   include/farshore/core/move.h; tests/unit/core/plan/test_plan_reclaim.c
@@ -79,16 +79,16 @@ const char *plan_recorded_config(const struct plan_ctx *ctx, const struct plan_s
     return NULL;
 }
 
-/* ---- stages ---- */
+/* ---- states ---- */
 
 bool plan_continues(const struct plan_stream *stream)
 {
-    return stream->earlier.stage != MOVE_NEW;
+    return stream->earlier.is_continued;
 }
 
 bool plan_is_past_origin(const struct plan_stream *stream)
 {
-    return stream->earlier.stage >= MOVE_ERASED || stream->earlier.stage == MOVE_FOREIGN;
+    return life_is(stream->state, LIFE_HALFWAY | LIFE_UNEXPECTED);
 }
 
 bool plan_is_past_origins(const struct plan *plan)
@@ -100,58 +100,40 @@ bool plan_is_past_origins(const struct plan *plan)
     return at == plan->stream_count && at > 0;
 }
 
-/* MOVE_COPYING: the empty stream exists, and has no subjects yet. MOVE_REMOVED: it has its marker. */
-static enum move_stage stage_of_emptying(const struct plan_move *move)
+/* True if the move is part of a failover, and not of a planned move between live regions. */
+static bool is_of_failover(const struct plan_move *move)
 {
-    const struct move_side *stream = &move->stream;
-    if (stream->presence != MOVE_PRESENT) {
-        return stream->presence == MOVE_FENCED   ? MOVE_NOT_BEGUN
-               : stream->presence == MOVE_ABSENT ? MOVE_ERASED
-                                                 : MOVE_UNKNOWN;
-    }
-    return !text_equal(stream->region, move->head.to)              ? MOVE_NEW
-           : move_is_half_restored(json_span_text(stream->config)) ? MOVE_COPYING
-           : move->mirror.presence == MOVE_PRESENT                 ? MOVE_REMOVED
-                                                                   : MOVE_SWAPPED;
+    return move->head.kind != MOVE_RELOCATE && move->head.kind != MOVE_SWAP;
 }
 
-/* Both sides are streams of `to`. No stage is past the origin, which is never deleted. */
-static enum move_stage stage_of_takeover(const struct plan_move *move)
+static enum life_state state_of(const struct plan_ctx *ctx, const struct plan_move *move)
 {
-    bool has_name = json_is_text(json_span_text(move->record), "successor", move->head.stream);
-    const struct move_side *side = has_name ? &move->stream : &move->mirror;
-    if (side->presence != MOVE_PRESENT) {
-        return side->presence == MOVE_SILENT ? MOVE_UNKNOWN : MOVE_NEW;
-    }
-    return json_has(json_span_text(side->config), "mirror") ? MOVE_NOT_BEGUN : MOVE_PROMOTED;
-}
-
-static enum move_stage stage_of(const struct plan_ctx *ctx, const struct plan_move *move)
-{
+    const struct strategy *strategy = ctx->plan->strategy;
     const struct move_head *head = &move->head;
-    if (head->kind == MOVE_TAKEOVER) {
-        return stage_of_takeover(move);
-    }
-    if (head->kind == MOVE_EMPTY) {
-        return stage_of_emptying(move);
-    }
-    if (head->kind == MOVE_RELOCATE) { /* no finer stages: each step checks what is left to do */
-        bool is_silent =
-            move->stream.presence == MOVE_SILENT || move->mirror.presence == MOVE_SILENT;
-        return is_silent                               ? MOVE_UNKNOWN
-               : move->stream.presence == MOVE_PRESENT ? MOVE_COPYING
-                                                       : MOVE_FOREIGN;
-    }
-    if (ctx->plan->is_across_domains) {
+    struct life_evidence evidence = {move_role(strategy, &move->stream, NULL),
+                                     move_role(strategy, &move->mirror, NULL), 0};
+    switch (head->kind) {
+    case MOVE_RECLAIM:
+        return move_state(strategy, &move->stream, &move->mirror, head->mirror, head->to);
+    case MOVE_SWAP:
         return head->verb == VERB_SWITCHOVER
-                   ? move_stage_across(&move->mirror, &move->stream, head->stream)
-                   : move_stage_across(&move->stream, &move->mirror, head->mirror);
+                   ? move_state(strategy, &move->mirror, &move->stream, head->stream, head->to)
+                   : move_state(strategy, &move->stream, &move->mirror, head->mirror, head->from);
+    case MOVE_RELOCATE:
+        evidence.facts = FACT_MOVING;
+        break;
+    case MOVE_EMPTY:
+        evidence.facts =
+            FACT_EMPTIED | (text_equal(move->stream.region, head->to) ? FACT_AT_GOAL : 0);
+        break;
+    case MOVE_TAKEOVER: /* both sides are streams of `to`, and the record names the one that takes over */
+        if (json_is_text(json_span_text(move->record), "successor", head->stream)) {
+            evidence.mirror = evidence.origin;
+        }
+        evidence.origin = STREAM_IS_DEAD;
+        break;
     }
-    if (head->verb == VERB_SWITCHOVER) {
-        return move_stage_of(&move->mirror, &move->stream, head->stream, head->to);
-    }
-    return move_stage_of(&move->stream, &move->mirror, head->mirror,
-                         head->kind == MOVE_RECLAIM ? head->to : head->from);
+    return life_state_of(&evidence);
 }
 
 /* Both streams were deleted by hand. A plan then has no step for them, and its run drops the record. */
@@ -182,73 +164,52 @@ static bool knows_origin(const struct plan_ctx *ctx, const struct plan_move *mov
            config.raw != NULL && (!config_is_parked(config.raw) || config.before != NULL);
 }
 
-static bool continues_reclaim(const struct plan_ctx *ctx, const struct plan_move *move)
+/* A dead origin that is not fenced yet never responds. Is the silent stream another one? */
+static bool is_new_stream_silent(const struct plan_ctx *ctx, const struct plan_move *move)
 {
-    enum plan_verb verb = ctx->request->verb;
-    bool keeps_names = ctx->plan->keeps_names;
-    if (verb != VERB_FAILOVER && verb != VERB_RECLAIM) {
-        return false;
+    if (move->head.kind != MOVE_EMPTY) {
+        return move->head.kind == MOVE_TAKEOVER ||
+               !json_has(json_span_text(move->mirror.config), "mirror");
     }
-    switch (stage_of(ctx, move)) {
-    case MOVE_NEW:
-        break;
-    case MOVE_UNKNOWN: /* a dead origin that is not fenced yet never responds */
-        return !json_has(json_span_text(move->mirror.config), "mirror");
-    case MOVE_FOREIGN:
-        /* in `from`, it is just the returned origin */
-        return !text_equal(move->stream.region, move->head.from);
-    case MOVE_NOT_BEGUN:
-        return keeps_names && verb == VERB_FAILOVER && move->stream.presence == MOVE_FENCED &&
-               (!knows_origin(ctx, move) ||
-                move_is_being_filled(json_span_text(move->mirror.config)));
-    case MOVE_PROMOTED:
-        return keeps_names;
-    case MOVE_IN_SNAPSHOT:
-    case MOVE_ERASED:
-    case MOVE_COPYING:
-    case MOVE_SWAPPED:
-    case MOVE_REMOVED:
-        return true;
-    }
-    return false;
+    uint32_t row = model_find_stream(ctx->model, account_of(ctx, move), move->head.stream);
+    return ctx->plan->verb == VERB_FAILOVER && row != ROW_NONE &&
+           ctx->model->streams[row].region == model_find_region(ctx->model, move->head.to);
 }
 
-static bool continues_emptying(const struct plan_ctx *ctx, const struct plan_move *move)
+static bool continues_failover(const struct plan_ctx *ctx, const struct plan_move *move,
+                               enum life_state state)
 {
-    enum plan_verb verb = ctx->request->verb;
-    enum move_stage stage = stage_of(ctx, move);
-    if (stage ==
-        MOVE_UNKNOWN) { /* either the dead origin is not fenced, or the new stream is silent */
-        uint32_t row = model_find_stream(ctx->model, account_of(ctx, move), move->head.stream);
-        return verb == VERB_FAILOVER && row != ROW_NONE &&
-               ctx->model->streams[row].region == model_find_region(ctx->model, move->head.to);
+    const struct plan *plan = ctx->plan;
+    unsigned steps = life_path(plan->strategy, plan->verb, state).steps;
+    bool needs_record = (steps & (STEPS_MIRROR | STEPS_OPEN)) != 0;
+    if (state == LIFE_UNKNOWN) {
+        return is_new_stream_silent(ctx, move);
     }
-    return stage == MOVE_NOT_BEGUN
-               ? verb == VERB_FAILOVER && ctx->plan->keeps_names
-               : stage >= MOVE_ERASED && (verb == VERB_FAILOVER || verb == VERB_RECLAIM);
+    if (life_is(state, LIFE_UNEXPECTED)) { /* in `from`, it is just the returned origin */
+        return move->head.kind == MOVE_RECLAIM && !text_equal(move->stream.region, move->head.from);
+    }
+    if (state == LIFE_DOWN || state == LIFE_FENCED) { /* the model is newer */
+        return needs_record && plan->verb == VERB_FAILOVER &&
+               (move->head.kind == MOVE_EMPTY || !knows_origin(ctx, move));
+    }
+    return needs_record || state == LIFE_IN_SNAPSHOT;
 }
 
 /* True if this plan continues the move, and so plans the stream from its record. */
 static bool continues(const struct plan_ctx *ctx, const struct plan_move *move)
 {
-    enum move_stage stage = stage_of(ctx, move);
+    enum plan_verb verb = ctx->plan->verb;
+    enum life_state state = state_of(ctx, move);
     if (!is_asked(ctx, move)) {
         return false;
     }
-    if (move->head.kind == MOVE_TAKEOVER) {
-        return ctx->request->verb == VERB_FAILOVER && stage != MOVE_NEW &&
-               (stage != MOVE_NOT_BEGUN || !knows_origin(ctx, move));
+    if (is_of_failover(move)) {
+        return (verb == VERB_FAILOVER || verb == VERB_RECLAIM) &&
+               continues_failover(ctx, move, state);
     }
-    if (move->head.kind == MOVE_RECLAIM) {
-        return continues_reclaim(ctx, move);
-    }
-    if (move->head.kind == MOVE_EMPTY) {
-        return continues_emptying(ctx, move);
-    }
-    bool is_new_swap =
-        move->head.kind == MOVE_SWAP && move->head.verb == VERB_SWITCHOVER && stage == MOVE_COPYING;
-    return move->head.verb == ctx->request->verb &&
-           ((stage >= MOVE_ERASED && !is_new_swap) || stage == MOVE_UNKNOWN || is_abandoned(move));
+    bool is_new_swap = verb == VERB_SWITCHOVER && state == LIFE_COPYING;
+    return move->head.verb == verb && ((life_is(state, LIFE_HALFWAY) && !is_new_swap) ||
+                                       state == LIFE_UNKNOWN || is_abandoned(move));
 }
 
 void plan_find_unfinished_direction(const struct plan_ctx *ctx, struct role_pair *regions)
@@ -276,17 +237,17 @@ static const char *find_lack(struct plan_ctx *ctx, const struct plan_stream *str
     if (no_login != NULL || is_abandoned(move)) {
         return no_login;
     }
-    if (stream->earlier.stage == MOVE_UNKNOWN) {
+    if (stream->state == LIFE_UNKNOWN) {
         return JOIN(plan, "its move is unfinished, and ",
                     move->mirror.presence == MOVE_SILENT ? stream->mirror : stream->origin,
                     " does not respond: plan again when that stream has a leader");
     }
-    if (stream->earlier.stage == MOVE_FOREIGN) {
+    if (life_is(stream->state, LIFE_UNEXPECTED)) {
         return JOIN(plan, "another client has created a stream ", stream->origin, " beside ",
                     stream->mirror, ", which has the messages: delete the new ", stream->origin,
                     ", and plan again");
     }
-    if (stream->earlier.stage == MOVE_IN_SNAPSHOT) {
+    if (stream->state == LIFE_IN_SNAPSHOT) {
         return JOIN(plan, "its mirror ", stream->mirror,
                     " exists only as a snapshot on the machine ",
                     "that began the failover: resume the run there, or unfence the stream when ",
@@ -327,13 +288,6 @@ static void take_configs(struct plan *plan, struct plan_stream *stream,
     }
 }
 
-/* True if the move is part of a failover, and not of a planned move between live regions. */
-static bool is_of_failover(const struct plan_move *move)
-{
-    return move->head.kind == MOVE_RECLAIM || move->head.kind == MOVE_EMPTY ||
-           move->head.kind == MOVE_TAKEOVER;
-}
-
 static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
 {
     struct plan *plan = ctx->plan;
@@ -346,10 +300,11 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
     stream->origin = plan_keep_clean(plan, move->head.stream);
     stream->mirror = plan_keep_clean(plan, move->head.mirror);
     stream->record = plan_keep(plan, move->record);
-    stream->earlier.stage = stage_of(ctx, move);
+    stream->earlier.is_continued = true;
+    plan_set_state(plan, stream, state_of(ctx, move));
     stream->recipe = plan_recipe_of(ctx);
     stream->is_relocated = move->head.kind == MOVE_RELOCATE;
-    stream->is_promoted = !stream->is_relocated && stream->earlier.stage != MOVE_NOT_BEGUN;
+    stream->is_promoted = !stream->is_relocated && !plan_has_steps(stream, STEPS_PROMOTE);
     bool is_emptied = move->head.kind == MOVE_EMPTY;
     stream->successor = stream->is_relocated || is_emptied ? stream->origin : stream->mirror;
     stream->holes = -1;
@@ -358,7 +313,7 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
                        : (struct loss_view){.is_known = true, .sample_age_ns = -1};
     take_configs(plan, stream, move);
     stream->lack = find_lack(ctx, stream, move);
-    if (stream->lack != NULL || stream->earlier.stage == MOVE_FOREIGN) {
+    if (stream->lack != NULL || life_is(stream->state, LIFE_UNEXPECTED)) {
         return;
     }
     if (move->head.kind == MOVE_TAKEOVER) {
@@ -375,10 +330,11 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
  * nor its own yet. */
 static bool blocks(const struct plan_ctx *ctx, const struct plan_move *move)
 {
-    enum move_stage stage = stage_of(ctx, move);
+    enum life_state state = state_of(ctx, move);
     return is_of_failover(move) && is_asked(ctx, move) &&
            verb_has(ctx->request->verb, VERB_MOVES_LIVE | VERB_AFTER_FAILOVER) &&
-           stage >= MOVE_ERASED && (stage < MOVE_REMOVED || move->mirror.presence == MOVE_ABSENT);
+           life_is(state, LIFE_HALFWAY) &&
+           (state != LIFE_REMIRRORING || move->mirror.presence == MOVE_ABSENT);
 }
 
 void plan_take_unfinished(struct plan_ctx *ctx)

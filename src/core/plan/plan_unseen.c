@@ -47,6 +47,7 @@ static const char *check_file(struct plan_ctx *ctx, const struct plan_config_fil
     const struct model *model = ctx->model;
     struct plan *plan = ctx->plan;
     const struct stream_row *origin = NULL;
+    const char *cluster = plan->strategy->cluster(plan->from);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->stream == NULL || (row->first_mirror == ROW_NONE && row->successor == NULL) ||
@@ -70,8 +71,7 @@ static const char *check_file(struct plan_ctx *ctx, const struct plan_config_fil
     if (find_file(ctx, origin->account, origin->stream) != file) {
         return JOIN(plan, "another file describes ", file->stream, " too: give only one");
     }
-    if (file->cluster != NULL && !plan->is_across_domains &&
-        strcmp(file->cluster, plan->from) != 0) {
+    if (file->cluster != NULL && cluster != NULL && strcmp(file->cluster, cluster) != 0) {
         return JOIN(plan, "the file places ", file->stream, " in ", file->cluster, ", not in ",
                     plan->from, ": give the config of the stream in ", plan->from);
     }

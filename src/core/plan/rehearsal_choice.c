@@ -181,7 +181,7 @@ static void draw(struct pool *pool, const struct plan_stream *stream, struct nee
 static struct need reclaim_need(const struct plan_stream *stream, bool is_reserved)
 {
     const struct plan_naming *naming = &stream->naming;
-    return (struct need){stream->lack == NULL && naming->is_reclaimed ? naming->replicas : 0,
+    return (struct need){plan_has_steps(stream, STEPS_MIRROR) ? naming->replicas : 0,
                          wide_later(naming->bytes, is_reserved ? naming->max_bytes : 0),
                          naming->is_in_memory};
 }
@@ -229,26 +229,18 @@ static bool has_space(struct rehearsal_stream *stream, const char *what, const c
     return needed <= left;
 }
 
-static int64_t read_bytes(struct json_span from, const char *path)
-{
-    return wide_unwrapped(json_u64(from, path));
-}
-
 /* Servers choose the placement, so the fullest one must be able to take its share. */
 static bool fits_servers(const struct rehearsal *rehearsal, struct rehearsal_stream *stream,
                          const struct plan_room *room, bool is_in_memory)
 {
     struct pool pool = {.is_in_memory = is_in_memory};
     int64_t least = INT64_MAX, count = 0;
-    for (struct json_list servers = json_list(json_span_text(room->servers), "");
-         json_list_object(&servers);) {
-        struct json_span jsz = servers.item;
-        int64_t most = read_bytes(jsz, is_in_memory ? "config.max_memory" : "config.max_storage");
-        int64_t taken =
-            wide_later(read_bytes(jsz, is_in_memory ? "memory" : "storage"),
-                       read_bytes(jsz, is_in_memory ? "reserved_memory" : "reserved_storage"));
-        count += most > 0 ? 1 : 0;
-        least = most > 0 && most - taken < least ? wide_count(most - taken) : least;
+    for (size_t i = 0; i < room->servers.count; i++) {
+        const struct server_space *space = &room->servers.rows[i].space[is_in_memory];
+        count += space->limit_bytes > 0 ? 1 : 0;
+        least = space->limit_bytes > 0 && server_space_free(space) < least
+                    ? server_space_free(space)
+                    : least;
     }
     if (count == 0) {
         REMARK(stream, "the free space in ", rehearsal->plan->to,

@@ -15,14 +15,6 @@
 
 #define MEMBER_BYTES 128
 
-static bool is_listed(const char *const *names, const char *name)
-{
-    while (*names != NULL && strcmp(*names, name) != 0) {
-        names++;
-    }
-    return *names != NULL;
-}
-
 /* Strings, arrays and objects may be printed differently, so they are compared less exactly. */
 static bool is_kept(struct json_span wanted, struct json_span has)
 {
@@ -50,7 +42,7 @@ static bool find_difference(struct json_span planned, struct json_span reported,
             (void)json_token_text(&in, name, MEMBER_BYTES);
         }
         struct json_span wanted = json_read_span(&in);
-        if (plan_is_set(planned.text, planned.length, name) && !is_listed(ignored, name) &&
+        if (plan_is_set(planned.text, planned.length, name) && !text_is_one_of(name, ignored) &&
             !is_kept(wanted, json_member(reported, name))) {
             return true;
         }

@@ -59,7 +59,7 @@ static const char *subjects_of(struct plan *plan, const struct rehearsal_stream 
     const char *origin = stream->real->origin;
     bool is_objects = stream_is_bucket(origin) && !stream_is_kv(origin);
     return config_is_parked(config)
-               ? JOIN(plan, "[\"_FENCED.", name, ".>\"]")
+               ? JOIN(plan, "[", plan_parking_subject(plan, name), "]")
                : JOIN(plan, "[\"", is_objects ? "$O." : REHEARSAL_SUBJECTS, stream->copy, ".>\"]");
 }
 
@@ -230,9 +230,8 @@ static void add_stand_in(struct plan_ctx *ctx, const struct rehearsal_stream *st
     step->account = real->account;
     step->account_key = real->account_key;
     step->region = plan->to;
-    step->stream = stream->stand_in;
+    plan_send_to(plan, step, "CREATE", stream->stand_in);
     step->expect = real->mirror;
-    step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->stand_in);
     step->body = config;
     plan_add_value(step, PLAN_CATCH_UP, "true");
     plan_add_value(step, REHEARSAL_UNCOUNTED, "true");
@@ -242,7 +241,8 @@ static struct plan *new_plan(const struct plan *real)
 {
     struct plan *plan = alloc_zeroed(real->alloc, 1, sizeof(*plan));
     if (plan != NULL) {
-        *plan = (struct plan){.alloc = real->alloc, .from = real->from, .to = real->to};
+        *plan = (struct plan){
+            .alloc = real->alloc, .strategy = real->strategy, .from = real->from, .to = real->to};
     }
     return plan;
 }

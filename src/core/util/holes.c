@@ -29,11 +29,6 @@ static int64_t above(uint64_t a, uint64_t b)
     return a > b ? wide_signed(a - b) : 0;
 }
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 void holes_between(const struct holes_side *origin, const struct holes_side *mirror,
                    struct holes *out)
 {
@@ -43,7 +38,7 @@ void holes_between(const struct holes_side *origin, const struct holes_side *mir
     if (origin->msgs <= 0 || last < first) {
         return; /* nothing to have yet: that is lag */
     }
-    int64_t most = least(wide_add(above(last, first), 1), origin->msgs);
+    int64_t most = wide_least(wide_add(above(last, first), 1), origin->msgs);
     if (mirror->msgs <= 0 || mirror->first_seq > last) {
         out->high = most;
         out->head = most;
@@ -54,7 +49,7 @@ void holes_between(const struct holes_side *origin, const struct holes_side *mir
     int64_t elsewhere =
         wide_add(above(first, mirror->first_seq), above(mirror->last_seq, origin->last_seq));
     int64_t excused = wide_add(holes_inner(origin), elsewhere);
-    out->head = least(above(mirror->first_seq, first), most);
-    out->high = least(wide_add(own, out->head), most);
-    out->low = own > excused ? least(own - excused, out->high) : 0;
+    out->head = wide_least(above(mirror->first_seq, first), most);
+    out->high = wide_least(wide_add(own, out->head), most);
+    out->low = own > excused ? wide_least(own - excused, out->high) : 0;
 }

@@ -295,3 +295,13 @@ bool json_decode_strict(struct json_span object, const struct json_field *fields
     in.is_strict = true;
     return json_read_object(&in, fields, target);
 }
+
+bool json_lists_text(struct json_span from, const char *path, const char *text)
+{
+    for (struct json_list list = json_list(from, path); json_list_string(&list);) {
+        if (json_is_text(list.item, "", text)) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -7,8 +7,7 @@
 #include <string.h>
 
 #include "farshore/core/view_subjects.h"
-
-#define PARKING "_FENCED."
+#include "line.h"
 
 bool subject_is_reserving(const char *subject, size_t length)
 {
@@ -25,10 +24,23 @@ bool subject_is_reserving(const char *subject, size_t length)
 
 bool subject_is_parking(const char *subject, size_t length)
 {
-    size_t prefix = sizeof(PARKING) - 1;
+    size_t prefix = sizeof(SUBJECT_PARKING) - 1;
     const char *end = memchr(subject, ' ', length);
-    return (length >= prefix && memcmp(subject, PARKING, prefix) == 0) ||
+    return (length >= prefix && memcmp(subject, SUBJECT_PARKING, prefix) == 0) ||
            subject_is_reserving(subject, end != NULL ? (size_t)(end - subject) : length);
+}
+
+const char *subject_parking_of(const char *stream, char out[SUBJECT_PARKING_BYTES])
+{
+    out[0] = '\0';
+    LINE_ADD(out, SUBJECT_PARKING_BYTES, SUBJECT_PARKING, stream, ".>");
+    return out;
+}
+
+bool subjects_are_fenced(const char *subjects)
+{
+    char unused[SUBJECT_BYTES];
+    return subject_of_probe(subjects, unused) == SUBJECT_PARKED;
 }
 
 /* Printable ASCII without a backslash, which excludes cleaned and truncated texts. */

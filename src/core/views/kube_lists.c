@@ -1,6 +1,7 @@
 /*
  * kube_lists.c - a cluster's role, its lists with their age and trust, and its objects.
  */
+#include "farshore/core/view_moved.h"
 #include "farshore/core/wide.h"
 #include "kube_impl.h"
 
@@ -9,11 +10,12 @@ const struct evt_kube_config *view_kube_config(const struct model *model)
     return model->kube.cluster_count > 0 ? model->kube.config : NULL;
 }
 
-/* Until the mirrors are reversed, only the promoted streams show that a failover has happened. */
-static bool has_failed_over(const struct region_row *region)
+/* Until the mirrors are reversed, only the promoted streams show that the writes have left. */
+static bool has_lost_writes(const struct model *model, uint32_t index)
 {
+    const struct region_row *region = &model->regions[index];
     bool is_alive = region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED;
-    return (region->successors > 0 || region->displaced > 0) && (!is_alive || region->writers == 0);
+    return view_has_failed_over(model, index) && (!is_alive || region->writers == 0);
 }
 
 struct kube_pair view_kube_roles(const struct model *model)
@@ -22,7 +24,7 @@ struct kube_pair view_kube_roles(const struct model *model)
     if (roles.primary == ROW_NONE) {
         roles = (struct role_pair){model_region_of_role(model, ROLE_PRIMARY),
                                    model_region_of_role(model, ROLE_STANDBY)};
-    } else if (roles.standby != ROW_NONE && has_failed_over(&model->regions[roles.primary])) {
+    } else if (roles.standby != ROW_NONE && has_lost_writes(model, roles.primary)) {
         roles = (struct role_pair){roles.standby, roles.primary};
     }
     return (struct kube_pair){roles.primary != ROW_NONE ? roles.primary : KUBE_NO_REGION,

@@ -7,17 +7,13 @@
 #include "farshore/core/wide.h"
 #include "kube_impl.h"
 
-static int64_t age_since(const struct model *model, int64_t mono_ns)
-{
-    return mono_ns == NEVER ? -1 : wide_count(model->mono_ns - mono_ns);
-}
-
 static struct kube_api_view read_api(const struct kube_summary_ctx *ctx)
 {
     const struct kube_cluster_row *row = ctx->cluster;
     struct kube_api_view out = {.state = row->api,
-                                .age_ns = age_since(ctx->model, row->checked_mono_ns),
-                                .response_age_ns = age_since(ctx->model, row->response_mono_ns),
+                                .age_ns = model_age_or_none(ctx->model, row->checked_mono_ns),
+                                .response_age_ns =
+                                    model_age_or_none(ctx->model, row->response_mono_ns),
                                 .rtt_ns = row->rtt_ns,
                                 .version = row->version,
                                 .detail = row->detail};

@@ -9,7 +9,6 @@
 
 #include "core/health/judge.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/view_account_api.h"
 #include "farshore/core/view_topology.h"
 #include "farshore/core/wide.h"
 
@@ -82,5 +81,6 @@ bool saved_config_counts(const struct model *model, uint32_t stream)
 /* Without the system account, servers that are listed as offline can no longer be fenced. */
 bool saved_config_is_replaceable(const struct model *model)
 {
-    return model_has_system_account(model) && !view_is_across_domains(model);
+    return model_has_system_account(model) &&
+           strategy_has_verb(model_strategy(model), VERB_OFFLINE);
 }

@@ -59,18 +59,6 @@ int64_t view_stream_created_in(const struct model *model, size_t region, const c
     return first_created(model, (uint32_t)region, stream);
 }
 
-int64_t view_stream_created(const struct model *model, const char *stream)
-{
-    uint32_t standby = model_region_of_role(model, ROLE_STANDBY);
-    int64_t there_ns = view_is_across_domains(model) ? first_created(model, standby, stream) : 0;
-    return there_ns > 0 ? there_ns : first_created(model, ROW_NONE, stream);
-}
-
-size_t view_kept_consumers(const struct model *model)
-{
-    return model->consumer_count;
-}
-
 void view_kept_consumer(const struct model *model, size_t index, struct kept_consumer *out)
 {
     const struct consumer_row *row = &model->consumers[index];
@@ -88,6 +76,20 @@ void view_kept_consumer(const struct model *model, size_t index, struct kept_con
         .created_ns = row->created_ns,
         .age_ns = wide_count(model->mono_ns - row->mono_ns),
         .is_from_leader = row->is_from_leader};
+}
+
+int64_t view_stream_created(const struct model *model, const char *stream)
+{
+    uint32_t standby = model_region_of_role(model, ROLE_STANDBY);
+    int64_t there_ns = model_strategy(model)->lock == LOCK_IN_EACH_DOMAIN
+                           ? first_created(model, standby, stream)
+                           : 0;
+    return there_ns > 0 ? there_ns : first_created(model, ROW_NONE, stream);
+}
+
+size_t view_kept_consumers(const struct model *model)
+{
+    return model->consumer_count;
 }
 
 void view_recorder(const struct model *model, struct recorder_view *out)

@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/view_run.h"
+#include "farshore/core/view_topology.h"
 
 #define STUCK_NS (20 * NS_PER_S) /* time for a server in the meta group to apply the fence */
 
@@ -49,7 +50,8 @@ bool view_has_gates(const struct model *model, size_t region)
             has_any = true;
         }
     }
-    return has_any;
+    return has_any &&
+           model_strategy(model)->fence == FENCE_BY_META_GROUP; /* else a gate does nothing */
 }
 
 bool view_return_server(const struct model *model, size_t region, size_t *at,
@@ -113,20 +115,10 @@ static uint32_t successor_of(const struct model *model, const struct stream_row 
     return ROW_NONE;
 }
 
-static bool is_mirrored(const struct model *model, const struct stream_row *row)
-{
-    for (uint32_t at = row->first_mirror; at != ROW_NONE; at = model->mirrors[at].sibling) {
-        if (!model->mirrors[at].is_gone) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool has_moved(const struct model *model, const struct stream_row *row, uint32_t home)
 {
     bool may_have =
-        row->mirror == ROW_NONE && !is_mirrored(model, row) && !judge_answers(model, home);
+        row->mirror == ROW_NONE && row->first_mirror == ROW_NONE && !judge_answers(model, home);
     return stream_is_failed_over(row) ||
            (may_have && row->successor == NULL && successor_of(model, row) != ROW_NONE);
 }
@@ -218,7 +210,7 @@ void view_return(const struct model *model, size_t region, struct return_view *o
     *out = (struct return_view){.is_domain = is_domain,
                                 .region = model->regions[region].name,
                                 .has_quorum = model->meta.has_quorum,
-                                .has_gates = !is_domain && view_has_gates(model, region)};
+                                .has_gates = view_has_gates(model, region)};
     bool is_any_open = false;
     for (size_t at = 0; view_return_server(model, region, &at, &server);) {
         out->servers++;

@@ -30,11 +30,6 @@ static const char *const act_step_words[] = {
 };
 const struct name_table names_act_step_state = {act_step_words, ARRAY_COUNT(act_step_words)};
 
-static int64_t age_of(const struct model *model, int64_t mono_ns)
-{
-    return mono_ns == NEVER ? -1 : wide_count(model->mono_ns - mono_ns);
-}
-
 /* The start time in an id such as "20261123T031244Z-failover-9f3a"; 0 if the id is invalid. */
 static int64_t begun_at(const char *run)
 {
@@ -79,10 +74,10 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     out->state = row->state;
     out->begun_at_ns = begun_at_ns;
     out->begun_ns = begun_at_ns != 0 ? wide_count(wide_add(model->at_ns, -begun_at_ns)) : -1;
-    out->for_ns = age_of(model, row->since.mono_ns);
+    out->for_ns = model_age_or_none(model, row->since.mono_ns);
     out->since_at_ns = row->since.at_ns;
-    out->contact_ns = row->is_here ? 0 : age_of(model, row->received_mono_ns);
-    out->reported_ns = row->is_here ? age_of(model, row->received_mono_ns) : 0;
+    out->contact_ns = row->is_here ? 0 : model_age_or_none(model, row->received_mono_ns);
+    out->reported_ns = row->is_here ? model_age_or_none(model, row->received_mono_ns) : 0;
     out->is_lost = row->state == ACT_RUNNING &&
                    out->contact_ns > (run_sees_heartbeats(model) ? RUN_LOST_NS : RUN_QUIET_NS);
     out->is_overdue = run_is_overdue(model, row);
@@ -106,7 +101,7 @@ void view_run_step(const struct model *model, enum run_place place, uint32_t ste
         .state = run_step_state(row),
         .code = row->code,
         .took_ns = row->took_ns,
-        .for_ns = age_of(model, row->since.mono_ns),
+        .for_ns = model_age_or_none(model, row->since.mono_ns),
         .since_at_ns = row->since.at_ns,
         .text = row->text,
     };
@@ -142,7 +137,7 @@ void view_holder(const struct model *model, struct holder_view *out)
                                     .operator_name = row->operator_name,
                                     .host = row->host,
                                     .run = row->run,
-                                    .beat_ns = age_of(model, row->beat_mono_ns),
+                                    .beat_ns = model_age_or_none(model, row->beat_mono_ns),
                                     .text = row->text};
     }
 }

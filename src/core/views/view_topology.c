@@ -83,11 +83,6 @@ enum topology view_topology(const struct model *model)
     return has_gateway(model) ? TOPOLOGY_SUPER_CLUSTER : TOPOLOGY_UNKNOWN;
 }
 
-bool view_is_across_domains(const struct model *model)
-{
-    return wiring_has_configured_domains(model);
-}
-
 static const char *find_wrong_domain(const struct model *model)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {
@@ -167,7 +162,7 @@ const char *topology_name(enum topology topology)
 const char *view_region_loss(const struct model *model)
 {
     enum topology topology = view_topology(model);
-    if (topology == TOPOLOGY_LEAF_NODES && view_is_across_domains(model)) {
+    if (topology == TOPOLOGY_LEAF_NODES && strategy_is_across_domains(model_strategy(model))) {
         return "The region's streams stop until a failover promotes their mirrors in the other "
                "JetStream domain, and messages that were not yet mirrored are unavailable until "
                "the region returns.";

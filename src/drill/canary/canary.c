@@ -24,18 +24,6 @@ static const struct api_right *right_for(struct canary *canary, const char *step
     return &canary->right;
 }
 
-/* Journal the outcome of the current step. Returns status. */
-static enum fs_status end_step(const struct canary *canary, enum fs_status status,
-                               const struct err *err)
-{
-    const struct journal_answer outcome = {.outcome = status == ST_OK        ? OUTCOME_OK
-                                                      : status == ST_REFUSED ? OUTCOME_REFUSED
-                                                                             : OUTCOME_UNKNOWN,
-                                           .text = status == ST_OK ? NULL : err->text};
-    (void)journal_outcome(canary->right.journal, canary->right.step, &outcome, NULL);
-    return status;
-}
-
 /* Wait until new messages are both acknowledged and consumed, which closes any gap. */
 static enum fs_status await_flow(const struct canary *canary, struct canary_progress *out,
                                  struct err *err)
@@ -72,7 +60,7 @@ static enum fs_status remove_leftovers(struct canary *canary, struct err *err)
             status = canary_remove(api_in_account(canary->root, account->key), right, false, err);
         }
     }
-    return end_step(canary, status, err);
+    return journal_status(canary->right.journal, canary->right.step, status, err);
 }
 
 static enum fs_status run_create(struct drill *drill, struct drill_phase *phase, struct err *err)
@@ -85,7 +73,7 @@ static enum fs_status run_create(struct drill *drill, struct drill_phase *phase,
     }
     canary->has_created = true;
     status = canary_create(canary->api, right_for(canary, CANARY_STEP_CREATE), &canary->site, err);
-    if (end_step(canary, status, err) != ST_OK) {
+    if (journal_status(canary->right.journal, canary->right.step, status, err) != ST_OK) {
         return status;
     }
     drill_note(phase, "created both streams in the account %s; leftover streams deleted: %u",
@@ -171,7 +159,7 @@ static enum fs_status run_remove(struct drill *drill, struct drill_phase *phase,
         canary_remove(canary->api, right_for(canary, CANARY_STEP_REMOVE), true, err);
     canary->is_clean = status == ST_OK;
     drill_note(phase, "both streams are deleted");
-    return end_step(canary, status, err);
+    return journal_status(canary->right.journal, canary->right.step, status, err);
 }
 
 /* ---- before and after ---- */
@@ -209,8 +197,8 @@ static enum fs_status prepare(struct drill *drill, struct err *err)
     text_copy(report->server, sizeof(report->server), canary->facts.lowest_version);
     text_copy(report->folder, sizeof(report->folder), canary->folder);
     (void)snprintf(report->setup, sizeof(report->setup), "account %.200s, %s",
-                   canary->account->name, canary->keeps_names ? "names kept" : "mirror promoted");
-    report->names = canary->keeps_names ? DRILL_NAMES_KEPT : DRILL_NAMES_UNUSED;
+                   canary->account->name, canary->mode->setup);
+    report->names = canary->mode->names;
     report->rate_per_s = CANARY_RATE_PER_S;
     return ST_OK;
 }
@@ -230,7 +218,7 @@ static void store_result(struct drill *drill)
     enum fs_status status = canary_store_result(canary->root, right_for(canary, CANARY_STEP_STORE),
                                                 CANARY_RESULT_SUBJECT, &body, &err);
     strbuf_destroy(&body);
-    if (end_step(canary, status, &err) != ST_OK) {
+    if (journal_status(canary->right.journal, canary->right.step, status, &err) != ST_OK) {
         drill_conclude(drill->report, "`farshore check` may not show this rehearsal: %s.",
                        err.text);
     }

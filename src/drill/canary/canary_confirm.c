@@ -26,19 +26,18 @@ static void print_preview(const struct canary *canary, const char *phrase)
         fprintf(stderr, "  - delete what an earlier rehearsal left: %u %s\n", canary->leftovers,
                 canary->leftovers == 1 ? "stream" : "streams");
     }
-    fprintf(stderr,
-            "  - create " CANARY_STREAM " (R%u, %d MiB) in %s, with the consumer " CANARY_CONSUMER
-            "\n"
-            "  - create its mirror " CANARY_MIRROR " (R%u) in %s\n"
-            "  - publish and consume up to %d messages a second on " CANARY_SUBJECT "\n"
-            "  - switch this stream over to %s and back, %s\n"
-            "  - count lost and duplicated messages, and delete both streams\n"
-            "  - if it passes, store the result in the key `canary` of FARSHORE_STATE\n"
-            "It changes nothing else. No other run can start until it ends.\n"
-            "Confirmation phrase: %s\n",
-            site->primary_replicas, (int)(site->max_bytes >> 20), site->primary,
-            site->standby_replicas, site->standby, CANARY_RATE_PER_S, site->standby,
-            canary->keeps_names ? "keeping its name" : "by promoting the mirror", phrase);
+    fprintf(
+        stderr,
+        "  - create " CANARY_STREAM " (R%u, %d MiB) in %s, with the consumer " CANARY_CONSUMER "\n"
+        "  - create its mirror " CANARY_MIRROR " (R%u) in %s\n"
+        "  - publish and consume up to %d messages a second on " CANARY_SUBJECT "\n"
+        "  - switch this stream over to %s and back, %s\n"
+        "  - count lost and duplicated messages, and delete both streams\n"
+        "  - if it passes, store the result in the key `canary` of FARSHORE_STATE\n"
+        "It changes nothing else. No other run can start until it ends.\n"
+        "Confirmation phrase: %s\n",
+        site->primary_replicas, (int)(site->max_bytes >> 20), site->primary, site->standby_replicas,
+        site->standby, CANARY_RATE_PER_S, site->standby, canary->mode->preview, phrase);
 }
 
 static void make_phrase(const struct canary *canary, const struct options *options,

@@ -18,6 +18,13 @@
 #define CANARY_STEP_REMOVE "remove"
 #define CANARY_STEP_STORE "store-result"
 
+/* How the stream moves, and what the preview and the report call that. */
+struct canary_mode {
+    bool keeps_names;
+    enum drill_names names;
+    const char *preview, *setup;
+};
+
 struct canary {
     char user[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], run[JOURNAL_RUN_BYTES];
     char folder[DRILL_PATH_BYTES]; /* of its journals and recordings */
@@ -26,7 +33,7 @@ struct canary {
     struct setup_facts facts;
     const struct setup_account *account;
     struct canary_site site;
-    bool keeps_names;
+    const struct canary_mode *mode;
     unsigned leftovers; /* in all accounts */
     struct permit *permit;
     struct api_right right; /* owns the lock and the journal */

@@ -96,7 +96,7 @@ static void make_request(struct move *move, const char *from, const char *to)
                                                 .streams = move->asked.streams,
                                                 .stream_count = 1,
                                                 .recipe = RECIPE_BY_VERSION,
-                                                .keeps_names = canary->keeps_names,
+                                                .keeps_names = canary->mode->keeps_names,
                                                 .is_without_dns = true,
                                                 .is_without_kubernetes = true};
     for (size_t i = 0; i < options->waive.count; i++) {

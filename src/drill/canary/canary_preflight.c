@@ -240,8 +240,12 @@ enum fs_status canary_preflight(struct canary *canary, const struct drill_settin
                                 struct err *err)
 {
     const struct config *config = settings->deployment;
+    static const struct canary_mode moved = {true, DRILL_NAMES_KEPT, "keeping its name",
+                                             "names kept"},
+                                    promoted = {false, DRILL_NAMES_UNUSED,
+                                                "by promoting the mirror", "mirror promoted"};
     name_run(canary);
-    canary->keeps_names = config->failover.keeps_names && !settings->has_no_names;
+    canary->mode = config->failover.keeps_names && !settings->has_no_names ? &moved : &promoted;
     const struct operator_options options = {.config = config,
                                              .name = canary->user,
                                              .run = canary->run,

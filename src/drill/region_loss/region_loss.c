@@ -21,11 +21,6 @@
 #define BETWEEN_NS (200 * NS_PER_MS)
 #define MISSING_NOISE 10 /* messages that were in flight at the kill */
 
-static bool keeps_names(const struct drill *drill)
-{
-    return drill->report->names == DRILL_NAMES_KEPT;
-}
-
 static bool has_kubernetes(const struct drill *drill)
 {
     return json_has(json_span_buf(&drill->runner.seen), "kubernetes");
@@ -151,16 +146,17 @@ static enum fs_status move_streams(struct drill *drill, struct drill_phase *phas
 {
     int64_t gap_ns = -1, since_ns = -1;
     enum fs_status status = drill_run_plan(drill, phase, words, err);
+    bool has_clients = drill->report->names == DRILL_NAMES_KEPT;
     if (status == ST_OK) {
-        status = keeps_names(drill) ? drill_await_clients(drill, phase, since_ms, err)
-                                    : drill_await_writes(drill, phase, since_ms, err);
+        status = has_clients ? drill_await_clients(drill, phase, since_ms, err)
+                             : drill_await_writes(drill, phase, since_ms, err);
     }
     find_worst_gap(drill, phase->name, &gap_ns, &since_ns);
     if (status == ST_OK && gap_ns < 0) {
         gap_ns = 0; /* no publisher was interrupted */
     }
     measure(drill, phase, "streams RTO", gap_ns, "stream_rto");
-    if (keeps_names(drill)) {
+    if (has_clients) {
         measure(drill, phase, "clients RTO", drill_longest_pause(drill->report, phase->name),
                 "stream_rto");
         log_outages(drill, phase);

@@ -174,7 +174,8 @@ static enum fs_status prepare(struct drill *drill, struct err *err)
     if (own->rehearsal.plan != NULL) {
         text_copy(report->from, sizeof(report->from), own->rehearsal.plan->from);
         text_copy(report->setup, sizeof(report->setup),
-                  own->rehearsal.plan->keeps_names ? "names kept" : "mirrors promoted");
+                  strategy_erases_origins(own->rehearsal.plan->strategy) ? "names kept"
+                                                                         : "mirrors promoted");
     }
     text_copy(report->to, sizeof(report->to), own->standby);
     text_copy(report->server, sizeof(report->server), own->version);
@@ -194,7 +195,7 @@ static void store_result(struct drill *drill)
     enum fs_status status =
         canary_store_result(own->api, &own->right, REHEARSAL_RESULT_SUBJECT, &body, &err);
     strbuf_destroy(&body);
-    if (streams_end_step(own, status, &err) != ST_OK) {
+    if (journal_status(own->right.journal, own->right.step, status, &err) != ST_OK) {
         drill_conclude(drill->report, "`farshore check` may not show this rehearsal: %s.",
                        err.text);
     }

@@ -28,23 +28,12 @@ struct stage {
     bool is_timed;
 };
 
-enum fs_status streams_end_step(const struct streams_drill *own, enum fs_status status,
-                                const struct err *err)
-{
-    const struct journal_answer outcome = {.outcome = status == ST_OK        ? OUTCOME_OK
-                                                      : status == ST_REFUSED ? OUTCOME_REFUSED
-                                                                             : OUTCOME_UNKNOWN,
-                                           .text = status == ST_OK ? NULL : err->text};
-    (void)journal_outcome(own->right.journal, own->right.step, &outcome, NULL);
-    return status;
-}
-
 enum fs_status streams_remove(struct streams_drill *own, size_t *count, struct err *err)
 {
     own->right.step = STREAMS_STEP_REMOVE;
     enum fs_status status = rehearsal_remove(own->api, &own->right, own->standby, count, err);
     own->is_clean = status == ST_OK;
-    return streams_end_step(own, status, err);
+    return journal_status(own->right.journal, own->right.step, status, err);
 }
 
 /* A real failover deletes the origin first, and so frees a reservation that a rehearsal cannot. */

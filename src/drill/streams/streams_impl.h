@@ -57,8 +57,4 @@ enum fs_status streams_run_batches(struct drill *drill, struct err *err);
 /* Delete every rehearsal stream, and add their number to *count. */
 enum fs_status streams_remove(struct streams_drill *own, size_t *count, struct err *err);
 
-/* Journal the outcome of own->right.step. Returns status. */
-enum fs_status streams_end_step(const struct streams_drill *own, enum fs_status status,
-                                const struct err *err);
-
 #endif

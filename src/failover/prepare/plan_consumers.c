@@ -39,8 +39,9 @@ static bool fetch_consumer_lists(struct plan_each *each, uint32_t at)
     const struct plan_stream *stream = &each->plan->streams[at];
     struct pair *pair = &((struct pair *)each->context)[at];
     bool is_answered = true;
-    for (int i = stream->naming.is_reclaimed ? 1 : 0; i < 2 && stream->has_unreported_consumers;
-         i++) {
+    /* The origin of a failover is dead. */
+    for (int i = verb_has(each->plan->verb, VERB_LOSES_MESSAGES) ? 1 : 0;
+         i < 2 && stream->has_unreported_consumers; i++) {
         strbuf_init(&pair->lists[i], alloc_heap());
         if ((i == 0 ? stream->earlier.stream : stream->earlier.mirror).presence == MOVE_ABSENT) {
             pair->is_reported[i] = true; /* an earlier run deleted this stream */
@@ -50,11 +51,10 @@ static bool fetch_consumer_lists(struct plan_each *each, uint32_t at)
          * replacements are on the promoted stream. */
         bool is_old = i == 0 && stream->is_promoted;
         bool is_named = false;
-        pair->is_reported[i] =
-            api_list_consumers(
-                api_in_account(each->api, stream->account_key),
-                each->plan->is_across_domains ? region_of(stream, i) : each->plan->to,
-                stream_of(stream, i), &pair->lists[i], is_old ? &is_named : NULL, NULL) == ST_OK;
+        pair->is_reported[i] = api_list_consumers(api_in_account(each->api, stream->account_key),
+                                                  plan_route_to(each->plan, region_of(stream, i)),
+                                                  stream_of(stream, i), &pair->lists[i],
+                                                  is_old ? &is_named : NULL, NULL) == ST_OK;
         is_answered = is_answered && pair->is_reported[i];
     }
     return is_answered;

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "farshore/actions/copy_scan.h"
-#include "farshore/base/text.h"
 #include "plan_each.h"
 #include "plan_query.h"
 
@@ -24,12 +23,12 @@ static bool scan_mirror(struct plan_each *each, uint32_t at)
     if (stream->lack != NULL) {
         return true;
     }
-    const struct copy_pair pair = {
-        .api = api_in_account(each->api, stream->account_key),
-        .account_key = stream->account_key,
-        .origin = {plan->is_across_domains ? plan->from : plan->to, stream->origin},
-        .mirror = {plan->to, stream->mirror},
-        .with_tail = !plan->is_across_domains && is_first_mirror(plan, stream)};
+    const struct copy_pair pair = {.api = api_in_account(each->api, stream->account_key),
+                                   .account_key = stream->account_key,
+                                   .origin = {plan_route_to(plan, plan->from), stream->origin},
+                                   .mirror = {plan->to, stream->mirror},
+                                   .with_tail = strategy_has_verb(plan->strategy, VERB_RECLAIM) &&
+                                                is_first_mirror(plan, stream)};
     copy_scan(&pair, scan);
     return scan->obstacle.status != ST_TIMEOUT;
 }

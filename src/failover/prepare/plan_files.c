@@ -142,7 +142,7 @@ static enum fs_status check_verb(const struct options *options, enum plan_verb v
     if ((options->keep_names || options->no_keep_names) && !verb_has(verb, VERB_TAKES_KEEP_NAMES)) {
         return err_set(err, ST_INVALID,
                        "%s is for failover, switchover, reconcile, demote and failback",
-                       options->keep_names ? "--keep-names" : "--no-keep-names");
+                       options->no_keep_names ? "--no-keep-names" : "--keep-names");
     }
     if (options->stream_configs.count > 0 && !verb_has(verb, VERB_TAKES_STREAM_CONFIG)) {
         return err_set(err, ST_INVALID,

@@ -10,7 +10,7 @@ void plan_fetch_link(struct api *api, const struct plan *plan, struct plan_live_
 {
     struct api_reply reply = {0};
     const struct api_request request = {.region = plan->to, .subject = LEAF_RESULT_GET};
-    if (plan->is_across_domains && verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
+    if (strategy_is_across_domains(plan->strategy) && verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
         api_read(api, &request, &reply, NULL) == ST_OK && reply.outcome == OUTCOME_OK) {
         received->link_result = ready_text(&received->texts, reply.body.text);
     }

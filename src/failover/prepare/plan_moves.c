@@ -31,7 +31,7 @@ static bool query_streams(struct api *api, struct plan_live_facts *received, siz
         const struct move_head *head = &received->move_rows[i].head;
         pairs[i] = (struct move_pair){
             .region = head->to,
-            .stream_region = api_has_domains(api) && head->kind == MOVE_SWAP ? head->from : NULL,
+            .stream_region = head->kind == MOVE_SWAP ? api_strategy(api)->scope(head->from) : NULL,
             .account_key = head->account_key,
             .stream = head->stream,
             .mirror = head->mirror};

@@ -11,12 +11,12 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/lifted_limits.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
+#include "farshore/core/view_subjects.h"
 #include "plan_each.h"
 #include "plan_query.h"
 
@@ -282,7 +282,7 @@ static void check_subjects(struct api *api, const struct plan *plan,
                            const struct plan_stream *stream, struct answer *answer)
 {
     char subject[SUBJECT_MOST];
-    (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", stream->origin);
+    (void)subject_parking_of(stream->origin, subject);
     if (stream->subjects == NULL || has_subject(api, plan, stream->origin, subject) != TRI_NO) {
         return;
     }
@@ -356,7 +356,8 @@ void plan_fetch_origins(struct api *api, const struct plan *plan, struct plan_li
 {
     struct rows rows = {.received = received};
     /* Across domains, the standby's meta leader knows nothing about the origins. */
-    for (uint32_t i = 0; i < plan->stream_count && !plan->is_across_domains; i++) {
+    for (uint32_t i = 0; i < plan->stream_count && strategy_has_verb(plan->strategy, VERB_OFFLINE);
+         i++) {
         if (is_first_asked(plan, i) && plan_live_facts_has_login(received, &plan->streams[i])) {
             query_account(api, plan, i, &rows);
         }

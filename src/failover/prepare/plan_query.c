@@ -245,6 +245,7 @@ void plan_live_facts_end(struct plan_live_facts *received)
     free(received->kube);
     free(received->keys);
     free(received->usages);
+    free(received->stores);
     free(received->assigned);
     free(received->copy_rows);
     free(received->move_rows);

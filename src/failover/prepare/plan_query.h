@@ -25,14 +25,15 @@ struct plan_live_facts {
     size_t origin_count;
     struct plan_room room;
     const char *link_result;
-    struct plan_copies copies;          /* replan */
-    struct plan_copy *copy_rows;        /* storage for `copies` */
-    struct plan_moves moves;            /* unfinished moves; replan */
-    struct plan_move *move_rows;        /* storage for `moves` */
-    struct plan_membership membership;  /* replan */
-    struct plan_assigned *assigned;     /* storage for `membership` */
-    struct kube_facts *kube;            /* the caller sets it from plan_kube_finish(); replan */
-    struct plan_usage *usages;          /* storage for `room` */
+    struct plan_copies copies;         /* replan */
+    struct plan_copy *copy_rows;       /* storage for `copies` */
+    struct plan_moves moves;           /* unfinished moves; replan */
+    struct plan_move *move_rows;       /* storage for `moves` */
+    struct plan_membership membership; /* replan */
+    struct plan_assigned *assigned;    /* storage for `membership` */
+    struct kube_facts *kube;           /* the caller sets it from plan_kube_finish(); replan */
+    struct plan_usage *usages;         /* storage for `room` */
+    struct server_store *stores;
     const char *lock_region;            /* as passed to plan_fetch() */
     struct plan_logins logins;          /* replan */
     const char **keys;                  /* storage for `logins` */

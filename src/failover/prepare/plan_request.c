@@ -112,6 +112,13 @@ struct plan_kube_settings plan_kube_settings_of(const struct config *config)
     return out;
 }
 
+bool plan_wants_names(enum plan_verb verb, const struct config *config,
+                      const struct options *options)
+{
+    return verb_has(verb, VERB_TAKES_KEEP_NAMES) &&
+           (options->keep_names || (config->failover.keeps_names && !options->no_keep_names));
+}
+
 enum fs_status plan_query_config(const struct options *options, const struct config *config,
                                  struct plan_asked *asked, struct err *err)
 {
@@ -130,9 +137,7 @@ enum fs_status plan_query_config(const struct options *options, const struct con
         (asked->request.kube.steps & KUBE_DO_RESTORE) == 0) {
         return err_set(err, ST_INVALID, "--backup has no effect: kubernetes.steps has no restore");
     }
-    asked->request.keeps_names =
-        verb_has(asked->request.verb, VERB_TAKES_KEEP_NAMES) &&
-        (options->keep_names || (config->failover.keeps_names && !options->no_keep_names));
+    asked->request.keeps_names = plan_wants_names(asked->request.verb, config, options);
     enum fs_status status = take_region(config, options->from, err);
     return status == ST_OK ? take_region(config, options->to, err) : status;
 }

@@ -15,30 +15,41 @@
 #define GATHER_NS (150 * NS_PER_MS) /* doubled until enough servers have answered */
 #define GATHER_MOST_NS (3 * NS_PER_S)
 
-/* A server's storage, with the cluster and the tags that a placement selects it by. */
-static void put_server(struct json_out *list, struct json_span answer)
+static const char *keep_text(struct plan_live_facts *received, struct json_span value)
 {
-    static const char *const members[] = {
-        "server.cluster", "server.tags",          "data.config",          "data.storage",
-        "data.memory",    "data.reserved_memory", "data.reserved_storage"};
-    json_open(list, NULL, '{');
-    for (size_t i = 0; i < ARRAY_COUNT(members); i++) {
-        if (json_has(answer, members[i])) {
-            json_raw_span(list, strchr(members[i], '.') + 1, json_get(answer, members[i]));
-        }
-    }
-    json_close(list, '}');
+    char *copy = value.length > 0 ? strndup(value.text, value.length) : NULL;
+    const char *kept = copy != NULL ? ready_text(&received->texts, copy) : NULL;
+    free(copy);
+    return kept;
 }
 
-/* Append the region's servers as a JSON array. Returns their number. */
-static int64_t gather(struct api *api, const char *region, int64_t wait_ns, struct strbuf *out)
+static void add_store(struct plan_live_facts *received, struct json_span answer)
+{
+    char cluster[STREAM_NAME_BYTES] = "";
+    struct json_span data = json_get(answer, "data");
+    size_t count = received->room.servers.count;
+    struct server_store *stores = reallocarray(received->stores, count + 1, sizeof(*stores));
+    if (stores != NULL) {
+        (void)json_get_text(answer, "server.cluster", cluster, sizeof(cluster));
+        stores[count] =
+            (struct server_store){ready_text(&received->texts, cluster),
+                                  keep_text(received, json_get(answer, "server.tags")),
+                                  {server_space_read(data, false), server_space_read(data, true)}};
+        received->stores = stores;
+        received->room.servers = (struct server_stores){stores, count + 1};
+    }
+}
+
+static void gather(struct api *api, const char *region, int64_t wait_ns,
+                   struct plan_live_facts *received)
 {
     struct api_reply reply = {0};
     struct strbuf body;
-    int64_t count = 0;
+
     strbuf_init(&body, alloc_heap());
     struct json_out filter = json_out_object(&body);
-    json_text_if_any(&filter, "cluster", api_has_domains(api) ? NULL : region);
+    const char *cluster = api_strategy(api)->cluster(region);
+    json_text_if_any(&filter, "cluster", cluster);
     json_close(&filter, '}');
     const struct api_request request = {.region = region,
                                         .is_system = true,
@@ -46,37 +57,32 @@ static int64_t gather(struct api *api, const char *region, int64_t wait_ns, stru
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
                                         .body = body.text,
                                         .wait_ns = wait_ns};
-    struct json_out list = json_out(out);
-    json_open(&list, NULL, '[');
+
     bool is_read = !body.has_failed && api_read(api, &request, &reply, NULL) == ST_OK;
     for (const char *line = is_read ? reply.body.text : NULL; line != NULL && *line != '\0';) {
         struct json_span answer = json_span(line, strcspn(line, "\n"));
-        if ((api_has_domains(api) || json_is_text(answer, "server.cluster", region)) &&
+        if ((cluster == NULL || json_is_text(answer, "server.cluster", cluster)) &&
             json_has(answer, "data.config")) {
-            put_server(&list, answer);
-            count++;
+            add_store(received, answer);
         }
         line += answer.length + (line[answer.length] == '\n' ? 1 : 0);
     }
-    json_close(&list, ']');
+
     api_reply_end(&reply);
     strbuf_destroy(&body);
-    return count;
 }
 
 static void query_server_capacity(struct api *api, const char *region, int64_t wanted,
                                   struct plan_live_facts *received)
 {
-    struct strbuf list;
-    strbuf_init(&list, alloc_heap());
+    static const struct server_store none; /* no reply is a known result too */
     for (int64_t wait_ns = GATHER_NS; wait_ns < GATHER_MOST_NS; wait_ns *= 2) {
-        strbuf_reset(&list);
-        if (gather(api, region, wait_ns, &list) >= wanted) {
+        received->room.servers = (struct server_stores){&none, 0};
+        gather(api, region, wait_ns, received);
+        if ((int64_t)received->room.servers.count >= wanted) {
             break;
         }
     }
-    received->room.servers = list.has_failed ? NULL : ready_text(&received->texts, list.text);
-    strbuf_destroy(&list);
 }
 
 static void query_account_usage(struct api *api, const char *region,

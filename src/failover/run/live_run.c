@@ -9,6 +9,7 @@
 
 #include <stdlib.h>
 
+#include "config/config.h"
 #include "farshore/base/thread.h"
 #include "live_run_impl.h"
 
@@ -85,7 +86,7 @@ static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
                                          live->has_created,
                                          live->plan != NULL && live->plan->is_virtual,
                                          live->plan != NULL && live->plan->has_gates,
-                                         live->plan != NULL && live->plan->is_across_domains,
+                                         config_strategy(live->order.config),
                                          live->unfinished,
                                          live->unfinished_count};
         ev_async_stop(loop, mail);

@@ -38,7 +38,7 @@ struct live_run_end {
     bool has_created;   /* the step `setup` created one of farshore's own streams */
     bool is_virtual;    /* the plan was a failover of virtual streams */
     bool has_gates;     /* the region that the streams left starts through gates */
-    bool is_across_domains;
+    const struct strategy *strategy;
     const struct live_run_stream *unfinished;
     size_t unfinished_count;
 };

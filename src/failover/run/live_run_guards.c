@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/config.h"
 #include "failover/prepare/plan_kube_query.h"
 #include "failover/prepare/plan_wait.h"
 #include "farshore/base/clock.h"
@@ -211,7 +212,8 @@ static void make_plan(struct live_run *live, void *context)
 /* Fetch the lock's state, retrying for up to CONNECT_NS because the connections are still new. */
 static void fetch_lock_with_retry(struct live_run *live)
 {
-    const struct plan nothing = {.verb = live->order.asked->request.verb};
+    const struct plan nothing = {.strategy = config_strategy(live->order.config),
+                                 .verb = live->order.asked->request.verb};
     int64_t until_ns = clock_mono_ns() + CONNECT_NS;
     plan_fetch(live->api, &nothing, live->lock_region, live->run, NULL, &live->received);
     while (live->received.lock.state == LOCK_SILENT && clock_mono_ns() < until_ns &&

@@ -57,8 +57,9 @@ static void name_run(struct live_run *live)
          * then forget the fences that it removed (lock.h).
          */
         const struct plan_request *request = &live->order.asked->request;
-        bool is_reclaiming = request->verb == VERB_FAILOVER && request->keeps_names &&
-                             !config_has_domains(live->order.config);
+        const struct strategy *strategy =
+            strategy_choose(config_has_domains(live->order.config), request->keeps_names);
+        bool is_reclaiming = request->verb == VERB_FAILOVER && strategy_erases_origins(strategy);
         journal_make_run(live->run, clock_wall_ns(),
                          is_reclaiming ? "failover_reclaim" : names_plan_verb.words[request->verb],
                          random);
@@ -406,8 +407,8 @@ static void read_cluster_id(struct live_run *live, void *context)
     char own[PAST_CLUSTER_BYTES], created[PAST_CLUSTER_BYTES];
     plan_past_cluster(model, live->here.cluster);
     /* Each domain has a lock bucket, and a resumed run may have seen only the other one. */
-    for (size_t i = 0;
-         view_is_across_domains(model) && live->order.logged != NULL && i < view_regions(model);
+    for (size_t i = 0; model_strategy(model)->lock == LOCK_IN_EACH_DOMAIN &&
+                       live->order.logged != NULL && i < view_regions(model);
          i++) {
         (void)time_print_iso(created, view_stream_created_in(model, i, "KV_FARSHORE_LOCK"));
         if (plan_past_cluster_of(live->order.logged, own) && strcmp(own, created) == 0) {

@@ -171,11 +171,9 @@ static void query_region(struct survey_link *link, size_t index, enum survey_kin
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     struct json_out out = json_out_object(&body);
-    if (!ready_has_domains(survey->facts)) {
-        json_text(&out, "cluster", survey->options->regions[index].name);
-    } else if (survey->options->regions[index].domain != NULL) {
-        json_text(&out, "domain", survey->options->regions[index].domain);
-    }
+    json_text_if_any(&out, "cluster",
+                     ready_strategy(survey->facts)->cluster(survey->options->regions[index].name));
+    json_text_if_any(&out, "domain", survey->options->regions[index].domain);
     if (server != NULL) {
         json_text(&out, "server_name", server);
     }
@@ -364,7 +362,8 @@ static void read_rehearsal(struct survey *survey)
     for (uint32_t i = 0; i < facts->stream_count && !has_bucket; i++) {
         has_bucket = strcmp(facts->streams[i].name, "KV_FARSHORE_STATE") == 0;
     }
-    if (!has_bucket || ready_has_domains(facts)) { /* the drills need a super-cluster */
+    if (!has_bucket ||
+        strategy_is_across_domains(ready_strategy(facts))) { /* the drills need a super-cluster */
         return;
     }
     facts->rehearsal = facts->streams_rehearsal = READY_REHEARSAL_UNKNOWN;
@@ -447,7 +446,7 @@ enum fs_status survey_run(const struct survey_options *options, struct ready_fac
         run_rounds(survey);
         facts->has_lost = survey->has_lost;
         ready_facts_settle(facts);
-        if (ready_has_domains(facts) && !options->has_no_system_account) {
+        if (strategy_is_across_domains(ready_strategy(facts)) && !options->has_no_system_account) {
             survey_list_users(survey);
             survey_test_link(survey);
         }

@@ -23,7 +23,8 @@ static void note_region(struct survey *survey, const char *cluster)
 
 static const char *region_of(const struct survey_link *link, const char *cluster)
 {
-    return ready_has_domains(link->survey->facts) ? link->region->name : cluster;
+    const char *scope = ready_scope(link->survey->facts, link->region->name);
+    return scope != NULL ? scope : cluster;
 }
 
 static void take_jsz(void *context, const char *cluster, const char *text, size_t length)
@@ -40,7 +41,8 @@ static bool is_scanned(const struct survey *survey, const struct survey_link *li
     for (size_t i = 0; i < survey->options->login_count; i++) {
         const struct survey_link *other = &survey->links[i];
         if (other->is_scanned && strcmp(other->account.key, link->account.key) == 0 &&
-            (other->region == link->region || !ready_has_domains(survey->facts))) {
+            strategy_shares_names(ready_strategy(survey->facts), other->region->name,
+                                  link->region->name)) {
             return true;
         }
     }

@@ -245,7 +245,7 @@ static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_s
     }
     if (tail_mirror_origin(name) != NULL) {
         take_tail(facts, json_read_span(&start), &row->tail);
-    } else if (facts->keeps_names && row->origin == NULL) {
+    } else if (row->origin == NULL && strategy_erases_origins(ready_strategy(facts))) {
         row->tail_obstacle = tail_mirror_obstacle(stream->config, stream->consumers, jsz->version);
     }
     return row;
@@ -326,12 +326,8 @@ static void take_server(const struct jsz *jsz, const struct jsz_reply *reply,
     row->has_gate = reply->server.has_gate;
     row->has_listed = true;
     row->has_store = summary->limit_bytes > 0;
-    row->store_used_bytes = summary->used_bytes;
-    row->store_reserved_bytes = summary->reserved_bytes;
-    row->store_limit_bytes = summary->limit_bytes;
-    (void)json_get_i64(data, "memory", &row->memory_used_bytes);
-    (void)json_get_i64(data, "reserved_memory", &row->memory_reserved_bytes);
-    (void)json_get_i64(data, "config.max_memory", &row->memory_limit_bytes);
+    row->space[0] = server_space_read(data, false);
+    row->space[1] = server_space_read(data, true);
     (void)json_get_i64(data, "ha_assets", &row->ha_assets);
     (void)json_get_i64(data, "limits.max_ha_assets", &row->ha_assets_limit);
 }

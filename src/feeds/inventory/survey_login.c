@@ -63,8 +63,9 @@ static struct survey_link *lookup_view(const struct survey *survey, const struct
         struct survey_link *view = &survey->links[i];
         bool is_usable = view->login->use == SURVEY_VIEW && view->is_up && view->has_ping &&
                          !view->is_connz_denied;
-        if (is_usable && (view->region == link->region ||
-                          (found == NULL && !ready_has_domains(survey->facts)))) {
+        if (is_usable &&
+            (view->region == link->region ||
+             (found == NULL && ready_scope(survey->facts, link->region->name) == NULL))) {
             found = view;
         }
     }

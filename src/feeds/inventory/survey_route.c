@@ -28,7 +28,7 @@ struct survey_link *survey_next_route(struct survey *survey, size_t region)
         bool is_tried = (asked->tried & UINT64_C(1) << link->login->region) != 0;
         bool is_own = link->region == &survey->options->regions[region];
         if (link->login->use == SURVEY_VIEW && link->is_up && !is_tried &&
-            (is_own || (next == NULL && !ready_has_domains(survey->facts)))) {
+            (is_own || (next == NULL && ready_scope(survey->facts, link->region->name) == NULL))) {
             next = link;
         }
     }

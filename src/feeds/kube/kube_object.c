@@ -320,16 +320,6 @@ static void decode_restore(struct kube_object *out, const struct kube_parts *par
 
 /* ---- Argo CD ---- */
 
-static bool lists_text(struct json_span from, const char *path, const char *text)
-{
-    for (struct json_list list = json_list(from, path); json_list_string(&list);) {
-        if (json_is_text(list.item, "", text)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Add "KIND/NAMESPACE/NAME" if the rule of ignoreDifferences is about a workload's replicas. */
 static void add_ignored(struct words *words, struct json_span rule)
 {
@@ -337,8 +327,8 @@ static void add_ignored(struct words *words, struct json_span rule)
     read_text(rule, "kind", kind, sizeof(kind));
     read_text(rule, "namespace", namespace, sizeof(namespace));
     read_text(rule, "name", name, sizeof(name));
-    if (!lists_text(rule, "jsonPointers", "/spec/replicas") &&
-        !lists_text(rule, "jqPathExpressions", ".spec.replicas")) {
+    if (!json_lists_text(rule, "jsonPointers", "/spec/replicas") &&
+        !json_lists_text(rule, "jqPathExpressions", ".spec.replicas")) {
         return;
     }
     if (strchr(namespace, '*') != NULL || strchr(name, '*') != NULL) {
@@ -360,7 +350,7 @@ static void add_ignored(struct words *words, struct json_span rule)
 static const char *find_ignored(struct kube_object *out, struct json_span spec)
 {
     struct words words = {0};
-    if (!lists_text(spec, "syncPolicy.syncOptions", "RespectIgnoreDifferences=true")) {
+    if (!json_lists_text(spec, "syncPolicy.syncOptions", "RespectIgnoreDifferences=true")) {
         return NULL;
     }
     for (struct json_list rules = json_list(spec, "ignoreDifferences"); json_list_object(&rules);) {
@@ -401,8 +391,8 @@ static void decode_application(struct kube_object *out, const struct kube_parts 
     app->prunes = app->is_automated && json_is_true(automated, "prune");
     app->ignored = find_ignored(out, parts->spec);
     app->ignores_replicas = app->ignored != NULL;
-    app->rewrites = lists_text(parts->spec, "syncPolicy.syncOptions", "Replace=true") ||
-                    lists_text(parts->spec, "syncPolicy.syncOptions", "ServerSideApply=true");
+    app->rewrites = json_lists_text(parts->spec, "syncPolicy.syncOptions", "Replace=true") ||
+                    json_lists_text(parts->spec, "syncPolicy.syncOptions", "ServerSideApply=true");
     app->is_paused = is_paused(parts);
 }
 

@@ -95,7 +95,8 @@ struct state_store {
     char host[STATE_WRITER_BYTES], version[64];
     int64_t started_ns; /* UTC */
     bool is_view;       /* it reads through the subject mapping */
-    bool has_kubernetes, has_domains;
+    bool has_kubernetes;
+    enum lock_place lock;
     struct state_store *next;        /* an observer's store for another domain; owned */
     char region[STATE_WRITER_BYTES]; /* of such an observer's bucket; else "" */
     struct own_route route;

@@ -18,6 +18,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/number.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/wide.h"
 #include "feeds/probe/write_decode.h"
 #include "state_impl.h"
 
@@ -113,18 +114,13 @@ void state_note(struct state_store *store, enum severity severity, const char *t
 
 /* ---- replies, on nats.c's threads ---- */
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* The age of the observer's heartbeat. Call with the mutex held. */
 static int64_t heartbeat_age(struct state_heartbeat *word, uint64_t seq, int64_t by_clock_ns)
 {
     int64_t now_ns = clock_mono_ns();
     if (word->seq != seq) {
         bool was_asked = word->asked_ns != 0;
-        word->age_ns = was_asked ? least(by_clock_ns, now_ns - word->asked_ns) : by_clock_ns;
+        word->age_ns = was_asked ? wide_least(by_clock_ns, now_ns - word->asked_ns) : by_clock_ns;
         word->seq = seq;
         word->seen_ns = now_ns;
     }
@@ -298,7 +294,7 @@ static void on_change(void *context, bool is_up, int64_t max_payload)
     if (max_payload > 0 && (size_t)max_payload < store->limit) {
         store->limit = (size_t)max_payload;
     }
-    if (store->has_domains &&
+    if (store->lock == LOCK_IN_EACH_DOMAIN &&
         store->model == NULL) { /* it may be another bucket, with an old heartbeat */
         pthread_mutex_lock(&store->mutex);
         store->word = (struct state_heartbeat){0};

@@ -75,7 +75,7 @@ enum fs_status state_store_open(struct state_store **out, const struct state_sto
     store->model = options->model;
     store->is_view = options->is_view;
     store->has_kubernetes = options->has_kubernetes;
-    store->has_domains = options->has_domains;
+    store->lock = options->lock;
     text_copy(store->host, sizeof(store->host), options->host);
     text_copy(store->version, sizeof(store->version), options->version);
     store->started_ns = clock_wall_ns();
@@ -106,7 +106,7 @@ static enum fs_status add_store(struct state_store *first, struct err *err)
                                                 .host = first->host,
                                                 .version = first->version,
                                                 .has_kubernetes = first->has_kubernetes,
-                                                .has_domains = true};
+                                                .lock = first->lock};
     struct state_store *store = NULL;
     enum fs_status status = state_store_open(&store, &options, err);
     if (store != NULL) {
@@ -123,7 +123,7 @@ enum fs_status state_store_connect(struct state_store *store, const struct nats_
     if (store->is_stopped) {
         return err_set(err, ST_INVALID, "region %s: cannot connect during shutdown", region->name);
     }
-    if (!store->has_domains || store->model == NULL) {
+    if (store->lock == LOCK_IN_ONE_REGION || store->model == NULL) {
         return own_route_connect(&store->route, region, is_first, err);
     }
     if (!is_first && add_store(store, err) != ST_OK) {

@@ -14,7 +14,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
-#include "farshore/core/view_subjects.h"
+#include "farshore/core/listed.h"
 #include "farshore/net/nats_conn.h"
 
 #define WRONG_LAST_SEQUENCE 10071
@@ -79,17 +79,13 @@ void write_decode(const char *data, size_t length, int status, struct write_answ
 
 void write_decode_info(const char *data, size_t length, int status, struct write_answer *out)
 {
-    struct json_span info = json_span(data, length);
-    char subject[SUBJECT_BYTES] = "";
-    struct json_list subjects = json_list(info, "config.subjects");
-    if (json_list_string(&subjects)) {
-        (void)json_get_text(subjects.item, "", subject, sizeof(subject));
-    }
+    struct json_span info = json_span(data, length), config = json_get(info, "config");
+    struct json_list subjects = json_list(config, "subjects");
     bool has_leader = !json_has(info, "cluster") || json_has(info, "cluster.leader");
     memset(out, 0, sizeof(*out));
     out->result = WRITE_NO_RESPONDERS;
-    if (status == 0 && has_leader && subject[0] != '\0' &&
-        !subject_is_parking(subject, strlen(subject)) &&
+    if (status == 0 && has_leader && json_list_string(&subjects) &&
+        !config_is_fenced(config.text, config.length) &&
         json_get_text(info, "config.name", out->stream, sizeof(out->stream))) {
         out->result = WRITE_TAKEN;
     }

@@ -181,21 +181,16 @@ static void stop_subject(struct write_conn *conn, int slot, const char *stream)
     write_note(conn, SEV_CRIT, line);
 }
 
-static const char *null_if_empty(const char *text)
-{
-    return text[0] != '\0' ? text : NULL;
-}
-
 static void take_answer(struct write_conn *conn, int slot, const struct nats_result *result)
 {
     const struct write_answer *answer = result->data;
     struct write_state *state = &conn->states[slot];
     uint64_t id = result->request->id;
     const struct evt_write found = {.result = answer->result,
-                                    .stream = null_if_empty(answer->stream),
+                                    .stream = text_unless_empty(answer->stream),
                                     .code = answer->code,
                                     .rtt_ns = result->rtt_ns,
-                                    .detail = null_if_empty(answer->text)};
+                                    .detail = text_unless_empty(answer->text)};
     conn->rtts[conn->rtt_count++ % WRITE_RTTS] = found.rtt_ns;
     state->open_id = state->open_id == id ? 0 : state->open_id;
     if (found.result == WRITE_STORED) {
@@ -220,7 +215,7 @@ bool write_on_result(void *context, const struct nats_result *result)
     memcpy(&tag, result->request->tag, sizeof(tag));
     if (tag.about != NULL) {
         const struct account_id *account = result->data;
-        write_account_answered(tag.about, null_if_empty(account->key));
+        write_account_answered(tag.about, text_unless_empty(account->key));
     } else if (probe->slots[tag.slot].hash != tag.subject) {
         return true; /* it is not probed any more */
     } else if (tag.kind == WRITE_REQUEST_CONNZ) {

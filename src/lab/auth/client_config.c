@@ -66,7 +66,7 @@ static void put_region(struct strbuf *out, const struct lab_layout *layout, int 
     const struct lab_region *at = &layout->regions[region];
 
     strbuf_printf(out, "  - name: %s\n    role: %s\n", at->name, at->role);
-    if (layout_has_domains(layout)) {
+    if (layout_domain(layout, region) != NULL) {
         strbuf_printf(out, "    domain: %s\n", layout_domain(layout, region));
     }
     strbuf_put(out, "    nats:\n      urls: [");
@@ -123,7 +123,7 @@ enum fs_status client_config_write(const struct lab_layout *layout, struct err *
                   "objectives: {api_rto: 5m, stream_rto: 15m, rpo: 5m, lag_warn: 3m}\n",
                   layout_control_port(layout));
     /* Across domains each region has a lock, and each mirror already has its origin's name. */
-    if (!layout_has_domains(layout)) {
+    if (layout_jetstreams(layout) == 1) {
         strbuf_put(&out, "lock: {region: rg2}\n");
         strbuf_put(&out, layout->keeps_names ? "failover: {keep_names: true}\n" : "");
     }

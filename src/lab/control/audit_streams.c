@@ -235,7 +235,7 @@ static natsStatus connect_to(struct audit *audit, const struct lab_layout *layou
     char urls[LOGIN_URLS_BYTES];
     struct lab_login login;
     jsOptions options;
-    login_urls(layout, domain, layout_has_domains(layout) ? 1 : 2, LAB_PORT_CLIENT, urls);
+    login_urls(layout, domain, layout_jetstreams(layout) > 1 ? 1 : 2, LAB_PORT_CLIENT, urls);
     login_of_user(layout, audit->account->app_user, &login);
     natsStatus status =
         worker_link_connect(&audit->nc, "farshore-lab-audit", urls, &login, NULL, NULL);
@@ -267,14 +267,14 @@ static void disconnect(struct audit *audit)
 static enum fs_status audit_domains(struct audit *audit, const struct lab_layout *layout,
                                     struct audit_apps *apps)
 {
-    bool has_domains = layout_has_domains(layout);
+    int count = layout_jetstreams(layout);
     enum fs_status status = ST_OK;
     natsStatus reached = NATS_NO_SERVER;
-    for (int i = 0; i < (has_domains ? layout->region_count : 1) && status == ST_OK; i++) {
+    for (int i = 0; i < count && status == ST_OK; i++) {
         natsStatus connected = connect_to(audit, layout, i);
         reached = reached == NATS_OK ? reached : connected;
         status = connected == NATS_OK ? audit_streams(audit) : ST_OK;
-        bool has_apps = has_domains ? audit->has_work_queue : connected == NATS_OK;
+        bool has_apps = count > 1 ? audit->has_work_queue : connected == NATS_OK;
         if (status == ST_OK && apps != NULL && has_apps) {
             status = audit_apps_read(audit->nc, audit->js, layout->dir, apps, audit->err);
         }
@@ -314,7 +314,7 @@ static enum fs_status audit_account(const struct lab_layout *layout, int account
     (void)snprintf(ledgers, sizeof ledgers, "%s/%s", layout->dir, folder);
     enum fs_status status = audit_runs_read(ledgers, audit.runs, &audit.run_count, err);
     if (status == ST_OK) {
-        status = audit_domains(&audit, layout, account == 0 && layout->keeps_names ? apps : NULL);
+        status = audit_domains(&audit, layout, layout_has_apps(layout, account) ? apps : NULL);
     }
     audit_add_up(audit.runs, audit.run_count, sum);
     audit_runs_free(audit.runs, audit.run_count);

@@ -127,8 +127,8 @@ static bool meta_of(const struct lab_layout *layout, int node, int *size, int *c
 /* The servers of a node's meta group: those of its domain, or all. */
 static struct lab_region find_meta_group(const struct lab_layout *layout, int node)
 {
-    return layout_has_domains(layout) ? layout->regions[layout->nodes[node].region]
-                                      : (struct lab_region){.node_count = layout->node_count};
+    return layout_jetstreams(layout) > 1 ? layout->regions[layout->nodes[node].region]
+                                         : (struct lab_region){.node_count = layout->node_count};
 }
 
 static bool has_meta(const struct lab_layout *layout, const struct lab_region *group, char *missing,
@@ -239,7 +239,7 @@ static bool has_mirrors(const struct lab_layout *layout, int number, bool is_mes
                    layout_account_key(layout, number));
     for (size_t i = 0; i < count; i++) {
         (void)snprintf(mirrors[i], sizeof(mirrors[i]), "%s%s", account->origins[i].stream,
-                       layout_has_domains(layout) ? "" : "_MIRROR");
+                       layout_jetstreams(layout) > 1 ? "" : "_MIRROR");
         most[i] = -1;
     }
     for (int n = 0; n < region->node_count; n++) {

@@ -91,10 +91,16 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
         return err_set(err, ST_INVALID, "--accounts: expected 1 to %d", LAB_ACCOUNTS_MAX);
     }
     layout_build(layout, topology);
-    bool has_domains = layout_has_domains(layout);
-    if (has_domains && options->has_single_replica) {
-        return err_set(err, ST_INVALID, "--single-replica needs a super-cluster, not --topology %s",
-                       options->topology);
+    layout->keeps_names = options->keeps_names || options->has_single_replica;
+    layout->has_gate = !options->has_no_gate;
+    if (layout_has_domains(layout)) {
+        if (options->has_single_replica) {
+            return err_set(err, ST_INVALID,
+                           "--single-replica needs a super-cluster, not --topology %s",
+                           options->topology);
+        }
+        layout->keeps_names = true;
+        layout->has_gate = false;
     }
     layout->rate_per_s = rate;
     layout->extra_streams = options->extra_streams.value;
@@ -102,9 +108,9 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
     layout->has_no_observer = options->has_no_observer;
     layout->has_operator = strcmp(auth, "operator") == 0;
     layout->has_tls = options->has_tls;
-    layout->keeps_names = options->keeps_names || options->has_single_replica || has_domains;
+
     layout->has_single_replica = options->has_single_replica;
-    layout->has_gate = !options->has_no_gate && !has_domains;
+
     layout->has_addon[LAB_ADDON_VELERO] = options->has_velero;
     layout->has_addon[LAB_ADDON_SECRETS] = options->has_secrets;
     layout->has_addon[LAB_ADDON_ARGOCD] = options->has_argocd;

@@ -136,6 +136,16 @@ int layout_hub(const struct lab_layout *layout)
     return layout->topology == LAB_TOPOLOGY_DOMAINS_REVERSED ? 1 : 0;
 }
 
+int layout_jetstreams(const struct lab_layout *layout)
+{
+    return layout_domain(layout, 0) != NULL ? layout->region_count : 1;
+}
+
+bool layout_has_apps(const struct lab_layout *layout, int account)
+{
+    return layout->keeps_names && account == 0;
+}
+
 const char *layout_domain(const struct lab_layout *layout, int region)
 {
     if (!layout_has_domains(layout)) {
@@ -265,6 +275,14 @@ int layout_find_node(const struct lab_layout *layout, const char *name)
     return -1;
 }
 
+static const struct {
+    const char *key;
+    size_t offset;
+} flags[] = {{"tls", offsetof(struct lab_layout, has_tls)},
+             {"keep_names", offsetof(struct lab_layout, keeps_names)},
+             {"single_replica", offsetof(struct lab_layout, has_single_replica)},
+             {"gate", offsetof(struct lab_layout, has_gate)}};
+
 enum fs_status layout_save(const struct lab_layout *layout, struct err *err)
 {
     struct strbuf out;
@@ -279,17 +297,10 @@ enum fs_status layout_save(const struct lab_layout *layout, struct err *err)
     if (layout->extra_accounts > 0) {
         strbuf_printf(&out, "extra_accounts %d\n", layout->extra_accounts);
     }
-    if (layout->has_tls) {
-        strbuf_put(&out, "tls yes\n");
-    }
-    if (layout->keeps_names) {
-        strbuf_put(&out, "keep_names yes\n");
-    }
-    if (layout->has_single_replica) {
-        strbuf_put(&out, "single_replica yes\n");
-    }
-    if (layout->has_gate) {
-        strbuf_put(&out, "gate yes\n");
+    for (size_t i = 0; i < ARRAY_COUNT(flags); i++) {
+        if (*(const bool *)((const char *)layout + flags[i].offset)) {
+            strbuf_printf(&out, "%s yes\n", flags[i].key);
+        }
     }
     if (layout->has_kubernetes) {
         strbuf_printf(&out, "kubernetes %s\n", layout->kubernetes);
@@ -347,11 +358,12 @@ static bool load_kubernetes(struct lab_layout *layout, const char *key, const ch
 
 static bool *find_flag(struct lab_layout *layout, const char *key)
 {
-    return strcmp(key, "tls") == 0              ? &layout->has_tls
-           : strcmp(key, "keep_names") == 0     ? &layout->keeps_names
-           : strcmp(key, "single_replica") == 0 ? &layout->has_single_replica
-           : strcmp(key, "gate") == 0           ? &layout->has_gate
-                                                : NULL;
+    for (size_t i = 0; i < ARRAY_COUNT(flags); i++) {
+        if (strcmp(key, flags[i].key) == 0) {
+            return (bool *)((char *)layout + flags[i].offset);
+        }
+    }
+    return NULL;
 }
 
 static bool load_line(struct lab_layout *layout, char *line)

@@ -145,6 +145,12 @@ int layout_process_count(const struct lab_layout *layout);
 bool layout_parse_topology(const char *text, enum lab_topology *out);
 const char *layout_topology_text(enum lab_topology topology);
 
+/* How many JetStreams the lab has: one in each region across domains, else one. */
+int layout_jetstreams(const struct lab_layout *layout);
+
+/* Does the account have the applications that name their streams? */
+bool layout_has_apps(const struct lab_layout *layout, int account);
+
 /* True if leaf nodes join the regions, and each region is a JetStream domain. */
 bool layout_has_domains(const struct lab_layout *layout);
 

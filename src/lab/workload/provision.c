@@ -280,7 +280,7 @@ static enum fs_status provision_through(const struct lab_layout *layout, int reg
                                         struct err *err)
 {
     char urls[LOGIN_URLS_BYTES];
-    bool has_domains = layout_has_domains(layout);
+    bool is_shared = layout_jetstreams(layout) == 1;
     login_urls(layout, region, 1, LAB_PORT_CLIENT, urls);
     for (int i = 0; i < layout_account_count(layout); i++) {
         struct lab_login login;
@@ -290,13 +290,13 @@ static enum fs_status provision_through(const struct lab_layout *layout, int reg
             .login = &login,
             .account = &lab_accounts[i],
             .has_own_streams = i == 0,
-            .has_tail_mirrors = layout->keeps_names && !has_domains,
-            .has_apps = layout->keeps_names && i == 0,
+            .has_tail_mirrors = layout_has_apps(layout, 0) && is_shared,
+            .has_apps = layout_has_apps(layout, i),
             .has_single_replica = layout->has_single_replica && i == 0,
             .origin_cluster = layout->regions[0].name,
             .mirror_cluster = layout->regions[1].name,
             .origin_domain = layout_domain(layout, 0),
-            .only_cluster = has_domains ? layout->regions[region].name : NULL,
+            .only_cluster = is_shared ? NULL : layout->regions[region].name,
             .replicas = 3,
             .extra_streams = i == 0 ? layout->extra_streams : 0};
         login_of_user(layout, lab_accounts[i].app_user, &login);
@@ -310,7 +310,9 @@ static enum fs_status provision_through(const struct lab_layout *layout, int reg
 
 enum fs_status lab_provision_accounts(const struct lab_layout *layout, struct err *err)
 {
-    enum fs_status status = provision_through(layout, 0, err);
-    return status == ST_OK && layout_has_domains(layout) ? provision_through(layout, 1, err)
-                                                         : status;
+    enum fs_status status = ST_OK;
+    for (int i = 0; i < layout_jetstreams(layout) && status == ST_OK; i++) {
+        status = provision_through(layout, i, err);
+    }
+    return status;
 }

@@ -338,18 +338,18 @@ void lab_worker_of_account(const struct lab_layout *layout, int account, struct 
     *out = (struct lab_worker){.account = &lab_accounts[account],
                                .rate_per_s = layout_account_rate(layout, account),
                                .watches_dns = account == 0 && layout_has_dns(layout),
-                               .binds_by_name = layout->keeps_names};
+                               .binds_by_name = layout_has_apps(layout, 0)};
     login_of_user(layout, out->account->app_user, &out->login);
     worker_ledger_folder(ledger, account);
     (void)snprintf(out->ledger_dir, sizeof out->ledger_dir, "%s/%s", layout->dir, ledger);
-    if (layout->keeps_names && account == 0 && out->rate_per_s > 0) {
+    if (layout_has_apps(layout, account) && out->rate_per_s > 0) {
         (void)snprintf(out->apps_dir, sizeof out->apps_dir, "%s/" WORKER_APPS_FOLDER, layout->dir);
     }
     if (!layout_has_dns(layout)) {
         /* Clients prefer the primary's servers and go to the standby's when those are gone. */
         login_urls(layout, 0, 2, LAB_PORT_CLIENT, out->urls);
         out->followed_subject =
-            layout_has_domains(layout) ? out->account->origins[0].subject : NULL;
+            layout_jetstreams(layout) > 1 ? out->account->origins[0].subject : NULL;
         return;
     }
     put_public_urls(layout, out->urls);

@@ -204,16 +204,6 @@ uint16_t wire_type_of(const char *word)
     return 0;
 }
 
-const char *wire_type_word(uint16_t type)
-{
-    for (size_t i = 0; i < ARRAY_COUNT(types); i++) {
-        if (types[i].type == type) {
-            return types[i].word;
-        }
-    }
-    return NULL;
-}
-
 const char *wire_rcode_word(unsigned rcode, char room[16])
 {
     static const char *const words[] = {"NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN",

@@ -85,11 +85,6 @@ static size_t fill_headers(struct kube_exchange *exchange)
     return count;
 }
 
-static const char *text_or_null(const char *text)
-{
-    return text[0] != '\0' ? text : NULL;
-}
-
 static struct http_call_request build_request(struct kube_exchange *exchange, int64_t timeout_ns)
 {
     static const char *const methods[] = {
@@ -107,10 +102,10 @@ static struct http_call_request build_request(struct kube_exchange *exchange, in
         .body_bytes = body != NULL ? strlen(body) : 0,
         .timeout_ns = timeout_ns,
         .most_bytes = request->max_bytes > 0 ? request->max_bytes : KUBE_DEFAULT_MAX_BYTES,
-        .proxy = text_or_null(client->endpoint.proxy),
-        .tls = {.ca = text_or_null(client->ca.text),
-                .cert = text_or_null(exchange->credentials.cert.text),
-                .key = text_or_null(exchange->credentials.key.text),
+        .proxy = text_unless_empty(client->endpoint.proxy),
+        .tls = {.ca = text_unless_empty(client->ca.text),
+                .cert = text_unless_empty(exchange->credentials.cert.text),
+                .key = text_unless_empty(exchange->credentials.key.text),
                 .is_unverified = client->config.is_insecure},
         .accepts_gzip = !client->config.disables_compression,
         .is_stopping = request->is_stopping,

@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "farshore/base/text.h"
 #include "farshore/net/yaml_scan.h"
 
 #define MAX_ANCHORS 1024
@@ -19,14 +20,6 @@ struct converter {
     size_t line;
 };
 
-static bool is_one_of(const char *text, const char *const *words)
-{
-    while (*words != NULL && strcmp(*words, text) != 0) {
-        words++;
-    }
-    return *words != NULL;
-}
-
 static void put_scalar(struct strbuf *out, const yaml_event_t *event, bool is_key)
 {
     static const char *const nulls[] = {"", "~", "null", "Null", "NULL", NULL};
@@ -34,7 +27,7 @@ static void put_scalar(struct strbuf *out, const yaml_event_t *event, bool is_ke
     bool is_typed = !is_key && event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
                     event->data.scalar.tag == NULL;
     enum json_token type = is_typed ? json_type(json_span_text(text), "") : JSON_STRING;
-    if (is_typed && is_one_of(text, nulls)) {
+    if (is_typed && text_is_one_of(text, nulls)) {
         strbuf_put(out, "null");
     } else if ((type == JSON_NUMBER || type == JSON_TRUE || type == JSON_FALSE) &&
                json_is_valid(json_span_text(text))) {

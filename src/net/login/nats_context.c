@@ -67,27 +67,6 @@ static void put_context_path(struct strbuf *out, const char *which)
     }
 }
 
-bool nats_context_selected(char *out, size_t out_bytes)
-{
-    struct strbuf path;
-    struct strbuf text;
-    strbuf_init(&path, alloc_heap());
-    strbuf_init(&text, alloc_heap());
-    put_cli_folder(&path);
-    strbuf_put(&path, "context.txt");
-    bool is_read = !path.has_failed && nats_secret_read(&text, path.text, NULL) == ST_OK;
-    const char *name = is_read ? text.text + strspn(text.text, BLANKS) : "";
-    size_t length = strlen(name);
-    while (length > 0 && strchr(BLANKS, name[length - 1]) != NULL) {
-        length--;
-    }
-    bool is_found = length > 0 && length < out_bytes && text_is_clean(name, length);
-    text_copy(out, is_found ? length + 1 : 1, name);
-    strbuf_destroy(&text);
-    strbuf_destroy(&path);
-    return is_found;
-}
-
 /* ---- fields ---- */
 
 /* A string member as it is written; NULL when it is absent or empty. */

@@ -88,11 +88,7 @@ static bool is_in_timeline(const struct review_line *lines, size_t at)
             return false;
         }
     }
-    return line->is_main && !review_is_step_line(line) &&
-           (line->severity != SEV_INFO ||
-            (strncmp(line->text, "write probe: not probed", 23) != 0 &&
-             (strncmp(line->text, "stream ", 7) != 0 ||
-              strstr(line->text, " elected leader ") == NULL)));
+    return line->is_main && !review_is_step_line(line) && line->topic != TOPIC_ROUTINE;
 }
 
 void markdown_lines(const struct review_line *lines, size_t count, bool only_main,

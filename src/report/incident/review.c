@@ -81,22 +81,9 @@ static void free_lines(struct review_line *lines, size_t count)
 
 /* ---- lines ---- */
 
-/* Lines about single objects or write probe routes would flood the timeline: full log only. */
-static bool is_minor(const char *text)
-{
-    static const char *const words[] = {"server ", "gateway ",    "leaf ",      "route ",
-                                        "mirror ", "streams of ", "kubernetes "};
-    for (size_t i = 0; i < ARRAY_COUNT(words); i++) {
-        if (strncmp(text, words[i], strlen(words[i])) == 0) {
-            return true;
-        }
-    }
-    return strncmp(text, "writes to ", 10) == 0 && strstr(text, " through ") != NULL;
-}
-
 bool review_is_step_line(const struct review_line *line)
 {
-    return line->severity == SEV_INFO && strncmp(line->text, "step ", 5) == 0;
+    return line->severity == SEV_INFO && line->topic == TOPIC_STEP;
 }
 
 static struct tally *tally_of(struct review_incident *incident, const struct review_line *line)
@@ -145,7 +132,8 @@ void review_take_line(struct review *review, struct review_line line)
     if (line.text == NULL) {
         return;
     }
-    line.is_main = !is_minor(line.text);
+    /* Lines about single objects or write probe routes would flood the timeline: full log only. */
+    line.is_main = line.topic < TOPIC_SERVER || line.topic > TOPIC_KUBERNETES;
     if (review->watch->open == NULL) {
         keep_calm_line(review, line);
         return;
@@ -176,6 +164,7 @@ static void take_log(struct review *review, const struct model *model)
         review_take_line(review, (struct review_line){.when = instant_before(
                                                           now, time_apart(now.at_ns, change.at_ns)),
                                                       .severity = change.severity,
+                                                      .topic = change.topic,
                                                       .text = copy_text(change.text)});
     }
 }

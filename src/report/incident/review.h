@@ -29,6 +29,7 @@
 struct review_line {
     struct instant when;
     enum severity severity;
+    enum change_topic topic;
     bool is_main; /* shown in the timeline as well as the full log */
     char *text;
 };

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/view_subjects.h"
 #include "review_impl.h"
 
 #define OUT_NS (3 * NS_PER_S)
@@ -175,8 +176,8 @@ void watch_services(struct watch *watch, const struct event *event, struct insta
     } else if (event->type == EVT_FAULT) {
         take_fault(watch, &event->u.fault, now);
     } else if (event->type == EVT_STREAM_CONFIG && watch->open != NULL &&
-               !is_set(watch->open->fenced) && event->u.stream_config.subjects != NULL &&
-               strncmp(event->u.stream_config.subjects, "_FENCED.", 8) == 0) {
+               !is_set(watch->open->fenced) &&
+               subjects_are_fenced(event->u.stream_config.subjects)) {
         watch->open->fenced = now;
     }
 }

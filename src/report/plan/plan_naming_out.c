@@ -15,36 +15,41 @@ static void put_count(struct strbuf *out, int64_t count)
     strbuf_put(out, count > 0 ? text : "");
 }
 
+/* What remains of the messages of an origin that is deleted. */
+static void put_recovery(const struct plan_naming *naming, struct strbuf *out)
+{
+    bool is_emptied = naming->emptied != EMPTY_NOT_CHOSEN,
+         has_gates = naming->tail == PLAN_TAIL_GATE;
+    if ((has_gates && !is_emptied) || naming->tail == PLAN_TAIL_FOLLOWING) {
+        strbuf_put(out, has_gates
+                            ? "keeps its name; the gates will set its unreplicated messages aside ("
+                            : "keeps its name; its tail mirror has the unreplicated messages (");
+        put_count(out, naming->recoverable);
+        strbuf_put(out, naming->recoverable == 0 ? " known)" : ")");
+        strbuf_put(out, has_gates
+                            ? ", including the last moment before the crash, if the disks survive"
+                            : ", except any from the last moment before the crash");
+        return;
+    }
+    strbuf_put(out, is_emptied ? "starts EMPTY, with its name and consumers; its messages: "
+                               : "keeps its name; unreplicated messages: ");
+    put_count(out, naming->recoverable);
+    strbuf_put(out, " recoverable after the return, ");
+    put_count(out, naming->unrecoverable);
+    strbuf_put(out, " lost permanently");
+}
+
 void plan_naming_words(const struct plan_stream *stream, struct strbuf *out)
 {
     const struct plan_naming *naming = &stream->naming;
-    bool is_emptied = naming->emptied != EMPTY_NOT_CHOSEN;
-    if (naming->has_name && is_emptied) {
+
+    if (naming->is_reclaimed) {
+        put_recovery(naming, out);
+        return;
+    }
+    if (naming->has_name && naming->emptied != EMPTY_NOT_CHOSEN) {
         strbuf_put(
             out, "starts EMPTY, with its name and consumers; its messages stay in the old origin");
-        return;
-    }
-    if (naming->is_reclaimed && naming->tail == PLAN_TAIL_GATE && !is_emptied) {
-        strbuf_put(out, "keeps its name; the gates will set its unreplicated messages aside (");
-        put_count(out, naming->recoverable);
-        strbuf_put(out, naming->recoverable == 0 ? " known)" : ")");
-        strbuf_put(out, ", including the last moment before the crash, if the disks survive");
-        return;
-    }
-    if (naming->is_reclaimed && naming->tail == PLAN_TAIL_FOLLOWING) {
-        strbuf_put(out, "keeps its name; its tail mirror has the unreplicated messages (");
-        put_count(out, naming->recoverable);
-        strbuf_put(out, naming->recoverable == 0 ? " known)" : ")");
-        strbuf_put(out, ", except any from the last moment before the crash");
-        return;
-    }
-    if (naming->is_reclaimed) {
-        strbuf_put(out, is_emptied ? "starts EMPTY, with its name and consumers; its messages: "
-                                   : "keeps its name; unreplicated messages: ");
-        put_count(out, naming->recoverable);
-        strbuf_put(out, " recoverable after the return, ");
-        put_count(out, naming->unrecoverable);
-        strbuf_put(out, " lost permanently");
         return;
     }
     if (naming->stays_down != NULL) {
@@ -56,24 +61,13 @@ void plan_naming_words(const struct plan_stream *stream, struct strbuf *out)
     }
 }
 
-const char *plan_naming_advice(const struct plan *plan)
+static bool is_any_down(const struct plan *plan)
 {
-    bool has_gap = false, is_any_down = false;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        has_gap = has_gap || (plan_reclaims(stream) && stream->recipe == RECIPE_RESTORE);
-        is_any_down = is_any_down || stream->naming.stays_down != NULL;
+    uint32_t at = 0;
+    while (at < plan->stream_count && plan->streams[at].naming.stays_down == NULL) {
+        at++;
     }
-    if (has_gap) {
-        return "Before nats-server 2.12, each stream rejects writes a second time, for as long as "
-               "its snapshot and restore take.";
-    }
-    if (is_any_down && !plan->keeps_names && plan->is_across_domains) {
-        return "A failover with --keep-names brings those clients back.";
-    }
-    return is_any_down && !plan->keeps_names ? "A failover with --keep-names, or `reclaim` after "
-                                               "this one, brings those clients back."
-                                             : NULL;
+    return at < plan->stream_count;
 }
 
 static uint32_t count_at_once(const struct plan *plan)
@@ -122,23 +116,24 @@ void plan_naming_text(const struct plan *plan, bool is_verbose, struct strbuf *o
     if (hidden > 0) {
         strbuf_printf(out, "  and %u more: --verbose lists them\n", hidden);
     }
-    if (!plan->keeps_names && plan_naming_advice(plan) != NULL) { /* else the summary has it */
-        strbuf_printf(out, "  %s\n", plan_naming_advice(plan));
+    if (!plan->keeps_names && is_any_down(plan)) {
+        strbuf_printf(out, "  %s\n", plan->strategy->words->to_keep_names);
     }
 }
 
 void plan_naming_json(const struct plan_stream *stream, struct json_out *out)
 {
     const struct plan_naming *naming = &stream->naming;
-    json_bool(out, "keeps_name", naming->is_reclaimed || naming->has_name || stream->is_relocated);
+    json_bool(out, "keeps_name", naming->has_name || stream->is_relocated);
     json_text(out, "name_obstacle", naming->obstacle);
     json_bool(out, "left_alone", naming->is_left);
     json_text(out, "stays_down", naming->stays_down);
     json_text(out, "differences", naming->differences);
+    bool is_deleted = naming->is_reclaimed;
     json_text(out, "tail_mirror",
-              naming->is_reclaimed ? name_of(&names_plan_tail_state, naming->tail) : NULL);
-    json_int_or_null(out, "recoverable", naming->is_reclaimed && naming->recoverable >= 0,
+              is_deleted ? name_of(&names_plan_tail_state, naming->tail) : NULL);
+    json_int_or_null(out, "recoverable", is_deleted && naming->recoverable >= 0,
                      naming->recoverable);
-    json_int_or_null(out, "unrecoverable", naming->is_reclaimed && naming->unrecoverable >= 0,
+    json_int_or_null(out, "unrecoverable", is_deleted && naming->unrecoverable >= 0,
                      naming->unrecoverable);
 }

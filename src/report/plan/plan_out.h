@@ -45,7 +45,6 @@ void plan_kube_json(const struct plan *plan, struct json_out *out);
 /* Append what becomes of the stream's name and clients, in one line; nothing if all stays as it is. */
 void plan_naming_words(const struct plan_stream *stream, struct strbuf *out);
 /* Advice to print with those lines; NULL if there is none. */
-const char *plan_naming_advice(const struct plan *plan);
 void plan_naming_text(const struct plan *plan, bool is_verbose, struct strbuf *out);
 void plan_moves_json(const struct plan *plan, struct json_out *out);
 void plan_naming_json(const struct plan_stream *stream, struct json_out *out);

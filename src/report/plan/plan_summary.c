@@ -199,43 +199,34 @@ static void add_effects(struct summary *summary)
 
 /* ---- You lose ---- */
 
-/* What no gate and no tail mirror saves from the origins that the plan deletes; -1 unknown. */
-static int64_t count_unrecoverable(const struct plan *plan)
+/* The origins that the plan deletes. */
+struct deleted {
+    uint32_t count, gated;
+    int64_t unrecoverable; /* what no gate and no tail mirror saves; -1 unknown */
+};
+
+static struct deleted count_deleted(const struct plan *plan)
 {
-    int64_t sum = 0;
+    struct deleted all = {0};
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_naming *naming = &plan->streams[i].naming;
-        if (naming->is_reclaimed && (naming->unrecoverable < 0 ||
-                                     __builtin_add_overflow(sum, naming->unrecoverable, &sum))) {
-            return -1;
+        if (!naming->is_reclaimed) {
+            continue;
+        }
+        all.count++;
+        all.gated += naming->tail == PLAN_TAIL_GATE ? 1 : 0;
+        if (all.unrecoverable < 0 || naming->unrecoverable < 0 ||
+            __builtin_add_overflow(all.unrecoverable, naming->unrecoverable, &all.unrecoverable)) {
+            all.unrecoverable = -1;
         }
     }
-    return sum;
-}
-
-static uint32_t count_reclaimed(const struct plan *plan)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        count += plan->streams[i].naming.is_reclaimed ? 1 : 0;
-    }
-    return count;
-}
-
-static uint32_t count_gated(const struct plan *plan)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_naming *naming = &plan->streams[i].naming;
-        count += naming->is_reclaimed && naming->tail == PLAN_TAIL_GATE ? 1 : 0;
-    }
-    return count;
+    return all;
 }
 
 /* Follows a number of messages. */
 static void put_duration(const struct plan *plan, struct strbuf *out)
 {
-    int64_t count = count_unrecoverable(plan);
+    int64_t count = count_deleted(plan).unrecoverable;
     if (count > 0) {
         strbuf_put(out, ", up to ");
         plan_put_range(count, count, out);
@@ -243,12 +234,13 @@ static void put_duration(const struct plan *plan, struct strbuf *out)
     } else if (count < 0) {
         strbuf_put(out, ", possibly all of them PERMANENTLY");
     } else {
-        strbuf_printf(out,
-                      count_gated(plan) > 0 ? ", recoverable if %s returns through its gates%s"
-                                            : ", which can be recovered if %s returns%s",
-                      plan->from,
-                      count_reclaimed(plan) > count_gated(plan) ? ", except perhaps the newest"
-                                                                : "");
+        strbuf_printf(
+            out,
+            count_deleted(plan).gated > 0 ? ", recoverable if %s returns through its gates%s"
+                                          : ", which can be recovered if %s returns%s",
+            plan->from,
+            count_deleted(plan).count > count_deleted(plan).gated ? ", except perhaps the newest"
+                                                                  : "");
     }
 }
 
@@ -313,8 +305,8 @@ static void add_loss(struct summary *summary)
         strbuf_put(out, ", PERMANENTLY");
     } else if (has_loss && !verb_has(plan->verb, VERB_RECLAIMS)) {
         put_failover_loss(plan, out);
-    } else if (count_reclaimed(plan) > 0) {
-        has_loss = count_unrecoverable(plan) != 0;
+    } else if (count_deleted(plan).count > 0) {
+        has_loss = count_deleted(plan).unrecoverable != 0;
         strbuf_put(out, "the unreplicated messages");
         put_duration(plan, out);
     } else if (put_unrecovered(plan, out)) {
@@ -338,8 +330,10 @@ static void add_loss(struct summary *summary)
 static void add_frozen(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
-    if (!plan->is_virtual && plan->from != NULL && verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
-        plan->is_across_domains) {
+    if (plan->is_virtual || plan->from == NULL || !verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+        return;
+    }
+    if (plan->strategy->fence == FENCE_ON_RETURN) {
         strbuf_put(
             &summary->text,
             "nothing is fenced or deleted; the unreplicated messages stay in the old origins");
@@ -348,8 +342,7 @@ static void add_frozen(struct summary *summary)
                       "keep clients away from %s when it returns, until the watchdog has fenced it",
                       plan->from);
         end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
-    } else if (!plan->is_virtual && plan->from != NULL &&
-               verb_has(plan->verb, VERB_LOSES_MESSAGES) && !verb_has(plan->verb, VERB_RECLAIMS)) {
+    } else if (!verb_has(plan->verb, VERB_RECLAIMS)) {
         strbuf_printf(&summary->text, "stop frozen or cut-off servers of %s before they wake",
                       plan->from);
         end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
@@ -369,15 +362,18 @@ static void add_names(struct summary *summary)
     struct strbuf *out = &summary->text;
     uint32_t down = 0, renamed = 0;
     const char *first_down = NULL;
+    bool has_second_gap = false;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->naming.stays_down != NULL && down++ == 0) {
             first_down = stream->origin;
         }
-        renamed += !stream->naming.is_reclaimed && !stream->is_relocated && stream->lack == NULL &&
-                   !(plan->is_across_domains && text_equal(stream->origin, stream->successor));
+        has_second_gap =
+            has_second_gap || (plan_reclaims(stream) && stream->recipe == RECIPE_RESTORE);
+        renamed += stream->lack == NULL && !plan_ends_with_name(plan, stream);
     }
-    if (!plan->keeps_names && (renamed > 0 || !plan->is_across_domains)) {
+    bool is_off = plan->strategy == &strategy_names_not_kept || (!plan->keeps_names && renamed > 0);
+    if (is_off) {
         strbuf_put(out, "off, so mirror names are used");
     } else if (renamed > 0) {
         phase_put_count(renamed, "stream", out);
@@ -385,9 +381,9 @@ static void add_names(struct summary *summary)
     } else {
         strbuf_put(out, "applications work unchanged");
     }
-    bool is_ok = down == 0 && (!plan->keeps_names || renamed == 0);
+    bool is_ok = down == 0 && (is_off || renamed == 0);
     end_row(summary, SUMMARY_NAMES, is_ok ? SEV_INFO : SEV_WARN, "Names");
-    if (count_reclaimed(plan) > 0) {
+    if (count_deleted(plan).count > 0) {
         strbuf_printf(out, "the origins in %s are DELETED", plan->from);
         end_row(summary, SUMMARY_IN_PHRASE, SEV_INFO, "");
     }
@@ -400,8 +396,11 @@ static void add_names(struct summary *summary)
         strbuf_put(out, " STAY DOWN");
         end_row(summary, SUMMARY_FACT, SEV_WARN, "Clients");
     }
-    if (plan->keeps_names && plan_naming_advice(plan) != NULL) {
-        strbuf_put(out, plan_naming_advice(plan));
+    if (has_second_gap) {
+        strbuf_put(
+            out,
+            "Before nats-server 2.12, each stream rejects writes a second time, for as long as "
+            "its snapshot and restore take.");
         end_row(summary, SUMMARY_FACT, SEV_WARN, "");
     }
 }
@@ -600,11 +599,11 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
         add_kube(&summary);
     }
     add_custom(&summary);
-    bool is_takeover = plan->is_across_domains && !plan->is_virtual && plan->verb == VERB_FAILOVER;
+    const char *own = plan->verb == VERB_FAILOVER && !plan->is_virtual
+                          ? plan->strategy->words->failover_undo
+                          : NULL;
     strbuf_put(&summary.text,
-               is_takeover
-                   ? "not possible after the first promotion; a failback moves the writes back"
-                   : verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
+               own != NULL ? own : verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
     end_row(&summary, SUMMARY_FACT, SEV_INFO, "Undo");
     add_guards(&summary, report);
     add_estimate(&summary);

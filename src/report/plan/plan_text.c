@@ -196,9 +196,8 @@ static void print_streams(const struct plan *plan, bool is_verbose, struct strbu
             continue;
         }
         table_cell(table, stream->name);
-        table_cell(table, stream->naming.is_left        ? NULL
-                          : stream->naming.is_reclaimed ? stream->origin
-                                                        : stream->successor);
+        const char *name = stream->naming.has_name ? stream->origin : stream->successor;
+        table_cell(table, stream->naming.is_left ? NULL : name);
         table_cell(table, method_of(plan, stream));
         if (is_short) {
             cell_of_loss(table, &(struct loss_view){.is_known = left->missing > 0,

@@ -11,6 +11,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/core/connections.h"
 #include "farshore/core/view_account.h"
 #include "ui/view/panel.h"
@@ -219,11 +220,6 @@ static void detail_counter(const struct screen *screen, struct detail *detail, c
     line_put(&line, ROLE_TEXT, is_bytes && rate.trust != TRUST_UNKNOWN ? "/s" : "");
 }
 
-static const char *text_or_null(const char *text)
-{
-    return text[0] != '\0' ? text : NULL;
-}
-
 static void connection_detail(const struct screen *screen, const struct ui_identity *identity,
                               struct detail *detail)
 {
@@ -239,9 +235,10 @@ static void connection_detail(const struct screen *screen, const struct ui_ident
     struct value rtt = value_of(screen, row, row->rtt_ns);
     struct value pending = value_of(screen, row, row->pending_bytes);
     struct value subscriptions = value_of(screen, row, row->subscriptions);
-    detail_text(detail, "client", text_or_null(row->name));
-    detail_text(detail, "account", text_or_null(view_account_name(screen->model, row->account)));
-    detail_text(detail, "address", text_or_null(address_of(row, text)));
+    detail_text(detail, "client", text_unless_empty(row->name));
+    detail_text(detail, "account",
+                text_unless_empty(view_account_name(screen->model, row->account)));
+    detail_text(detail, "address", text_unless_empty(address_of(row, text)));
     (void)snprintf(text, sizeof(text), "%s %s", row->language, row->version);
     detail_text(detail, "library", row->language[0] != '\0' ? text : NULL);
     (void)time_print_iso(text, row->start_ns);

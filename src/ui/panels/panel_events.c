@@ -11,89 +11,39 @@
 
 #include "ui/widgets/screen.h"
 
-#define WRITES_PREFIX "writes to " /* of a write probe's event; its result follows two blanks */
-#define FOLD_NS (3 * NS_PER_S)     /* events further apart are not folded */
-#define WRAP_ROWS_LEAST 6          /* of a panel that wraps long texts */
+#define FOLD_NS (3 * NS_PER_S) /* events further apart are not folded */
+#define WRAP_ROWS_LEAST 6      /* of a panel that wraps long texts */
 
-/* An event of the form "server rg1-n1 STALE -> DOWN". */
-struct transition {
-    const char *noun; /* "server" */
-    const char *separator;
-    const char *state;  /* "DOWN" */
-    const char *region; /* of a server; else NULL */
-};
-
-static const char *region_of_server(const struct model *model, const char *name)
+/* Not gateway failures, where both ends matter. */
+static bool can_fold(const struct change_view *change)
 {
-    size_t length = strcspn(name, " ");
-    struct server_view view;
-
-    for (size_t i = 0; i < view_servers(model); i++) {
-        view_server(model, i, &view);
-        if (strlen(view.name) == length && strncmp(view.name, name, length) == 0) {
-            return view.region;
-        }
-    }
-    return NULL;
-}
-
-/* False for any other form, and for gateway failures, where both ends matter. */
-static bool read_transition(const struct model *model, const struct change_view *change,
-                            struct transition *out)
-{
-    static const char *const nouns[] = {"server", "mirror", "gateway"};
-    const char *arrow = strrchr(change->text, '>');
-    size_t length = strcspn(change->text, " ");
-
-    if (strncmp(change->text, WRITES_PREFIX, strlen(WRITES_PREFIX)) == 0) {
-        const char *result = strstr(change->text, "  ");
-        *out = (struct transition){.noun = "write probe", .separator = ": "};
-        out->state = result != NULL ? result + 2 : NULL;
-        return result != NULL;
-    }
-    if (arrow == NULL || arrow[1] != ' ' ||
-        arrow[1 + strspn(arrow + 1, " ABCDEFGHIJKLMNOPQRSTUVWXYZ")] != '\0') {
-        return false;
-    }
-    for (size_t i = 0; i < (change->severity == SEV_OK ? 3 : 2); i++) {
-        if (strlen(nouns[i]) == length && strncmp(change->text, nouns[i], length) == 0) {
-            *out = (struct transition){
-                .noun = nouns[i],
-                .separator = " ",
-                .state = arrow + 2,
-                .region = i == 0 ? region_of_server(model, change->text + length + 1) : NULL};
-            return true;
-        }
-    }
-    return false;
+    return change->state != NULL &&
+           (change->topic != TOPIC_GATEWAY_STATE || change->severity == SEV_OK);
 }
 
 /* Fold the event at index and the similar ones after it into one text. Returns their number. */
 static size_t fold(const struct model *model, size_t index, char *out, size_t out_bytes)
 {
-    struct change_view first;
-    struct change_view other;
-    struct transition head;
-    struct transition next;
+    static const char *const nouns[TOPICS] = {[TOPIC_SERVER_STATE] = "servers",
+                                              [TOPIC_MIRROR_STATE] = "mirrors",
+                                              [TOPIC_GATEWAY_STATE] = "gateways",
+                                              [TOPIC_WRITE_STATE] = "write probes:"};
+    struct change_view first, other;
     size_t count = 1;
-
     view_change(model, index, &first);
     text_copy(out, out_bytes, first.text);
-    if (!read_transition(model, &first, &head)) {
-        return 1;
-    }
-    for (; index + count < view_changes(model); count++) {
+    for (; can_fold(&first) && index + count < view_changes(model); count++) {
         view_change(model, index + count, &other);
-        if (first.at_ns - other.at_ns > FOLD_NS || !read_transition(model, &other, &next) ||
-            strcmp(next.noun, head.noun) != 0 || next.region != head.region ||
-            strcmp(next.state, head.state) != 0) {
+        if (first.at_ns - other.at_ns > FOLD_NS || !can_fold(&other) ||
+            other.topic != first.topic || other.region != first.region ||
+            strcmp(other.state, first.state) != 0) {
             break;
         }
     }
     if (count > 1) {
-        (void)snprintf(out, out_bytes, "%.200s%s%zu %ss%s%.200s",
-                       head.region != NULL ? head.region : "", head.region != NULL ? ": " : "",
-                       count, head.noun, head.separator, head.state);
+        (void)snprintf(out, out_bytes, "%.200s%s%zu %s %.200s",
+                       first.region != NULL ? first.region : "", first.region != NULL ? ": " : "",
+                       count, nouns[first.topic], first.state);
     }
     return count;
 }

@@ -13,7 +13,6 @@
 #include "farshore/base/text.h"
 
 #include "ui/widgets/dns.h"
-#include "ui/widgets/top.h"
 #include "wall.h"
 
 /* The two regions shown side by side: the primary and the standby, else in configured order. */
@@ -110,7 +109,7 @@ static void read_failover(const struct model *model, struct wall_facts *out)
     }
     const struct wall_region *from = &out->region[out->pair[0]];
     const struct wall_region *to = &out->region[out->pair[1]];
-    if (from->moved.streams + from->moved.displaced == 0 && !has_run_failed_over(model, from, to)) {
+    if (!view_has_failed_over(model, out->pair[0]) && !has_run_failed_over(model, from, to)) {
         return;
     }
     view_total_loss(model, out->pair[0], &left);

@@ -145,12 +145,13 @@ static void draw_actions(const struct wall *wall)
 }
 
 /* The text of a change: "rg1 SUSPECT -> DOWN". is_brief drops the reason in brackets. */
-static void change_words(const char *text, bool is_brief, char *out, size_t out_bytes)
+static void change_words(const struct change_view *change, bool is_brief, char *out,
+                         size_t out_bytes)
 {
-    bool is_region = strncmp(text, "region ", 7) == 0;
+    const char *name = change->topic == TOPIC_REGION ? strchr(change->text, ' ') : NULL;
     char *reason;
 
-    text_copy(out, out_bytes, is_region ? text + 7 : text);
+    text_copy(out, out_bytes, name != NULL ? name + 1 : change->text);
     reason = is_brief ? strstr(out, "  (") : NULL;
     if (reason != NULL) {
         *reason = '\0';
@@ -167,7 +168,7 @@ static int put_change(const struct wall *wall, struct line *line, size_t index, 
     int begin = line->at;
 
     view_change(wall->screen->model, index, &change);
-    change_words(change.text, is_brief, words, sizeof(words));
+    change_words(&change, is_brief, words, sizeof(words));
     (void)time_print_clock(clock, change.at_ns);
     if (cols >= 28) {
         line_put(line, ROLE_DIM, clock);
@@ -179,13 +180,11 @@ static int put_change(const struct wall *wall, struct line *line, size_t index, 
     return used;
 }
 
-/*
- * Changes of single servers, mirrors, steps or Kubernetes objects, which are shown elsewhere too.
- */
-static bool is_minor(const char *text)
+/* Changes of single servers, mirrors, steps or Kubernetes objects, which are shown elsewhere too. */
+static bool is_minor(enum change_topic topic)
 {
-    return strncmp(text, "server ", 7) == 0 || strncmp(text, "mirror ", 7) == 0 ||
-           strncmp(text, "step ", 5) == 0 || strncmp(text, "kubernetes ", 11) == 0;
+    return (topic >= TOPIC_SERVER && topic <= TOPIC_MIRROR_STATE) || topic == TOPIC_STEP ||
+           topic == TOPIC_KUBERNETES;
 }
 
 /* The newest changes, of regions and links before those of servers and mirrors; newest first. */
@@ -198,7 +197,7 @@ static size_t pick_changes(const struct model *model, size_t out[CHANGES_MOST])
     for (int pass = 0; pass < 2; pass++) {
         for (size_t i = 0; i < all && count < CHANGES_MOST; i++) {
             view_change(model, i, &change);
-            if (is_minor(change.text) != (pass == 1)) {
+            if (is_minor(change.topic) != (pass == 1)) {
                 continue;
             }
             size_t at = count++;

@@ -65,8 +65,8 @@ static void add_servers(void)
         row->has_clock = true;
         row->offset_ns = 2 * WORLD_MS;
         row->error_ns = WORLD_MS;
-        row->store_used_bytes = 100;
-        row->store_limit_bytes = 1000;
+        row->space[0].used_bytes = 100;
+        row->space[0].limit_bytes = 1000;
     }
 }
 

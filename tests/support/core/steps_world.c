@@ -10,6 +10,7 @@ void steps_make_well(struct situation *now)
     static const enum region_role roles[] = {ROLE_PRIMARY, ROLE_STANDBY, ROLE_ARBITER};
     static const char *const names[] = {"rg1", "rg2", "rg3"};
     memset(now, 0, sizeof(*now));
+    now->strategy = &strategy_names_not_kept;
     now->region_count = 3;
     for (unsigned i = 0; i < 3; i++) {
         now->regions[i] = (struct step_region){

@@ -293,7 +293,7 @@ static void keep_names_without_the_option_is_only_a_warning(void **state)
 {
     (void)state;
     add_mirrored("A", "");
-    setup.keeps_names = true;
+    setup.erases_origins = true;
     find_mirrors();
     expect_text("warning  1 stream has no tail mirror; --tail-mirrors lists it\n");
     assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_DONE);
@@ -323,7 +323,7 @@ static void take_servers(const char *version, int east_mib, int west_mib)
                        (long long)(((i < 3 ? east_mib : west_mib) + 1) * MIB));
     }
     take(setup_take_jsz, all);
-    setup.wants_tails = setup.keeps_names = true;
+    setup.wants_tails = setup.erases_origins = true;
     setup.tail_bytes = 0;
 }
 

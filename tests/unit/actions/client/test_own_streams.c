@@ -116,7 +116,7 @@ enum fs_status __wrap_api_send(struct api *api, const struct api_request *reques
     assert_non_null(strstr(request->subject, "$JS.API.STREAM.CREATE."));
     assert_non_null(strstr(request->body, "\"num_replicas\":3,"));
     assert_string_equal(request->region, "west");
-    if (pool.has_domains) {
+    if (pool.strategy == &strategy_domains) {
         assert_null(strstr(request->body, "placement"));
     } else {
         assert_non_null(strstr(request->body, "\"placement\":{\"cluster\":\"west\"}"));
@@ -209,9 +209,9 @@ static void a_timeout_is_read_back_and_not_repeated(void **state)
 static void a_domain_gets_them_without_a_placement(void **state)
 {
     (void)state;
-    pool.has_domains = true;
+    pool.strategy = &strategy_domains;
     enum fs_status status = create();
-    pool.has_domains = false;
+    pool.strategy = NULL;
     assert_int_equal(status, ST_OK);
     assert_true(servers.creates > 0);
 }

@@ -23,7 +23,8 @@ static const struct ui_form *page_of(struct guard_finding *rows, uint32_t count,
                                      enum plan_page page)
 {
     static struct ui_form form;
-    const struct plan plan = {.verb = VERB_FAILOVER, .from = "rg1", .to = "rg2"};
+    const struct plan plan = {
+        .strategy = &strategy_names_not_kept, .verb = VERB_FAILOVER, .from = "rg1", .to = "rg2"};
     const struct guard_report report = {.rows = rows, .count = count, .worst = GUARD_STOP};
     plan_form(&plan, &report, "failover rg2 2", page, &form);
     return &form;
@@ -142,8 +143,12 @@ static void what_comes_home_is_not_done_already(void **state)
 {
     static struct ui_form form;
     struct plan_stream stream = {.origin = "JOBS", .mirror = "JOBS_MIRROR", .is_promoted = true};
-    const struct plan plan = {
-        .verb = VERB_FAILBACK, .from = "rg1", .to = "rg2", .streams = &stream, .stream_count = 1};
+    const struct plan plan = {.strategy = &strategy_names_not_kept,
+                              .verb = VERB_FAILBACK,
+                              .from = "rg1",
+                              .to = "rg2",
+                              .streams = &stream,
+                              .stream_count = 1};
     const struct guard_report report = {.count = 0};
     (void)state;
     plan_form(&plan, &report, "failback rg1 1", PLAN_PAGE_STEPS, &form);
@@ -209,8 +214,12 @@ static void a_nudge_says_who_is_woken(void **state)
     static struct ui_form form;
     struct plan_stream mirrors[] = {{.mirror = "JOBS_DR"},
                                     {.mirror = "MAILS_DR", .note = "it follows its origin"}};
-    const struct plan plan = {
-        .verb = VERB_NUDGE, .from = "rg1", .to = "rg2", .streams = mirrors, .stream_count = 2};
+    const struct plan plan = {.strategy = &strategy_names_not_kept,
+                              .verb = VERB_NUDGE,
+                              .from = "rg1",
+                              .to = "rg2",
+                              .streams = mirrors,
+                              .stream_count = 2};
     const struct guard_report report = {0};
     (void)state;
     plan_form(&plan, &report, "nudge rg2 2", PLAN_PAGE_STEPS, &form);

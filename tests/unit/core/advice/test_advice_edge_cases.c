@@ -15,7 +15,7 @@
 
 static struct situation situation;
 
-static struct step_view step_of(const struct situation *now)
+static struct step_view step_of(struct situation *now)
 {
     struct step_view step;
     next_step(now, &step);

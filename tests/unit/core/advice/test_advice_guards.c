@@ -11,7 +11,7 @@
 #include "farshore/base/duration.h"
 #include "support/core/steps_world.h"
 
-static void check_guards(const struct situation *now)
+static void check_guards(struct situation *now)
 {
     struct step_view step;
     next_step(now, &step);

@@ -15,7 +15,7 @@
 
 static struct situation situation;
 
-static struct step_view step_of(const struct situation *now)
+static struct step_view step_of(struct situation *now)
 {
     struct step_view step;
     next_step(now, &step);
@@ -32,6 +32,7 @@ static struct situation *rg1_is_back(enum moved_state state)
     RG1.target = NULL;
     RG1.loss = (struct total_loss_view){.high = -1};
     RG1.moved = (struct moved_view){.state = state, .streams = 2, .servers = 3, .fenced = 3};
+    RG1.has_failed_over = true;
     RG2.is_target = false;
     return now;
 }

@@ -188,17 +188,18 @@ static void the_two_streams_show_the_stage_of_a_swap(void **state)
                                   mirror = {MOVE_PRESENT, "{\"mirror\":{\"name\":\"ORDERS\"}}", ""};
     static const struct {
         const struct move_side *target, *source;
-        enum move_stage stage;
-    } cases[] = {{&open, &silent, MOVE_UNKNOWN},   {&fenced, &open, MOVE_PROMOTED},
-                 {&open, &open, MOVE_PROMOTED},    {&absent, &open, MOVE_ERASED},
-                 {&mirror, &fenced, MOVE_COPYING}, {&unopened, &fenced, MOVE_SWAPPED},
-                 {&open, &fenced, MOVE_SWAPPED},   {&open, &absent, MOVE_REMOVED},
-                 {&open, &mirror, MOVE_REMOVED},   {&mirror, &mirror, MOVE_FOREIGN},
-                 {&absent, &absent, MOVE_FOREIGN}};
+        enum life_state stage;
+    } cases[] = {{&open, &silent, LIFE_UNKNOWN},     {&fenced, &open, LIFE_PROMOTED},
+                 {&open, &open, LIFE_TWO_WRITERS},   {&absent, &open, LIFE_ERASED},
+                 {&mirror, &fenced, LIFE_COPYING},   {&unopened, &fenced, LIFE_SWAPPED},
+                 {&open, &fenced, LIFE_SWAPPED},     {&open, &absent, LIFE_REMIRRORING},
+                 {&open, &mirror, LIFE_REMIRRORING}, {&mirror, &mirror, LIFE_CONFLICT},
+                 {&absent, &absent, LIFE_CONFLICT}};
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
-        assert_int_equal(move_stage_across(cases[i].target, cases[i].source, "ORDERS"),
-                         cases[i].stage);
+        assert_int_equal(
+            move_state(&strategy_domains, cases[i].target, cases[i].source, "ORDERS", "rg1"),
+            cases[i].stage);
     }
 }
 

@@ -30,7 +30,8 @@ static struct plan *begin(enum plan_verb verb)
     for (size_t i = 0; i < STREAMS; i++) {
         made.streams[i] = (struct plan_stream){.account = "APP", .origin = names[i]};
     }
-    made.plan = (struct plan){.verb = verb,
+    made.plan = (struct plan){.strategy = &strategy_names_not_kept,
+                              .verb = verb,
                               .streams = made.streams,
                               .stream_count = STREAMS,
                               .steps = made.steps,
@@ -159,7 +160,7 @@ static void deleting_a_mirror_includes_the_wait_for_its_consumer(void **state)
     (void)begin(VERB_SWITCHOVER);
     add(DO_DETACH, "delete-mirror", 1, 0)->stream = "A_DR";
     assert_true(total_s(wide) >= PLAN_LINGER_S);
-    made.plan.is_across_domains = true;
+    made.plan.strategy = &strategy_domains;
     assert_true(total_s(wide) < PLAN_LINGER_S);
 }
 

@@ -10,6 +10,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/forecast.h"
 #include "support/core/ready_world.h"
+#include "support/core/stores.h"
 
 #define ORIGIN stream("AGENTESE")
 
@@ -203,7 +204,7 @@ static void the_night_needs_the_phrase_that_the_day_has_shown(void **state)
     night_facts.room.usages = &usage;
     night_facts.room.usage_count = 1;
 #define STORE "{\"config\":{\"max_storage\":1000000000}}"
-    night_facts.room.servers = "[" STORE "," STORE "," STORE "]";
+    night_facts.room.servers = stores_of("[" STORE "," STORE "," STORE "]");
     struct plan *plan = plan_make(world.model, &night_facts, &request, alloc_heap());
     guard_evaluate(world.model, &night_facts, plan, GUARD_ALL, alloc_heap(), &guards);
     strbuf_init(&phrase, alloc_heap());

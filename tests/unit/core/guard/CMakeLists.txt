@@ -1,4 +1,4 @@
-fs_test(guard DOCS SUPPORT core/plan_world core/world)
+fs_test(guard DOCS SUPPORT core/guard_docs core/plan_world core/world)
 fs_test(guard_accepted SUPPORT core/dns_world core/plan_world core/world)
 fs_test(guard_declarations SUPPORT core/ready_world core/world)
 fs_test(guard_dns SUPPORT dns_names core/dns_world core/plan_world core/world)

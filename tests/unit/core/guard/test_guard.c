@@ -11,6 +11,7 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/core/guard.h"
+#include "support/core/guard_docs.h"
 #include "support/core/plan_world.h"
 
 static struct guard_report report;

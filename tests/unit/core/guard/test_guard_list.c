@@ -62,8 +62,8 @@ static void ids_ascend_and_every_guard_is_documented(void **state)
         assert_true(number_parse_u64(guard->id + 1, strlen(guard->id + 1), &number));
         assert_true(number > previous); /* the confirmation phrase lists waivers in this order */
         previous = number;
-        assert_true(guard->judge != NULL && guard->title != NULL &&
-                    (guard->go != NULL || guard->not_checked != NULL));
+        assert_true((guard->judge != NULL || guard->variant.judge != NULL) &&
+                    guard->title != NULL && (guard->go != NULL || guard->not_checked != NULL));
         assert_true(guard->warn != NULL || guard->stop != NULL || guard->note != NULL);
         assert_true(guard->waiver != WAIVE_WARN || guard->warn != NULL);
     }

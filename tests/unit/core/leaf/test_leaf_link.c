@@ -133,18 +133,21 @@ static void expect_guard(int64_t age_ns, const char *subjects, enum guard_state 
     struct guard_report found = {.alloc = alloc_heap()};
     struct plan_stream row = {
         .account_key = "APP", .name = "AGENTESE", .mirror = "AGENTESE", .subjects = subjects};
-    const struct plan plan = {
-        .from = "rg1", .to = "rg2", .is_across_domains = true, .streams = &row, .stream_count = 1};
+    const struct plan plan = {.from = "rg1",
+                              .to = "rg2",
+                              .strategy = &strategy_domains,
+                              .streams = &row,
+                              .stream_count = 1};
     strbuf_init(&value, alloc_heap());
     leaf_result_print(&facts, model_at_ns(world.model) - age_ns, &value);
     const struct plan_facts night = {.logins.is_asked = true,
                                      .link_result = age_ns >= 0 ? value.text : NULL};
-    guard_closed_link.judge(&(struct guard_ctx){.model = world.model,
-                                                .facts = &night,
-                                                .plan = &plan,
-                                                .step = GUARD_ALL,
-                                                .report = &found,
-                                                .guard = &guard_closed_link});
+    guard_closed_link.variant.judge(&(struct guard_ctx){.model = world.model,
+                                                        .facts = &night,
+                                                        .plan = &plan,
+                                                        .step = GUARD_ALL,
+                                                        .report = &found,
+                                                        .guard = &guard_closed_link});
     assert_true(found.count == 1 && found.rows[0].state == wanted);
     assert_non_null(strstr(found.rows[0].text, part));
     assert_true(wanted == GUARD_GO || found.rows[0].is_waivable);

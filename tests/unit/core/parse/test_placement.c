@@ -10,6 +10,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/core/placement.h"
+#include "support/core/stores.h"
 
 #define PLACED(members) "{\"name\":\"A\",\"placement\":{" members "}}"
 #define SERVER(tags) "{\"cluster\":\"west-1\",\"tags\":[" tags "]}"
@@ -44,7 +45,7 @@ static void a_placement_is_kept_only_where_the_servers_would_accept_it(void **st
     };
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         enum placement_fit fit = placement_fit_in(json_span_text(cases[i].config), "west",
-                                                  cases[i].servers, cases[i].replicas);
+                                                  stores_of(cases[i].servers), cases[i].replicas);
         if (fit != cases[i].fit) {
             fail_msg("case %zu, %s: got %d", i, cases[i].config, (int)fit);
         }

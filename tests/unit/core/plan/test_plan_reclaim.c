@@ -8,6 +8,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/guard_accepted.h"
 #include "support/core/plan_world.h"
+#include "support/core/stores.h"
 
 #define ORIGIN(name, more) "{\"name\":\"" name "\",\"subjects\":[\"s." name "\"]," more "}"
 #define MIRROR(name, more) "{\"name\":\"" name "_M\",\"mirror\":{\"name\":\"" name "\"" more "}}"
@@ -546,7 +547,8 @@ static void the_second_copy_needs_room_on_servers_and_in_the_account(void **stat
     kill_primary();
     make(VERB_FAILOVER, true);
     expect("G34", GUARD_WARN, "not queried");
-    facts.room = (struct plan_room){"[" SERVER(0) "," SERVER(0) "," SERVER(0) "]", &usage, 1};
+    facts.room =
+        (struct plan_room){stores_of("[" SERVER(0) "," SERVER(0) "," SERVER(0) "]"), &usage, 1};
     make(VERB_FAILOVER, true);
     expect("G34", GUARD_GO, "have enough space");
     usage.raw = "{\"storage\":1000,\"limits\":{\"max_storage\":3699}}";
@@ -555,10 +557,10 @@ static void the_second_copy_needs_room_on_servers_and_in_the_account(void **stat
     usage.raw = "{\"tiers\":{\"R3\":{\"storage\":300,\"limits\":{\"max_storage\":1000}}}}";
     make(VERB_FAILOVER, true);
     expect("G34", GUARD_GO, "");
-    facts.room.servers = "[" SERVER(999200) "," SERVER(999200) "," SERVER(999200) "]";
+    facts.room.servers = stores_of("[" SERVER(999200) "," SERVER(999200) "," SERVER(999200) "]");
     make(VERB_FAILOVER, true);
     expect("G34", GUARD_STOP, "rg2 has");
-    facts.room.servers = "[" SERVER(0) "," SERVER(0) "]";
+    facts.room.servers = stores_of("[" SERVER(0) "," SERVER(0) "]");
     make(VERB_FAILOVER, true);
     expect("G34", GUARD_STOP, "needs 3 replicas");
 }
@@ -672,9 +674,11 @@ static void a_mirror_that_is_half_filled_is_still_to_be_promoted(void **state)
     (void)state;
     const struct move_side fenced = {.presence = MOVE_FENCED};
     struct move_side mirror = {MOVE_PRESENT, "{\"subjects\":[\"_RESTORED.X_M.fill.>\"]}", "rg2"};
-    assert_int_equal(move_stage_of(&fenced, &mirror, "X_M", "rg2"), MOVE_NOT_BEGUN);
+    assert_int_equal(move_state(&strategy_names_kept, &fenced, &mirror, "X_M", "rg2"),
+                     LIFE_UNOPENED);
     mirror.config = "{\"subjects\":[\"_RESTORED.fill.>\"]}";
-    assert_int_equal(move_stage_of(&fenced, &mirror, "fill", "rg2"), MOVE_IN_SNAPSHOT);
+    assert_int_equal(move_state(&strategy_names_kept, &fenced, &mirror, "fill", "rg2"),
+                     LIFE_IN_SNAPSHOT);
 }
 
 /* X_M is promoted, and X fenced. */

@@ -349,8 +349,8 @@ static void a_fenced_origin_leaves_the_subjects_unknown(void **state)
     stream("AGENTESE")->subjects = "_FENCED.AGENTESE.>";
     expect_text("subjects", READY_UNKNOWN, "its origin AGENTESE is fenced");
     expect_text("subjects", READY_UNKNOWN, "unfence the fenced origins");
-    stream("AGENTESE")->subjects = "agentese.> _FENCED.AGENTESE.>";
-    expect("subjects", READY_UNKNOWN);
+    stream("AGENTESE")->subjects = "agentese.> _FENCED.AGENTESE.>"; /* it accepts writes */
+    expect("subjects", READY_GO);
     add_stream("THIEF", "rg2", "agentese.task.*", NULL);
     expect_text("subjects", READY_STOP, "THIEF");
     ready_world_end();

@@ -181,18 +181,18 @@ static void a_full_store_stops(void **state)
 {
     (void)state;
     ready_world_begin(7);
-    facts.servers[3].store_used_bytes = 760;
+    facts.servers[3].space[0].used_bytes = 760;
     expect_text("limits", READY_WARN, "76 %");
-    facts.servers[3].store_used_bytes = 900;
+    facts.servers[3].space[0].used_bytes = 900;
     expect("limits", READY_STOP);
-    facts.servers[3].store_used_bytes = 0;
-    facts.servers[3].store_reserved_bytes = 950;
+    facts.servers[3].space[0].used_bytes = 0;
+    facts.servers[3].space[0].reserved_bytes = 950;
     expect("limits", READY_STOP);
     facts.servers[3].has_store = false;
     expect("limits", READY_UNKNOWN);
     facts.servers[3].has_store = true;
-    facts.servers[3].store_reserved_bytes = 0;
-    facts.servers[0].store_used_bytes = 999; /* the primary's is not the question */
+    facts.servers[3].space[0].reserved_bytes = 0;
+    facts.servers[0].space[0].used_bytes = 999; /* the primary's is not the question */
     facts.accounts[0].storage_bytes = 95;
     expect_text("limits", READY_STOP, "of storage used");
     ready_world_end();

@@ -231,8 +231,8 @@ static void the_second_copy_must_fit_each_server_and_the_account(void **state)
     facts.accounts[0].info = "{\"limits\":{\"max_storage\":-1}}";
     ORIGIN->limits.bytes = 900;
     expect("reclaim", READY_GO);
-    facts.servers[3].store_reserved_bytes = 101;
-    facts.servers[4].store_limit_bytes = 9000;
+    facts.servers[3].space[0].reserved_bytes = 101;
+    facts.servers[4].space[0].limit_bytes = 9000;
     expect_text("reclaim", READY_STOP, "need 900 B, and the fullest server of rg2 has 899 B");
     ORIGIN->replicas = 1;
     expect("reclaim", READY_GO);
@@ -241,7 +241,7 @@ static void the_second_copy_must_fit_each_server_and_the_account(void **state)
     facts.account_count = 1;
     ORIGIN->storage = "memory";
     for (size_t i = 0; i < facts.server_count; i++) {
-        facts.servers[i].memory_limit_bytes = 200;
+        facts.servers[i].space[1].limit_bytes = 200;
     }
     expect_text("reclaim", READY_STOP, "need 900 B, and rg2 has 600 B free");
 }

@@ -9,6 +9,7 @@
 #include "farshore/base/array.h"
 #include "farshore/core/rehearsal_plan.h"
 #include "support/core/plan_world.h"
+#include "support/core/stores.h"
 
 #define COPY REHEARSAL_PREFIX "0000000a_1"
 #define STAND_IN COPY REHEARSAL_SUFFIX
@@ -78,7 +79,7 @@ static size_t take_batch(int server_bytes, const char *account)
     char servers[64];
     const struct plan_usage usage = {"APP", account};
     (void)snprintf(servers, sizeof(servers), "[{\"config\":{\"max_storage\":%d}}]", server_bytes);
-    return rehearsal_take_batch(&rehearsal, &(struct plan_room){servers, &usage, 1});
+    return rehearsal_take_batch(&rehearsal, &(struct plan_room){stores_of(servers), &usage, 1});
 }
 
 static void check_steps_are_permitted(void)

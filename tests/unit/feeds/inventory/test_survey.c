@@ -66,9 +66,9 @@ static void a_stream_is_taken_whole(void **state)
     assert_int_equal(row->seen_critical_ns, INT64_C(300000000000));
     assert_int_equal(row->peer_expect, 3);
     assert_int_equal(facts.server_count, 1);
-    assert_int_equal(facts.servers[0].store_used_bytes, 1646604);
-    assert_int_equal(facts.servers[0].store_reserved_bytes, 7);
-    assert_int_equal(facts.servers[0].store_limit_bytes, INT64_C(68719476736));
+    assert_int_equal(facts.servers[0].space[0].used_bytes, 1646604);
+    assert_int_equal(facts.servers[0].space[0].reserved_bytes, 7);
+    assert_int_equal(facts.servers[0].space[0].limit_bytes, INT64_C(68719476736));
     ready_facts_end(&facts);
 }
 
@@ -261,8 +261,8 @@ static void limits_consumers_and_tail_mirrors_are_read(void **state)
     assert_string_equal(rows[1].tail.error, "gone");
     assert_true(rows[2].tail.is_held && rows[2].tail.after_seq == 6 &&
                 rows[2].tail.active_ns == -1);
-    assert_true(facts.servers[0].memory_limit_bytes == 90 &&
-                facts.servers[0].memory_reserved_bytes == 7);
+    assert_true(facts.servers[0].space[1].limit_bytes == 90 &&
+                facts.servers[0].space[1].reserved_bytes == 7);
     ready_facts_end(&facts);
 }
 

@@ -217,8 +217,7 @@ static void types_and_rcodes_have_words(void **state)
     char room[16];
     assert_int_equal(wire_type_of("AAAA"), 28);
     assert_int_equal(wire_type_of("TXT"), 0);
-    assert_string_equal(wire_type_word(WIRE_CNAME), "CNAME");
-    assert_null(wire_type_word(16));
+
     assert_string_equal(wire_rcode_word(8, room), "NXRRSET");
     assert_string_equal(wire_rcode_word(17, room), "rcode 17");
 }

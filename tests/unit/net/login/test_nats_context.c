@@ -166,18 +166,6 @@ static void an_unusable_field_is_named_but_not_quoted(void **state)
     is_refused("\n\"token\": \"" SECRET "\"\n\"user\": 1", ST_INVALID, "JSON object (line 3)");
 }
 
-static void the_selected_context_is_found(void **state)
-{
-    char name[8];
-    (void)state;
-    assert_false(nats_context_selected(name, sizeof(name)));
-    sample_write("nats/context.txt", "west \r\n");
-    assert_true(nats_context_selected(name, sizeof(name)));
-    assert_string_equal(name, "west");
-    assert_false(nats_context_selected(name, 4));
-    assert_string_equal(name, "");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -186,7 +174,6 @@ int main(void)
         cmocka_unit_test(passwords_are_resolved_as_by_the_cli),
         cmocka_unit_test(keys_come_from_every_supported_source),
         cmocka_unit_test(an_unusable_field_is_named_but_not_quoted),
-        cmocka_unit_test(the_selected_context_is_found),
     };
     return cmocka_run_group_tests_name("nats_context", tests, sample_begin, sample_end);
 }

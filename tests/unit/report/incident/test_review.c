@@ -365,9 +365,14 @@ static void a_flood_of_lines_hides_no_verdict(void **state)
     story_kill(&story);
     story_run(&story, 5);
     for (int i = 0; i < 5000; i++) {
-        (void)snprintf(text, sizeof(text), "mirror M%d  CAUGHT UP -> BEHIND", i);
-        world_put(&story.world,
-                  (struct event){.type = EVT_NOTE, .u.note = {.severity = SEV_WARN, .text = text}});
+        (void)snprintf(text, sizeof(text), "error %d", i); /* logged as "mirror M: error 7" */
+        world_put(&story.world, (struct event){.type = EVT_MIRROR,
+                                               .u.mirror = {.server = "rg2-n1",
+                                                            .cluster = "rg2",
+                                                            .account = "APP",
+                                                            .stream = "M",
+                                                            .origin = "O",
+                                                            .error = text}});
     }
     story_run(&story, 10);
     review_end(&story.review, story.world.model);

@@ -193,7 +193,8 @@ static unsigned count_of(const char *text, const char *part)
 static void each_stream_is_listed_and_a_shared_remedy_is_printed_once(void **state)
 {
     static struct guard_finding rows[301];
-    const struct plan plan = {.verb = VERB_FAILOVER, .from = "rg1", .to = "rg2"};
+    const struct plan plan = {
+        .strategy = &strategy_names_not_kept, .verb = VERB_FAILOVER, .from = "rg1", .to = "rg2"};
     const struct guard_report report = {.rows = rows, .count = 301, .worst = GUARD_WARN};
     struct strbuf out;
     (void)state;
@@ -223,7 +224,8 @@ static void each_stream_is_listed_and_a_shared_remedy_is_printed_once(void **sta
 static void a_long_table_has_only_the_streams_with_a_problem(void **state)
 {
     struct plan_stream streams[PLAN_SHORT_LIST + 1];
-    const struct plan plan = {.verb = VERB_FAILOVER,
+    const struct plan plan = {.strategy = &strategy_names_not_kept,
+                              .verb = VERB_FAILOVER,
                               .from = "rg1",
                               .to = "rg2",
                               .streams = streams,
@@ -264,7 +266,8 @@ static void a_reconcile_that_leaves_folders_out_is_not_all_clear(void **state)
     for (size_t i = 0; i < 3; i++) {
         streams[i].loss.is_known = true;
     }
-    const struct plan plan = {.verb = VERB_RECONCILE,
+    const struct plan plan = {.strategy = &strategy_names_not_kept,
+                              .verb = VERB_RECONCILE,
                               .from = "rg1",
                               .to = "rg2",
                               .streams = streams,

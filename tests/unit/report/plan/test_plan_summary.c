@@ -69,8 +69,12 @@ static void each_verb_says_what_it_does(void **state)
 static void with_kept_names_it_says_what_really_moves(void **state)
 {
     struct plan_step steps[] = {{.id = "move.A"}, {.id = "move-mirror.A"}, {.id = "mirror.A"}};
-    struct plan plan = {
-        .verb = VERB_DEMOTE, .from = "rg1", .to = "rg2", .steps = steps, .step_count = 2};
+    struct plan plan = {.strategy = &strategy_names_not_kept,
+                        .verb = VERB_DEMOTE,
+                        .from = "rg1",
+                        .to = "rg2",
+                        .steps = steps,
+                        .step_count = 2};
     (void)state;
     assert_string_equal(row_of(&plan, NULL, "This will"), "move 1 mirror to rg1");
     plan.verb = VERB_SWITCHOVER;
@@ -106,7 +110,8 @@ static void every_step_of_every_verb_has_a_phase(void **state)
 
 static void an_unknown_loss_is_never_a_number(void **state)
 {
-    struct plan plan = {.verb = VERB_FAILOVER,
+    struct plan plan = {.strategy = &strategy_names_not_kept,
+                        .verb = VERB_FAILOVER,
                         .from = "rg1",
                         .to = "rg2",
                         .loss = {.mirrors = 2, .unknown = 2, .high = -1}};
@@ -122,8 +127,10 @@ static void an_unknown_loss_is_never_a_number(void **state)
 
 static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
 {
-    struct plan_stream stream = {.naming = {.is_reclaimed = true, .unrecoverable = 312}};
-    const struct plan plan = {.verb = VERB_FAILOVER,
+    struct plan_stream stream = {
+        .naming = {.is_reclaimed = true, .has_name = true, .unrecoverable = 312}};
+    const struct plan plan = {.strategy = &strategy_names_kept,
+                              .verb = VERB_FAILOVER,
                               .from = "rg1",
                               .to = "rg2",
                               .keeps_names = true,
@@ -159,7 +166,8 @@ static void a_guard_passes_only_if_all_of_its_findings_do(void **state)
                                    {.id = "G25"},
                                    {.id = "G25"}};
     const struct guard_report report = {.rows = rows, .count = 8};
-    const struct plan plan = {.verb = VERB_FENCE, .from = "rg1", .to = "rg2"};
+    const struct plan plan = {
+        .strategy = &strategy_names_not_kept, .verb = VERB_FENCE, .from = "rg1", .to = "rg2"};
     (void)state;
     assert_string_equal(row_of(&plan, &report, "PASSED"), "2 checks");
 }

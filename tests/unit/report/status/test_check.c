@@ -132,8 +132,8 @@ static void fill(struct ready_facts *facts)
                                                          .has_clock = true,
                                                          .offset_ns = -3 * NS_PER_MS,
                                                          .error_ns = NS_PER_MS,
-                                                         .store_used_bytes = INT64_C(3) << 30,
-                                                         .store_limit_bytes = INT64_C(4) << 30};
+                                                         .space[0].used_bytes = INT64_C(3) << 30,
+                                                         .space[0].limit_bytes = INT64_C(4) << 30};
     }
     static const char *const others[] = {"rg1-n2", "rg1-n3", "rg2-n2", "rg2-n3", "rg3-n1"};
     for (unsigned i = 0; i < 5; i++) {

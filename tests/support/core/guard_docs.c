@@ -3,7 +3,9 @@
  *
  * See: tests/unit/core/guard/test_guard.c keeps the page up to date
  */
-#include "guard_impl.h"
+#include "guard_docs.h"
+
+#include "core/guards/guard_impl.h"
 
 #include "farshore/base/array.h"
 

@@ -1,0 +1,84 @@
+/*
+ * stream_life.c - collect the evidence of a stream's state from the model's rows.
+ *
+ * See:   include/farshore/core/lifecycle.h; tests/unit/core/health/test_stream_alarms.c
+ */
+#include "stream_life.h"
+
+#include "core/model/wiring.h"
+#include "judge.h"
+#include "moved.h"
+
+enum stream_role stream_last_role(const struct model *model, const struct stream_row *row)
+{
+    if (row->gone_mono_ns != NEVER) {
+        return STREAM_IS_ABSENT;
+    }
+    if (row->mirror != ROW_NONE) {
+        return STREAM_IS_MIRROR;
+    }
+    if (row->is_restored) {
+        return model_strategy(model)->restored;
+    }
+    return config_is_parked(row->raw_config) ? STREAM_IS_FENCED : STREAM_IS_WRITER;
+}
+
+static enum stream_role role_of(const struct model *model, const struct stream_row *row)
+{
+    enum stream_role role = stream_last_role(model, row);
+    bool is_known = role == STREAM_IS_ABSENT || role == STREAM_IS_FENCED; /* without its servers */
+    return is_known || judge_answers(model, stream_home(model, row)) ? role : STREAM_IS_DEAD;
+}
+
+unsigned stream_copies(const struct model *model, const struct stream_row *row)
+{
+    unsigned places = 0;
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
+        if (mirror->gone_mono_ns == NEVER) {
+            places |= mirror->region == row->region ? COPY_HERE : COPY_ELSEWHERE;
+        }
+    }
+    return places;
+}
+
+static enum stream_role role_of_copy(const struct model *model, const struct stream_row *origin)
+{
+    uint32_t successor = moved_successor_of(model, origin);
+    enum stream_role best = STREAM_IS_ABSENT;
+    if (successor != ROW_NONE) {
+        return role_of(model, &model->streams[successor]);
+    }
+    for (uint32_t m = origin->first_mirror; m != ROW_NONE && best != STREAM_IS_MIRROR;
+         m = model->mirrors[m].sibling) {
+        enum stream_role role = role_of(model, &model->streams[model->mirrors[m].stream]);
+        best = role != STREAM_IS_ABSENT ? role : best;
+    }
+    return best;
+}
+
+/* For some minutes after a region's death, servers accept a move to it, which costs the stream its quorum. */
+static bool is_sent_to_dead_region(const struct model *model, const struct stream_row *row)
+{
+    uint32_t former = moved_former_region(model, row);
+    return former != ROW_NONE && !row->is_from_leader && !judge_answers(model, former) &&
+           json_is_text(json_span_text(row->raw_config), "placement.cluster", row->former_region);
+}
+
+enum life_state stream_life(const struct model *model, const struct stream_row *origin)
+{
+    struct life_evidence evidence = {role_of(model, origin), role_of_copy(model, origin),
+                                     stream_copies(model, origin) == COPY_HERE ? FACT_ONE_REGION
+                                                                               : 0};
+    if (is_sent_to_dead_region(model, origin)) {
+        evidence = (struct life_evidence){STREAM_IS_DEAD, evidence.mirror, FACT_MOVING};
+    }
+    return life_state_of(&evidence);
+}
+
+bool stream_is_replaced(const struct model *model, const struct stream_row *origin)
+{
+    return origin->successor != NULL &&
+           (origin->region == ROW_NONE || model_may_have_two_writers(model) ||
+            role_of(model, origin) != STREAM_IS_WRITER);
+}

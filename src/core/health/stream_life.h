@@ -1,0 +1,26 @@
+/*
+ * stream_life.h - the states (lifecycle.h) of the model's streams.
+ */
+#ifndef FARSHORE_CORE_STREAM_LIFE_H
+#define FARSHORE_CORE_STREAM_LIFE_H
+
+#include "core/model/model_impl.h"
+#include "farshore/core/lifecycle.h"
+
+/* The role that a stream had when it was last reported. */
+enum stream_role stream_last_role(const struct model *model, const struct stream_row *row);
+
+/* Where an origin has mirrors that are not deleted. This parses no config. */
+enum {
+    COPY_HERE = 1 << 0,
+    COPY_ELSEWHERE = 1 << 1
+};
+unsigned stream_copies(const struct model *model, const struct stream_row *row);
+
+/* The state of an origin and of its successor or its mirrors. */
+enum life_state stream_life(const struct model *model, const struct stream_row *origin);
+
+/* Has a promoted mirror taken the origin's place, so that the origin needs no mirror? */
+bool stream_is_replaced(const struct model *model, const struct stream_row *origin);
+
+#endif
