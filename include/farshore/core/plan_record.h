@@ -90,4 +90,10 @@ struct plan_lead {
 /* True if the record's name, without its trailing dot, is the host of the URL. */
 bool lead_is_host(const char *url, const char *name);
 
+/* True if the record gets a step. */
+static inline bool lead_will_change(const struct plan_lead *lead)
+{
+    return lead->lack == NULL && !lead->is_there;
+}
+
 #endif

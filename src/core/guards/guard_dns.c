@@ -21,11 +21,6 @@ static bool has_flip(const struct guard_ctx *ctx)
            (plan_is_only_dns(ctx->plan) || guard_will(ctx, STEP_CHANGES_DNS));
 }
 
-static bool will_change(const struct plan_lead *lead)
-{
-    return lead->lack == NULL && !lead->is_there;
-}
-
 /* ---- other controllers of the records ---- */
 
 /* A flip to the primary returns a failover pair to its normal state, which is no reason to warn. */
@@ -131,7 +126,7 @@ static void check_steering(struct guard_ctx *ctx)
             FIND_REASON(ctx, "unhealthy", NULL, lead->name, GUARD_WARN, lead->age_ns, lead->name,
                         " needs no change, but ", lead->health);
         }
-        if (!will_change(lead)) {
+        if (!lead_will_change(lead)) {
             continue;
         }
         const struct dns_row *row = find_ownership(ctx, lead);
@@ -311,8 +306,8 @@ static void check_records(struct guard_ctx *ctx)
                         lead->name, ": ", lead->lack,
                         is_alone ? "" : "; the record is left unchanged");
         }
-        moving += will_change(lead) ? 1 : 0;
-        unconditional = will_change(lead) && !lead->is_compared ? lead : unconditional;
+        moving += lead_will_change(lead) ? 1 : 0;
+        unconditional = lead_will_change(lead) && !lead->is_compared ? lead : unconditional;
         age_ns = lead->age_ns > age_ns ? lead->age_ns : age_ns;
     }
     if (!guard_has_found(ctx) && plan->lead_count > 0) {
@@ -380,7 +375,7 @@ static void check_ttl(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        if (will_change(lead) && !lead->is_alias && ttl_of(ctx, lead) >= 0) {
+        if (lead_will_change(lead) && !lead->is_alias && ttl_of(ctx, lead) >= 0) {
             longest = longest == NULL || ttl_of(ctx, lead) > ttl_of(ctx, longest) ? lead : longest;
             if (ttl_of(ctx, lead) > TTL_MOST_S) {
                 find_ttl(ctx, lead);
@@ -392,11 +387,11 @@ static void check_ttl(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        if (will_change(lead) && lead->is_alias) {
+        if (lead_will_change(lead) && lead->is_alias) {
             FIND(ctx, GUARD_GO, lead->age_ns, lead->name,
                  " is an alias: its TTL is that of its target, which was not read");
             guard_set_uncheckable(ctx);
-        } else if (will_change(lead) && ttl_of(ctx, lead) < 0) {
+        } else if (lead_will_change(lead) && ttl_of(ctx, lead) < 0) {
             NOT_CHECKED(ctx, lead->name, ": neither ", lead->provider,
                         " nor an authoritative server has reported the TTL");
         }
@@ -464,9 +459,9 @@ static void check_reached(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        const struct probe_row *probe = will_change(lead) ? find_probe(ctx, lead) : NULL;
+        const struct probe_row *probe = lead_will_change(lead) ? find_probe(ctx, lead) : NULL;
         if (probe == NULL) {
-            unprobed += will_change(lead) ? 1 : 0;
+            unprobed += lead_will_change(lead) ? 1 : 0;
         } else if (find_unreached(ctx, lead, probe)) {
             failed++;
         } else {

@@ -190,11 +190,6 @@ static void add_lead(struct plan_ctx *ctx, const struct plan_record *record)
     lead->is_to_primary = region != ROW_NONE && ctx->model->regions[region].role == ROLE_PRIMARY;
 }
 
-static bool will_change(const struct plan_lead *lead)
-{
-    return lead->lack == NULL && !lead->is_there;
-}
-
 static bool is_same_record(const struct plan_lead *lead, const struct plan_record *record)
 {
     return strcmp(lead->name, record->name) == 0 && strcmp(lead->type, record->type) == 0 &&
@@ -217,11 +212,11 @@ static void check_switch(struct plan_ctx *ctx, struct plan_lead *lead)
     const struct plan_facts *facts = ctx->facts;
     struct plan *plan = ctx->plan;
     const char *id = plan_find_record(facts, lead)->switch_id;
-    for (size_t i = 0; id != NULL && will_change(lead) && i < facts->record_count; i++) {
+    for (size_t i = 0; id != NULL && lead_will_change(lead) && i < facts->record_count; i++) {
         const struct plan_record *other = &facts->records[i];
         const struct plan_lead *along =
             text_equal(other->switch_id, id) ? find_lead(plan, other) : lead;
-        if (along == NULL || !will_change(along)) {
+        if (along == NULL || !lead_will_change(along)) {
             lead->lack =
                 JOIN(plan, "its health check ", id, " also switches ", other->name, " ",
                      other->type, ", which this plan does not point to ", plan_dns_points_to(plan));
@@ -233,7 +228,7 @@ static void take_restore(struct plan_ctx *ctx, struct plan_lead *lead)
 {
     struct plan *plan = ctx->plan;
     const struct plan_restore *restore = find_restore(plan, plan_find_record(ctx->facts, lead));
-    if (restore == NULL || !will_change(lead) || restore->text[0] == '\0') {
+    if (restore == NULL || !lead_will_change(lead) || restore->text[0] == '\0') {
         return;
     }
     /* Older releases swapped a pair's roles. Such a copy would not keep clients in the standby. */
@@ -254,7 +249,8 @@ static void check_controls(struct plan_ctx *ctx, struct plan_lead *lead)
 {
     struct plan *plan = ctx->plan;
     bool has_controls = text_equal(lead->how, HOW_ROUTING_CONTROL);
-    for (size_t i = 0; has_controls && will_change(lead) && i < ctx->facts->record_count; i++) {
+    for (size_t i = 0; has_controls && lead_will_change(lead) && i < ctx->facts->record_count;
+         i++) {
         const struct plan_record *other = &ctx->facts->records[i];
         if (strcmp(other->provider, lead->provider) == 0 && find_lead(plan, other) == NULL) {
             lead->lack = JOIN(plan, "its routing controls also move ", other->name, " ",
@@ -309,13 +305,6 @@ static void add_writer(struct plan_ctx *ctx, const struct stream_row *row, enum 
                                             : "[]"; /* cannot be probed; a guard reports that */
 }
 
-static bool is_before(const void *rows, uint32_t a, uint32_t b)
-{
-    const struct plan_stream *streams = rows;
-    return plan_compare_names(streams[a].account, streams[a].origin, streams[b].account,
-                              streams[b].origin) < 0;
-}
-
 void plan_take_writers(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
@@ -327,7 +316,7 @@ void plan_take_writers(struct plan_ctx *ctx)
             add_writer(ctx, &model->streams[i], state);
         }
     }
-    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
+    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), plan_is_origin_before);
     plan_name_streams(plan);
 }
 
@@ -400,7 +389,7 @@ static const char *print_body(struct plan_ctx *ctx, size_t first, bool is_undo)
     json_text(&out, "provider", plan->leads[first].provider);
     json_open(&out, "records", '[');
     for (size_t i = first; i < plan->lead_count; i++) {
-        if (will_change(&plan->leads[i]) && is_together(ctx, first, i)) {
+        if (lead_will_change(&plan->leads[i]) && is_together(ctx, first, i)) {
             put_record(ctx, &out, &plan->leads[i], is_undo);
         }
     }
@@ -423,7 +412,7 @@ static const char *print_details(struct plan_ctx *ctx, size_t first)
     struct json_out out = json_out(&text);
     json_open(&out, NULL, '[');
     for (size_t i = first; i < plan->lead_count; i++) {
-        if (will_change(&plan->leads[i]) && is_together(ctx, first, i)) {
+        if (lead_will_change(&plan->leads[i]) && is_together(ctx, first, i)) {
             const char *detail = plan_find_record(ctx->facts, &plan->leads[i])->detail;
             json_raw(&out, NULL, detail != NULL ? detail : "null");
         }
@@ -440,7 +429,7 @@ static const char *print_restores(struct plan_ctx *ctx, size_t first)
     struct json_out out = json_out(&text);
     json_open(&out, NULL, '[');
     for (size_t i = first; i < plan->lead_count; i++) {
-        if (will_change(&plan->leads[i]) && is_together(ctx, first, i)) {
+        if (lead_will_change(&plan->leads[i]) && is_together(ctx, first, i)) {
             const struct plan_restore *restore = restore_of(ctx, &plan->leads[i]);
             json_open(&out, NULL, '{');
             if (restore != NULL) {
@@ -461,7 +450,7 @@ static const char *name_records(struct plan_ctx *ctx, size_t first)
     char more[NUMBER_TEXT_BYTES];
     int64_t count = 0;
     for (size_t i = first; i < plan->lead_count; i++) {
-        count += will_change(&plan->leads[i]) && is_together(ctx, first, i) ? 1 : 0;
+        count += lead_will_change(&plan->leads[i]) && is_together(ctx, first, i) ? 1 : 0;
     }
     number_print_i64(more, count - 1);
     return JOIN(plan, plan->leads[first].name, " ", plan->leads[first].type,
@@ -515,10 +504,11 @@ void plan_add_cutover(struct plan_ctx *ctx)
     plan_add_custom(ctx, CUSTOM_BEFORE_DNS);
     for (size_t i = 0; i < plan->lead_count; i++) {
         size_t first = 0; /* the first record of the same step */
-        while (first < i && !(will_change(&plan->leads[first]) && is_together(ctx, first, i))) {
+        while (first < i &&
+               !(lead_will_change(&plan->leads[first]) && is_together(ctx, first, i))) {
             first++;
         }
-        if (will_change(&plan->leads[i]) && first == i) {
+        if (lead_will_change(&plan->leads[i]) && first == i) {
             add_flip(ctx, i);
         }
     }

@@ -150,6 +150,10 @@ void plan_add_up_loss(struct plan *plan);
 
 /* An error text if a region's servers have not listed their streams yet, else NULL. */
 const char *plan_lack_of_news(struct plan_ctx *ctx);
+/* For table_sort(): a plan's streams by account, and then by the origin's or the mirror's name. */
+bool plan_is_origin_before(const void *rows, uint32_t a, uint32_t b);
+bool plan_is_mirror_before(const void *rows, uint32_t a, uint32_t b);
+
 /* Set each stream's `name`, which step ids use. The streams must be sorted by account. */
 void plan_name_streams(struct plan *plan);
 struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stream *stream);

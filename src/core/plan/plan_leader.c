@@ -87,13 +87,6 @@ static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
     stream->note = stream->note != NULL ? stream->note : plan_obstacle_of_login(ctx, row->account);
 }
 
-static bool is_before(const void *rows, uint32_t a, uint32_t b)
-{
-    const struct plan_stream *streams = rows;
-    return plan_compare_names(streams[a].account, streams[a].mirror, streams[b].account,
-                              streams[b].mirror) < 0;
-}
-
 /* Add the region's requested mirrors to the plan. Returns how many of them are idle. */
 static uint32_t take_mirrors_in(struct plan_ctx *ctx, uint32_t region)
 {
@@ -135,7 +128,7 @@ static void take_mirrors(struct plan_ctx *ctx)
     struct plan *plan = ctx->plan;
     const struct plan_request *request = ctx->request;
     take_region(ctx);
-    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
+    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), plan_is_mirror_before);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct plan_stream *stream = &plan->streams[i];
         bool has_accounts =

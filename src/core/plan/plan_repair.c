@@ -61,13 +61,6 @@ static bool has_origin_in_reach(const struct plan_ctx *ctx, const struct mirror_
     return prefix != NULL ? text_equal(mirror->external, prefix) : mirror->external == NULL;
 }
 
-static bool is_before(const void *rows, uint32_t a, uint32_t b)
-{
-    const struct plan_stream *streams = rows;
-    return plan_compare_names(streams[a].account, streams[a].mirror, streams[b].account,
-                              streams[b].mirror) < 0;
-}
-
 static void take_mirrors(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
@@ -85,7 +78,7 @@ static void take_mirrors(struct plan_ctx *ctx)
             add_mirror(ctx, mirror);
         }
     }
-    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
+    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), plan_is_mirror_before);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct plan_stream *stream = &plan->streams[i];
         bool has_accounts =

@@ -144,13 +144,6 @@ static void take_stream(struct plan_ctx *ctx, uint32_t at)
     }
 }
 
-static bool is_before(const void *rows, uint32_t a, uint32_t b)
-{
-    const struct plan_stream *streams = rows;
-    return plan_compare_names(streams[a].account, streams[a].origin, streams[b].account,
-                              streams[b].origin) < 0;
-}
-
 static void select_streams(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
@@ -171,7 +164,7 @@ static void select_streams(struct plan_ctx *ctx)
             take_stream(ctx, i);
         }
     }
-    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
+    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), plan_is_origin_before);
     plan_name_streams(plan);
     plan_add_up_loss(plan);
 }

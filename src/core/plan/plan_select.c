@@ -187,3 +187,17 @@ void plan_order_streams(struct plan_ctx *ctx)
     }
     alloc_release(plan->alloc, before, plan->stream_count * sizeof(*before));
 }
+
+bool plan_is_origin_before(const void *rows, uint32_t a, uint32_t b)
+{
+    const struct plan_stream *streams = rows;
+    return plan_compare_names(streams[a].account, streams[a].origin, streams[b].account,
+                              streams[b].origin) < 0;
+}
+
+bool plan_is_mirror_before(const void *rows, uint32_t a, uint32_t b)
+{
+    const struct plan_stream *streams = rows;
+    return plan_compare_names(streams[a].account, streams[a].mirror, streams[b].account,
+                              streams[b].mirror) < 0;
+}

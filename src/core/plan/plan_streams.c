@@ -324,13 +324,6 @@ static bool is_of_region(const struct plan_ctx *ctx, const struct stream_row *ro
     return row->account != NULL && ctx->plan->strategy->planner->is_origin(ctx, row);
 }
 
-static bool is_before(const void *rows, uint32_t a, uint32_t b)
-{
-    const struct plan_stream *streams = rows;
-    int order = strcmp(streams[a].account, streams[b].account);
-    return order < 0 || (order == 0 && strcmp(streams[a].origin, streams[b].origin) < 0);
-}
-
 /* ---- unknown stream names ---- */
 
 static const char *nearest(const struct plan_ctx *ctx, const char *name)
@@ -445,9 +438,9 @@ void plan_take_streams(struct plan_ctx *ctx)
     enum tri filter = promoted_filter(ctx);
     const char *foreign = NULL; /* an account without a login */
     plan_take_unfinished(ctx);
-    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
+    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), plan_is_origin_before);
     empty_take_streams(ctx, plan->stream_count);
-    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
+    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), plan_is_origin_before);
     uint32_t taken = plan->stream_count;
     for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
         const struct stream_row *row = &ctx->model->streams[i];
@@ -465,7 +458,7 @@ void plan_take_streams(struct plan_ctx *ctx)
             }
         }
     }
-    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
+    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), plan_is_origin_before);
     plan_name_streams(plan);
     empty_check_options(ctx);
     for (size_t i = 0; i < request->stream_count && plan->lack == NULL; i++) {
