@@ -131,9 +131,17 @@ static void a_stream_with_one_subject_of_its_own_is_not_fenced(void **state)
 static void put_edge(const struct strategy *strategy, const struct life_transition *row,
                      struct strbuf *out)
 {
-    static const char *const steps[] = {
-        "fence", "unfence", "promote",           "open",   "copy the tail", "delete the origin",
-        "copy",  "swap",    "delete the source", "mirror", "move"};
+    static const char *const steps[] = {"fence",
+                                        "unfence",
+                                        "promote",
+                                        "open",
+                                        "reconcile",
+                                        "delete the old origin",
+                                        "recreate it as a copy",
+                                        "fence, drain and promote",
+                                        "delete the fenced stream",
+                                        "recreate the mirror",
+                                        "move"};
     const char *separator = " (";
     strbuf_printf(out, "    s%d --> s%d: %s", row->state, row->goal,
                   steps[__builtin_ctz(row->steps)]);
@@ -183,7 +191,14 @@ static void put_page(struct strbuf *out)
         strbuf_printf(out, "| %s | %s | %s |\n", life_info(life)->name, life_info(life)->meaning,
                       life_is(life, LIFE_WRITABLE) ? "yes" : otherwise);
     }
-    strbuf_put(out, "\nEach arrow names its steps, and in brackets the verbs that take it.\n");
+    strbuf_put(out, "\n`farshore status` reports a stream between erased and remirroring, or "
+                    "moving, as UNFINISHED once its run has ended. `farshore plan` then lists the\n"
+                    "steps that are left.\n\n"
+                    "Each arrow says what its steps do, and in brackets which verbs take it. A "
+                    "state without an arrow into it follows from an outage, an interrupted run or\n"
+                    "another client, and one that no diagram shows has no verb. Demote and "
+                    "failback reconcile before they delete. Once an origin is erased, a failover\n"
+                    "gives the name back even with `--no-keep-names`.\n");
     for (size_t i = 0; i < ARRAY_COUNT(strategies); i++) {
         put_diagram(strategies[i], out);
     }
