@@ -419,7 +419,7 @@ void plan_add_fan_in(struct plan_ctx *ctx, const struct plan_stream *stream,
 /* ---- Kubernetes ---- */
 
 /* Fills in plan->kube if Kubernetes is involved. May set plan->lack for Kubernetes-only verbs. */
-void plan_take_kube(struct plan_ctx *ctx);
+void plan_take_kube(struct plan_ctx *whole);
 /* Fills in plan->rates and each step's `copy`, once the steps are added. */
 void plan_take_sizes(struct plan_ctx *ctx);
 

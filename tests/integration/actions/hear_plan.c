@@ -37,7 +37,8 @@ int main(int count, char **words)
                                  .mirror = mirror,
                                  .subjects = words[3],
                                  .is_unread = true};
-    const struct plan plan = {.to = "rg2", .streams = &stream, .stream_count = 1};
+    const struct plan plan = {
+        .strategy = &strategy_names_not_kept, .to = "rg2", .streams = &stream, .stream_count = 1};
     if (nats_lib_open(&err) != ST_OK || api_open(&api, &options, &err) != ST_OK) {
         (void)printf("%s\n", err.text);
         return 1;
