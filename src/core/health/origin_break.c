@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/wide.h"
+#include "judge.h"
 
 #define ASKED_AFTER_NS (200 * NS_PER_MS) /* in addition to the round trip */
 #define ASKED_MOST_NS (2 * NS_PER_S)
@@ -83,15 +84,41 @@ static bool is_held(const struct model *model, const struct stream_row *row, uin
            row->replica_seq >= row->last_seq;
 }
 
+/*
+ * Messages are lost in a crash, which interrupts the stream's reports. If another server takes over at
+ * once, a lower sequence proves a loss only with a newer message under it.
+ */
+static bool may_be_behind(const struct model *model, const struct stream_row *row,
+                          const struct evt_stream *event)
+{
+    bool is_handover = row->is_from_leader && !row->is_past && row->sample_server != ROW_NONE &&
+                       !text_equal(model->servers[row->sample_server].name, event->server) &&
+                       model_age(model, row->sample_mono_ns) <=
+                           MISSES * judge_streams_interval(model, row->region);
+    return (is_handover || row->applying_mono_ns != NEVER) && event->last_ts_ns > 0 &&
+           event->last_ts_ns <= row->last_ts_ns;
+}
+
 bool origin_is_applying(const struct model *model, struct stream_row *row,
                         const struct evt_stream *event)
 {
-    if (event->last_seq >= row->last_seq || !is_held(model, row, event->last_seq)) {
+    if (event->last_seq >= row->last_seq ||
+        !(is_held(model, row, event->last_seq) || may_be_behind(model, row, event))) {
         row->applying_mono_ns = NEVER;
         return false;
     }
     row->applying_mono_ns = row->applying_mono_ns == NEVER ? model->mono_ns : row->applying_mono_ns;
     return model_age(model, row->applying_mono_ns) < APPLYING_NS;
+}
+
+static void withdraw_rollback(struct model *model, struct stream_row *row, const char *why)
+{
+    row->origin_break = ORIGIN_WHOLE;
+    row->thrown_held_seq = 0;
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        model->mirrors[m].thrown_held_seq = 0;
+    }
+    CHANGE(model, SEV_INFO, "stream ", row->stream, " lost nothing: ", why);
 }
 
 void origin_note_replica(struct model *model, struct stream_row *row,
@@ -105,13 +132,7 @@ void origin_note_replica(struct model *model, struct stream_row *row,
         model_age(model, row->thrown_mono_ns) > SAME_TIME_NS) {
         return;
     }
-    row->origin_break = ORIGIN_WHOLE;
-    row->thrown_held_seq = 0;
-    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
-        model->mirrors[m].thrown_held_seq = 0;
-    }
-    CHANGE(model, SEV_INFO, "stream ", row->stream,
-           " lost nothing: its new leader had not applied its log yet");
+    withdraw_rollback(model, row, "its new leader had not applied its log yet");
 }
 
 static bool is_purge(const struct stream_row *row, const struct evt_stream *event)
@@ -129,6 +150,33 @@ static bool is_younger(const struct stream_row *origin, const struct stream_row 
            origin->created_ns > mirror->created_ns;
 }
 
+/* The mirror's last sequence when its origin rolled back; 0 if that never happened. */
+static uint64_t held_of(const struct stream_row *origin, const struct mirror_row *row)
+{
+    return row->thrown_held_seq != 0 ? row->thrown_held_seq : origin->thrown_held_seq;
+}
+
+/*
+ * A mirror keeps its origin's timestamps, and a message that replaced a lost one would be newer. So the
+ * origin has all that its mirrors held if it has the last of those messages with the same timestamp.
+ */
+static bool agrees_with_mirrors(const struct model *model, const struct stream_row *row,
+                                const struct evt_stream *event)
+{
+    bool is_proved = false;
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
+        uint64_t held = held_of(row, &model->mirrors[m]);
+        if (held > event->last_seq) {
+            return false;
+        }
+        is_proved =
+            is_proved || (held == event->last_seq && mirror->last_seq == held &&
+                          mirror->last_ts_ns > 0 && mirror->last_ts_ns == event->last_ts_ns);
+    }
+    return is_proved;
+}
+
 void origin_note_sample(struct model *model, struct stream_row *row, const struct evt_stream *event,
                         bool is_recreated)
 {
@@ -140,6 +188,8 @@ void origin_note_sample(struct model *model, struct stream_row *row, const struc
         row->thrown_at_ns = model->at_ns;
         row->thrown_from_seq = row->last_seq;
         note_reset(model, row, ORIGIN_THROWN_BACK, "its last sequence went backwards");
+    } else if (row->origin_break == ORIGIN_THROWN_BACK && agrees_with_mirrors(model, row, event)) {
+        withdraw_rollback(model, row, "it has the messages that its mirrors have");
     } else if ((row->drops_on_purge_only || row->drops_on_age) && is_purge(row, event)) {
         char digits[NUMBER_TEXT_BYTES];
         row->origin_break = ORIGIN_PURGED;
@@ -148,12 +198,6 @@ void origin_note_sample(struct model *model, struct stream_row *row, const struc
                row->drops_on_age ? " was purged, or all expired: " : " was purged: ", digits,
                " messages remain only in its mirrors");
     }
-}
-
-/* The mirror's last sequence when its origin rolled back; 0 if that never happened. */
-static uint64_t held_of(const struct stream_row *origin, const struct mirror_row *row)
-{
-    return row->thrown_held_seq != 0 ? row->thrown_held_seq : origin->thrown_held_seq;
 }
 
 void origin_take_break(struct stream_row *row, const struct evt_past_stream *event)

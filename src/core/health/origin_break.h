@@ -14,7 +14,7 @@ struct evt_stream_config;
 void origin_note_sample(struct model *model, struct stream_row *row, const struct evt_stream *event,
                         bool is_recreated);
 
-/* True if a new leader reports a lower sequence than its replicas do at the same time. */
+/* True while a new leader's lower sequence may only mean that it has not applied its log yet. */
 bool origin_is_applying(const struct model *model, struct stream_row *row,
                         const struct evt_stream *event);
 

@@ -761,7 +761,11 @@ static void a_tail_mirror_does_not_cover_an_origin_that_restarted_its_sequences(
     put_x(ORIGIN("X", LIMITS), 1);
     for (uint64_t last_seq = 10; last_seq <= 100; last_seq += 10) {
         world_second(&world);
-        put_stream("X", 0, 1, last_seq);
+        struct event rewritten = world_stream("APP", "X", 0, last_seq);
+        rewritten.u.stream.created_ns = 1;
+        rewritten.u.stream.last_ts_ns =
+            (int64_t)last_seq * NS_PER_S + 1; /* not the mirror's message */
+        world_post(&world, &rewritten);
         put_stream("X_M", 3, 1, 90);
     }
     put_tail(1, 100, TAIL);

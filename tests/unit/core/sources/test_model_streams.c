@@ -366,9 +366,69 @@ static void behind_since_before_we_looked_is_within_no_limit(void **state)
     world_end(&world);
 }
 
+/* written_s: when the stream's last message was stored. */
+static void post_leader(const char *stream, unsigned server, uint64_t seq, int64_t written_s)
+{
+    struct event event = world_stream("APP", stream, server, seq);
+    event.u.stream.last_ts_ns = written_s * NS_PER_S;
+    world_post(&world, &event);
+}
+
+static uint64_t begin_written_at(int64_t written_s)
+{
+    uint64_t seq = 0;
+    begin(&seq);
+    world_second(&world);
+    post_leader("AGENTESE", 0, seq, written_s);
+    post_leader("AGENTESE_MIRROR", 3, seq, written_s);
+    world_second(&world);
+    return seq;
+}
+
+/* In a move, the new leader's sequence can stand still while the mirror has more. */
+static void a_new_leader_that_is_behind_for_some_seconds_lost_nothing(void **state)
+{
+    (void)state;
+    uint64_t seq = begin_written_at(500);
+    for (unsigned i = 0; i < 3; i++) {
+        post_leader("AGENTESE", 1, seq - 104, 497);
+        world_second(&world);
+        assert_int_equal(mirror().origin_break, ORIGIN_WHOLE);
+    }
+    post_leader("AGENTESE", 1, seq + 50, 503);
+    assert_int_equal(mirror().origin_break, ORIGIN_WHOLE);
+    world_end(&world);
+}
+
+static void a_new_leader_with_a_newer_message_under_a_lower_sequence_lost_some(void **state)
+{
+    (void)state;
+    uint64_t seq = begin_written_at(500);
+    post_leader("AGENTESE", 1, seq - 104, 501);
+    assert_int_equal(mirror().origin_break, ORIGIN_THROWN_BACK);
+    world_end(&world);
+}
+
+static void a_rollback_is_withdrawn_only_if_the_last_message_is_the_mirrors(void **state)
+{
+    (void)state;
+    for (int64_t later_s = 0; later_s < 2; later_s++) {
+        uint64_t seq = begin_written_at(500);
+        post_leader("AGENTESE", 0, seq - 104, 497);
+        assert_int_equal(mirror().origin_break, ORIGIN_THROWN_BACK);
+        world_second(&world);
+        post_leader("AGENTESE", 0, seq, 500 + later_s);
+        assert_int_equal(mirror().origin_break, later_s == 0 ? ORIGIN_WHOLE : ORIGIN_THROWN_BACK);
+        world_end(&world);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_new_leader_that_is_behind_for_some_seconds_lost_nothing),
+        cmocka_unit_test(a_new_leader_with_a_newer_message_under_a_lower_sequence_lost_some),
+        cmocka_unit_test(a_rollback_is_withdrawn_only_if_the_last_message_is_the_mirrors),
         cmocka_unit_test(a_deleted_mirror_is_said_to_be_and_may_return),
         cmocka_unit_test(a_mirror_is_not_gone_while_a_server_of_its_region_is_silent),
         cmocka_unit_test(incomplete_lists_and_one_round_of_leaders_delete_nothing),
