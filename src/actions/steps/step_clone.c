@@ -29,7 +29,8 @@
 
 #define BEGIN_NS (30 * NS_PER_S) /* wait for the clone's first message */
 #define SKIP_NS (10 * NS_PER_S)
-#define LIMIT_NS (15 * NS_PER_S) /* other streams' trials briefly hold reservations */
+#define STALLED_NS (10 * NS_PER_S) /* without a copied message, after BEGIN_NS */
+#define LIMIT_NS (15 * NS_PER_S)   /* other streams' trials briefly hold reservations */
 #define POLL_NS (20 * NS_PER_MS)
 
 struct step_clone {
@@ -438,6 +439,29 @@ static bool is_full(const struct step_ctx *ctx, struct json_span info)
            json_u64(info, "state.bytes") > most - most / 12;
 }
 
+/* True if a clone that has had time to connect lacks messages, and copies none. */
+static bool has_stalled(struct step_ctx *ctx, struct json_span info)
+{
+    struct stream_state origin = {0}, now = {0};
+    int64_t created_ns = 0, read_ns = 0;
+    uint64_t copied = json_u64(info, "state.last_seq");
+    if (!json_get_time(info, "created", &created_ns) || !json_get_time(info, "ts", &read_ns) ||
+        read_ns - created_ns < BEGIN_NS ||
+        step_query_state(ctx, ctx->step->expect, &origin) != STEP_CHECK_YES ||
+        step_has_copied(ctx, ctx->step->expect, copied, origin.last_seq) != STEP_CHECK_NO) {
+        return false;
+    }
+    for (int64_t until_ns = clock_mono_ns() + STALLED_NS; clock_mono_ns() < until_ns;) {
+        clock_sleep_ns(10 * POLL_NS);
+        if (step_is_stopping(ctx) ||
+            step_query_state(ctx, ctx->step->stream, &now) != STEP_CHECK_YES ||
+            now.last_seq != copied) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* An interrupted run may already have created the clone, perhaps with one replica. */
 static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
@@ -451,7 +475,8 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
     } else if (plan_step_value(step, PLAN_CATCH_UP) != NULL &&
                (move_is_half_restored(config) ||
                 (json_is_text(config, "mirror.name", step->expect) &&
-                 is_full(ctx, json_span_buf(&found.body))))) {
+                 (is_full(ctx, json_span_buf(&found.body)) ||
+                  has_stalled(ctx, json_span_buf(&found.body)))))) {
         status = delete_copy(ctx, reply, err);
         status = status == ST_OK ? create(ctx, reply, err) : status;
     } else if (!json_is_text(config, "mirror.name", step->expect)) {

@@ -8,6 +8,7 @@ fs_test(remove SUPPORT actions/marked_stream WRAP api_read api_change journal_va
 fs_test(snapshot SUPPORT actions/marked_stream WRAP api_read stream_reader_open stream_reader_next
         stream_reader_close)
 fs_test(step_clone WRAP api_read mirror_link_restore)
+fs_test(step_clone_stalled WRAP api_read api_change nanosleep clock_mono_ns)
 fs_test(step_consumer WRAP api_read api_change nanosleep)
 fs_test(step_copy WRAP copying_compare copying_state)
 fs_test(step_erase WRAP api_read api_change clock_mono_ns)

@@ -1,0 +1,103 @@
+/*
+ * test_step_clone_stalled.c - a resumed run deletes a copy that lacks messages and copies none.
+ *
+ * The linker gives us the servers and the clock (CMakeLists.txt).
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "actions/steps/step.h"
+#include "farshore/base/duration.h"
+
+static struct servers {
+    int64_t now_ns;
+    int age_s, copied;
+    int per_read; /* messages that the copy gains */
+    bool is_deleted;
+} servers;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
+int64_t __wrap_clock_mono_ns(void);
+int __wrap_nanosleep(const struct timespec *time, struct timespec *left);
+enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err);
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err);
+
+int64_t __wrap_clock_mono_ns(void)
+{
+    return servers.now_ns;
+}
+
+int __wrap_nanosleep(const struct timespec *time, struct timespec *left)
+{
+    (void)left;
+    servers.now_ns += time->tv_sec * NS_PER_S + time->tv_nsec;
+    return 0;
+}
+
+enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err)
+{
+    (void)api, (void)err;
+    bool is_copy = strstr(request->subject, "INFO.COPY") != NULL;
+    int last = is_copy ? servers.copied : 1000;
+    servers.copied += is_copy ? servers.per_read : 0;
+    api_reply_end(reply);
+    strbuf_init(&reply->body, alloc_heap());
+    reply->outcome = OUTCOME_OK;
+    strbuf_printf(&reply->body,
+                  "{\"config\":{\"num_replicas\":1,\"mirror\":{\"name\":\"A\"}},"
+                  "\"created\":\"2026-11-23T03:00:00Z\",\"ts\":\"2026-11-23T03:00:%02dZ\","
+                  "\"state\":{\"messages\":%d,\"bytes\":1,\"first_seq\":1,\"last_seq\":%d},"
+                  "\"message\":{\"seq\":1000,\"time\":\"2026-11-23T03:00:00Z\"}}",
+                  servers.age_s, last, last);
+    return ST_OK;
+}
+
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err)
+{
+    (void)api, (void)right, (void)reply;
+    assert_string_equal(request->subject, "$JS.API.STREAM.DELETE.COPY");
+    servers.is_deleted = true;
+    return err_set(err, ST_REFUSED, "the test ends here");
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
+
+static bool is_deleted(struct servers found)
+{
+    struct plan_step step = {.kind = DO_CLONE, .stream = "COPY", .expect = "A", .body = "{}"};
+    step.values[step.value_count++] = (struct plan_value){PLAN_CATCH_UP, "true"};
+    struct step_ctx ctx = {.step = &step, .body = step.body};
+    struct api_reply reply = {0};
+    struct err err = {0};
+    servers = found;
+    assert_int_equal(step_begin(&ctx, &err), ST_OK);
+    (void)step_ops_clone.execute(&ctx, &reply, &err);
+    api_reply_end(&reply);
+    step_end(&ctx);
+    return servers.is_deleted;
+}
+
+static void only_an_old_copy_that_stands_still_is_deleted(void **state)
+{
+    (void)state;
+    assert_true(is_deleted((struct servers){.age_s = 59}));
+    assert_true(is_deleted((struct servers){.age_s = 59, .copied = 500}));
+    assert_false(is_deleted((struct servers){.age_s = 5}));
+    assert_false(is_deleted((struct servers){.age_s = 59, .per_read = 1}));
+    assert_false(is_deleted((struct servers){.age_s = 59, .copied = 1000}));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_an_old_copy_that_stands_still_is_deleted),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
