@@ -60,6 +60,23 @@ static void advise_move(struct ready_ctx *ctx, const struct bucket *bucket, cons
     strbuf_put_shell(&ctx->check->remedy, region);
 }
 
+/* An origin of the region that could be failed over, if the bucket did not die with it; NULL if none. */
+static const char *find_dependent(const struct ready_ctx *ctx, const char *region)
+{
+    const struct ready_stream *rows = ctx->facts->streams;
+    for (uint32_t i = 0; ctx->strategy->lock == LOCK_IN_ONE_REGION && i < ctx->facts->stream_count;
+         i++) {
+        bool is_there = rows[i].origin == NULL && text_equal(rows[i].region, region);
+        for (uint32_t copy = rows[i].first_copy; is_there && copy != 0;
+             copy = rows[copy - 1].next_copy) {
+            if (rows[copy - 1].region != NULL && !text_equal(rows[copy - 1].region, region)) {
+                return rows[i].name;
+            }
+        }
+    }
+    return NULL;
+}
+
 static void judge_found(struct ready_ctx *ctx, const struct bucket *bucket, const char *region,
                         const struct ready_stream *found)
 {
@@ -76,6 +93,11 @@ static void judge_found(struct ready_ctx *ctx, const struct bucket *bucket, cons
         ITEM(ctx, bucket->missing, bucket->name, "has no leader, so it accepts no writes");
         ADD_REMEDY(ctx, "restore servers until a majority of the replicas of ", bucket->stream,
                    " is up");
+    } else if (bucket->missing == READY_STOP && find_dependent(ctx, region) != NULL) {
+        ITEM(ctx, READY_WARN, bucket->name, "would be lost with ", region, ", so ",
+             find_dependent(ctx, region), " cannot be failed over from there");
+        ADD_REMEDY(ctx, "keep all origins in one region, or set lock.region to a third region and "
+                        "move the buckets there");
     } else {
         ITEM(ctx, READY_GO, bucket->name, "in ", region, ", leader ", found->leader);
     }

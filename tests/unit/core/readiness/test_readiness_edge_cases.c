@@ -403,9 +403,22 @@ static void memory_that_runs_out_is_never_go(void **state)
     ready_world_end();
 }
 
+static void a_lock_beside_a_mirrored_origin_is_a_warning(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    add_stream("WEST", "rg2", "west.>", NULL);
+    add_stream("WEST_NEAR", "rg2", NULL, "WEST");
+    expect("buckets", READY_GO);
+    add_stream("WEST_DR", "rg1", NULL, "WEST");
+    expect_text("buckets", READY_WARN, "lost with rg2, so WEST cannot be failed over");
+    ready_world_end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_lock_beside_a_mirrored_origin_is_a_warning),
         cmocka_unit_test(versions_decide_the_recipe),
         cmocka_unit_test(a_server_without_jetstream_does_not_hinder_the_rescue),
         cmocka_unit_test(an_age_is_that_of_the_oldest_answer),
