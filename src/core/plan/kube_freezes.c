@@ -1,7 +1,8 @@
 /*
  * kube_freezes.c - choose the controllers that a plan pauses and resumes, and the Applications that it syncs.
  *
- * Rules: a move resumes only what it paused itself, and NACK in a failback. What would undo a step stays
+ * Rules: a move resumes what it paused itself. A failback also resumes NACK, and what farshore paused earlier
+ *        if a sync would change nothing. What would undo a step stays
  *        paused, and so do the owners of everything that stays paused.
  * See:   docs/KUBERNETES.md; tests/unit/core/kube_plan/test_kube_controllers.c
  */
@@ -251,10 +252,27 @@ static void note_if_shrinking(struct kube_ctx *ctx, const struct kube_action *ac
     }
 }
 
+bool kube_resumes_earlier(const struct kube_ctx *ctx)
+{
+    return ctx->is_move && verb_has(ctx->plan->verb, VERB_RETURNS_HOME);
+}
+
+/* Suspended Flux compares nothing, so only its workloads show what it would do. */
+static bool would_change_nothing(const struct kube_ctx *ctx, const struct kube_deployer *deployer)
+{
+    const struct evt_kube_app *app = deployer->app;
+    if (kube_is_flux(app->ref.kind)) {
+        return deployer->serves == &ctx->kube->target && !may_shrink(ctx, app);
+    }
+    return app->ref.kind == KUBE_APPLICATION_SET || text_equal(app->sync, "Synced");
+}
+
 static bool is_resumed_here(const struct kube_ctx *ctx, const struct kube_deployer *deployer)
 {
     if (ctx->is_move) {
-        return deployer->is_frozen && deployer->host->unusable == NULL;
+        bool is_left_over = kube_resumes_earlier(ctx) && deployer->app->is_paused &&
+                            is_in_scope(ctx, deployer) && would_change_nothing(ctx, deployer);
+        return (deployer->is_frozen || is_left_over) && deployer->host->unusable == NULL;
     }
     bool is_set = deployer->app->ref.kind == KUBE_APPLICATION_SET;
     return deployer->app->is_paused && is_in_scope(ctx, deployer) &&

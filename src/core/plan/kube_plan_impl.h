@@ -89,6 +89,9 @@ bool kube_restarts_nack(const struct kube_ctx *ctx, const struct kube_side *side
 
 /* ---- kube_freezes.c ---- */
 
+/* Does the move also resume what was paused before it? A failback ends the incident. */
+bool kube_resumes_earlier(const struct kube_ctx *ctx);
+
 void kube_take_freezes(struct kube_ctx *ctx);
 void kube_take_syncs(struct kube_ctx *ctx);
 void kube_take_unfreezes(struct kube_ctx *ctx);

@@ -109,7 +109,8 @@ const struct evt_kube_app *kube_undoer_of(const struct kube_ctx *ctx,
 {
     const struct evt_kube_app *app =
         is_planned(ctx, workload) ? kube_deployer_of_workload(ctx, workload) : NULL;
-    return app != NULL && app->is_automated && kube_sync_resets(app, known_side(workload)) &&
+    return app != NULL && (app->is_automated || (app->is_paused && kube_resumes_earlier(ctx))) &&
+                   kube_sync_resets(app, known_side(workload)) &&
                    (is_scaled(ctx, workload) || text_equal(app->sync, "OutOfSync"))
                ? app
                : NULL;

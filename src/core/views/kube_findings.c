@@ -226,9 +226,11 @@ static void judge_argocd(const struct model *model, const struct kube_view *view
     }
     if (argocd->paused > 0) {
         FIND(out, SEV_WARN, "Argo CD automation of ",
-             PLURAL(argocd->paused, " Application", " Applications"),
-             " is paused; first raise the replicas in Git, then run \"farshore run unfreeze --to ",
-             view->region, "\"");
+             PLURAL(argocd->paused, " Application", " Applications"), " is paused; ",
+             argocd->synced < argocd->of && view->role != ROLE_STANDBY
+                 ? "first raise the replicas in Git, then "
+                 : "",
+             "run \"farshore run unfreeze --to ", view->region, "\"");
     }
     if (argocd->synced < argocd->of) {
         FIND(out, SEV_WARN, SOME(argocd->of - argocd->synced, argocd->of),

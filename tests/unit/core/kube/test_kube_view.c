@@ -251,14 +251,19 @@ static void only_the_configured_applications_count(void **state)
 static void paused_automation_names_the_command_that_resumes_it(void **state)
 {
     (void)state;
-    struct evt_kube_app app = clusters_app("rg2", "abc");
+    struct evt_kube_app app = clusters_app("rg1", "abc");
     app.is_paused = true;
     app.sync = "OutOfSync";
     post_app(app);
     expect_summary(
-        "rg2", SEV_WARN,
+        "rg1", SEV_WARN,
         "Argo CD automation of 1 Application is paused; first raise the replicas in Git, "
-        "then run \"farshore run unfreeze --to rg2\"");
+        "then run \"farshore run unfreeze --to rg1\"");
+    app.sync = "Synced";
+    post_app(app);
+    expect_summary(
+        "rg1", SEV_WARN,
+        "Argo CD automation of 1 Application is paused; run \"farshore run unfreeze --to rg1\"");
 }
 
 /* ---- External Secrets and Istio ---- */
