@@ -190,11 +190,12 @@ void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_fac
     const char *from = last->head.from;
     const char *to = last->head.to;
     run_switch_route(last->head.verb, &from, &to);
-    facts->last_run =
-        (struct plan_last_run){.run = last->head.run,
-                               .from = from,
-                               .to = to,
-                               .age_ns = at_ns > last->last_at_ns ? at_ns - last->last_at_ns : 0,
-                               .is_unfinished = last->state == RUN_UNFINISHED,
-                               .custom_step = find_custom_step(past, to)};
+    facts->last_run = (struct plan_last_run){
+        .run = last->head.run,
+        .from = from,
+        .to = to,
+        .age_ns = at_ns > last->last_at_ns ? at_ns - last->last_at_ns : 0,
+        .is_unfinished = last->state == RUN_UNFINISHED,
+        .needs_both_regions = (run_traits_of(last->head.verb) & RUN_RELOCATES_STREAMS) != 0,
+        .custom_step = find_custom_step(past, to)};
 }

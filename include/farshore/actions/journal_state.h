@@ -36,6 +36,7 @@ struct journal_value {
 struct journal_step {
     struct plan_step plan; /* as planned when the run began */
     enum step_state state;
+    size_t failures;              /* outcomes that were not OK, since the last that was */
     size_t sent, refused;         /* requests sent, and how many of them were refused */
     int64_t code;                 /* of the last answer; 0 if none */
     int64_t took_ms, ended_at_ns; /* of the last outcome; 0 if none */

@@ -47,6 +47,8 @@ struct step_view {
     const char *run;    /* the run to resume, or NULL */
     const char *plan;   /* else the verb that its text names, or NULL */
     bool is_returning;  /* there is nothing to run, but `plan return` shows the progress */
+    bool has_to;        /* its command needs --to with the region */
+    bool creates_empty; /* its command names `stream` with --create-empty */
     bool has_from;      /* its command needs --from with the region */
     const char *account, *stream; /* its command is only for this stream; each may be NULL */
     char text[ADVICE_BYTES];      /* what to do */

@@ -20,12 +20,13 @@ struct evt_run {
     const char *operator_name;
     const char *host;
     enum act_state state;
-    bool is_here;         /* this process runs it, or read its journal on this machine */
-    int64_t steps;        /* of its plan */
-    int64_t age_ns;       /* since it is in this state; 0: now */
-    const char *text;     /* how it ended, or why it stopped; NULL none */
-    const char *reason;   /* the operator's reason */
-    const char *sentence; /* the confirmation phrase, waivers included */
+    bool is_here;          /* this process runs it, or read its journal on this machine */
+    int64_t steps;         /* of its plan */
+    int64_t age_ns;        /* since it is in this state; 0: now */
+    const char *text;      /* how it ended, or why it stopped; NULL none */
+    const char *reason;    /* the operator's reason */
+    const char *sentence;  /* the confirmation phrase, waivers included */
+    bool has_failed_again; /* STOPPED: a resume has failed at the same step as before */
 };
 
 #define STEP_LETTERS "nrdux" /* by enum act_step_state */

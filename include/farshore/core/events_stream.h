@@ -33,6 +33,7 @@ struct evt_stream {
      * blanks. STATE is leader, current, silent, offline, unknown, or a lag. NULL with one replica.
      */
     const char *raft;
+    const char *lost_leader; /* still named by a replica that has stopped; else NULL */
 };
 
 struct evt_mirror {

@@ -52,6 +52,7 @@ enum fate_reason {
     FATE_SOURCE_SKIPS,   /* it was reset, and `sourcer` skips the reused sequence numbers */
     FATE_EMPTIED,
     FATE_EMPTIED_OVER, /* it has more messages than its limit in failover.accept */
+    FATE_NO_QUORUM,    /* replicas of its mirror have stopped */
     FATE_REASONS,
 };
 extern const struct name_table names_fate_reason; /* stored in journals and printed in JSON */
@@ -93,6 +94,7 @@ struct stream_fate {
     const char *other_mirror; /* FATE_NO_MIRROR: a mirror that cannot be promoted, or NULL */
     const char *other_region; /* its region; NULL if in another account or domain */
     const char *sources;      /* space-separated names, or NULL */
+    const char *stopped_on;   /* FATE_NO_QUORUM: a server to restart */
     const char *sourcer;      /* a stream in another region that sources it; NULL if none */
     int64_t msgs;             /* in the stream; -1 if unknown */
     struct loss_view loss;    /* the messages that `to` would lack */

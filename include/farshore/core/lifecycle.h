@@ -101,6 +101,7 @@ enum life_steps {
     STEPS_REMOVE = 1 << 8,
     STEPS_MIRROR = 1 << 9,
     STEPS_MOVE = 1 << 10,
+    STEPS_CANCEL = 1 << 11,
 };
 
 /* The sets of rows that a strategy can have. */

@@ -47,6 +47,7 @@ struct plan_last_run {
     const char *from, *to; /* regions that the run moved writes from and to; NULL if unknown */
     int64_t age_ns;        /* since the run ended or last wrote to its journal */
     bool is_unfinished, is_acknowledged;
+    bool needs_both_regions; /* a switchover, failback or demote */
     const char *custom_step; /* id of a command or HTTP step that the run started, or NULL */
 };
 

@@ -107,7 +107,8 @@
     STEP_KIND(DO_OFFLINE, offline, "OFFLINE")                                                      \
     STEP_KIND(DO_LISTEN, listen, "LISTEN")                                                         \
     STEP_KIND(DO_WAKE_CLIENTS, wake_clients, "WAKE_CLIENTS")                                       \
-    STEP_KIND(DO_UNRESERVE, unreserve, "UNRESERVE")
+    STEP_KIND(DO_UNRESERVE, unreserve, "UNRESERVE")                                                \
+    STEP_KIND(DO_CANCEL_MOVE, cancel_move, "CANCEL_MOVE")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -24,6 +24,7 @@ enum phase {
     PHASE_COPY,
     PHASE_PROMOTE,
     PHASE_MOVE,
+    PHASE_CANCEL,
     PHASE_CONSUMERS,
     PHASE_VERIFY,
     PHASE_DNS,

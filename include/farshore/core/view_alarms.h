@@ -1,7 +1,7 @@
 /*
  * view_alarms.h - alarms about single streams, which no region's verdict and no mirror's state shows.
  *
- * All but ALARM_TWO_WRITERS are warnings. Texts are borrowed from the model until its next event.
+ * The first two are critical. Texts are borrowed from the model until its next event.
  * Source  docs/CONCEPTS.md "Stream alarms"
  */
 #ifndef FARSHORE_CORE_VIEW_ALARMS_H
@@ -19,8 +19,9 @@
 /* The most urgent first. */
 enum alarm_kind {
     ALARM_TWO_WRITERS, /* both domains accept writes, or the stale copy of a bucket did */
+    ALARM_NO_WRITES,   /* an origin accepts no writes, although its region responds */
     ALARM_UNFINISHED,  /* a run began to move the stream, and no run is active */
-    ALARM_MISPLACED,   /* the stream has no leader, and its placement names a silent region */
+    ALARM_MISPLACED,   /* the stream has no leader, because it moves to or from a silent region */
     ALARM_STOPPED,     /* a consumer has not been pulled since the old region returned */
     ALARM_WAITING,     /* clients wait on a consumer of a fenced stream */
     ALARM_ERASED,      /* the stale copy of any other stream accepted writes */
@@ -48,7 +49,9 @@ struct alarm_view {
     const char *consumer; /* ALARM_WAITING and ALARM_STOPPED; else NULL */
     const char *from;     /* the region that it left; NULL of ALARM_WAITING and ALARM_UNPROTECTED */
     const char *verb;     /* ALARM_UNFINISHED: of the run; else NULL */
-    int64_t writes;       /* ALARM_TWO_WRITERS and ALARM_ERASED: at least so many; else 0 */
+    const char *why,
+        *server;    /* ALARM_NO_WRITES: the cause, and the server that it ends with or NULL */
+    int64_t writes; /* ALARM_TWO_WRITERS and ALARM_ERASED: at least so many; else 0 */
     bool
         has_grown; /* ALARM_UNSURE: the stale copy stored messages, which may be the server's own */
     /* With a cause, `stream` in `from` is the loser, or was the mirror; `region` has the other one. */

@@ -42,8 +42,9 @@ struct run_view {
     int64_t contact_ns;            /* since its last report; 0 for RUN_HERE */
     int64_t reported_ns;           /* RUN_HERE: since this process last posted its state */
     bool is_lost;                  /* RUNNING, and silent for RUN_LOST_NS or RUN_QUIET_NS */
-    bool is_overdue;  /* RUNNING, and silent for RUN_OVERDUE_NS although heartbeats reach us */
-    const char *text; /* how it ended, or why it stopped; NULL none */
+    bool is_overdue;       /* RUNNING, and silent for RUN_OVERDUE_NS although heartbeats reach us */
+    bool has_failed_again; /* as in evt_run */
+    const char *text;      /* how it ended, or why it stopped; NULL none */
     const char *reason, *sentence; /* the reason and the confirmation phrase; NULL unknown */
     uint32_t steps;                /* of its plan */
     uint32_t known;                /* those that view_run_step() has */

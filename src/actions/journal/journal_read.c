@@ -224,6 +224,7 @@ static void take_outcome(struct journal_step *step, const struct line *line)
     }
     step->code = line->code;
     step->text = line->text.text;
+    step->failures = step->state == STEP_DONE ? 0 : step->failures + 1;
     step->took_ms = line->took_ms;
     step->ended_at_ns = line->at_ns;
 }

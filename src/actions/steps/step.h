@@ -250,6 +250,12 @@ enum fs_status step_send_lifted(struct step_ctx *ctx, struct api_reply *reply, s
 enum step_check step_query_owners(struct step_ctx *ctx, struct json_span subject,
                                   struct api_reply *reply);
 
+/* ---- step_cancel.c ---- */
+
+/* Ask the meta leader, through this region, to cancel the move of the step's stream. */
+enum fs_status step_send_cancel(struct step_ctx *ctx, const char *region, struct api_reply *reply,
+                                struct err *err);
+
 /* ---- step_drain.c and step_history.c ---- */
 
 /* Does each replica of the stream in this STREAM.INFO report only the parking subject? */

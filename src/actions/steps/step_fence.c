@@ -14,6 +14,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/core/edit.h"
 #include "farshore/core/lifted_limits.h"
 #include "farshore/core/move.h"
 #include "farshore/core/view_subjects.h"
@@ -90,9 +91,13 @@ static enum step_check check_all_subjects(struct step_ctx *ctx, const char *conf
 /* Check the subjects as the stream's own leader reports them. */
 static enum step_check check_leader(struct step_ctx *ctx)
 {
-    return step_check_stream(ctx) == STEP_CHECK_YES
-               ? step_evaluate_info(ctx, json_span_buf(&ctx->info.body))
-               : STEP_CHECK_NO_RESPONSE;
+    /* A stream that a dead region has left without a quorum responds, but its replicas accept no writes. */
+    bool is_led = step_check_stream(ctx) == STEP_CHECK_YES &&
+                  (!json_has(json_span_buf(&ctx->info.body), "cluster.name") ||
+                   json_has(json_span_buf(&ctx->info.body), "cluster.leader") ||
+                   plan_step_value(ctx->step, PLAN_INTERIM) != NULL || ctx->step->kind != DO_FENCE);
+    return is_led ? step_evaluate_info(ctx, json_span_buf(&ctx->info.body))
+                  : STEP_CHECK_NO_RESPONSE;
 }
 
 enum step_check step_check_assigned(struct step_ctx *ctx)
@@ -287,19 +292,32 @@ static unsigned find_exceeded(struct step_ctx *ctx, struct json_span info)
 
 /* ---- the updates ---- */
 
-/* A plan misses a move that had only just begun when the region died. */
-static void advise_cancel(const struct plan_step *step, struct api_reply *reply)
+/*
+ * The servers refuse an update that would change the placement of a moving stream. A dead origin's move
+ * is cancelled, and the fence then leaves the placement out: what a cancel leaves there depends on the
+ * servers' version.
+ */
+static enum fs_status fence_moving(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct strbuf command;
-    strbuf_init(&command, alloc_heap());
-    move_put_cancel(plan_step_key(step), step->stream, &command);
-    (void)snprintf(
-        reply->text, sizeof(reply->text),
-        "the servers are moving this stream. If both regions are up, wait and resume. Otherwise "
-        "cancel "
-        "the move, at the risk of its newest writes, and resume. Send as a system user: %.220s",
-        command.text);
-    strbuf_destroy(&command);
+    struct step_fence *fence = ctx->state;
+    const struct plan_step *step = ctx->step;
+    if (step->kind != DO_FENCE || plan_step_value(step, PLAN_AWAY) != NULL ||
+        plan_step_value(step, PLAN_INTERIM) != NULL) {
+        text_copy(reply->text, sizeof(reply->text),
+                  "the servers are moving this stream: resume the run when it has arrived");
+        return ST_OK;
+    }
+    const struct edit unplace = {"placement", NULL};
+    const char *planned = ctx->body;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    (void)step_send_cancel(ctx, step->region, reply, NULL); /* the fence works without it too */
+    enum fs_status status = edit_object(planned, strlen(planned), &unplace, 1, &body, err);
+    ctx->body = body.text;
+    status = status == ST_OK ? send_lifted(ctx, &fence->lifted, reply, err) : status;
+    ctx->body = planned;
+    strbuf_destroy(&body);
+    return status;
 }
 
 /* Read the stream's current config. After one origin was silent, no fence waits for another. */
@@ -359,7 +377,7 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
                                 : step_send_renewed(ctx, plan_renew_subjects, config, reply, err);
     api_reply_end(&info);
     if (status == ST_OK && reply->code == CODE_MOVING) {
-        advise_cancel(ctx->step, reply);
+        status = fence_moving(ctx, reply, err);
     }
     if (status == ST_OK && reply->outcome == OUTCOME_OK &&
         plan_step_value(ctx->step, PLAN_INTERIM) != NULL &&

@@ -435,36 +435,31 @@ static bool is_region_up(struct step_ctx *ctx, const char *region)
 static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watch,
                                   const char *source, struct err *err)
 {
-    const struct plan_step *step = ctx->step;
-    const char *const regions[] = {source, step->expect};
+    const char *const regions[] = {source, ctx->step->expect};
     struct api_reply reply = {.outcome = OUTCOME_REFUSED, .is_unsent = true};
-    char subject[STEP_SUBJECT_BYTES];
-    (void)snprintf(subject, sizeof(subject), PLAN_CANCEL_MOVE "%s.%s", plan_step_key(step),
-                   step->stream);
     bool is_safe = watch->is_inbound && watch->is_led_from_source;
     enum fs_status status = ST_OK;
     for (size_t i = 0; i < 2 && is_safe && status == ST_OK && reply.is_unsent; i++) {
-        const struct api_request request = {
-            .region = regions[i], .is_system = true, .subject = subject};
-        status = api_change(ctx->api, &ctx->right, &request, &reply, NULL);
+        status = step_send_cancel(ctx, regions[i], &reply, NULL);
     }
-    /* The reply would come from the stream's leader, so there usually is none. */
     bool is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
     api_reply_end(&reply);
-    if (is_sent) {
-        return err_set(err, ST_REFUSED,
-                       "%.60s lost its leader while it moved, so the move was cancelled: it stays "
-                       "in %.40s. If that region is down, run `farshore plan failover`. Otherwise "
-                       "resume this run when both regions are up",
-                       step->stream, source);
+    if (is_sent || (!is_safe && is_region_up(ctx, ctx->step->expect))) {
+        return err_set(
+            err, ST_REFUSED,
+            "%.60s lost its leader while it moved%s%.40s. If a region is down, run "
+            "`farshore plan failover`. Otherwise resume this run when both regions are up",
+            ctx->step->stream, is_sent ? ", so the move was cancelled: it stays in " : "",
+            is_sent ? source : "");
     }
+    /* The lock is usually in the destination, and no run can start without it. */
     struct strbuf command;
     strbuf_init(&command, alloc_heap());
-    move_put_cancel(plan_step_key(step), step->stream, &command);
+    move_put_cancel(plan_step_key(ctx->step), ctx->step->stream, &command);
     (void)err_set(err, ST_REFUSED,
-                  "%.60s lost its leader while it moved, and needs both regions to continue. To "
-                  "keep it in %.40s%s, send as a system user: %.220s",
-                  step->stream, source, is_safe ? "" : ", at the risk of its newest writes",
+                  "%.60s lost its leader while it moved: run `farshore plan failover`. If the lock "
+                  "died too, try to keep it in %.40s%s. Send as a system user: %.220s",
+                  ctx->step->stream, source, is_safe ? "" : ", at the risk of its newest writes",
                   command.text);
     strbuf_destroy(&command);
     return ST_REFUSED;

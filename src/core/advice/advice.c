@@ -49,7 +49,8 @@ static void add_stream(const struct step_view *step, char out[ADVICE_BYTES])
     bool is_plain = strlen(ref) < ADVICE_BYTES / 3 && strchr(ref, ',') == NULL &&
                     shell_word_is_plain(step->stream) &&
                     (step->account == NULL || shell_word_is_plain(step->account));
-    LINE_ADD(out, ADVICE_BYTES, " --streams ", is_plain ? ref : "STREAM");
+    LINE_ADD(out, ADVICE_BYTES, step->creates_empty ? " --create-empty " : " --streams ",
+             is_plain ? ref : "STREAM");
 }
 
 void step_command(const struct step_view *step, char out[ADVICE_BYTES])
@@ -64,9 +65,9 @@ void step_command(const struct step_view *step, char out[ADVICE_BYTES])
         line_add(out, ADVICE_BYTES, "plan ");
         line_add(out, ADVICE_BYTES, verb);
     }
-    if (step->run == NULL && (step->kind == STEP_UNFENCE || step->has_from) &&
+    if (step->run == NULL && (step->kind == STEP_UNFENCE || step->has_from || step->has_to) &&
         step->region != NULL) {
-        LINE_ADD(out, ADVICE_BYTES, " --from ",
+        LINE_ADD(out, ADVICE_BYTES, step->has_to ? " --to " : " --from ",
                  shell_word_is_plain(step->region) ? step->region : "REGION");
     }
     if (step->stream != NULL) {

@@ -49,7 +49,7 @@ static void text_count(struct step_view *out, int64_t count, const char *one, co
 }
 
 /* Append a text such as "ORDERS and 2 more". */
-static void text_names(struct step_view *out, const char *first, uint32_t count)
+void step_say_names(struct step_view *out, const char *first, uint32_t count)
 {
     text_name(out, first);
     if (count > 1) {
@@ -316,7 +316,7 @@ void step_text_unconfigured(const struct step_region *region, struct step_view *
         out->plan = "failover";
         step_say(out, "run `farshore plan failover`: no observer was running at the outage, so the "
                       "config of ");
-        text_names(out, region->unconfigured_name, region->unconfigured);
+        step_say_names(out, region->unconfigured_name, region->unconfigured);
         step_say(out, " is outdated");
         step_cost(out, needs_file(now)
                            ? "later changes are lost, unless you add --stream-config FILE"
@@ -329,7 +329,7 @@ void step_text_unconfigured(const struct step_region *region, struct step_view *
     }
     out->plan = "failover";
     step_say(out, "find the config of ");
-    text_names(out, region->unconfigured_name, region->unconfigured);
+    step_say_names(out, region->unconfigured_name, region->unconfigured);
     step_say(out, now->strategy->fence == FENCE_ON_RETURN ? ": a failover needs its subjects"
                                                           : ": a fence needs it");
     step_say(out, ", and this process never saw it");
@@ -380,16 +380,6 @@ void step_text_promote(const struct step_region *region, struct step_view *out)
     out->verb = "failover";
 }
 
-void step_text_disabled(const struct step_region *region, struct step_view *out)
-{
-    step_say(out, "free disk space on ");
-    text_names(out, region->disabled_name, region->disabled);
-    step_say(out, ", then restart NATS there: JetStream is disabled");
-    step_cost(out, region->is_target
-                       ? "until then the mirrors there copy nothing, and no failover is possible"
-                       : "until then the streams there are unavailable");
-}
-
 void step_text_keeper(const struct step_region *region, struct step_view *out)
 {
     step_say(out, "restart ");
@@ -419,7 +409,7 @@ void step_text_link(const struct step_region *region, struct step_view *out)
 void step_text_asleep(const struct step_region *region, struct step_view *out)
 {
     step_say(out, "reconnect mirror ");
-    text_names(out, region->asleep_name, region->asleep);
+    step_say_names(out, region->asleep_name, region->asleep);
     out->plan = "nudge";
     step_say(out, " with `farshore plan nudge`: the origin is back, but the mirror is in back-off");
     step_cost(out, "or wait: a mirror retries by itself within about a minute");
@@ -460,7 +450,7 @@ void step_text_late(const struct step_region *region, struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);
     step_say(out, "watch mirror ");
-    text_names(out, region->late_name, region->late);
+    step_say_names(out, region->late_name, region->late);
     step_say(out, ": the lag is over the limit");
     step_cost(out, "a failover now would ");
     cost_loss(out, &loss);
@@ -495,7 +485,7 @@ void step_text_bare(const struct step_region *region, struct step_view *out)
 {
     const struct situation *now = region->now;
     step_say(out, "create a mirror of ");
-    text_names(out, now->coverage.stream, now->coverage.bare);
+    step_say_names(out, now->coverage.stream, now->coverage.bare);
     step_say(out, " in ");
     step_say(out, now->coverage.standby);
     step_say(out, ": a failover from ");

@@ -30,7 +30,6 @@ void step_text_fence(const struct step_region *region, struct step_view *out);
 void step_text_unknown_loss(const struct step_region *region, struct step_view *out);
 void step_text_unknown_fence(const struct step_region *region, struct step_view *out);
 void step_text_promote(const struct step_region *region, struct step_view *out);
-void step_text_disabled(const struct step_region *region, struct step_view *out);
 void step_text_keeper(const struct step_region *region, struct step_view *out);
 void step_text_link(const struct step_region *region, struct step_view *out);
 void step_text_asleep(const struct step_region *region, struct step_view *out);
@@ -46,6 +45,18 @@ void step_text_trouble(const struct step_region *region, struct step_view *out);
 void step_text_retired(const struct step_region *region, struct step_view *out);
 void step_text_move(const struct step_region *region, struct step_view *out);
 void step_text_healthy(const struct step_region *region, struct step_view *out);
+
+void step_say_names(struct step_view *out, const char *first, uint32_t count);
+
+/* advice_text_stuck.c */
+void step_text_obstacle(const struct step_region *region, struct step_view *out);
+void step_text_disabled(const struct step_region *region, struct step_view *out);
+void step_text_no_writes(const struct step_region *region, struct step_view *out);
+void step_text_broken(const struct step_region *region, struct step_view *out);
+void step_text_empty_broken(const struct step_region *region, struct step_view *out);
+void step_text_cancel(const struct step_region *region, struct step_view *out);
+void step_text_misplaced(const struct step_region *region, struct step_view *out);
+void step_text_paused(const struct step_region *region, struct step_view *out);
 
 /* advice_text_moved.c */
 void step_text_served(const struct step_region *region, struct step_view *out);
@@ -68,7 +79,6 @@ void step_text_stale(const struct step_region *region, struct step_view *out);
 void step_text_held(const struct step_region *region, struct step_view *out);
 void step_text_failback(const struct step_region *region, struct step_view *out);
 void step_text_waiting(const struct step_region *region, struct step_view *out);
-void step_text_misplaced(const struct step_region *region, struct step_view *out);
 void step_text_harm(const struct step_region *region, struct step_view *out);
 void step_text_unplanned(const struct step_region *region, struct step_view *out);
 void step_text_unprotected(const struct step_region *region, struct step_view *out);

@@ -126,14 +126,6 @@ void step_text_waiting(const struct step_region *region, struct step_view *out)
         "until then these clients get no new messages, unless they bind to the promoted stream");
 }
 
-void step_text_misplaced(const struct step_region *region, struct step_view *out)
-{
-    LINE_ADD(out->text, ADVICE_BYTES, "cancel the move: ");
-    add_alarm(region->now, ALARM_MISPLACED, out);
-    LINE_ADD(out->cost, ADVICE_BYTES,
-             "until then the stream accepts no writes; the runbook has the request to send");
-}
-
 void step_text_harm(const struct step_region *region, struct step_view *out)
 {
     const struct situation *now = region->now;

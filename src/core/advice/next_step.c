@@ -231,6 +231,33 @@ static bool fits_no_lock(const struct step_region *region)
     return is_down(region) && region->now->has_lock == TRI_NO;
 }
 
+static bool fits_obstacle(const struct step_region *region)
+{
+    return fits_open(region) && region->now->obstacle.text != NULL;
+}
+
+static bool fits_broken(const struct step_region *region)
+{
+    return region->broken.count > 0;
+}
+
+static bool fits_only_broken(const struct step_region *region)
+{
+    return is_down(region) && region->is_only_broken;
+}
+
+static bool fits_empty_broken(const struct step_region *region)
+{
+    return fits_only_broken(region) && region->is_broken_empty &&
+           strategy_erases_origins(region->now->strategy);
+}
+
+static bool fits_cancel(const struct step_region *region)
+{
+    return region->misplaced_moves.count > 0 && region->now->has_quorum == TRI_YES &&
+           region->now->has_lock != TRI_NO;
+}
+
 /* A guard stops the fence of a stream whose config is unknown or outdated. */
 static bool fits_unconfigured(const struct step_region *region)
 {
@@ -357,6 +384,11 @@ static bool fits_disabled(const struct step_region *region)
     return region->disabled > 0;
 }
 
+static bool fits_no_writes(const struct step_region *region)
+{
+    return has_alarm(region, ALARM_NO_WRITES);
+}
+
 static bool fits_keeper(const struct step_region *region)
 {
     /* Advise a restart only if all servers are up. Otherwise it could cost a stream its quorum. */
@@ -470,6 +502,11 @@ static bool fits_dead_observer(const struct step_region *region)
     return region->now->dead_observer != NULL;
 }
 
+static bool fits_paused(const struct step_region *region)
+{
+    return region->paused > 0;
+}
+
 static bool fits_move(const struct step_region *region)
 {
     return region->role == ROLE_PRIMARY && strategy_has_verb(region->now->strategy, VERB_LEADER) &&
@@ -505,12 +542,16 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_down_no_quorum, step_text_no_quorum},
     {STEP_WAIT, SEV_CRIT, fits_down_no_leader, step_text_no_leader},
     {STEP_WATCH, SEV_CRIT, fits_no_lock, step_text_no_lock},
+    {STEP_WATCH, SEV_CRIT, fits_obstacle, step_text_obstacle},
     {STEP_PROMOTE, SEV_CRIT, fits_open, step_text_open},
+    {STEP_WATCH, SEV_CRIT, fits_empty_broken, step_text_empty_broken},
+    {STEP_RESTART, SEV_CRIT, fits_only_broken, step_text_broken},
     {STEP_WATCH, SEV_CRIT, fits_unconfigured, step_text_unconfigured},
     {STEP_FENCE, SEV_CRIT, fits_fence, step_text_fence},
     {STEP_WATCH, SEV_CRIT, fits_unknown_loss, step_text_unknown_loss},
     {STEP_WATCH, SEV_CRIT, fits_unknown_fence, step_text_unknown_fence},
     {STEP_PROMOTE, SEV_CRIT, fits_promote, step_text_promote},
+    {STEP_PROMOTE, SEV_CRIT, fits_cancel, step_text_cancel},
     {STEP_WATCH, SEV_CRIT, fits_misplaced, step_text_misplaced},
     {STEP_WATCH, SEV_CRIT, fits_served, step_text_served},
     {STEP_FLIP, SEV_CRIT, fits_flip_of_dead, step_text_flip},
@@ -518,6 +559,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_nowhere, step_text_nowhere},
     {STEP_WATCH, SEV_CRIT, fits_no_quorum, step_text_no_quorum},
     {STEP_RESTART, SEV_CRIT, fits_disabled, step_text_disabled},
+    {STEP_WATCH, SEV_CRIT, fits_no_writes, step_text_no_writes},
     {STEP_WATCH, SEV_CRIT, fits_diverted, step_text_diverted},
     {STEP_FLIP, SEV_CRIT, fits_flip_of_no_writes, step_text_flip},
     {STEP_FLIP, SEV_WARN, fits_unpinned, step_text_unpinned},
@@ -530,6 +572,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_away, step_text_away},
     {STEP_WATCH, SEV_WARN, fits_retired, step_text_retired},
     {STEP_RESTART, SEV_WARN, fits_keeper, step_text_keeper},
+    {STEP_RESTART, SEV_WARN, fits_broken, step_text_broken},
     {STEP_REPAIR_LINK, SEV_WARN, fits_link, step_text_link},
     {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_text_waiting},
     {STEP_FAILBACK, SEV_WARN, fits_waiting, step_text_waiting},
@@ -556,6 +599,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_bare, step_text_bare},
     {STEP_WAIT, SEV_UNKNOWN, fits_unjudged, step_text_unjudged},
     {STEP_WATCH, SEV_WARN, fits_dead_observer, step_text_dead_observer},
+    {STEP_WATCH, SEV_WARN, fits_paused, step_text_paused},
     {STEP_MOVE_LEADER, SEV_INFO, fits_move, step_text_move},
     {STEP_NOTHING, SEV_OK, fits_healthy, step_text_healthy},
 };
@@ -567,7 +611,7 @@ static bool is_about_region(const struct rule *rule)
            rule->fits != fits_no_quorum && rule->fits != fits_sick && rule->fits != fits_nowhere &&
            rule->fits != fits_spreading && rule->fits != fits_foreign &&
            rule->fits != fits_blocked_foreign && rule->fits != fits_open &&
-           rule->fits != fits_dead_observer;
+           rule->fits != fits_obstacle && rule->fits != fits_dead_observer;
 }
 
 /* True if the advice would start a run, or describes a state that runs cause temporarily. During a
@@ -601,7 +645,8 @@ static bool is_for_run(const struct rule *rule)
     return rule->fits == fits_back || rule->fits == fits_away || rule->fits == fits_retired ||
            rule->fits == fits_unprotected || rule->fits == fits_stalled ||
            rule->fits == fits_blocked_of_dead || rule->fits == fits_blocked_foreign ||
-           rule->fits == fits_diverted;
+           rule->fits == fits_diverted || rule->fits == fits_paused ||
+           rule->fits == fits_empty_broken || rule->fits == fits_misplaced;
 }
 
 /* The default verb for a step of this kind. The rule's text function may override it. */
@@ -628,6 +673,11 @@ static void apply_rule(const struct rule *rule, const struct situation *now,
     out->verb = verb_of(rule);
     out->region = is_about_region(rule) ? region->name : NULL;
     rule->describe(region, out);
+    /* Without --from, a failover starts from the region that is the primary now. */
+    if (region->verdict == VERDICT_DOWN && region->role == ROLE_STANDBY && out->region != NULL &&
+        text_equal(out->verb != NULL ? out->verb : out->plan, "failover")) {
+        out->has_from = true;
+    }
 }
 
 void next_step(struct situation *now, struct step_view *out)

@@ -74,6 +74,15 @@ struct step_region {
     /* Mirrors of its streams. unreported: UNKNOWN for a while. late: over the lag limit. */
     uint32_t asleep, stalled, unreported, late;
     const char *asleep_name, *stalled_name, *unreported_name, *late_name;
+    struct stream_count
+        broken; /* mirrors of its streams without a quorum; the rest is about the first */
+    const char *broken_server;
+    struct step_stream_name broken_origin;
+    bool is_broken_empty;                /* it holds no message */
+    bool is_only_broken;                 /* no other mirror is left to promote */
+    struct stream_count misplaced_moves; /* streams of other regions that are moving here */
+    uint32_t paused; /* controllers that deploy to it, and that farshore has left paused */
+    bool may_resume; /* resuming them would take no pods from the users */
     /* Its streams after a failover. */
     struct stream_count renamed;   /* promoted under another name, which reclaim can change */
     struct stream_count buckets;   /* not promoted at all; reclaim brings them back */
@@ -119,7 +128,11 @@ struct situation {
     int64_t dns_left_ns;    /* until the last old answer is gone; 0 there is none */
     const char *lock_home;  /* a silent region that has the lock's bucket; NULL none */
     const char *open_run;   /* a stopped switchover or failback; NULL none */
-    const char *unopened;   /* a restored stream that accepts no writes yet */
+    struct {
+        const char *step, *text; /* NULL: no resume of those two has just failed as before */
+        int64_t left_ns;         /* until it is worth another try */
+    } obstacle;
+    const char *unopened;      /* a restored stream that accepts no writes yet */
     const char *open_failover; /* the stopped run that should have opened it; NULL none */
     struct {
         const struct step_region *region; /* the target; NULL: it cannot be finished now */

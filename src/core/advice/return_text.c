@@ -144,28 +144,19 @@ static const char *advice_of_domain(enum return_moment moment)
                : NULL;
 }
 
-/* Name each stream that would move back by itself, with the request that cancels the move. */
-static void put_misplaced(const struct model *model, size_t region, const struct return_view *view,
-                          struct strbuf *out)
+static void put_misplaced(const struct return_view *view, struct strbuf *out)
 {
-    struct return_stream stream;
     STRBUF_PUT(out,
                "An application or controller has probably declared the stream again. A server of ",
                view->region,
                "\nthen gets a new copy, so the commands below would wait in vain. Remove "
                "`placement` from that\n"
-               "application, or stop it. Then cancel the move as a system user (there is usually "
-               "no reply):\n");
-    for (size_t at = 0; view_return_stream(model, region, &at, &stream);) {
-        if (stream.is_misplaced) {
-            strbuf_put(out, "$ ");
-            move_put_cancel(view_account_key(model, stream.account), stream.stream, out);
-            strbuf_put(out, "\n");
-        }
-    }
-    STRBUF_PUT(out, "Before nats-server 2.15, also set the stream's placement to ",
-               view->successor_region != NULL ? view->successor_region : "its new region",
-               " again.\n\n");
+               "application, or stop it. Then cancel the move while ",
+               view->region,
+               " is down:\n"
+               "$ farshore plan failover --from ");
+    strbuf_put_shell(out, view->region);
+    strbuf_put(out, "\n\n");
 }
 
 void return_advice(const struct model *model, size_t region, struct strbuf *out)
@@ -366,7 +357,7 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
     return_advice(model, region, out);
     STRBUF_PUT(out, "\n\n");
     if (view.misplaced != NULL) {
-        put_misplaced(model, region, &view, out);
+        put_misplaced(&view, out);
     }
     if (view.streams > 0) {
         put_streams(model, region, &view, out);

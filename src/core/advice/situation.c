@@ -8,6 +8,7 @@
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
 #include "core/health/stream_life.h"
+#include "core/health/stream_quorum.h"
 #include "core/health/subject_drift.h"
 #include "core/health/witness_impl.h"
 #include "core/health/writers.h"
@@ -20,6 +21,7 @@
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_kept.h"
+#include "farshore/core/view_kube.h"
 #include "farshore/core/view_return.h"
 #include "farshore/core/view_run.h"
 #include "farshore/core/view_topology.h"
@@ -28,6 +30,7 @@
 #include "topology_advice.h"
 
 #define OPEN_NS (24 * 60 * NS_PER_MINUTE) /* a stopped run is ignored after this */
+#define RETRY_NS (30 * NS_PER_S)          /* after a resume that failed again */
 #define START_NS (30 * NS_PER_S)          /* time for all servers of a region to return */
 
 static enum link_state worse_link_state(enum link_state a, enum link_state b)
@@ -174,6 +177,18 @@ static void count_stream(struct stream_count *streams, const char *name)
     streams->first = streams->count++ == 0 ? name : streams->first;
 }
 
+/* A mirror without messages comes first, because its stream can have its writes back at no cost. */
+static void count_broken(const struct stream_row *mirror, const struct stream_row *origin,
+                         const char *server, struct step_region *region)
+{
+    if (region->broken.count++ == 0 || (mirror->msgs == 0 && !region->is_broken_empty)) {
+        region->broken.first = mirror->stream;
+        region->broken_server = server;
+        region->broken_origin = (struct step_stream_name){origin->account, origin->stream};
+        region->is_broken_empty = mirror->msgs == 0;
+    }
+}
+
 /* Count a mirror for its origin's region. The configured standby is preferred as the target. */
 static void count_mirror(const struct model *model, const struct mirror_row *mirror, uint32_t home,
                          uint32_t standby, uint32_t targets[SITUATION_REGIONS],
@@ -194,7 +209,15 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
         versions_all_from(model, home, 2, 10, 0) == TRI_YES) {
         count_stream(&region->buckets, origin->stream);
     }
-    region->has_origins = region->has_origins || !has_moved;
+    const char *stopped_on = has_moved ? NULL : stream_broken_by(model, stream);
+    if (stopped_on != NULL) {
+        count_broken(stream, origin, stopped_on, region);
+    }
+    if (!has_moved) {
+        region->is_only_broken =
+            stopped_on != NULL && (region->is_only_broken || !region->has_origins);
+        region->has_origins = true;
+    }
     if (!has_moved && !saved_config_counts(model, mirror->origin) &&
         is_first_away(model, mirror, home)) {
         region->outdated += origin->raw_config != NULL ? 1 : 0;
@@ -236,7 +259,10 @@ static void read_mirrors(const struct model *model, uint32_t standby, struct sit
     for (uint32_t i = 0; i < model->shown_count; i++) {
         const struct mirror_row *mirror = &model->mirrors[model->shown[i]];
         mirrors_read_ahead(model, i);
-        uint32_t home = stream_home(model, &model->streams[mirror->origin]);
+        const struct stream_row *origin = &model->streams[mirror->origin];
+        uint32_t home = stream_stranded_by(model, origin);
+        home = home != ROW_NONE && !stream_needs_cancel(model, origin) ? home
+                                                                       : stream_home(model, origin);
         if (home < out->region_count && model->streams[mirror->stream].region != home) {
             count_mirror(model, mirror, home, standby, targets, out);
         }
@@ -561,12 +587,27 @@ static void read_unfinished(struct situation *out)
                      from->verdict == VERDICT_UNKNOWN;
     if (verb != VERB_FAILOVER && verb != VERB_RECLAIM) {
         out->unfinished.region = step_region_is_up(from) ? to : NULL;
-        out->unfinished.run = out->open_run;
+        out->unfinished.run = out->obstacle.text == NULL ? out->open_run : NULL;
         out->unfinished.verb = name_of(&names_plan_verb, verb);
     } else if (is_silent || (step_region_is_up(from) && from->moved.state != MOVED_UNSERVED)) {
         out->unfinished.region = to;
-        out->unfinished.run = is_silent ? out->open_failover : NULL;
+        out->unfinished.run = is_silent && out->obstacle.text == NULL ? out->open_failover : NULL;
         out->unfinished.verb = is_silent ? name_of(&names_plan_verb, verb) : "reclaim";
+    }
+}
+
+static void read_obstacle(const struct model *model, enum run_place place,
+                          const struct run_view *run, struct situation *out)
+{
+    for (uint32_t i = 0; run->has_failed_again && run->for_ns < RETRY_NS && i < run->known; i++) {
+        struct run_step_view step;
+        view_run_step(model, place, i, &step);
+        if (step.state != ACT_STEP_DONE && step.text != NULL && step.text[0] != '\0') {
+            out->obstacle.step = step.id;
+            out->obstacle.text = step.text;
+            out->obstacle.left_ns = RETRY_NS - run->for_ns;
+            return;
+        }
     }
 }
 
@@ -608,11 +649,44 @@ static void read_runs(const struct model *model, struct situation *out)
         const struct step_region *from = find_region(out, newest->from);
         bool is_moot = step_region_is_up(from) &&
                        from->successor == NULL; /* it is back, and has its streams */
-        /* A move needs both regions. Once the one that it leaves is dead, a failover replaces it. */
-        bool is_dead = from != NULL && from->verdict == VERDICT_DOWN;
-        out->open_run = is_live_move && !is_dead ? newest->run : NULL;
+        /* A move needs both regions. While either is lost, a failover is the way on. */
+        const struct step_region *to = find_region(out, newest->to);
+        bool can_move =
+            (from == NULL || step_region_is_up(from)) && (to == NULL || step_region_is_up(to));
+        out->open_run = is_live_move && can_move ? newest->run : NULL;
+        read_obstacle(model, (enum run_place)(newest - runs), newest, out);
         out->open_failover = is_live_move || is_moot ? NULL : newest->run;
     }
+}
+
+/* This parses every config, so it waits for an outage. */
+static void read_misplaced(const struct model *model, uint32_t region, struct step_region *out)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (stream_sent_to(model, row) == region && stream_needs_cancel(model, row) &&
+            !coverage_is_own(row->stream)) {
+            count_stream(&out->misplaced_moves, row->stream);
+        }
+    }
+}
+
+static void read_paused(const struct model *model, uint32_t region, struct step_region *out)
+{
+    const struct evt_kube_managed *nack = view_kube_nack(model, region);
+    const struct evt_kube_app *app = NULL;
+    bool is_in_sync = true;
+    for (size_t at = 0; (app = view_kube_next_gitops(model, &at)) != NULL;) {
+        if (app->is_paused && !app->is_automated && app->ref.kind != KUBE_APPLICATION_SET &&
+            view_kube_destination(model, app) == region) {
+            out->paused++;
+            is_in_sync =
+                is_in_sync && app->ref.kind == KUBE_APPLICATION && text_equal(app->sync, "Synced");
+        }
+    }
+    bool has_nack = nack != NULL && nack->is_paused;
+    out->paused += has_nack ? 1 : 0;
+    out->may_resume = !has_nack && (is_in_sync || out->role == ROLE_STANDBY);
 }
 
 void situation_read(const struct model *model, struct situation *out)
@@ -656,6 +730,11 @@ void situation_read(const struct model *model, struct situation *out)
         /* This scans all mirrors. For other regions, it is computed only if the step names them. */
         if (out->regions[i].has_origins && out->regions[i].verdict == VERDICT_DOWN) {
             view_total_loss(model, i, &out->regions[i].loss);
+        }
+        if (out->regions[i].verdict == VERDICT_DOWN) {
+            read_misplaced(model, i, &out->regions[i]);
+        } else if (view_kube_config(model) != NULL) {
+            read_paused(model, i, &out->regions[i]);
         }
     }
     struct quorum_advice advice;

@@ -89,6 +89,7 @@ static void free_stream(struct model *model, uint32_t stream)
     model_set_raw(model, &row->sources, NULL);
     model_free_text(model, &row->peers);
     model_free_text(model, &row->raft);
+    model_free_text(model, &row->stuck_server);
     subject_forget(model, row);
     memset(row, 0, sizeof(*row));
     row->region = ROW_NONE;
@@ -277,7 +278,6 @@ static bool has_left(const struct model *model, uint32_t server)
         return judge_lists_peer(model, server) == TRI_NO;
     }
     return is_away && row->has_jetstream && judge_answers(model, row->region) &&
-           model_age(model, row->since.mono_ns) >= FORGET_NS &&
            judge_lists_peer(model, server) == TRI_NO;
 }
 

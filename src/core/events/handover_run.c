@@ -83,7 +83,8 @@ void hand_over_run(const struct model *model, const struct event_sink *out)
                                     .age_ns = run.for_ns,
                                     .text = run.text,
                                     .reason = run.reason,
-                                    .sentence = run.sentence}};
+                                    .sentence = run.sentence,
+                                    .has_failed_again = run.has_failed_again}};
     emit(model, out, &event);
     emit_steps(model, &run, out);
 }

@@ -316,7 +316,11 @@ static void apply_write(struct model *model, const struct event *any)
     text_copy(owner, sizeof(owner), row->stream);
     enum write_result before = row->result;
     bool is_first = row->mono_ns == NEVER;
+    bool had_failed = write_has_failed(row);
     row->result = event->result;
+    if (had_failed != write_has_failed(row)) {
+        row->failing_mono_ns = had_failed ? 0 : model->mono_ns;
+    }
     row->code = event->code;
     row->rtt_ns = wide_clamp(event->rtt_ns, -1, INTERVAL_MAX_NS);
     row->mono_ns = time_of_answer(model, row->rtt_ns, row->mono_ns);
@@ -426,6 +430,7 @@ static const struct state_field write_columns[] = {
     COLUMN("result_mono_ns", mono_ns, STATE_TIME),
     COLUMN_REF("owner_region", owner_region, region_table),
     COLUMN_ADDED("account_key", account_key, STATE_TEXT),
+    COLUMN_ADDED("failing_mono_ns", failing_mono_ns, STATE_TIME),
 };
 #undef ROW
 

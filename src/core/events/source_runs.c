@@ -178,6 +178,7 @@ static void apply_run(struct model *model, const struct event *any)
     model_set_text(model, &row->sentence, event->sentence);
     row->steps_all = wide_count(event->steps);
     row->state = event->state;
+    row->has_failed_again = event->has_failed_again;
     int64_t contact_ns = model->mono_ns - (event->is_here ? 0 : age_of(event->age_ns));
     row->received_mono_ns = is_new ? contact_ns : wide_later(row->received_mono_ns, contact_ns);
     if (is_new && !event->is_here && model->holder_count > 0 &&
@@ -356,6 +357,7 @@ static const struct event_field run_fields[] = {
     TEXT("text", run.text),
     TEXT("reason", run.reason),
     TEXT("sentence", run.sentence),
+    BOOL("has_failed_again", run.has_failed_again),
 };
 
 static const struct event_field step_fields[] = {
@@ -441,6 +443,7 @@ static const struct state_field run_columns[] = {
     COLUMN("steps", steps_all, STATE_I64),
     COLUMN_SINCE("since", since),
     COLUMN("heard_mono_ns", received_mono_ns, STATE_TIME),
+    COLUMN_ADDED("has_failed_again", has_failed_again, STATE_BOOL),
 };
 #undef ROW
 

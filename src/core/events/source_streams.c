@@ -122,6 +122,16 @@ static void take_state(struct stream_row *row, const struct evt_stream *event)
     row->consumers = wide_count(event->consumers);
 }
 
+static void note_members(struct model *model, struct stream_row *row,
+                         const struct evt_stream *event)
+{
+    model_set_text(model, &row->peers, event->peers != NULL ? event->peers : row->peers);
+    if (event->lost_leader != NULL) {
+        model_set_text(model, &row->stuck_server, event->server);
+        row->stuck_mono_ns = model->mono_ns;
+    }
+}
+
 static void apply_stream(struct model *model, const struct event *any)
 {
     const struct evt_stream *event = &any->u.stream;
@@ -135,7 +145,7 @@ static void apply_stream(struct model *model, const struct event *any)
     moved_note_sample(model, row, event);
     row->seen_mono_ns = model->mono_ns;
     row->gone_mono_ns = NEVER;
-    model_set_text(model, &row->peers, event->peers != NULL ? event->peers : row->peers);
+    note_members(model, row, event);
     if (!event->is_leader) {
         origin_note_replica(model, row, event);
     } else if (origin_is_applying(model, row, event)) {
@@ -542,10 +552,11 @@ static void apply_stream_config(struct model *model, const struct event *any)
 
 /* ---- the end of a reply ---- */
 
-/* Log only a server that had JetStream: it has run out of disk or memory. */
+/* Only a server that is configured with JetStream counts: it has run out of disk or memory. */
 static void note_disabled(struct model *model, struct server_row *row, bool is_disabled)
 {
-    bool had_it = row->streams_mono_ns != NEVER || row->leads_mono_ns != NEVER;
+    bool had_it =
+        row->has_jetstream || row->streams_mono_ns != NEVER || row->leads_mono_ns != NEVER;
     if (is_disabled == row->is_disabled || (is_disabled && !had_it)) {
         return;
     }
@@ -614,6 +625,7 @@ static const struct event_field stream_fields[] = {
     TEXT("account_key", stream.account_key),
     TEXT("peers", stream.peers),
     TEXT("raft", stream.raft),
+    TEXT("lost_leader", stream.lost_leader),
 };
 
 static const struct event_field mirror_fields[] = {
@@ -846,6 +858,9 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("shared_region", shared.region, STATE_NUMBER),
     COLUMN_ADDED("shared_is_rpo_at_least", shared.is_rpo_at_least, STATE_BOOL),
     COLUMN_ADDED("quorum_lost_mono_ns", quorum_lost_mono_ns, STATE_TIME),
+    COLUMN_ADDED("stuck_server", stuck_server, STATE_TEXT),
+    COLUMN_ADDED("stuck_mono_ns", stuck_mono_ns, STATE_TIME),
+    COLUMN_ADDED("refuses_writes", refuses_writes, STATE_BOOL),
 };
 #undef ROW
 

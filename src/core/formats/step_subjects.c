@@ -67,7 +67,9 @@ DECLARE(prove, LIST(PROVES(REQUIRED)), .failover = MIRROR, .recipe = RECIPE_REST
 #define SETS_SUBJECTS                                                                              \
     STREAM(REQUIRED, "UPDATE.{stream}"), STREAM(REQUIRED, "NAMES"),                                \
         STREAM(SOMETIMES, "INFO.{stream}")
-DECLARE(fence, LIST(SETS_SUBJECTS), .failover = ORIGIN, .reclaim = MIRROR);
+#define CANCELS(need) SYS(need, "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.{account}.{stream}")
+DECLARE(cancel_move, LIST(UPDATES, CANCELS(REQUIRED)));
+DECLARE(fence, LIST(SETS_SUBJECTS, CANCELS(SOMETIMES)), .failover = ORIGIN, .reclaim = MIRROR);
 DECLARE(unfence, LIST(SETS_SUBJECTS));
 DECLARE(promote, LIST(UPDATES, STREAM(SOMETIMES, "NAMES")), .failover = MIRROR, .reclaim = ORIGIN,
         .recipe = RECIPE_IN_PLACE);
@@ -200,8 +202,7 @@ DECLARE(retain, LIST(UPDATES));
 DECLARE(move, LIST(STREAM(SOMETIMES, "LEADER.STEPDOWN.{stream}"), UPDATES,
                    LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "DELETE.{stream}.*"),
                    CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"), APP(SOMETIMES, "$JS.API.INFO"),
-                   JSZ(SOMETIMES),
-                   SYS(SOMETIMES, "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.{account}.{stream}")));
+                   JSZ(SOMETIMES), CANCELS(SOMETIMES)));
 DECLARE(renew_tail,
         LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
         .any = TAIL);

@@ -450,6 +450,20 @@ const struct guard guard_names = {
 
 /* ---- a mirror that is deleted for its origin's move ---- */
 
+static void note_single_region(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; plan->verb == VERB_SWITCHOVER && i < plan->stream_count; i++) {
+        if (plan->streams[i].is_relocated && plan->streams[i].lack == NULL) {
+            FIND_REASON(ctx, "one-region", NULL, NULL, GUARD_GO, 0, "only ", plan->to,
+                        " has a whole copy of a stream while its mirror moves to ", plan->from);
+            guard_set_note(ctx);
+            SET_REMEDY(ctx, "--parallel-moves limits how many streams are in that state at once.");
+            return;
+        }
+    }
+}
+
 static void check_detached(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -483,6 +497,7 @@ static void check_detached(struct guard_ctx *ctx)
             guard_set_risk(ctx, RISK_UNMIRRORED_MOVE, -1);
         }
     }
+    note_single_region(ctx);
 }
 
 const struct guard guard_detached = {
@@ -500,4 +515,6 @@ const struct guard guard_detached = {
     .warn = "A work queue or interest stream can drop messages if it moves "
             "while it is mirrored. So its mirror is deleted first, and created again afterwards. "
             "Or a stream with one replica moves while a server is older than 2.15.",
+    .note = "A switchover moves each mirror after its origin. If the new primary dies meanwhile, "
+            "the stream is down until that region returns.",
 };

@@ -329,6 +329,12 @@ static void check_cooldown(struct guard_ctx *ctx)
                        last->age_ns < COOLDOWN_NS;
     const char *ago = last->age_ns >= 0 ? ready_print_time(&age, last->age_ns) : "?";
     enum guard_state state = last->is_acknowledged ? GUARD_GO : GUARD_WARN;
+    if (last->is_unfinished && last->needs_both_regions &&
+        verb_has(ctx->plan->verb, VERB_NEEDS_DEATH) && !ctx->plan->assumes_death) {
+        FIND(ctx, GUARD_GO, last->age_ns, last->run, " cannot continue without ", ctx->plan->from,
+             ", so this run supersedes it");
+        return;
+    }
     if (last->is_unfinished) {
         FIND_REASON(ctx, "unfinished", NULL, last->run, state, last->age_ns, last->run,
                     " is unfinished (last active ", ago,
@@ -357,8 +363,8 @@ const struct guard guard_cooldown = {
     .accepts = "a new run despite an unfinished or recent one",
     .remedy = "Finish the earlier run with `farshore run --resume RUN`, or accept a new run with "
               "--waive G13.",
-    .go = "No run is unfinished, and no run of the last hour went in the opposite "
-          "direction.",
+    .go = "No run is unfinished, and no run of the last hour went in the opposite direction. A "
+          "failover supersedes an unfinished switchover, failback or demote.",
     .warn = "There is such a run, and it was not acknowledged.",
 };
 

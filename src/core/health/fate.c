@@ -17,6 +17,7 @@
 #include "origin_break.h"
 #include "sourcing.h"
 #include "stream_life.h"
+#include "stream_quorum.h"
 
 #define MIRROR_DUE_NS (10 * NS_PER_S) /* time allowed for a new stream to get its mirror */
 
@@ -90,6 +91,8 @@ static void evaluate_mirrored(const struct model *model, const struct mirror_cho
     add_if(out, origin->mirror != ROW_NONE && model->mirrors[origin->mirror].origin != choice->best,
            FATE_CHAINED); /* in a switchover the two can seem to mirror each other */
     add_if(out, mirror_is_foreign(model, row), FATE_EXTERNAL);
+    out->stopped_on = stream_broken_by(model, &model->streams[choice->best]);
+    add_if(out, out->stopped_on != NULL, FATE_NO_QUORUM);
     add_if(out, out->reasons == 0 && !may_have_name && stream_is_bucket(origin->stream),
            FATE_BUCKET);
     out->action = out->reasons != 0 ? FATE_LEAVE_OUT : FATE_PROMOTE;
@@ -173,7 +176,8 @@ static void evaluate_unmirrored(const struct model *model, const struct stream_r
 static bool has_fate(const struct model *model, const struct stream_row *row, uint32_t to)
 {
     if (row->account == NULL || to == ROW_NONE || wiring_is_stretched(model) ||
-        stream_region(model, row) == to || coverage_is_own(row->stream) ||
+        (stream_region(model, row) == to && stream_stranded_by(model, row) == ROW_NONE) ||
+        coverage_is_own(row->stream) ||
         (row->mirror != ROW_NONE && row->first_mirror == ROW_NONE)) {
         return false;
     }

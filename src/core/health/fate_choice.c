@@ -12,6 +12,7 @@
 #include "fate_impl.h"
 #include "origin_break.h"
 #include "shortfall.h"
+#include "stream_quorum.h"
 
 /* Compared in this order; higher is better. */
 enum rank {
@@ -64,7 +65,8 @@ static struct candidate rank(const struct model *model, const struct mirror_row 
     for (size_t i = 0; i < options->mirror_count; i++) {
         out.ranks[RANK_NAMED] |= fate_is_named(model, options->mirrors[i], mirror) ? 1 : 0;
     }
-    out.ranks[RANK_EXISTS] = mirror->gone_mono_ns == NEVER && !mirror_is_foreign(model, row);
+    out.ranks[RANK_EXISTS] = mirror->gone_mono_ns == NEVER && !mirror_is_foreign(model, row) &&
+                             stream_broken_by(model, mirror) == NULL;
     out.ranks[RANK_MESSAGES] = rank_messages(model, row);
     out.ranks[RANK_CONFIG] = (row->is_partial ? 0 : 4) + (row->renames ? 0 : 2) +
                              (stream_traits_smaller(&mirror->traits, &origin->traits) == NULL);

@@ -50,6 +50,7 @@ static enum empty_choice find_choice(const struct model *model, const struct fat
 static bool lacks_usable_mirror(const struct stream_fate *fate, const char *config)
 {
     return fate->action == FATE_LOSE || fate_has(fate, FATE_ONLY_SOURCED) ||
+           fate_has(fate, FATE_NO_QUORUM) ||
            (fate->action == FATE_PROMOTE &&
             (mqtt_is_handshake(fate->stream) ||
              json_is_true(json_span_text(config), "allow_msg_counter")));
@@ -88,7 +89,10 @@ void fate_apply_emptying(const struct model *model, const struct stream_row *row
 {
     enum empty_choice choice =
         options->creates_empty ? find_choice(model, options, fate) : EMPTY_NOT_CHOSEN;
-    if (choice == EMPTY_NOT_CHOSEN || fate_obstacle_of_emptying(fate, config) != NULL) {
+    /* A restart would give the mirror its messages back, so no standing choice covers that. */
+    if (choice == EMPTY_NOT_CHOSEN ||
+        (fate_has(fate, FATE_NO_QUORUM) && choice != EMPTY_BY_OPTION) ||
+        fate_obstacle_of_emptying(fate, config) != NULL) {
         return;
     }
     if (row != NULL) {

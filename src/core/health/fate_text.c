@@ -88,7 +88,10 @@ const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names
     X(EMPTIED, "emptied", NOTE, "created empty", "{s} is created empty in {t}{d}", "")             \
     X(EMPTIED_OVER, "emptied-over-limit", LOSS, "over its limit",                                  \
       "{s} is created empty in {t}{d}, more than its limit in failover.accept",                    \
-      "let its consumers catch up, or raise the limit in failover.accept")
+      "let its consumers catch up, or raise the limit in failover.accept")                      \
+    X(NO_QUORUM, "no-quorum", CHANGE, "no quorum",                                                 \
+      "{s} is left out: its mirror {m} has no quorum until {d} is restarted",                      \
+      "restart the servers on which the mirror's replicas have stopped, one at a time")
 
 #define AS_NAME(id, word, level, label, explanation, remedy) [FATE_##id] = (word),
 #define AS_ROW(id, word, level, label, explanation, remedy)                                           \
@@ -199,6 +202,8 @@ static void add_detail(const struct stream_fate *fate, enum fate_reason reason, 
     } else if (reason == FATE_ONLY_SOURCED || reason == FATE_IS_SOURCE || reason == FATE_VIRTUAL ||
                reason == FATE_SOURCE_PARTIAL || reason == FATE_SOURCE_SKIPS) {
         LINE_ADD(out, FATE_TEXT_BYTES, fate->sourcer);
+    } else if (reason == FATE_NO_QUORUM) {
+        LINE_ADD(out, FATE_TEXT_BYTES, fate->stopped_on);
     } else if (reason == FATE_NO_LOGIN) {
         LINE_ADD(out, FATE_TEXT_BYTES, fate->account);
     } else if (reason == FATE_CHOICE) {

@@ -3,6 +3,7 @@
  */
 #include "fate_impl.h"
 #include "loss.h"
+#include "stream_quorum.h"
 
 void fate_add_loss(struct total_loss_view *total, const struct stream_fate *fate)
 {
@@ -52,12 +53,14 @@ void view_total_loss(const struct model *model, size_t origin_region, struct tot
         streams_read_ahead(model, i);
         /* An origin that was never seen may be in any region, so it counts for each. */
         if (row->account == NULL || (origin_region != SIZE_MAX && row->region != ROW_NONE &&
-                                     row->region != origin_region)) {
+                                     stream_fails_with(model, row) != origin_region)) {
             continue;
         }
         struct fate_options options = configured;
         struct stream_fate fate;
-        if (options.to == NULL || row->region != roles.primary || row->region == ROW_NONE) {
+        if (stream_stranded_by(model, row) != ROW_NONE) {
+            options.to = model->regions[row->region].name;
+        } else if (options.to == NULL || row->region != roles.primary || row->region == ROW_NONE) {
             options.to = find_target(model, row, roles.standby);
         }
         if (fate_with_writes(model, i, &options, &writes, &fate)) {

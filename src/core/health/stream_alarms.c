@@ -20,7 +20,9 @@
 #include "farshore/core/wide.h"
 #include "judge.h"
 #include "moved.h"
+#include "refused_writes.h"
 #include "stream_life.h"
+#include "stream_quorum.h"
 
 #define RUN_DELAY_NS (5 * NS_PER_S)        /* time for another process's run to become known */
 #define MOVE_SHOWN_NS (60 * NS_PER_MINUTE) /* longer only while the stream is unprotected */
@@ -33,7 +35,7 @@ static const char *const alarm_names[] = {
     [ALARM_WAITING] = "CLIENTS WAITING",  [ALARM_MOVED] = "MOVED",
     [ALARM_UNPROTECTED] = "UNPROTECTED",  [ALARM_TWO_WRITERS] = "TWO WRITERS",
     [ALARM_STOPPED] = "CONSUMER STOPPED", [ALARM_ERASED] = "WRITES ERASED",
-    [ALARM_UNSURE] = "WRITES UNKNOWN",
+    [ALARM_UNSURE] = "WRITES UNKNOWN",    [ALARM_NO_WRITES] = "NO WRITES",
 };
 const struct name_table names_alarm_kind = {alarm_names, ALARM_KINDS};
 
@@ -143,7 +145,7 @@ static void evaluate_move(struct model *model, struct stream_row *row)
 
 /* ---- a lost quorum during a run ---- */
 
-static bool is_run_active(const struct model *model)
+bool alarms_is_run_active(const struct model *model)
 {
     for (uint32_t i = 0; i < model->run_count; i++) {
         const struct run_row *run = &model->runs[i];
@@ -163,7 +165,7 @@ bool alarms_defer_quorum_loss(struct model *model, const char *account, const ch
 {
     uint32_t at = account != NULL ? model_find_stream(model, account, stream) : ROW_NONE;
     struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
-    if (row == NULL || !is_run_active(model) || !is_moved_by_run(model, row, model->at_ns)) {
+    if (row == NULL || !alarms_is_run_active(model) || !is_moved_by_run(model, row, model->at_ns)) {
         return false;
     }
     if (row->quorum_lost_mono_ns == 0) {
@@ -294,6 +296,7 @@ void alarms_evaluate(struct model *model)
 {
     evaluate_streams(model);
     evaluate_consumers(model);
+    refused_writes_evaluate(model);
 }
 
 /* ---- views ---- */
@@ -322,7 +325,7 @@ static bool read_unfinished(const struct model *model, const struct move_row *mo
                             .from = move->from,
                             .verb = move->verb};
     if (out->account == NULL || out->region == NULL || out->from == NULL || out->verb == NULL ||
-        is_run_active(model) || is_still_home(model, move, out->account)) {
+        alarms_is_run_active(model) || is_still_home(model, move, out->account)) {
         return false;
     }
     run_switch_route(out->verb, &out->from, &out->region);
@@ -368,11 +371,24 @@ static bool read_of_pair(const struct model *model, const struct stream_row *row
     return true;
 }
 
+/* The silent region that a stream without a leader was moving to or from; ROW_NONE. */
+static uint32_t misplaced_by(const struct model *model, const struct stream_row *row)
+{
+    if (row->is_from_leader) {
+        return ROW_NONE;
+    }
+    uint32_t region = stream_stranded_by(model, row);
+    return region != ROW_NONE ? region : stream_sent_to(model, row);
+}
+
 static bool is_raised_by(const struct model *model, enum alarm_kind kind,
                          const struct stream_row *row)
 {
     if (kind == ALARM_MISPLACED) {
-        return row->former_region != NULL && stream_life(model, row) == LIFE_MISPLACED;
+        return misplaced_by(model, row) != ROW_NONE;
+    }
+    if (kind == ALARM_NO_WRITES) {
+        return row->refuses_writes;
     }
     if (kind == ALARM_MOVED) {
         return row->is_move_raised && row->moved_from != NULL;
@@ -391,7 +407,9 @@ static bool read_of_stream(const struct model *model, enum alarm_kind kind,
     }
     *out = alarm_of(model, row, kind);
     if (kind == ALARM_MISPLACED) {
-        out->from = row->former_region;
+        out->from = model->regions[misplaced_by(model, row)].name;
+    } else if (kind == ALARM_NO_WRITES) {
+        out->why = refused_writes_cause(model, row, &out->server);
     } else if (alarm_is_of_return(kind)) {
         out->from = row->harm.region;
         out->writes = kind != ALARM_UNSURE ? harm_writes(&row->harm) : 0;
@@ -483,7 +501,7 @@ bool alarm_is_of_return(enum alarm_kind kind)
 
 enum severity severity_of_alarm(enum alarm_kind kind)
 {
-    return kind == ALARM_TWO_WRITERS ? SEV_CRIT : SEV_WARN;
+    return kind == ALARM_TWO_WRITERS || kind == ALARM_NO_WRITES ? SEV_CRIT : SEV_WARN;
 }
 
 const char *alarm_remedy(const struct alarm_view *alarm)
@@ -538,9 +556,12 @@ void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uin
                  " is unfinished");
         break;
     case ALARM_MISPLACED:
-        LINE_ADD(out, ALARM_TEXT_BYTES, "stream ", alarm->stream,
-                 " has no leader, and its placement names ", alarm->from,
-                 ", which does not respond");
+        LINE_ADD(out, ALARM_TEXT_BYTES, "stream ", alarm->stream, " has no leader: its move needs ",
+                 alarm->from, ", which does not respond");
+        break;
+    case ALARM_NO_WRITES:
+        LINE_ADD(out, ALARM_TEXT_BYTES, "stream ", alarm->stream, " in ", alarm->region,
+                 " accepts no writes: ", alarm->why, alarm->server);
         break;
     case ALARM_WAITING:
         LINE_ADD(out, ALARM_TEXT_BYTES, "clients wait on consumer ", alarm->consumer,

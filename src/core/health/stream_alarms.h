@@ -34,4 +34,7 @@ void alarms_log_each(struct model *model, struct alarm_log *log, enum alarm_kind
                      uint32_t index);
 void alarms_log_rest(struct model *model, const struct alarm_log *log);
 
+/* Is a run active, or has one just ended? Its steps explain much that would otherwise be an alarm. */
+bool alarms_is_run_active(const struct model *model);
+
 #endif

@@ -6,8 +6,10 @@
 #include "stream_life.h"
 
 #include "core/model/wiring.h"
+#include "core/util/versions.h"
 #include "judge.h"
 #include "moved.h"
+#include "stream_quorum.h"
 
 enum stream_role stream_last_role(const struct model *model, const struct stream_row *row)
 {
@@ -57,12 +59,15 @@ static enum stream_role role_of_copy(const struct model *model, const struct str
     return best;
 }
 
-/* For some minutes after a region's death, servers accept a move to it, which costs the stream its quorum. */
-static bool is_sent_to_dead_region(const struct model *model, const struct stream_row *row)
+/*
+ * A cancel returns a moving stream to its old replicas. From 2.15 on the stream's own leader has to do
+ * that, so a stream without one can only be failed over.
+ */
+bool stream_needs_cancel(const struct model *model, const struct stream_row *row)
 {
-    uint32_t former = moved_former_region(model, row);
-    return former != ROW_NONE && !row->is_from_leader && !judge_answers(model, former) &&
-           json_is_text(json_span_text(row->raw_config), "placement.cluster", row->former_region);
+    return stream_sent_to(model, row) != ROW_NONE &&
+           (stream_stranded_by(model, row) == ROW_NONE ||
+            versions_all_from(model, ROW_NONE, 2, 15, 0) != TRI_YES);
 }
 
 enum life_state stream_life(const struct model *model, const struct stream_row *origin)
@@ -70,7 +75,10 @@ enum life_state stream_life(const struct model *model, const struct stream_row *
     struct life_evidence evidence = {role_of(model, origin), role_of_copy(model, origin),
                                      stream_copies(model, origin) == COPY_HERE ? FACT_ONE_REGION
                                                                                : 0};
-    if (is_sent_to_dead_region(model, origin)) {
+    if (evidence.origin == STREAM_IS_WRITER && stream_stranded_by(model, origin) != ROW_NONE) {
+        evidence.origin = STREAM_IS_DEAD;
+    }
+    if (stream_needs_cancel(model, origin)) {
         evidence = (struct life_evidence){STREAM_IS_DEAD, evidence.mirror, FACT_MOVING};
     }
     return life_state_of(&evidence);

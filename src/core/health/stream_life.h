@@ -23,4 +23,7 @@ enum life_state stream_life(const struct model *model, const struct stream_row *
 /* Has a promoted mirror taken the origin's place, so that the origin needs no mirror? */
 bool stream_is_replaced(const struct model *model, const struct stream_row *origin);
 
+/* Is the origin in the state LIFE_MISPLACED? */
+bool stream_needs_cancel(const struct model *model, const struct stream_row *row);
+
 #endif

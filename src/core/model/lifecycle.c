@@ -16,7 +16,7 @@ static const struct life_state_info states[LIFE_STATES] = {
     [LIFE_UNKNOWN] = {"unknown", "The origin or its mirror did not respond.", 0},
     [LIFE_PROTECTED] = {"protected", "The origin accepts writes, and has a mirror in the other region.", LIFE_WRITABLE},
     [LIFE_UNMIRRORED] = {"unmirrored", "The origin accepts writes, and has no mirror.", LIFE_WRITABLE | LIFE_UNEXPECTED},
-    [LIFE_DOWN] = {"down", "The origin's region is dead, and the mirror is alive.", 0},
+    [LIFE_DOWN] = {"down", "The origin's region is dead, or it was moving and has no quorum without a dead region. The mirror is alive.", 0},
     [LIFE_LOST] = {"lost", "The origin's region is dead, and no other region has a copy.", 0},
     [LIFE_FENCED] = {"fenced", "The origin has given up its subjects, and nothing has taken them.", 0},
     [LIFE_IN_SNAPSHOT] = {"in a snapshot", "The mirror was deleted for a promotion by restore, and is not restored yet.", LIFE_NEEDS_SUPER_CLUSTER},
@@ -28,7 +28,7 @@ static const struct life_state_info states[LIFE_STATES] = {
     [LIFE_REMIRRORING] = {"remirroring", "The new stream accepts writes, and is getting its mirror back.", LIFE_HALFWAY | LIFE_WRITABLE},
     [LIFE_UNPROTECTED] = {"serving unprotected", "The origin accepts writes, and all its copies are in one region.", LIFE_WRITABLE | LIFE_NEEDS_SUPER_CLUSTER},
     [LIFE_MOVING] = {"moving", "The servers are moving the origin between the regions, and then its mirror, unless that was deleted for the move.", LIFE_HALFWAY | LIFE_WRITABLE | LIFE_NEEDS_SUPER_CLUSTER},
-    [LIFE_MISPLACED] = {"misplaced", "A move to or from a dead region has left the origin without a leader.", LIFE_NEEDS_SUPER_CLUSTER},
+    [LIFE_MISPLACED] = {"misplaced", "The servers are moving the origin to a dead region, and cancelling that returns it to its replicas.", LIFE_NEEDS_SUPER_CLUSTER},
     [LIFE_TWO_WRITERS] = {"two writers", "The origin and the former mirror both accept writes.", LIFE_UNEXPECTED},
     [LIFE_CONFLICT] = {"conflict", "Another client has created or deleted one of the two streams.", LIFE_UNEXPECTED},
 };
@@ -107,8 +107,9 @@ static const struct life_transition transitions[] = {
     {LIFE_UNPROTECTED, LIFE_MOVING,      STEPS_MOVE,      DEMOTES,                    SUPER_CLUSTER},
     {LIFE_PROTECTED,   LIFE_MOVING,      STEPS_MOVE,      BY(SWITCHOVER),             ROWS_NAMES_KEPT},
     {LIFE_MOVING,      LIFE_PROTECTED,   STEPS_MOVE,      DEMOTES | BY(SWITCHOVER),   SUPER_CLUSTER},
+    {LIFE_MISPLACED,   LIFE_UNPROTECTED, STEPS_CANCEL,    BY(FAILOVER),               SUPER_CLUSTER},
 
-    /* The two streams swap roles. */
+        /* The two streams swap roles. */
     {LIFE_PROTECTED,   LIFE_SWAPPED,     STEPS_SWAP,      BY(SWITCHOVER),             ROWS_NAMES_NOT_KEPT | ROWS_DOMAINS},
     {LIFE_PROMOTED,    LIFE_PROMOTED,    STEPS_RECONCILE, BY(RECONCILE),              ALL},
     {LIFE_PROMOTED,    LIFE_ERASED,      STEPS_ERASE,     DEMOTES,                    ALL},

@@ -29,9 +29,17 @@ struct write_row {
     enum write_result result;
     char *stream, *detail;
     int64_t code, rtt_ns;
-    int64_t mono_ns;       /* of the last result; NEVER */
-    uint32_t owner_region; /* where the stream is that answered last; ROW_NONE not known */
-    char *account_key;     /* NULL: not established */
+    int64_t mono_ns;         /* of the last result; NEVER */
+    uint32_t owner_region;   /* where the stream is that answered last; ROW_NONE not known */
+    char *account_key;       /* NULL: not established */
+    int64_t failing_mono_ns; /* since when, while write_has_failed() */
 };
+
+/* Did the probe reach its region, and no leader that accepts writes? */
+static inline bool write_has_failed(const struct write_row *row)
+{
+    return row->result == WRITE_NO_RESPONDERS || row->result == WRITE_TIMEOUT ||
+           row->result == WRITE_ERROR;
+}
 
 #endif

@@ -26,7 +26,7 @@ struct run_step_row {
 struct run_row {
     char *run, *verb, *from, *to, *operator_name, *host, *text, *reason, *sentence;
     enum act_state state;
-    bool is_here;
+    bool is_here, has_failed_again;
     int64_t steps_all;
     struct since since;
     int64_t received_mono_ns; /* of its last report, also by this process */

@@ -167,6 +167,9 @@ struct stream_row {
     uint64_t thrown_held_seq; /* the highest of its mirrors', as another process saw it; 0 none */
     /* Streams' rows plus 1, or 0; as fate_link_copies() last found them, so they may be free by now. */
     uint64_t sourcer, foreign_mirror;
+    char *stuck_server;    /* the last one whose replica had stopped; NULL none */
+    int64_t stuck_mono_ns; /* of that report */
+    bool refuses_writes;   /* ALARM_NO_WRITES */
     struct return_harm harm;
     struct domain_pair pair;
     struct shared_loss shared;

@@ -5,6 +5,8 @@
  * See:   plan_empty.c; tests/unit/core/empty/test_plan_empty.c
  */
 #include "core/health/fate_impl.h"
+#include "core/health/stream_life.h"
+#include "core/health/stream_quorum.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
@@ -42,10 +44,10 @@ static void take_recovery(struct plan_ctx *ctx, struct plan_stream *stream, cons
     const struct stream_row *tail = row_of(ctx, stream->account, name);
     int64_t all = stream->loss.is_known ? stream->loss.high : -1;
     naming->has_tail_mirror = name != NULL;
-    naming->tail = !can_reconcile(stream, config)                  ? PLAN_TAIL_MISSING
-                   : ctx->plan->has_gates && !naming->is_in_memory ? PLAN_TAIL_GATE
-                   : tail != NULL                                  ? PLAN_TAIL_SMALL
-                                                                   : PLAN_TAIL_MISSING;
+    naming->tail = !can_reconcile(stream, config)        ? PLAN_TAIL_MISSING
+                   : plan_is_saved_by_gates(ctx, stream) ? PLAN_TAIL_GATE
+                   : tail != NULL                        ? PLAN_TAIL_SMALL
+                                                         : PLAN_TAIL_MISSING;
     naming->recoverable = naming->tail == PLAN_TAIL_GATE ? all
                           : naming->tail == PLAN_TAIL_SMALL && tail != NULL
                               ? wide_clamp(tail->msgs, 0, all >= 0 ? all : INT64_MAX)
@@ -224,8 +226,8 @@ void empty_take_streams(struct plan_ctx *ctx, uint32_t sorted_count)
     }
     for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
         const struct stream_row *row = &ctx->model->streams[i];
-        if (row->account == NULL || row->region != ctx->from ||
-            !is_asked(ctx, row->account, row->stream) ||
+        if (row->account == NULL || stream_fails_with(ctx->model, row) != ctx->from ||
+            stream_needs_cancel(ctx->model, row) || !is_asked(ctx, row->account, row->stream) ||
             plan_find_sorted(ctx->plan, sorted_count, row) != NULL) {
             continue;
         }

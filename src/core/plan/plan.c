@@ -195,9 +195,11 @@ size_t plan_find_step(const struct plan *plan, const char *id)
 }
 
 /* Refuse a failover that has nothing left to do: it would only add a run that might fail. */
-static void refuse_if_already_failed_over(struct plan *plan)
+static void refuse_if_already_failed_over(const struct plan_ctx *ctx)
 {
-    bool is_left = plan->kube != NULL && plan->kube->is_unfinished, is_any_moved = false;
+    struct plan *plan = ctx->plan;
+    bool is_left = (plan->kube != NULL && plan->kube->is_unfinished) || plan_has_cancels(ctx);
+    bool is_any_moved = false;
     /* Assume that custom steps still have to run. G47 makes the operator decide. */
     is_left = is_left || (plan->custom.configured > 0 && plan->custom.left_out == NULL);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -270,7 +272,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         plan_take_leads(&ctx);
         plan_take_kube(&ctx);
         plan_take_custom(&ctx);
-        refuse_if_already_failed_over(plan);
+        refuse_if_already_failed_over(&ctx);
         plan_check_files(&ctx);
         plan->has_offline_peer = plan_has_offline_peer(&ctx);
     }

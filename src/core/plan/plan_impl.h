@@ -444,4 +444,13 @@ void plan_add_virtual(struct plan_ctx *ctx);
 const struct plan_record *plan_find_record(const struct plan_facts *facts,
                                            const struct plan_lead *lead);
 
+/* Will gates set aside all messages of the origin? A stream in memory leaves no files, and one that was
+ * moving may have its newest messages only on servers that are running. */
+bool plan_is_saved_by_gates(const struct plan_ctx *ctx, const struct plan_stream *stream);
+
+/* ---- plan_cancel.c ---- */
+
+bool plan_has_cancels(const struct plan_ctx *ctx);
+void plan_add_cancels(struct plan_ctx *ctx);
+
 #endif

@@ -7,6 +7,8 @@
 
 #include "core/health/fate_impl.h"
 #include "core/health/loss.h"
+#include "core/health/stream_life.h"
+#include "core/health/stream_quorum.h"
 #include "core/util/store.h"
 #include "farshore/base/array.h"
 #include "farshore/core/listed.h"
@@ -61,8 +63,8 @@ static void apply_plan_config(const struct plan_ctx *ctx, const struct plan_stre
 
 const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    static const enum fate_reason reasons[] = {FATE_ORIGIN_DELETED, FATE_SEALED, FATE_AGGREGATE,
-                                               FATE_CHAINED, FATE_EXTERNAL};
+    static const enum fate_reason reasons[] = {FATE_ORIGIN_DELETED, FATE_SEALED,   FATE_AGGREGATE,
+                                               FATE_CHAINED,        FATE_EXTERNAL, FATE_NO_QUORUM};
     enum plan_verb verb = ctx->request->verb;
     const struct fate_options options = plan_fate_options(ctx, stream->origin);
     uint32_t origin = plan_origin_row(ctx->model, stream);
@@ -141,7 +143,8 @@ static void add_fate(struct plan *plan, const struct stream_fate *fate)
     *copy = *fate;
     const char **texts[] = {&copy->account,      &copy->stream,  &copy->region,
                             &copy->mirror,       &copy->sources, &copy->runner_up,
-                            &copy->other_mirror, &copy->sourcer, &copy->other_region};
+                            &copy->other_mirror, &copy->sourcer, &copy->other_region,
+                            &copy->stopped_on};
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         *texts[i] = *texts[i] != NULL ? plan_keep(plan, *texts[i]) : NULL;
     }
@@ -207,7 +210,9 @@ static void take_fates(struct plan_ctx *ctx)
     bool is_all = ctx->request->stream_count == 0 && !verb_has(plan->verb, VERB_RECLAIMS);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->account == NULL || (row->region != ctx->from && row->region != ROW_NONE)) {
+        if (row->account == NULL ||
+            (stream_fails_with(model, row) != ctx->from && row->region != ROW_NONE) ||
+            stream_needs_cancel(model, row)) {
             continue;
         }
         const struct plan_stream *stream = plan_find_sorted(plan, plan->stream_count, row);

@@ -12,6 +12,8 @@
  */
 #include <string.h>
 
+#include "core/health/stream_life.h"
+#include "core/health/stream_quorum.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
@@ -624,7 +626,10 @@ static bool is_origin(const struct plan_ctx *ctx, const struct stream_row *row)
 {
     bool is_unseen = row->region == ROW_NONE && row->first_mirror != ROW_NONE &&
                      ctx->model->mirrors[row->first_mirror].external == NULL;
-    return row->region == ctx->from || is_unseen;
+    bool is_stranded = verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES) &&
+                       stream_stranded_by(ctx->model, row) == ctx->from &&
+                       !stream_needs_cancel(ctx->model, row);
+    return row->region == ctx->from || is_unseen || is_stranded;
 }
 
 static void add_handover(struct plan_ctx *ctx, const struct plan_stream *pair, const char *now)

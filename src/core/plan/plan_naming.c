@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/health/origin_break.h"
+#include "core/health/stream_quorum.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
@@ -299,6 +300,13 @@ static int64_t count_skipped(const struct plan_ctx *ctx, const struct plan_strea
     return broken >= ORIGIN_THROWN_BACK ? -1 : wide_count(stream->holes);
 }
 
+bool plan_is_saved_by_gates(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct stream_row *origin = origin_of(ctx, stream);
+    return ctx->plan->has_gates && !stream->naming.is_in_memory &&
+           (origin == NULL || stream_stranded_by(ctx->model, origin) == ROW_NONE);
+}
+
 static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     struct plan_naming *naming = &stream->naming;
@@ -311,8 +319,7 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
     int64_t sampled = count_sampled(ctx, stream, origin,
                                     reaches_back(tail, config, plan_replicated_seq(ctx, stream)));
     naming->has_tail_mirror = name != NULL;
-    /* A stream in memory leaves no files for a gate to set aside. */
-    naming->tail = ctx->plan->has_gates && !naming->is_in_memory ? PLAN_TAIL_GATE
+    naming->tail = plan_is_saved_by_gates(ctx, stream) ? PLAN_TAIL_GATE
                    : name != NULL ? evaluate_tail(origin, tail, config, all, sampled)
                                   : PLAN_TAIL_MISSING;
     bool is_covered = naming->tail == PLAN_TAIL_GATE || naming->tail == PLAN_TAIL_FOLLOWING;

@@ -413,6 +413,7 @@ void plan_add_failover(struct plan_ctx *ctx)
     plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_rescue(ctx);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
+    plan_add_cancels(ctx);
     add_takeovers(ctx);
     plan_add_checks(ctx);
     plan_add_unfinished_reclaims(ctx); /* before DNS, which needs writable streams */

@@ -17,6 +17,7 @@
 
 #include <string.h>
 
+#include "core/health/sourcing_rows.h"
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
@@ -102,9 +103,6 @@ static bool is_unfinished(const struct plan_ctx *ctx, const struct stream_row *o
     const struct region_row *regions = ctx->model->regions;
     enum plan_verb verb = ctx->request->verb;
     bool is_from_home = has_home(mirror->raw_config, regions[from].name);
-    if (verb_has(verb, VERB_LOSES_MESSAGES)) { /* its old region died during the move */
-        return is_from_home && origin->region == to && !origin->is_from_leader;
-    }
     if (verb == VERB_SWITCHOVER) {
         bool is_going_home = origin->region == from && mirror->region == from &&
                              has_home(mirror->raw_config, regions[to].name);
@@ -390,6 +388,32 @@ static bool must_detach(const struct plan_ctx *ctx, const struct plan_stream *st
 
 #define DETACH_REASON "the servers can drop its messages if it moves while it is mirrored"
 
+/* A source's row outlasts an update that removes the source, so the config decides. */
+static bool still_sources(const struct stream_row *row, const char *origin)
+{
+    struct json_list sources = json_list(json_span_text(row->raw_config), "sources");
+    while (json_list_object(&sources)) {
+        if (json_is_text(sources.item, "name", origin)) {
+            return true;
+        }
+    }
+    return row->raw_config == NULL;
+}
+
+/* A stream that sources the origin, other than its tail mirror; NULL if none. */
+static const char *find_sourcer(const struct model *model, const struct stream_row *origin)
+{
+    uint32_t first = 0, count = sourcing_find(model, origin, &first);
+    for (uint32_t i = first; i < first + count; i++) {
+        const struct stream_row *row = sourcing_stream(model, &model->sourcing.rows[i]);
+        if (row != NULL && row->gone_mono_ns == NEVER && tail_mirror_origin(row->stream) == NULL &&
+            row->sources != NULL && still_sources(row, origin->stream)) {
+            return row->stream;
+        }
+    }
+    return NULL;
+}
+
 static const char *lack_of_detaching(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct model *model = ctx->model;
@@ -407,7 +431,10 @@ static const char *lack_of_detaching(const struct plan_ctx *ctx, const struct pl
                         row->stream, " first");
         }
     }
-    return NULL;
+    const char *sourcer = find_sourcer(model, &model->streams[origin]);
+    return sourcer != NULL ? JOIN(ctx->plan, DETACH_REASON,
+                                  " or sourced: remove it from the sources of ", sourcer, " first")
+                           : NULL;
 }
 
 static const char *lack_of_relocation(const struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -474,21 +501,6 @@ void plan_continue_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
 bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    if (can_relocate(plan) && verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
-        text_equal(pair_of(ctx, stream).origin.region, plan->to)) {
-        plan_set_state(
-            plan, stream,
-            life_state_of(&(struct life_evidence){STREAM_IS_DEAD, STREAM_IS_MIRROR, FACT_MOVING}));
-        stream->successor = stream->mirror;
-        struct strbuf command;
-        strbuf_init(&command, plan->alloc);
-        move_put_cancel(stream->account_key, stream->origin, &command);
-        stream->lack =
-            JOIN(plan, "an unfinished move left it without a leader. As a system user, send `",
-                 command.text, "`");
-        strbuf_destroy(&command);
-        return true;
-    }
     if (stream->is_promoted || !plan_has_steps(stream, STEPS_MOVE | STEPS_RECONCILE)) {
         return false;
     }

@@ -462,7 +462,7 @@ void plan_take_streams(struct plan_ctx *ctx)
     plan_name_streams(plan);
     empty_check_options(ctx);
     for (size_t i = 0; i < request->stream_count && plan->lack == NULL; i++) {
-        if (!plan_resolve(plan, request->streams[i])) {
+        if (!plan_resolve(plan, request->streams[i]) && !plan_has_cancels(ctx)) {
             report_missing(ctx, request->streams[i]);
         }
     }
@@ -476,7 +476,7 @@ void plan_take_streams(struct plan_ctx *ctx)
         plan->lack = JOIN(plan, "nothing to reclaim: no stream of ", plan->from,
                           " runs under its mirror's name in ", plan->to);
     }
-    if (plan->stream_count == 0 && plan->lack == NULL) {
+    if (plan->stream_count == 0 && plan->lack == NULL && !plan_has_cancels(ctx)) {
         plan->lack = verb_has(plan->verb, VERB_AFTER_FAILOVER)
                          ? JOIN(plan, "no stream of ", plan->from, " was failed over to ", plan->to,
                                 ": there is nothing to fail back")

@@ -81,6 +81,7 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     out->is_lost = row->state == ACT_RUNNING &&
                    out->contact_ns > (run_sees_heartbeats(model) ? RUN_LOST_NS : RUN_QUIET_NS);
     out->is_overdue = run_is_overdue(model, row);
+    out->has_failed_again = row->has_failed_again;
     out->text = row->text;
     out->reason = row->reason;
     out->sentence = row->sentence;

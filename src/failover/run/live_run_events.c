@@ -24,6 +24,7 @@ struct run_header {
     struct session *session;
     const char *run, *verb, *from, *to, *operator_name, *host, *reason, *sentence;
     size_t steps;
+    bool has_failed_again;
 };
 
 static void put_run(const struct run_header *header, enum act_state state, int64_t age_ns,
@@ -42,7 +43,9 @@ static void put_run(const struct run_header *header, enum act_state state, int64
                                          .age_ns = age_ns,
                                          .text = text,
                                          .reason = header->reason,
-                                         .sentence = header->sentence}});
+                                         .sentence = header->sentence,
+                                         .has_failed_again =
+                                             state == ACT_STOPPED && header->has_failed_again}});
 }
 
 static struct run_header header_of(const struct live_run *live)
@@ -60,7 +63,8 @@ static struct run_header header_of(const struct live_run *live)
                                .sentence = live->order.logged != NULL
                                                ? live->order.logged->head.sentence
                                                : live->order.options->confirm,
-                               .steps = live->judged.step_count};
+                               .steps = live->judged.step_count,
+                               .has_failed_again = live->has_failed_again};
 }
 
 static void put_step(struct session *session, const char *run, size_t index,
@@ -129,6 +133,11 @@ static void emit_step(struct live_run *live, void *context)
                                                  [OUTCOME_UNKNOWN] = ACT_STEP_UNSURE};
     const struct run_news *news = context;
     const struct live_run_hooks *hooks = &live->order.hooks;
+    const struct journal_state *logged = live->order.logged;
+    if (news->has_ended && news->outcome != OUTCOME_OK && logged != NULL &&
+        news->step < logged->step_count && logged->steps[news->step].failures > 0) {
+        live->has_failed_again = true;
+    }
     put_step(live->order.session, live->run, news->step, news->plan,
              &(struct evt_step){.state = news->is_undone   ? ACT_STEP_NOT_STARTED
                                          : news->has_ended ? states[news->outcome]
@@ -172,6 +181,10 @@ static struct run_header header_of_journal(struct session *session,
                                            const struct journal_state *logged)
 {
     const struct journal_head *head = &logged->head;
+    bool has_failed_again = false;
+    for (size_t i = 0; i < logged->step_count; i++) {
+        has_failed_again = has_failed_again || logged->steps[i].failures > 1;
+    }
     return (struct run_header){.session = session,
                                .run = head->run,
                                .verb = head->verb,
@@ -181,7 +194,8 @@ static struct run_header header_of_journal(struct session *session,
                                .host = head->host,
                                .reason = head->reason,
                                .sentence = head->sentence,
-                               .steps = logged->step_count};
+                               .steps = logged->step_count,
+                               .has_failed_again = has_failed_again};
 }
 
 void live_run_emit_journal(struct session *session, const struct journal_state *logged)
@@ -286,7 +300,9 @@ static void share_end(struct live_run *live, void *context)
 {
     (void)context;
     ev_timer_stop(live->order.loop, &live->share_pause);
-    share(live, &(struct evt_run){.state = live_run_state_of(live), .text = live->report.text});
+    share(live, &(struct evt_run){.state = live_run_state_of(live),
+                                  .text = live->report.text,
+                                  .has_failed_again = live->has_failed_again});
 }
 
 void live_run_share_end(struct live_run *live)

@@ -79,9 +79,10 @@ struct live_run {
     long keeper;              /* process id of the fence watchdog; 0 if none */
     struct run_report report; /* set when the run ends */
     bool had_lock;
-    bool has_created;    /* the step `setup` created one of farshore's own streams */
-    bool lacks_keeper;   /* the fence watchdog failed to start */
-    bool has_copy_error; /* an error in copying the journal was already reported */
+    bool has_created;      /* the step `setup` created one of farshore's own streams */
+    bool lacks_keeper;     /* the fence watchdog failed to start */
+    bool has_failed_again; /* as in evt_run */
+    bool has_copy_error;   /* an error in copying the journal was already reported */
 };
 
 /* Call `question` on the event loop and wait for it to return. Any thread of the run may do so. */

@@ -106,6 +106,9 @@ void decode_jsz_consumers(struct decode *decode, const struct jsz_account *accou
 const char *decode_raft_members(const struct jsz_stream *stream, const char *server,
                                 char out[DECODE_SUBJECTS_BYTES]);
 
+/* evt_stream.lost_leader as that server reports it. */
+const char *decode_raft_lost_leader(const struct jsz_stream *stream, const char *server);
+
 /* An EVT_SOURCE for each element; `stream` has the members that they share. */
 void decode_sources(const struct decode *decode, struct json_span sources,
                     const struct evt_source *stream);

@@ -167,6 +167,7 @@ static void put_state(const struct jsz *jsz, const struct jsz_stream *stream, bo
                                    .consumers = stream->state.consumers,
                                    .peers = has_peers ? join_peers(jsz, stream, peers) : NULL,
                                    .raft = decode_raft_members(stream, jsz->server, raft),
+                                   .lost_leader = decode_raft_lost_leader(stream, jsz->server),
                                }});
 }
 

@@ -12,6 +12,7 @@
 #include "farshore/core/view_raft.h"
 
 #define STATE_BYTES 24
+#define STUCK_NS (5 * RAFT_SILENT_NS) /* a working follower calls an election within 9 s */
 
 /* False, with nothing added, when it does not fit. */
 static bool add_member(char out[DECODE_SUBJECTS_BYTES], const char *state, const char *name)
@@ -61,4 +62,17 @@ const char *decode_raft_members(const struct jsz_stream *stream, const char *ser
         }
     }
     return fits && others > 0 ? out : NULL;
+}
+
+const char *decode_raft_lost_leader(const struct jsz_stream *stream, const char *server)
+{
+    struct json_reader in = json_reader(stream->replicas);
+    bool is_follower = stream->leader[0] != '\0' && !jsz_is_leader(stream, server);
+    for (bool is_array = is_follower && json_enter_array(&in); is_array && json_has_element(&in);) {
+        struct jsz_peer peer;
+        if (jsz_read_peer(&in, &peer) && strcmp(peer.name, stream->leader) == 0) {
+            return peer.active_ns >= STUCK_NS ? stream->leader : NULL;
+        }
+    }
+    return NULL;
 }

@@ -169,12 +169,17 @@ static void add_other_regions(const struct top_facts *facts, struct headline *ou
     segment_set_brief(part, RANK_OTHER, brief);
 }
 
+static bool is_harm(enum alarm_kind kind)
+{
+    return alarm_is_of_return(kind) || severity_of_alarm(kind) == SEV_CRIT;
+}
+
 /* Each kind has its own remedy, so the worst one must not hide the others. */
 static void add_harm(const struct alarms_view *alarms, struct headline *out)
 {
     char text[ALARM_TEXT_BYTES];
     for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
-        if (alarms->counts[kind] > 0 && alarm_is_of_return(kind)) {
+        if (alarms->counts[kind] > 0 && is_harm(kind)) {
             enum severity severity = severity_of_alarm(kind);
             alarms_print_brief(text, alarms, kind);
             segment_set_brief(
@@ -243,7 +248,7 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
                           RANK_OTHER, text);
     }
     alarms_print_brief(text, &facts->alarms, facts->alarms.worst);
-    if (wanted == SEV_WARN && text[0] != '\0' && !alarm_is_of_return(facts->alarms.worst)) {
+    if (wanted == SEV_WARN && text[0] != '\0' && !is_harm(facts->alarms.worst)) {
         segment_set_brief(add(out, wanted, RANK_URGENT, "stream alarm: %s", text), RANK_OTHER,
                           name_of(&names_alarm_kind, facts->alarms.worst));
     }

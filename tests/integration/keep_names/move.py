@@ -10,7 +10,7 @@ import time
 
 import parts
 from deployment import ORIGINS, Deployment, check, server_version
-from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE, NO_GUARD
 from operator_mode import ApiError, retry
 from servers import die_with_parent
 
@@ -245,18 +245,7 @@ def source_dies_after_the_run(farshore):
     with Deployment(farshore, servers=3, origins=ORDERS) as site:
         process, last = die_in_mid_move(site, "east")
         process.kill()
-
-        def lacks():
-            streams = site.json("plan", "failover", "--no-keep-names").get("streams")
-            return streams and [stream["lack"] for stream in streams]
-        if lack := retry("a failover plan with ORDERS", lacks)[0]:
-            cancel_as_advised(site, "west", lack)
-        result = site.act("failover", waive=["G4", "G13"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
-        if result["result"] == "STOPPED":  # no server of west had reported the move
-            cancel_as_advised(site, "west", result["text"])
-            result = retry("the resumed run", lambda: (again := site.json("run", "--resume", result["run"], "--reason", "a test"))
-                           .get("result") == "DONE" and again)
-        check("failover is DONE", result["result"] == "DONE", result)
+        site.finish("failover", waive=["G4"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN + (NO_GUARD,))
         check("west takes the writes, and has every message", site.publish("orders.new", [{}])["seq"] == last + 1)
 
 

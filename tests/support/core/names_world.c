@@ -11,6 +11,7 @@
 struct world world;
 struct replicas streams[SLOTS];
 bool is_polling_configs;
+unsigned disabled_servers;
 
 static void post_config(const struct replicas *stream, unsigned server)
 {
@@ -55,6 +56,9 @@ static void post_stream(const struct replicas *stream, unsigned server)
         stream->leader >= 0 ? world_server_name((unsigned)stream->leader) : NULL;
     state.u.stream.created_ns = stream->created_ns;
     state.u.stream.last_ts_ns = stream->last_ts_ns;
+    state.u.stream.raft = stream->raft;
+    state.u.stream.lost_leader =
+        (stream->stopped >> server & 1) != 0 ? state.u.stream.leader : NULL;
     world_post(&world, &state);
     if (stream->origin != NULL && stream->leader == (int)server) {
         bool is_origin_in_rg1 = streams[RECLAIMED].name == NULL;
@@ -72,7 +76,8 @@ static void post_stream(const struct replicas *stream, unsigned server)
 static void post_list(unsigned server)
 {
     const struct replicas lock = {.name = "KV_FARSHORE_LOCK", .leader = 3, .created_ns = 1};
-    for (unsigned i = 0; i < SLOTS; i++) {
+    bool is_disabled = (disabled_servers >> server & 1) != 0;
+    for (unsigned i = 0; i < SLOTS && !is_disabled; i++) {
         if (streams[i].name != NULL && (streams[i].servers >> server & 1) != 0) {
             post_stream(&streams[i], server);
         }
@@ -85,6 +90,7 @@ static void post_list(unsigned server)
                                       .cluster = world_region_name(server),
                                       .has_config = is_polling_configs,
                                       .has_consumers = is_polling_configs,
+                                      .is_disabled = is_disabled,
                                       .is_complete = true}};
     world_post(&world, &end);
 }
@@ -108,6 +114,7 @@ int names_begin(void **state)
     world_begin(&world, 7);
     world.leader = 6;
     is_polling_configs = true;
+    disabled_servers = 0;
     memset(streams, 0, sizeof(streams));
     streams[ORIGIN] = (struct replicas){.name = "ORDERS",
                                         .servers = RG1,

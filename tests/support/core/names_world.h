@@ -28,6 +28,8 @@ struct replicas {
     const char *consumer_raw;
     bool has_clients, has_pull_request;
     int64_t pending, last_ts_ns;
+    const char *raft; /* as in evt_stream */
+    unsigned stopped; /* servers whose replica has stopped */
 };
 
 enum {
@@ -43,6 +45,7 @@ enum {
 extern struct world world;
 extern struct replicas streams[SLOTS];
 extern bool is_polling_configs;
+extern unsigned disabled_servers; /* that have shut JetStream down, and list no stream */
 
 int names_begin(void **state);
 int names_end(void **state);

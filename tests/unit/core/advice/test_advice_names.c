@@ -174,14 +174,13 @@ static void a_placement_that_names_the_dead_region_is_a_warning(void **state)
     assert_null(strstr(step().text, "cancel"));
     streams[RECLAIMED].more = ",\"placement\":{\"cluster\":\"rg1\"}";
     pass(12);
-    assert_string_equal(step().text, "cancel the move of ORDERS back to rg1 (`farshore plan "
-                                     "return` shows how): its placement names that region again");
+    assert_string_equal(step().text,
+                        "cancel the move of ORDERS to rg1 with a failover: that region is DOWN");
     strbuf_init(&text, alloc_heap());
     return_text(world.model, 0, &text);
     assert_non_null(
         strstr(text.text, "NOT READY\nstart no server yet: the placement of ORDERS names rg1"));
-    assert_non_null(
-        strstr(text.text, "request '$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.APP.ORDERS' ''\n"));
+    assert_non_null(strstr(text.text, "$ farshore plan failover --from rg1\n"));
     strbuf_destroy(&text);
     streams[RECLAIMED].more = ",\"placement\":{\"cluster\":\"rg2\"}";
     pass(12);

@@ -103,6 +103,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_KICK] = "6 15 22",
     [DO_LISTEN] = "",
     [DO_WAKE_CLIENTS] = "",
+    [DO_CANCEL_MOVE] = "1 2 3 6 15 21 22",
     [DO_UNRESERVE] = "6 15 21 22",
     [DO_KUBE_FREEZE] = "6 15 22",
     [DO_KUBE_UNFREEZE] = "6 15 22",

@@ -216,8 +216,7 @@ static void a_move_to_the_dead_region_is_an_alarm_while_it_costs_the_leader(void
     assert_int_equal(alarms().counts[ALARM_MISPLACED], 0);
     streams[RECLAIMED].more = ",\"placement\":{\"cluster\":\"rg1\"}";
     pass(12);
-    assert_string_equal(step().text, "cancel the move: stream ORDERS has no leader, and its "
-                                     "placement names rg1, which does not respond");
+    assert_int_equal(alarms().counts[ALARM_MISPLACED], 1);
     streams[RECLAIMED].leader = leader;
     pass(2);
     assert_int_equal(alarms().counts[ALARM_MISPLACED], 0);

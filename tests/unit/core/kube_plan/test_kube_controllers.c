@@ -4,6 +4,7 @@
  */
 #include "shop.h"
 
+#include "farshore/core/advice.h"
 #include "farshore/core/readiness.h"
 #include "farshore/core/view_kube.h"
 
@@ -792,9 +793,48 @@ static void a_nack_in_a_dead_cluster_is_a_warning_even_if_its_objects_are_unknow
     assert_result("G45", "WARN", "rg1: NACK (nats/nack) cannot be stopped now");
 }
 
+static void a_failback_resumes_what_was_paused_earlier_if_a_sync_changes_nothing(void **state)
+{
+    (void)state;
+    API("rg2", 3, .application = "shop");
+    APP("rg1", "shop", .is_paused = true, .sync = "Synced");
+    make(VERB_FAILBACK);
+    assert_has(steps_of(DO_KUBE_UNFREEZE), "rg1/argocd/shop");
+
+    API("rg2", 5, .application = "shop"); /* a sync would undo the scale */
+    make(VERB_FAILBACK);
+    assert_null(strstr(steps_of(DO_KUBE_UNFREEZE), "rg1/argocd/shop"));
+    API("rg2", 3, .application = "shop");
+    API("rg2", 5, .application = "shop"); /* a sync would undo the scale */
+    make(VERB_FAILBACK);
+    assert_null(strstr(steps_of(DO_KUBE_UNFREEZE), "rg1/argocd/shop"));
+    API("rg2", 3, .application = "shop");
+    APP("rg1", "shop", .is_paused = true, .sync = "OutOfSync");
+    make(VERB_FAILBACK);
+    assert_null(strstr(steps_of(DO_KUBE_UNFREEZE), "rg1/argocd/shop"));
+}
+
+static void next_names_what_is_left_paused(void **state)
+{
+    struct step_view step;
+    char command[ADVICE_BYTES];
+    (void)state;
+    APP("rg1", "shop", .is_paused = true, .sync = "Synced");
+    view_step(world.model, &step);
+    step_command(&step, command);
+    assert_has(step.text, "farshore has left 1 controller paused");
+    assert_has(command, "plan unfreeze --to rg1");
+    APP("rg1", "shop", .is_paused = true, .sync = "OutOfSync");
+    view_step(world.model, &step);
+    assert_has(step.text, "bring Git in line with the cluster, then run");
+    assert_null(step.plan);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        AFTER_FAILOVER(a_failback_resumes_what_was_paused_earlier_if_a_sync_changes_nothing),
+        IN_SHOP(next_names_what_is_left_paused),
         IN_SHOP(a_nack_in_a_dead_cluster_is_a_warning_even_if_its_objects_are_unknown),
         IN_SHOP(an_application_without_self_heal_stays_paused),
         IN_SHOP(a_scale_of_an_earlier_run_is_protected_too),

@@ -37,8 +37,8 @@ static bool reaches_writes(const struct strategy *strategy, enum life_state stat
 
 static void only_the_listed_states_have_no_way_to_writes(void **state)
 {
-    static const char *const dead_ends[] = {"unknown, lost, in a snapshot, misplaced, conflict, ",
-                                            "unknown, lost, in a snapshot, misplaced, conflict, ",
+    static const char *const dead_ends[] = {"unknown, lost, in a snapshot, conflict, ",
+                                            "unknown, lost, in a snapshot, conflict, ",
                                             "unknown, lost, conflict, "};
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(strategies); i++) {

@@ -368,23 +368,6 @@ static void a_failback_also_brings_home_streams_that_were_promoted(void **state)
     assert_int_equal(plan_find_step(plan, "move.AGENTESE"), SIZE_MAX);
 }
 
-static void a_failover_does_not_pass_over_a_stream_that_lost_its_leader_in_a_move(void **state)
-{
-    (void)state;
-    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
-    make(VERB_FAILOVER, false, NULL);
-    assert_int_equal(plan->stream_count, 0);
-    world_seconds(&world, 10);
-    struct event event = world_stream("APP", "JOBS", RG2, 10);
-    event.u.stream.is_leader = false;
-    event.u.stream.leader = NULL;
-    put_stream("COPY", RG2, "JOBS", COPY(IN_RG2 "," HOME_RG1));
-    world_post(&world, &event);
-    make(VERB_FAILOVER, false, NULL);
-    assert_int_equal(plan->stream_count, 1);
-    assert_non_null(strstr(plan->streams[0].lack, "CANCEL_MOVE.APP.JOBS"));
-}
-
 static void a_run_resumes_after_its_last_pair_has_moved(void **state)
 {
     (void)state;
@@ -476,9 +459,55 @@ static void a_demote_warns_until_the_folders_of_all_replicas_are_imported(void *
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static void put_sourcer(const char *name, const char *raw)
+{
+    put_stream(name, RG1, NULL, raw);
+    world_post(&world, &(struct event){.type = EVT_STREAM_CONFIG,
+                                       .u.stream_config = {.server = "rg1-n1",
+                                                           .cluster = "rg1",
+                                                           .account = "APP",
+                                                           .stream = name,
+                                                           .sources = "JOBS",
+                                                           .raw = raw}});
+    world_post(&world,
+               &(struct event){.type = EVT_SOURCE,
+                               .u.source = {.account = "APP", .stream = name, .origin = "JOBS"}});
+}
+
+static void a_work_queue_does_not_move_while_another_stream_sources_it(void **state)
+{
+    (void)state;
+    put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
+    put_sourcer("FARSHORE_TAIL_JOBS", FOLLOWING);
+    put_sourcer("AUDIT", FOLLOWING);
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_non_null(strstr(plan->streams[0].lack, "remove it from the sources of AUDIT first"));
+    put_stream("AUDIT", RG1, NULL, "{}");
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_null(plan->streams[0].lack);
+}
+
+static void a_switchover_says_that_one_region_has_the_only_copy_for_a_time(void **state)
+{
+    struct guard_report report;
+    size_t notes = 0;
+    (void)state;
+    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    make(VERB_SWITCHOVER, true, NULL);
+    guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
+    for (uint32_t i = 0; i < report.count; i++) {
+        notes += report.rows[i].state == GUARD_GO &&
+                 strstr(report.rows[i].text, "only rg2 has a whole copy") != NULL;
+    }
+    assert_int_equal(notes, 1);
+    guard_report_end(&report);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_work_queue_does_not_move_while_another_stream_sources_it),
+        TEST(a_switchover_says_that_one_region_has_the_only_copy_for_a_time),
         TEST(a_tail_without_a_source_is_reported_as_lost),
         TEST(a_demote_warns_until_the_folders_of_all_replicas_are_imported),
         TEST(a_switchover_swaps_the_placements_origin_first),
@@ -499,7 +528,6 @@ int main(void)
         TEST(without_the_metadata_home_is_the_cluster),
         TEST(the_metadata_gives_the_direction),
         TEST(a_failback_also_brings_home_streams_that_were_promoted),
-        TEST(a_failover_does_not_pass_over_a_stream_that_lost_its_leader_in_a_move),
         TEST(a_run_resumes_after_its_last_pair_has_moved),
         cmocka_unit_test(only_the_planned_member_of_a_config_changes),
     };

@@ -1,0 +1,121 @@
+/*
+ * advice_text_stuck.c - advice that names an obstacle, and what clears it.
+ *
+ * Rules: as in advice_text.c.
+ */
+#include "advice_text.h"
+
+void step_text_obstacle(const struct step_region *region, struct step_view *out)
+{
+    const struct situation *now = region->now;
+    LINE_ADD(out->text, ADVICE_BYTES, "clear what stopped the resumed run again, at ",
+             now->obstacle.step, ", then resume it");
+    step_cost(out, now->obstacle.text);
+    out->left_ns = now->obstacle.left_ns;
+}
+
+/* Guards refuse to fail over a region that responds. */
+static void cost_failing_over(const struct step_region *region, struct step_view *out)
+{
+    LINE_ADD(out->cost, ADVICE_BYTES, "to fail over instead, stop all servers of ", region->name,
+             ", then run `farshore plan failover`");
+}
+
+void step_text_disabled(const struct step_region *region, struct step_view *out)
+{
+    step_say(out, "free disk space on ");
+    step_say_names(out, region->disabled_name, region->disabled);
+    step_say(out, ", then restart NATS there: JetStream is disabled");
+    if (region->is_target) {
+        step_cost(out, "until then the mirrors there copy nothing, and no failover is possible");
+        return;
+    }
+    step_cost(out, "until then the streams there are unavailable");
+    if (region->has_origins) {
+        step_cost(out, "; ");
+        cost_failing_over(region, out);
+    }
+}
+
+void step_text_no_writes(const struct step_region *region, struct step_view *out)
+{
+    const struct alarms_view *alarms = &region->now->alarms;
+    const struct alarm_view *alarm = &alarms->first[ALARM_NO_WRITES];
+    if (alarm->server != NULL) {
+        LINE_ADD(out->text, ADVICE_BYTES, "check the disk of ", alarm->server,
+                 ", and restart it: ");
+    } else {
+        LINE_ADD(out->text, ADVICE_BYTES,
+                 region->servers_up < region->servers
+                     ? "start the missing servers of "
+                     : "check the disks and logs of the servers of ",
+                 region->name, ": ");
+    }
+    step_say(out, "writes to ");
+    step_say_names(out, alarm->stream, alarms->counts[ALARM_NO_WRITES]);
+    step_say(out, " are failing");
+    if (region->has_origins) {
+        cost_failing_over(region, out);
+    }
+}
+
+void step_text_broken(const struct step_region *region, struct step_view *out)
+{
+    out->region = region->target;
+    LINE_ADD(out->text, ADVICE_BYTES, "restart ", region->broken_server,
+             ", and no other server: its replica of mirror ");
+    step_say_names(out, region->broken.first, 1);
+    step_say(out, " has stopped, and the mirror has no quorum");
+    LINE_ADD(out->cost, ADVICE_BYTES, "until then ", region->broken_origin.stream,
+             " cannot be failed over with its messages");
+}
+
+void step_text_empty_broken(const struct step_region *region, struct step_view *out)
+{
+    out->plan = "failover";
+    out->creates_empty = true;
+    out->account = region->broken_origin.account;
+    out->stream = region->broken_origin.stream;
+    step_say(out, "run `farshore plan failover --create-empty ");
+    step_say_names(out, out->stream, 1);
+    step_say(out, "`: its mirror has no quorum, and holds no message");
+    LINE_ADD(out->cost, ADVICE_BYTES, "or restart ", region->broken_server,
+             ", whose replica of the mirror has stopped, and then fail over");
+}
+
+void step_text_cancel(const struct step_region *region, struct step_view *out)
+{
+    out->verb = "failover";
+    out->has_from = true;
+    step_say(out, "cancel the move of ");
+    step_say_names(out, region->misplaced_moves.first, region->misplaced_moves.count);
+    LINE_ADD(out->text, ADVICE_BYTES, " to ", region->name,
+             " with a failover: that region is DOWN");
+    step_cost(
+        out,
+        "until then its writes may fail; first stop any application that sets that `placement`");
+}
+
+/* No failover helps: the stream has no mirror here, or the region is not DOWN yet. */
+void step_text_misplaced(const struct step_region *region, struct step_view *out)
+{
+    const struct alarms_view *alarms = &region->now->alarms;
+    const struct alarm_view *alarm = &alarms->first[ALARM_MISPLACED];
+    LINE_ADD(out->text, ADVICE_BYTES, "start the servers of ", alarm->from, ": ");
+    step_say_names(out, alarm->stream, alarms->counts[ALARM_MISPLACED]);
+    step_say(out, " was moving, and has no leader without them");
+    step_cost(out, "without a mirror, only `farshore plan failover --create-empty STREAM` restores "
+                   "its writes sooner, and loses its messages");
+}
+
+void step_text_paused(const struct step_region *region, struct step_view *out)
+{
+    out->plan = region->may_resume ? "unfreeze" : NULL;
+    out->has_to = true;
+    LINE_ADD(out->text, ADVICE_BYTES,
+             region->may_resume ? "" : "bring Git in line with the cluster, then ",
+             "run `farshore plan unfreeze --to ", region->name, "`: farshore has left ");
+    line_count(out->text, ADVICE_BYTES, region->paused);
+    step_say(out, region->paused == 1 ? " controller paused" : " controllers paused");
+    LINE_ADD(out->cost, ADVICE_BYTES, "until then no commit is deployed to ", region->name);
+}

@@ -1,0 +1,161 @@
+/*
+ * refused_writes.c - see refused_writes.h.
+ *
+ * How:   a write probe through the stream's own region fails, and the stream has no working leader or
+ *        the failure has outlasted an election. Or most servers of the region have disabled JetStream.
+ * Rules: a probe that never succeeded may be at fault itself, so it counts only beside a missing
+ *        leader. Runs, fences and returning regions have their own alarms.
+ * See:   tests/unit/core/health/test_stream_quorum.c
+ */
+#include "refused_writes.h"
+
+#include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
+#include "farshore/core/view_coverage.h"
+#include "judge.h"
+#include "stream_alarms.h"
+#include "stream_life.h"
+#include "stream_quorum.h"
+#include "witness_impl.h"
+
+#define ELECTION_NS (15 * NS_PER_S)
+
+static const char *find_disabled(const struct model *model, uint32_t region)
+{
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *server = &model->servers[i];
+        if (server->region == region && server->state == SERVER_UP && server->is_disabled) {
+            return server->name;
+        }
+    }
+    return NULL;
+}
+
+static bool has_leader(const struct model *model, const struct stream_row *row)
+{
+    return row->is_from_leader && !row->is_past &&
+           model_age(model, row->sample_mono_ns) <=
+               MISSES * judge_streams_interval(model, row->region);
+}
+
+const char *refused_writes_cause(const struct model *model, const struct stream_row *row,
+                                 const char **server)
+{
+    *server = find_disabled(model, row->region);
+    if (*server != NULL) {
+        return "JetStream is disabled on ";
+    }
+    *server = stream_broken_by(model, row);
+    if (*server != NULL) {
+        return "its replica has stopped on ";
+    }
+    return has_leader(model, row) ? "its write probes fail" : "it has no leader";
+}
+
+/* A probe that no stream has answered yet is matched by its subject. */
+static struct stream_row *find_probed(struct model *model, const struct write_row *write)
+{
+    const char *account = view_account_name(model, write->account_key);
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        struct stream_row *row = &model->streams[i];
+        if (row->region == write->via && text_equal(row->subject, write->subject) &&
+            row->successor == NULL && (account == NULL || text_equal(row->account, account)) &&
+            stream_last_role(model, row) == STREAM_IS_WRITER) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
+static bool may_be_refused(const struct model *model, const struct write_row *write)
+{
+    const struct region_row *region = &model->regions[write->via];
+    return write_has_failed(write) &&
+           model_age(model, write->mono_ns) <= MISSES * model->interval_ns &&
+           (write->owner_region == write->via || write->owner_region == ROW_NONE) &&
+           (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED) &&
+           region->writers > 0 && !judge_is_clearing(model, region);
+}
+
+static bool is_refused(const struct model *model, const struct write_row *write,
+                       const struct stream_row *row)
+{
+    bool is_explained =
+        find_disabled(model, row->region) != NULL || stream_broken_by(model, row) != NULL;
+    if (write->stream == NULL) {
+        bool is_reported = row->sample_mono_ns != NEVER && !row->is_past;
+        return write->result == WRITE_NO_RESPONDERS && !has_leader(model, row) &&
+               (is_explained || is_reported);
+    }
+    return (is_explained && !has_leader(model, row)) ||
+           model_age(model, write->failing_mono_ns) >= ELECTION_NS;
+}
+
+/* Clear the flags, and return whether any was set. */
+static bool clear_flags(struct model *model)
+{
+    bool was_any = false;
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
+        was_any = was_any || model->streams[i].refuses_writes;
+        model->streams[i].refuses_writes = false;
+    }
+    return was_any;
+}
+
+static bool is_mostly_disabled(const struct model *model, uint32_t region)
+{
+    int balance = 0;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *server = &model->servers[i];
+        if (server->region == region && (server->has_jetstream || server->is_disabled)) {
+            balance += server->state == SERVER_UP && server->is_disabled ? 1 : -1;
+        }
+    }
+    return balance > 0;
+}
+
+/* log is NULL if the alarm was already raised. */
+static void raise_alarm(struct model *model, struct stream_row *row, struct alarm_log *log)
+{
+    bool is_new = !row->refuses_writes;
+    row->refuses_writes = true;
+    stream_mark(model, row);
+    if (log != NULL && is_new) {
+        alarms_log_each(model, log, ALARM_NO_WRITES, (uint32_t)(row - model->streams));
+    }
+}
+
+static void raise_in_region(struct model *model, uint32_t region, struct alarm_log *log)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        struct stream_row *row = &model->streams[i];
+        if (row->account != NULL && row->region == region && row->successor == NULL &&
+            !coverage_is_own(row->stream) && !has_leader(model, row) &&
+            stream_last_role(model, row) == STREAM_IS_WRITER) {
+            raise_alarm(model, row, log);
+        }
+    }
+}
+
+void refused_writes_evaluate(struct model *model)
+{
+    struct alarm_log log = {0}, *news = clear_flags(model) ? NULL : &log;
+    if (alarms_is_run_active(model)) {
+        return;
+    }
+    for (uint32_t i = 0; i < model->write_count; i++) {
+        struct write_row *write = &model->writes[i];
+        struct stream_row *row = may_be_refused(model, write) ? find_probed(model, write) : NULL;
+        if (row != NULL && is_refused(model, write, row)) {
+            write->owner_region =
+                row->region; /* so that the probe counts for the region's verdict */
+            raise_alarm(model, row, news);
+        }
+    }
+    for (uint32_t region = 0; region < model->region_count; region++) {
+        if (is_mostly_disabled(model, region)) {
+            raise_in_region(model, region, news);
+        }
+    }
+    alarms_log_rest(model, &log);
+}

@@ -1,0 +1,103 @@
+/*
+ * stream_quorum.c - see stream_quorum.h.
+ *
+ * Facts: a replica that has met a write error stops until its server restarts. A moving stream has
+ *        members in both regions, and may need both for its quorum.
+ * Rules: a missing leader alone proves nothing, because the stream may be in an election.
+ * See:   tests/unit/core/health/test_stream_quorum.c
+ */
+#include "stream_quorum.h"
+
+#include <string.h>
+
+#include "core/model/wiring.h"
+#include "farshore/base/text.h"
+#include "judge.h"
+#include "moved.h"
+
+struct members {
+    uint32_t count, silent; /* silent: by the leader's report */
+    uint32_t absent_region; /* a silent region that has one of them; ROW_NONE */
+};
+
+static void count_member(const struct model *model, const struct stream_row *row, const char *text,
+                         size_t length, struct members *out)
+{
+    char member[NAME_MAX_BYTES];
+    text_copy(member, length < sizeof(member) ? length + 1 : sizeof(member), text);
+    const char *name = strchr(member, ':');
+    uint32_t server = name != NULL ? server_find_in(model, row->domain, name + 1) : ROW_NONE;
+    out->count++;
+    out->silent += strncmp(member, "silent:", 7) == 0 || strncmp(member, "offline:", 8) == 0;
+    if (server != ROW_NONE && !judge_answers(model, model->servers[server].region)) {
+        out->absent_region = model->servers[server].region;
+    }
+}
+
+/* From the text of evt_stream.raft. */
+static struct members members_of(const struct model *model, const struct stream_row *row)
+{
+    struct members out = {.absent_region = ROW_NONE};
+    for (const char *at = row->raft != NULL ? row->raft : ""; *at != '\0';) {
+        size_t length = strcspn(at, " ");
+        count_member(model, row, at, length, &out);
+        at += length + (at[length] == ' ' ? 1 : 0);
+    }
+    return out;
+}
+
+static bool is_fresh(const struct model *model, const struct stream_row *row, int64_t mono_ns)
+{
+    return model_age(model, mono_ns) <= MISSES * judge_streams_interval(model, row->region);
+}
+
+const char *stream_broken_by(const struct model *model, const struct stream_row *row)
+{
+    if (row->stuck_server == NULL || !is_fresh(model, row, row->stuck_mono_ns)) {
+        return NULL;
+    }
+    const struct members members = members_of(model, row);
+    bool has_quorum = row->is_from_leader && is_fresh(model, row, row->sample_mono_ns) &&
+                      2 * members.silent < members.count;
+    return has_quorum ? NULL : row->stuck_server;
+}
+
+static bool is_live_origin(const struct model *model, const struct stream_row *row)
+{
+    return row->account != NULL && row->region != ROW_NONE && row->mirror == ROW_NONE &&
+           row->gone_mono_ns == NEVER && judge_answers(model, row->region) &&
+           !wiring_is_stretched(model) && !wiring_has_domains(model);
+}
+
+uint32_t stream_sent_to(const struct model *model, const struct stream_row *row)
+{
+    char cluster[NAME_MAX_BYTES];
+    uint32_t region =
+        is_live_origin(model, row) && json_get_text(json_span_text(row->raw_config),
+                                                    "placement.cluster", cluster, sizeof(cluster))
+            ? model_find_region(model, cluster)
+            : ROW_NONE;
+    return region != ROW_NONE && !judge_answers(model, region) ? region : ROW_NONE;
+}
+
+uint32_t stream_stranded_by(const struct model *model, const struct stream_row *row)
+{
+    if (row->is_from_leader || row->is_past || row->raft == NULL || row->replicas == 0 ||
+        !is_live_origin(model, row)) {
+        return ROW_NONE;
+    }
+    const struct members members = members_of(model, row);
+    if (members.count <= row->replicas) {
+        return ROW_NONE;
+    }
+    /* This process may never have seen the dead servers. */
+    uint32_t region =
+        members.absent_region != ROW_NONE ? members.absent_region : moved_former_region(model, row);
+    return region != ROW_NONE && !judge_answers(model, region) ? region : ROW_NONE;
+}
+
+uint32_t stream_fails_with(const struct model *model, const struct stream_row *row)
+{
+    uint32_t silent = stream_stranded_by(model, row);
+    return silent != ROW_NONE ? silent : row->region;
+}

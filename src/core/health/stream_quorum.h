@@ -1,0 +1,21 @@
+/*
+ * stream_quorum.h - streams that have lost their quorum, and that no election will give a leader.
+ */
+#ifndef FARSHORE_CORE_STREAM_QUORUM_H
+#define FARSHORE_CORE_STREAM_QUORUM_H
+
+#include "core/model/model_impl.h"
+
+/* The server whose stopped replica costs the stream its quorum, until it restarts; NULL if none. */
+const char *stream_broken_by(const struct model *model, const struct stream_row *row);
+
+/* The silent region that the stream's placement names although the stream runs elsewhere; ROW_NONE. */
+uint32_t stream_sent_to(const struct model *model, const struct stream_row *row);
+
+/* The silent region without which a moving origin has no leader; ROW_NONE. */
+uint32_t stream_stranded_by(const struct model *model, const struct stream_row *row);
+
+/* The region from which the stream would be failed over: that silent one, or else its own. */
+uint32_t stream_fails_with(const struct model *model, const struct stream_row *row);
+
+#endif

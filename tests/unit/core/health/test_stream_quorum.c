@@ -1,0 +1,236 @@
+/*
+ * test_stream_quorum.c - what the alarms, NEXT and the plan do about streams without a quorum.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/base/text.h"
+#include "farshore/core/plan.h"
+#include "support/core/names_world.h"
+
+#define IN_BOTH                                                                                    \
+    "silent:rg1-n1 silent:rg1-n2 silent:rg1-n3 current:rg2-n1 current:rg2-n2 current:rg2-n3"
+#define RUN "20261123T031244Z-failover-9f3a"
+
+static struct plan *plan;
+
+static int end(void **state)
+{
+    plan_destroy(plan);
+    plan = NULL;
+    return names_end(state);
+}
+
+static void assert_has(const char *text, const char *part)
+{
+    if (text == NULL || strstr(text, part) == NULL) {
+        fail_msg("\"%s\" is not in: %s", part, text != NULL ? text : "(null)");
+    }
+}
+
+static const char *command(void)
+{
+    static char text[ADVICE_BYTES];
+    const struct step_view next = step();
+    step_command(&next, text);
+    return text;
+}
+
+static void plan_failover(void)
+{
+    static const struct plan_facts facts;
+    const struct plan_request request = {.verb = VERB_FAILOVER, .from = "rg1", .to = "rg2"};
+    plan_destroy(plan);
+    plan = plan_make(world.model, &facts, &request, alloc_heap());
+}
+
+static bool has_step(const char *id)
+{
+    return plan_find_step(plan, id) != SIZE_MAX;
+}
+
+/* After a failover, an application sets the placement of ORDERS to the dead region. */
+static void send_to_dead_region(const char *version, int leader)
+{
+    world.version = version;
+    kill_rg1();
+    promote_mirror(2);
+    reclaim_name(2);
+    streams[RECLAIMED].more = ",\"placement\":{\"cluster\":\"rg1\"}";
+    streams[RECLAIMED].raft = IN_BOTH;
+    streams[RECLAIMED].leader = leader;
+    pass(12);
+    plan_failover();
+    assert_has(command(), "plan failover");
+}
+
+static void a_failover_cancels_a_move_to_the_dead_region(void **state)
+{
+    (void)state;
+    send_to_dead_region("2.15.3", 4);
+    assert_null(plan->lack);
+    assert_true(has_step("cancel-move.APP/ORDERS"));
+    assert_int_equal(plan->stream_count, 0);
+}
+
+static void before_2_15_a_cancel_also_helps_a_stream_without_a_leader(void **state)
+{
+    (void)state;
+    send_to_dead_region("2.12.15", -1);
+    assert_true(has_step("cancel-move.APP/ORDERS"));
+    assert_int_equal(plan->stream_count, 0);
+}
+
+static void from_2_15_a_moving_stream_without_a_leader_is_replaced_by_its_mirror(void **state)
+{
+    (void)state;
+    send_to_dead_region("2.15.3", -1);
+    assert_false(has_step("cancel-move.APP/ORDERS"));
+    assert_int_equal(plan->stream_count, 1);
+    assert_string_equal(plan->streams[0].mirror, "ORDERS_MIRROR");
+}
+
+static void break_mirror(void)
+{
+    streams[MIRROR].stopped = 0x30;
+    streams[MIRROR].raft = "leader:rg2-n1 silent:rg2-n2 silent:rg2-n3";
+    pass(3);
+}
+
+static void one_stopped_replica_leaves_a_mirror_its_quorum(void **state)
+{
+    (void)state;
+    streams[MIRROR].stopped = 0x20;
+    streams[MIRROR].raft = "leader:rg2-n1 current:rg2-n2 silent:rg2-n3";
+    kill_rg1();
+    plan_failover();
+    assert_null(plan->streams[0].lack);
+    assert_has(command(), "plan failover");
+}
+
+static void a_mirror_without_a_quorum_is_left_out_until_its_server_restarts(void **state)
+{
+    (void)state;
+    break_mirror();
+    assert_has(step().text, "restart rg2-n3, and no other server");
+    kill_rg1();
+    plan_failover();
+    assert_has(plan->streams[0].lack, "has no quorum until rg2-n3 is restarted");
+    assert_has(step().text, "restart rg2-n3");
+    assert_int_equal(step().severity, SEV_CRIT);
+    streams[MIRROR].stopped = 0;
+    streams[MIRROR].raft = NULL;
+    pass(10);
+    assert_has(command(), "plan failover");
+}
+
+static void an_empty_mirror_without_a_quorum_is_worked_around(void **state)
+{
+    (void)state;
+    world_post(&world, &(struct event){.type = EVT_SETTINGS,
+                                       .u.settings = {.interval_ns = NS_PER_S,
+                                                      .hold_ns = 10 * NS_PER_S,
+                                                      .keeps_names = true}});
+    streams[MIRROR].seq = 0;
+    break_mirror();
+    kill_rg1();
+    assert_has(command(), "plan failover --create-empty APP/ORDERS");
+}
+
+static void a_region_that_has_disabled_jetstream_is_critical(void **state)
+{
+    (void)state;
+    disabled_servers = 0x04;
+    pass(20);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
+    disabled_servers = RG1;
+    pass(20);
+    assert_int_equal(alarms().worst, ALARM_NO_WRITES);
+    assert_int_equal(severity_of_alarm(alarms().worst), SEV_CRIT);
+    assert_has(step().text, "free disk space on rg1-n1 and 2 more");
+    assert_has(step().cost, "to fail over instead, stop all servers of rg1");
+    disabled_servers = 0;
+    pass(3);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
+}
+
+static void probe_for(unsigned seconds, enum write_result result)
+{
+    for (unsigned i = 0; i < seconds; i++) {
+        world_post(&world,
+                   &(struct event){.type = EVT_WRITE,
+                                   .u.write = {.via = "rg1",
+                                               .subject = "orders.farshore-probe",
+                                               .result = result,
+                                               .stream = result == WRITE_TAKEN ? "ORDERS" : NULL,
+                                               .rtt_ns = WORLD_MS}});
+        pass(1);
+    }
+}
+
+static void probes_that_fail_for_longer_than_an_election_are_an_alarm(void **state)
+{
+    (void)state;
+    probe_for(3, WRITE_TAKEN);
+    probe_for(10, WRITE_TIMEOUT);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
+    probe_for(10, WRITE_TIMEOUT);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 1);
+    assert_has(step().text, "writes to ORDERS are failing");
+    probe_for(2, WRITE_TAKEN);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
+}
+
+static void a_stopped_failback_is_not_resumed_while_a_region_is_dead(void **state)
+{
+    (void)state;
+    post_run("failback", ACT_STOPPED, (const char *const[]){"move.ORDERS", NULL});
+    pass(1);
+    assert_has(command(), "--resume");
+    kill_rg1();
+    assert_has(command(), "plan failover");
+}
+
+static void a_resume_that_failed_again_is_not_advised_at_once(void **state)
+{
+    (void)state;
+    kill_rg1();
+    world_post(&world, &(struct event){.type = EVT_RUN,
+                                       .u.run = {.run = RUN,
+                                                 .verb = "failover",
+                                                 .from = "rg1",
+                                                 .to = "rg2",
+                                                 .state = ACT_STOPPED,
+                                                 .steps = 1,
+                                                 .has_failed_again = true}});
+    world_post(&world, &(struct event){.type = EVT_STEP,
+                                       .u.step = {.run = RUN,
+                                                  .id = "fence.ORDERS",
+                                                  .state = ACT_STEP_UNSURE,
+                                                  .text = "permissions violation"}});
+    assert_null(step().run);
+    assert_has(step().text, "fence.ORDERS");
+    assert_has(step().cost, "permissions violation");
+    pass(31);
+    assert_string_equal(step().run, RUN);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_failover_cancels_a_move_to_the_dead_region),
+        TEST(before_2_15_a_cancel_also_helps_a_stream_without_a_leader),
+        TEST(from_2_15_a_moving_stream_without_a_leader_is_replaced_by_its_mirror),
+        TEST(one_stopped_replica_leaves_a_mirror_its_quorum),
+        TEST(a_mirror_without_a_quorum_is_left_out_until_its_server_restarts),
+        TEST(an_empty_mirror_without_a_quorum_is_worked_around),
+        TEST(a_region_that_has_disabled_jetstream_is_critical),
+        TEST(probes_that_fail_for_longer_than_an_election_are_an_alarm),
+        TEST(a_stopped_failback_is_not_resumed_while_a_region_is_dead),
+        TEST(a_resume_that_failed_again_is_not_advised_at_once),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
