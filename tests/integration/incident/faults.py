@@ -1,6 +1,7 @@
 """What can go wrong in an incident besides the death of the primary, and how a seed chooses."""
 import dataclasses
 import random
+import resource
 import signal
 import sys
 import time
@@ -86,6 +87,34 @@ def change_configs_unobserved(site):
     site.pause(max(0, died + OBSERVER_DEAD_S - time.monotonic()))
 
 
+# ---- the primary fails in part: each gets the site ----
+
+
+def minority_dies(site):
+    stop_servers(site, [site.info("ORDERS")["cluster"]["leader"]])
+
+
+def majority_dies(site):
+    stop_servers(site, site.regions["east"][:2])
+
+
+def stop_servers(site, names):
+    site.kills.append(time.time())
+    for name in names:
+        site.note(f"{name} is killed")
+        site.servers.signal(name, signal.SIGKILL)
+
+
+def disks_fail(site):
+    """No file of east's servers may grow, as on a full disk. A real one would need a mount."""
+    site.kills.append(time.time())
+    site.note("the disks of east refuse writes")
+    for name in site.regions["east"]:
+        resource.prlimit(site.servers.running[name].pid, resource.RLIMIT_FSIZE, (0, 0))
+
+
+PARTIAL_FAULTS = {fault.__name__: fault for fault in (minority_dies, majority_dies, disks_fail)}
+
 # ---- the choice ----
 
 
@@ -104,6 +133,7 @@ class Schedule:
     step: str  # at this step; a number from 0 to 1 is a position in the plan
     delay_s: float  # the run goes on for so long first, so that the fault hits it between two lines of its journal
     early_clients: bool  # across domains, the applications reach the standby while it is failed over, and not by the run's step
+    partial: str = "none"  # one of PARTIAL_FAULTS, which comes before the crash
     pods: bool = True  # without the restarting pods, the incident is a control
 
 

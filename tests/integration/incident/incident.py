@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A whole incident under real nats.go applications whose pods keep restarting, handled by NEXT alone, and audited from a ledger.
 
-Usage: incident.py FARSHORE STOP_AT [SEED [FIELD=VALUE]...]
+Usage: incident.py FARSHORE STOP_AT [SEED [FIELD=VALUE]... | SEED mid_move]
 
 A seed picks the faults, the applications' pauses, and how each stream is declared. It does not fix the timing of the servers.
 FIELD is one of faults.Schedule, such as topology=domains, story=switchover or fault=none. Without a seed, the parts run.
@@ -24,7 +24,7 @@ sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folde
 import parts  # noqa: E402
 from audit import Evidence, Outage, audit, summarize  # noqa: E402
 from deployment import server_version  # noqa: E402
-from faults import OLD_LIMIT, RUN_FAULTS, Schedule, change_configs_unobserved, pick_schedule  # noqa: E402
+from faults import OLD_LIMIT, PARTIAL_FAULTS, RUN_FAULTS, Schedule, change_configs_unobserved, pick_schedule  # noqa: E402
 from mid_move import play_mid_move  # noqa: E402
 from on_call import FAILED_OVER, HOME, SWITCHED, skip_old_servers  # noqa: E402
 from responder import Responder  # noqa: E402
@@ -122,8 +122,22 @@ class Story:
         site.wait_for_ack_floors()
         site.note("the applications work")
 
+    def fail_in_part(self):
+        """A minority must need no operator. Otherwise NEXT must be critical, and offer to stop the region, which the crash then does."""
+        PARTIAL_FAULTS[self.schedule.partial](self.site)
+        if self.schedule.partial == "minority_dies":
+            self.site.pause(12)
+            if idle := self.wait_until_working():
+                sys.exit(f"the applications do not work without a minority: {idle}")
+            self.responder.expect("no command", lambda status: not status["next"]["command"] and status["exit_code"] == 1)
+        else:
+            self.responder.expect("the way to fail over", lambda status: status["exit_code"] == 2
+                                  and "stop all servers of east" in status["next"]["cost"])
+
     def fail_over(self):
         site, schedule = self.site, self.schedule
+        if schedule.partial != "none":
+            self.fail_in_part()
         if schedule.dead_observer:
             change_configs_unobserved(site)
         if schedule.tail_s:
@@ -198,6 +212,7 @@ PARTS = {
        for seed, fault in enumerate(("lost_machine", "frozen_run", "standby_server"))},
     **{fault: pick_schedule(seed, fault=fault, verb="failover", dead_observer=False)
        for seed, fault in enumerate(("meta_leader", "arbiter", "observer_dies"))},
+    **{partial: pick_schedule(seed, fault="none", partial=partial, tail_s=0, **PLAIN) for seed, partial in enumerate(PARTIAL_FAULTS)},
     "region_returns": pick_schedule(1, fault="region_returns", verb="failover", step="0.9", tail_mirrors=True, **PLAIN),
 }
 
@@ -207,7 +222,10 @@ def main():
     farshore = os.path.abspath(farshore)
     if words:
         skip_old_servers()
-        play(farshore, stop_at, pick_schedule(int(words[0]), **dict(map(parse_field, words[1:]))))
+        if words[1:] == ["mid_move"]:
+            play_mid_move(farshore, stop_at, int(words[0]))
+        else:
+            play(farshore, stop_at, pick_schedule(int(words[0]), **dict(map(parse_field, words[1:]))))
         return
     for part in parts.select([*PARTS, *(f"mid_move-{seed}" for seed in range(1, 7))]):
         skip_old_servers()

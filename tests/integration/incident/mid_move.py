@@ -1,4 +1,4 @@
-"""A region dies while a switchover moves many streams: east, which they leave, if the seed is odd, and else west.
+"""A region dies at any step of a switchover or failback of many streams: east if the seed is odd, and else west. The run may die too.
 
 These parts of incident.py run without applications, and only compare each stream with what was written to it.
 """
@@ -11,7 +11,7 @@ import time
 
 from deployment import check
 from guards import BEFORE_MOVE
-from on_call import HOME, STREAMS, SWITCHED, Hold, Incident, check_resume_hint
+from on_call import FAILED_OVER, HOME, STREAMS, SWITCHED, Hold, Incident, check_resume_hint
 from operator_mode import ApiError, retry
 
 MANY = {**{f"S{number}": {"subjects": [f"s{number}.>"]} for number in range(10)}, "KV_PREFS": STREAMS["KV_PREFS"]}
@@ -58,28 +58,56 @@ def fail_over_the_rest(site, machine):
         site.pause(2)
 
 
-def play_mid_move(farshore, stop_at, seed):
-    pick, region = random.Random(seed), "east" if seed % 2 else "west"
-    step, delay = pick.choice((("mark.S5", 0.5), ("mark.S5", 1), ("mark.S5", 2), ("move.S5", 0), ("move.S5", 0.5)))
-    print(f"{region} dies in the switchover, {delay} s after {step}", flush=True)
-    with Incident(farshore, stop_at, origins=MANY) as site:
-        written, machine, hold = collections.defaultdict(set), site.machine(), Hold(site, step)
-        write_to_all(site, written, "east")
+def prepare(site, verb, written):
+    write_to_all(site, written, "east")
+    site.wait_until_mirrored()
+    site.wait_until_observed()
+    if verb == "failback":
+        site.lose("east")
+        site.machine().follow_next(FAILED_OVER)
+        write_to_all(site, written, "west")
+        site.start("east")
+        site.machine().follow_next(FAILED_OVER, needs_regions=True)
         site.wait_until_mirrored()
-        site.wait_until_observed()
-        run = machine.begin("switchover", "--to", "west", waive=["G13", "G37:*"], retry_on=BEFORE_MOVE, hold=hold)
-        check(f"the run reaches {step}", run.code is None, run.text)
-        hold.release()
+
+
+def begin_move(site, machine, verb, position):
+    """Returns the run, which has just passed the step at that position of its plan."""
+    options = ["--to", "west"] * (verb == "switchover")
+    steps = retry("a plan", lambda: machine.plan(verb, *options).get("steps"))
+    step = steps[int(position * len(steps))]["id"]
+    hold = Hold(site, step)
+    run = machine.begin(verb, *options, waive=["G13", "G37:*"], retry_on=BEFORE_MOVE, hold=hold)
+    check(f"the {verb} reaches {step}", run.code is None, run.text)
+    hold.release()
+    return run
+
+
+def end_run(site, run):
+    until = time.monotonic() + 45  # a stream that keeps its leader keeps the run waiting
+    while run.code is None and time.monotonic() < until:
+        site.pause(0.5)
+    if run.code is None:
+        run.process.send_signal(signal.SIGINT)
+    check_resume_hint(run.wait())
+
+
+def play_mid_move(farshore, stop_at, seed):
+    """West has the lock, so no run can start until it returns."""
+    pick, region = random.Random(seed), "east" if seed % 2 else "west"
+    verb, position = pick.choice(("switchover", "failback")), pick.random()
+    delay, run_dies = pick.choice((0, 0.5, 1, 2)), pick.random() < 0.5
+    print(f"{region} dies in the {verb}, {delay} s after {position:.0%} of its steps; the run dies too: {run_dies}", flush=True)
+    with Incident(farshore, stop_at, origins=MANY) as site:
+        written, machine = collections.defaultdict(set), site.machine()
+        prepare(site, verb, written)
+        run = begin_move(site, machine, verb, position)
         site.pause(delay)
+        if run_dies:
+            run.process.kill()
         site.note(f"{region} is killed")
         site.lose(region)
-        until = time.monotonic() + 60  # a stream that keeps its leader keeps the run waiting
-        while run.code is None and time.monotonic() < until:
-            site.pause(0.5)
-        if run.code is None:
-            run.process.send_signal(signal.SIGINT)
-        check_resume_hint(run.wait())
-        check("several streams were unfinished", sum(name in run.text.partition("STOPPED")[2] for name in MANY) > 1, run.text)
+        end_run(site, run)
         if region == "east":
             fail_over_the_rest(site, machine)
             write_to_all(site, written, "west")

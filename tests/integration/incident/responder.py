@@ -112,6 +112,15 @@ class Responder:
             sys.exit(f"the run never reached {step}: {run.text}")
         return run
 
+    def expect(self, what, is_true, seconds=60):
+        """Waits for a status, and pastes nothing."""
+        until = time.monotonic() + seconds
+        while not is_true(status := self.machine.status()):
+            if time.monotonic() > until:
+                sys.exit(f"NEXT does not give {what}: {status['summary']}: {status['next']}")
+            self.site.pause(2)
+        self.site.note(f"{status['summary']}; NEXT: {status['next']['text']}")
+
     def follow(self, *goals, first=None, seconds=420):
         """Does what NEXT says until one of the goals is reached. first is a command that NEXT never names, such as a switchover's."""
         site, until, tries = self.site, time.monotonic() + seconds, collections.Counter()

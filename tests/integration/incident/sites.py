@@ -18,7 +18,7 @@ from leaf_deployment import Domains, other_of
 from on_call import FAILED_OVER, OWN_STREAMS, TAIL, Incident
 from operator_mode import ApiError, retry, write_private
 from relay import Relay
-from servers import die_with_parent, wait_for_port
+from servers import KILL, die_with_parent, wait_for_port
 from workload import Workload
 
 
@@ -159,7 +159,8 @@ class GatewaySite(Site):
 
     def crash(self):
         self.workload.kill("service-east", "pod-east")
-        self.kill("east")
+        for name in set(self.regions["east"]) & set(self.servers.running):
+            self.servers.signal(name, KILL)
 
     def return_primary(self):
         """Each server starts as soon as its gate has ended."""
