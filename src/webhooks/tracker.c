@@ -91,6 +91,14 @@ static enum notice_severity severity_of(enum verdict verdict, bool has_lasted)
     return NOTICE_WARNING;
 }
 
+static bool refuses_writes(const struct tracker_input *input, const struct region_view *region)
+{
+    const struct alarms_view *alarms = input->alarms;
+    return region->verdict == VERDICT_DEGRADED && alarms != NULL &&
+           alarms->counts[ALARM_NO_WRITES] > 0 &&
+           text_equal(alarms->first[ALARM_NO_WRITES].region, region->name);
+}
+
 static bool is_news(const struct tracker *tracker, const struct region_topic *row,
                     const struct region_view *region, enum notice_severity severity)
 {
@@ -112,8 +120,10 @@ static void update_region(struct tracker *tracker, const struct tracker_input *i
                           const struct region_view *region)
 {
     struct region_topic *row = find_region(tracker, region->name);
+    bool has_lasted = region->for_ns >= tracker->hold_ns;
+    bool is_unwritable = has_lasted && refuses_writes(input, region);
     enum notice_severity severity =
-        severity_of(region->verdict, region->for_ns >= tracker->hold_ns);
+        is_unwritable ? NOTICE_CRITICAL : severity_of(region->verdict, has_lasted);
     if (row == NULL || !tracker_owns(input, &row->topic) ||
         !is_news(tracker, row, region, severity)) {
         return;
@@ -134,7 +144,12 @@ static void update_region(struct tracker *tracker, const struct tracker_input *i
     text_copy(notice.state, sizeof(notice.state), name_of(&names_verdict, region->verdict));
     text_copy(notice.previous, sizeof(notice.previous),
               has_previous ? name_of(&names_verdict, row->verdict) : "");
-    text_copy(notice.detail, sizeof(notice.detail), region->reason);
+    char cause[ALARM_TEXT_BYTES];
+    if (is_unwritable) {
+        alarm_print(cause, &input->alarms->first[ALARM_NO_WRITES],
+                    input->alarms->counts[ALARM_NO_WRITES] - 1);
+    }
+    text_copy(notice.detail, sizeof(notice.detail), is_unwritable ? cause : region->reason);
     int length = snprintf(notice.summary, sizeof(notice.summary), "Region %s (%s) is %s%s",
                           row->name, name_of(&names_region_role, region->role),
                           is_same ? "still " : "", name_of(&names_verdict, region->verdict));

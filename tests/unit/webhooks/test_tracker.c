@@ -151,6 +151,23 @@ static void a_partition_pages_after_the_hold(void **state)
     EXPECT(scene, 600, "rg1=PARTITION ", "+rg1 ");
 }
 
+static void a_degraded_region_pages_once_it_refuses_writes(void **state)
+{
+    struct scene *scene = settled(state);
+    struct alarms_view alarms = {0};
+    scene->input.alarms = &alarms;
+    set(scene, 0, VERDICT_DEGRADED);
+    EXPECT(scene, 600, "rg1=DEGRADED ", "");
+    alarms.first[ALARM_NO_WRITES] = (struct alarm_view){
+        .kind = ALARM_NO_WRITES, .stream = "ORDERS", .region = "rg1", .why = "it has no leader"};
+    alarms.counts[ALARM_NO_WRITES] = 1;
+    EXPECT(scene, 600, "rg1=DEGRADED ", "+rg1 ");
+    assert_string_equal(scene->last.detail,
+                        "stream ORDERS in rg1 accepts no writes: it has no leader");
+    set(scene, 0, VERDICT_OK);
+    EXPECT(scene, 600, "rg1=OK ", "-rg1 ");
+}
+
 static void a_restart_in_an_outage_does_not_resolve_it(void **state)
 {
     struct scene *scene = *state;
@@ -332,6 +349,7 @@ int main(void)
         TEST(each_harm_of_a_return_is_posted_once_and_two_writers_page),
         TEST(misdirected_clients_page_until_that_is_known_to_have_ended),
         TEST(a_partition_pages_after_the_hold),
+        TEST(a_degraded_region_pages_once_it_refuses_writes),
         TEST(a_restart_in_an_outage_does_not_resolve_it),
         TEST(a_restart_after_an_outage_reports_the_recovery),
         TEST(a_restart_in_the_clear_time_resolves_without_any_history),

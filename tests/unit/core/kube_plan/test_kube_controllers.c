@@ -800,11 +800,6 @@ static void a_failback_resumes_what_was_paused_earlier_if_a_sync_changes_nothing
     APP("rg1", "shop", .is_paused = true, .sync = "Synced");
     make(VERB_FAILBACK);
     assert_has(steps_of(DO_KUBE_UNFREEZE), "rg1/argocd/shop");
-
-    API("rg2", 5, .application = "shop"); /* a sync would undo the scale */
-    make(VERB_FAILBACK);
-    assert_null(strstr(steps_of(DO_KUBE_UNFREEZE), "rg1/argocd/shop"));
-    API("rg2", 3, .application = "shop");
     API("rg2", 5, .application = "shop"); /* a sync would undo the scale */
     make(VERB_FAILBACK);
     assert_null(strstr(steps_of(DO_KUBE_UNFREEZE), "rg1/argocd/shop"));
