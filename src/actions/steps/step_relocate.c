@@ -23,6 +23,7 @@
 #include <string.h>
 
 #include "actions/streams/move_space.h"
+#include "farshore/actions/lock.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -444,7 +445,7 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
     }
     bool is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
     api_reply_end(&reply);
-    if (is_sent || (!is_safe && is_region_up(ctx, ctx->step->expect))) {
+    if (is_sent || lock_check(ctx->right.lock, NULL) == ST_OK) {
         return err_set(
             err, ST_REFUSED,
             "%.60s lost its leader while it moved%s%.40s. If a region is down, run "
@@ -452,13 +453,13 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
             ctx->step->stream, is_sent ? ", so the move was cancelled: it stays in " : "",
             is_sent ? source : "");
     }
-    /* The lock is usually in the destination, and no run can start without it. */
+    /* No failover can start without the lock. */
     struct strbuf command;
     strbuf_init(&command, alloc_heap());
     move_put_cancel(plan_step_key(ctx->step), ctx->step->stream, &command);
     (void)err_set(err, ST_REFUSED,
-                  "%.60s lost its leader while it moved: run `farshore plan failover`. If the lock "
-                  "died too, try to keep it in %.40s%s. Send as a system user: %.220s",
+                  "%.60s lost its leader while it moved, and the lock does not respond. To try to "
+                  "keep it in %.40s%s, send as a system user: %.220s",
                   ctx->step->stream, source, is_safe ? "" : ", at the risk of its newest writes",
                   command.text);
     strbuf_destroy(&command);

@@ -407,6 +407,14 @@ static bool fits_link(const struct step_region *region)
     return region->stalled > 0 && is_link_broken(region);
 }
 
+/* A mirror cannot reach an origin whose only server is dead, however often it is nudged. */
+static bool fits_missing_server(const struct step_region *region)
+{
+    return region->verdict == VERDICT_DEGRADED && region->servers_up < region->servers &&
+           region->has_origins && !region->is_starting &&
+           (region->asleep + region->stalled > 0 || region->now->sick != NULL);
+}
+
 static bool fits_asleep(const struct step_region *region)
 {
     return region->asleep > 0 && !region->is_way_quiet;
@@ -576,6 +584,7 @@ static const struct rule rules[] = {
     {STEP_REPAIR_LINK, SEV_WARN, fits_link, step_text_link},
     {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_text_waiting},
     {STEP_FAILBACK, SEV_WARN, fits_waiting, step_text_waiting},
+    {STEP_WATCH, SEV_WARN, fits_missing_server, step_text_trouble},
     {STEP_NUDGE, SEV_WARN, fits_asleep, step_text_asleep},
     {STEP_WATCH, SEV_WARN, fits_sick, step_text_sick},
     {STEP_WATCH, SEV_WARN, fits_stalled, step_text_stalled},

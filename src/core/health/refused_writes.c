@@ -2,9 +2,10 @@
  * refused_writes.c - see refused_writes.h.
  *
  * How:   a write probe through the stream's own region fails, and the stream has no working leader or
- *        the failure has outlasted an election. Or most servers of the region have disabled JetStream.
+ *        the failure has outlasted an election. Or JetStream has stopped on most servers of the region,
+ *        and the stream has no quorum.
  * Rules: a probe that never succeeded may be at fault itself, so it counts only beside a missing
- *        leader. Runs, fences and returning regions have their own alarms.
+ *        quorum. Runs, fences and returning regions have their own alarms.
  * See:   tests/unit/core/health/test_stream_quorum.c
  */
 #include "refused_writes.h"
@@ -49,6 +50,9 @@ const char *refused_writes_cause(const struct model *model, const struct stream_
     if (*server != NULL) {
         return "its replica has stopped on ";
     }
+    if (stream_is_led_alone(model, row)) {
+        return "its leader has no quorum";
+    }
     return has_leader(model, row) ? "its write probes fail" : "it has no leader";
 }
 
@@ -67,14 +71,19 @@ static struct stream_row *find_probed(struct model *model, const struct write_ro
     return NULL;
 }
 
+static bool is_serving(const struct model *model, uint32_t index)
+{
+    const struct region_row *region = &model->regions[index];
+    return (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED) &&
+           region->writers > 0 && !judge_is_clearing(model, region);
+}
+
 static bool may_be_refused(const struct model *model, const struct write_row *write)
 {
-    const struct region_row *region = &model->regions[write->via];
     return write_has_failed(write) &&
            model_age(model, write->mono_ns) <= MISSES * model->interval_ns &&
            (write->owner_region == write->via || write->owner_region == ROW_NONE) &&
-           (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED) &&
-           region->writers > 0 && !judge_is_clearing(model, region);
+           is_serving(model, write->via);
 }
 
 static bool is_refused(const struct model *model, const struct write_row *write,
@@ -82,6 +91,9 @@ static bool is_refused(const struct model *model, const struct write_row *write,
 {
     bool is_explained =
         find_disabled(model, row->region) != NULL || stream_broken_by(model, row) != NULL;
+    if (stream_is_led_alone(model, row)) {
+        return true;
+    }
     if (write->stream == NULL) {
         bool is_reported = row->sample_mono_ns != NEVER && !row->is_past;
         return write->result == WRITE_NO_RESPONDERS && !has_leader(model, row) &&
@@ -114,6 +126,15 @@ static bool is_mostly_disabled(const struct model *model, uint32_t region)
     return balance > 0;
 }
 
+/* After a write error a server still responds, but its Raft groups have stopped, the meta group too. */
+static bool has_left_meta_group(const struct model *model, uint32_t region)
+{
+    struct peer_reports peers;
+    return is_serving(model, region) && judge_has_reported(model, region) &&
+           judge_peers_of(model, region, &peers) && !peers.is_young &&
+           2 * peers.alive < peers.known;
+}
+
 /* log is NULL if the alarm was already raised. */
 static void raise_alarm(struct model *model, struct stream_row *row, struct alarm_log *log)
 {
@@ -130,7 +151,8 @@ static void raise_in_region(struct model *model, uint32_t region, struct alarm_l
     for (uint32_t i = 0; i < model->stream_count; i++) {
         struct stream_row *row = &model->streams[i];
         if (row->account != NULL && row->region == region && row->successor == NULL &&
-            !coverage_is_own(row->stream) && !has_leader(model, row) &&
+            !coverage_is_own(row->stream) &&
+            (!has_leader(model, row) || stream_is_led_alone(model, row)) &&
             stream_last_role(model, row) == STREAM_IS_WRITER) {
             raise_alarm(model, row, log);
         }
@@ -153,7 +175,7 @@ void refused_writes_evaluate(struct model *model)
         }
     }
     for (uint32_t region = 0; region < model->region_count; region++) {
-        if (is_mostly_disabled(model, region)) {
+        if (is_mostly_disabled(model, region) || has_left_meta_group(model, region)) {
             raise_in_region(model, region, news);
         }
     }

@@ -17,6 +17,7 @@
 
 struct members {
     uint32_t count, silent; /* silent: by the leader's report */
+    uint32_t present;       /* on servers of regions that respond */
     uint32_t absent_region; /* a silent region that has one of them; ROW_NONE */
 };
 
@@ -29,7 +30,9 @@ static void count_member(const struct model *model, const struct stream_row *row
     uint32_t server = name != NULL ? server_find_in(model, row->domain, name + 1) : ROW_NONE;
     out->count++;
     out->silent += strncmp(member, "silent:", 7) == 0 || strncmp(member, "offline:", 8) == 0;
-    if (server != ROW_NONE && !judge_answers(model, model->servers[server].region)) {
+    if (server != ROW_NONE && judge_answers(model, model->servers[server].region)) {
+        out->present++;
+    } else if (server != ROW_NONE) {
         out->absent_region = model->servers[server].region;
     }
 }
@@ -62,6 +65,13 @@ const char *stream_broken_by(const struct model *model, const struct stream_row 
     return has_quorum ? NULL : row->stuck_server;
 }
 
+bool stream_is_led_alone(const struct model *model, const struct stream_row *row)
+{
+    const struct members members = members_of(model, row);
+    return row->is_from_leader && !row->is_past && is_fresh(model, row, row->sample_mono_ns) &&
+           2 * members.silent > members.count;
+}
+
 static bool is_live_origin(const struct model *model, const struct stream_row *row)
 {
     return row->account != NULL && row->region != ROW_NONE && row->mirror == ROW_NONE &&
@@ -87,7 +97,9 @@ uint32_t stream_stranded_by(const struct model *model, const struct stream_row *
         return ROW_NONE;
     }
     const struct members members = members_of(model, row);
-    if (members.count <= row->replicas) {
+    /* A move adds and removes members one by one, so their number alone may not show it. */
+    bool is_moving = members.count > row->replicas || members.absent_region != ROW_NONE;
+    if (!is_moving || 2 * members.present > members.count) {
         return ROW_NONE;
     }
     /* This process may never have seen the dead servers. */

@@ -9,6 +9,9 @@
 /* The server whose stopped replica costs the stream its quorum, until it restarts; NULL if none. */
 const char *stream_broken_by(const struct model *model, const struct stream_row *row);
 
+/* Does its leader report that most replicas are silent? After a write error, it never steps down. */
+bool stream_is_led_alone(const struct model *model, const struct stream_row *row);
+
 /* The silent region that the stream's placement names although the stream runs elsewhere; ROW_NONE. */
 uint32_t stream_sent_to(const struct model *model, const struct stream_row *row);
 

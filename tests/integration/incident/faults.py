@@ -91,16 +91,12 @@ def change_configs_unobserved(site):
 
 
 def minority_dies(site):
-    stop_servers(site, [site.info("ORDERS")["cluster"]["leader"]])
+    site.bounce(site.info("ORDERS")["cluster"]["leader"], 25)
 
 
 def majority_dies(site):
-    stop_servers(site, site.regions["east"][:2])
-
-
-def stop_servers(site, names):
     site.kills.append(time.time())
-    for name in names:
+    for name in site.regions["east"][:2]:
         site.note(f"{name} is killed")
         site.servers.signal(name, signal.SIGKILL)
 

@@ -123,13 +123,13 @@ class Story:
         site.note("the applications work")
 
     def fail_in_part(self):
-        """A minority must need no operator. Otherwise NEXT must be critical, and offer to stop the region, which the crash then does."""
+        """A minority needs no run, and returns. Otherwise NEXT must be critical, and offer to stop the region, which the crash then does."""
         PARTIAL_FAULTS[self.schedule.partial](self.site)
         if self.schedule.partial == "minority_dies":
             self.site.pause(12)
-            if idle := self.wait_until_working():
-                sys.exit(f"the applications do not work without a minority: {idle}")
-            self.responder.expect("no command", lambda status: not status["next"]["command"] and status["exit_code"] == 1)
+            self.responder.expect("a repair", lambda status: not status["next"]["command"] and "server" in status["next"]["text"])
+            self.responder.follow(HOME)
+            self.check("after the server's return", "east")
         else:
             self.responder.expect("the way to fail over", lambda status: status["exit_code"] == 2
                                   and "stop all servers of east" in status["next"]["cost"])

@@ -52,7 +52,7 @@ def fail_over_the_rest(site, machine):
     while away := away_from_west(site):
         step = machine.status()["next"]
         if time.monotonic() > until:
-            sys.exit(f"NEXT does not bring {away} to west: {step}")
+            sys.exit(f"NEXT does not bring {away} to west: {step}: {site.request('$JS.API.STREAM.INFO.' + away[0])}")
         if step.get("command"):
             machine.take_step(step["command"])
         site.pause(2)

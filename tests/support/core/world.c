@@ -218,10 +218,11 @@ void world_meta(struct world *world, unsigned server)
             continue;
         }
         struct event peer = {.type = EVT_META_PEER};
-        peer.u.meta_peer = (struct evt_meta_peer){.server = names[server],
-                                                  .peer = names[i],
-                                                  .is_current = world->is_alive[i],
-                                                  .active_ns = world->unheard_ns[i]};
+        peer.u.meta_peer = (struct evt_meta_peer){
+            .server = names[server],
+            .peer = names[i],
+            .is_current = world->is_alive[i] && !world->is_peer_stopped[i],
+            .active_ns = world->is_peer_stopped[i] ? 60 * NS_PER_S : world->unheard_ns[i]};
         world_post(world, &peer);
         event.u.meta.peers++;
     }

@@ -35,16 +35,17 @@ struct world {
     uint64_t seq;
     unsigned servers; /* 7, or 6 without rg3 */
     bool is_alive[WORLD_SERVERS];
-    bool is_cut[3][3];                 /* no gateway from, to */
-    bool is_deaf[3];                   /* we hear nothing of this region's servers */
-    unsigned run[WORLD_SERVERS];       /* of the process; part of the id */
-    int leader;                        /* of the meta group; -1 none */
-    int64_t unheard_ns[WORLD_SERVERS]; /* active of a peer as the leader sees it */
-    bool is_removed[WORLD_SERVERS];    /* no peer of the meta group */
-    unsigned unnamed;                  /* peers of the meta group that nobody names */
-    int64_t gateways_up_ns;            /* uptime that servers say; 0: by when we began */
-    int64_t inbound_msgs[3][3];        /* that came in from, to, so far; 0: none are listed */
-    const char *version;               /* of all servers; NULL: 2.15.2 */
+    bool is_cut[3][3];                   /* no gateway from, to */
+    bool is_deaf[3];                     /* we hear nothing of this region's servers */
+    unsigned run[WORLD_SERVERS];         /* of the process; part of the id */
+    int leader;                          /* of the meta group; -1 none */
+    int64_t unheard_ns[WORLD_SERVERS];   /* active of a peer as the leader sees it */
+    bool is_peer_stopped[WORLD_SERVERS]; /* it responds, but not to the meta leader */
+    bool is_removed[WORLD_SERVERS];      /* no peer of the meta group */
+    unsigned unnamed;                    /* peers of the meta group that nobody names */
+    int64_t gateways_up_ns;              /* uptime that servers say; 0: by when we began */
+    int64_t inbound_msgs[3][3];          /* that came in from, to, so far; 0: none are listed */
+    const char *version;                 /* of all servers; NULL: 2.15.2 */
     enum tri has_gate[WORLD_SERVERS];
     const char *app_key;    /* of the account APP, as in operator mode; NULL: its name */
     struct event_sink also; /* gets each event first; put may be NULL */

@@ -286,14 +286,14 @@ static void it_is_not_cancelled_after_a_new_replica_has_led(void **state)
     world.is_east_down = true;
     assert_int_equal(RUN(AT_HOME, HANDED_OVER, LEADERLESS), ST_REFUSED);
     assert_string_equal(world.sent, MOVE);
-    assert_non_null(strstr(world.err.text, "run `farshore plan failover`"));
+    assert_non_null(strstr(world.err.text, "at the risk of its newest writes"));
 }
 
 static void without_the_lock_the_operator_gets_the_request(void **state)
 {
     (void)state;
     world.is_lock_lost = world.is_east_down = true;
-    assert_int_equal(RUN(AT_HOME, COPYING(900), LEADERLESS), ST_REFUSED);
+    assert_int_equal(RUN(AT_HOME, LEADERLESS), ST_REFUSED);
     assert_non_null(strstr(world.err.text, "nats request '" CANCEL "' ''"));
 }
 

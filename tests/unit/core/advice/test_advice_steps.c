@@ -297,6 +297,15 @@ static void asleep(struct situation *now)
     RG1.asleep_name = "AGENTESE_MIRROR";
 }
 
+static void asleep_beside_a_dead_server(struct situation *now)
+{
+    asleep(now);
+    RG1.verdict = VERDICT_DEGRADED;
+    RG1.servers = 3;
+    RG1.servers_up = 2;
+    RG1.reason = "2/3 servers respond";
+}
+
 static void mirror_deleted(struct situation *now)
 {
     now->sick = "AGENTESE_MIRROR";
@@ -447,6 +456,7 @@ static const struct row rows[] = {
      "a failover now would lose 1,204-1,814 messages"},
     {ROW(stalled), STEP_WATCH, SEV_WARN, "check mirror AGENTESE_MIRROR: stalled; is its disk full?",
      "a failover now would lose 1,204-1,814 messages"},
+    {ROW(asleep_beside_a_dead_server), STEP_WATCH, SEV_WARN, "repair rg1: 2/3 servers respond", ""},
     {ROW(asleep), STEP_NUDGE, SEV_WARN,
      "reconnect mirror AGENTESE_MIRROR and 1 more with `farshore plan nudge`: the origin is back, "
      "but the mirror is in back-off",

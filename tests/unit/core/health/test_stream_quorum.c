@@ -91,6 +91,20 @@ static void from_2_15_a_moving_stream_without_a_leader_is_replaced_by_its_mirror
     assert_string_equal(plan->streams[0].mirror, "ORDERS_MIRROR");
 }
 
+static void only_a_stream_without_a_majority_in_the_live_region_is_replaced(void **state)
+{
+    (void)state;
+    send_to_dead_region("2.15.3", -1);
+    streams[RECLAIMED].more = NULL;
+    streams[RECLAIMED].raft = "unknown:rg2-n3 unknown:rg1-n1 unknown:rg1-n2";
+    pass(12);
+    plan_failover();
+    assert_string_equal(plan->streams[0].mirror, "ORDERS_MIRROR");
+    streams[RECLAIMED].raft = "unknown:rg2-n1 unknown:rg2-n2 unknown:rg2-n3 unknown:rg1-n1";
+    pass(12);
+    assert_int_equal(alarms().counts[ALARM_MISPLACED], 0);
+}
+
 static void break_mirror(void)
 {
     streams[MIRROR].stopped = 0x30;
@@ -155,6 +169,18 @@ static void a_region_that_has_disabled_jetstream_is_critical(void **state)
     assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
 }
 
+static void a_region_whose_raft_groups_have_stopped_needs_no_probe_for_the_alarm(void **state)
+{
+    (void)state;
+    world.is_peer_stopped[0] = world.is_peer_stopped[1] = world.is_peer_stopped[2] = true;
+    pass(20);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
+    streams[ORIGIN].leader = -1;
+    pass(10);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 1);
+    assert_has(step().text, "check the disks and logs of the servers of rg1");
+}
+
 static void probe_for(unsigned seconds, enum write_result result)
 {
     for (unsigned i = 0; i < seconds; i++) {
@@ -180,6 +206,16 @@ static void probes_that_fail_for_longer_than_an_election_are_an_alarm(void **sta
     assert_has(step().text, "writes to ORDERS are failing");
     probe_for(2, WRITE_TAKEN);
     assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
+}
+
+static void a_probe_that_never_succeeded_counts_only_beside_a_missing_quorum(void **state)
+{
+    (void)state;
+    probe_for(20, WRITE_TIMEOUT);
+    assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
+    streams[ORIGIN].raft = "leader:rg1-n1 silent:rg1-n2 silent:rg1-n3";
+    probe_for(2, WRITE_TIMEOUT);
+    assert_string_equal(alarms().first[ALARM_NO_WRITES].why, "its leader has no quorum");
 }
 
 static void a_stopped_failback_is_not_resumed_while_a_region_is_dead(void **state)
@@ -224,11 +260,14 @@ int main(void)
         TEST(a_failover_cancels_a_move_to_the_dead_region),
         TEST(before_2_15_a_cancel_also_helps_a_stream_without_a_leader),
         TEST(from_2_15_a_moving_stream_without_a_leader_is_replaced_by_its_mirror),
+        TEST(only_a_stream_without_a_majority_in_the_live_region_is_replaced),
         TEST(one_stopped_replica_leaves_a_mirror_its_quorum),
         TEST(a_mirror_without_a_quorum_is_left_out_until_its_server_restarts),
         TEST(an_empty_mirror_without_a_quorum_is_worked_around),
         TEST(a_region_that_has_disabled_jetstream_is_critical),
+        TEST(a_region_whose_raft_groups_have_stopped_needs_no_probe_for_the_alarm),
         TEST(probes_that_fail_for_longer_than_an_election_are_an_alarm),
+        TEST(a_probe_that_never_succeeded_counts_only_beside_a_missing_quorum),
         TEST(a_stopped_failback_is_not_resumed_while_a_region_is_dead),
         TEST(a_resume_that_failed_again_is_not_advised_at_once),
     };
