@@ -98,8 +98,15 @@ void step_text_held(const struct step_region *region, struct step_view *out)
 
 void step_text_failback(const struct step_region *region, struct step_view *out)
 {
-    LINE_ADD(out->text, ADVICE_BYTES, "fail back to ", region->name,
-             ", or demote it to standby: it has no mirror of ");
+    if (text_equal(region->now->switched_to, region->successor->name)) {
+        /* A failback would bring only these streams home, and leave origins beside the lock. */
+        out->verb = "demote";
+        LINE_ADD(out->text, ADVICE_BYTES, "demote ", region->name,
+                 " to complete the switchover: it has no mirror of ");
+    } else {
+        LINE_ADD(out->text, ADVICE_BYTES, "fail back to ", region->name,
+                 ", or demote it to standby: it has no mirror of ");
+    }
     add_streams(out->text, region->displaced);
     LINE_ADD(out->cost, ADVICE_BYTES, "until then a failure of ", region->successor->name,
              " cannot be failed over");

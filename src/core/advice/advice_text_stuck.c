@@ -70,6 +70,15 @@ void step_text_broken(const struct step_region *region, struct step_view *out)
              " cannot be failed over with its messages");
 }
 
+void step_text_leaderless(const struct step_region *region, struct step_view *out)
+{
+    out->region = region->target;
+    step_say(out, "check the server logs for mirror ");
+    step_say_names(out, region->leaderless.first, region->leaderless.count);
+    step_say(out, ": it has no leader");
+    step_cost(out, "until it has one, it copies nothing and cannot be promoted");
+}
+
 void step_text_empty_broken(const struct step_region *region, struct step_view *out)
 {
     out->plan = "failover";

@@ -241,6 +241,11 @@ static bool fits_broken(const struct step_region *region)
     return region->broken.count > 0;
 }
 
+static bool fits_leaderless(const struct step_region *region)
+{
+    return region->leaderless.count > 0;
+}
+
 static bool fits_only_broken(const struct step_region *region)
 {
     return is_down(region) && region->is_only_broken;
@@ -603,6 +608,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_trouble, step_text_trouble},
     {STEP_WATCH, SEV_WARN, fits_unplanned, step_text_unplanned},
     {STEP_WATCH, SEV_WARN, fits_unprotected, step_text_unprotected},
+    {STEP_WATCH, SEV_WARN, fits_leaderless, step_text_leaderless},
     {STEP_WATCH, SEV_WARN, fits_unreported, step_text_unreported},
     {STEP_WATCH, SEV_WARN, fits_late, step_text_late},
     {STEP_WATCH, SEV_WARN, fits_bare, step_text_bare},
@@ -655,7 +661,8 @@ static bool is_for_run(const struct rule *rule)
            rule->fits == fits_unprotected || rule->fits == fits_stalled ||
            rule->fits == fits_blocked_of_dead || rule->fits == fits_blocked_foreign ||
            rule->fits == fits_diverted || rule->fits == fits_paused ||
-           rule->fits == fits_empty_broken || rule->fits == fits_misplaced;
+           rule->fits == fits_leaderless || rule->fits == fits_empty_broken ||
+           rule->fits == fits_misplaced;
 }
 
 /* The default verb for a step of this kind. The rule's text function may override it. */

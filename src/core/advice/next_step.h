@@ -80,6 +80,7 @@ struct step_region {
     struct step_stream_name broken_origin;
     bool is_broken_empty;                /* it holds no message */
     bool is_only_broken;                 /* no other mirror is left to promote */
+    struct stream_count leaderless;      /* mirrors of its streams that no server leads */
     struct stream_count misplaced_moves; /* streams of other regions that are moving here */
     uint32_t paused; /* controllers that deploy to it, and that farshore has left paused */
     bool may_resume; /* resuming them would take no pods from the users */
@@ -121,13 +122,14 @@ struct situation {
     const char *dns_diverted;
     const char *dns_unpinned;  /* a name that reaches dns_home only by a failing check; NULL none */
     bool is_diversion_guessed; /* that is possible for some name, but not known */
-    bool has_no_writes;     /* a record is known to send clients where no stream accepts writes */
-    bool is_blocker_mirror; /* else it is fenced */
-    bool are_users_home;    /* every record points to dns_home */
-    bool has_dns;           /* a record is watched, so the flip is a separate step */
-    int64_t dns_left_ns;    /* until the last old answer is gone; 0 there is none */
-    const char *lock_home;  /* a silent region that has the lock's bucket; NULL none */
-    const char *open_run;   /* a stopped switchover or failback; NULL none */
+    bool has_no_writes;      /* a record is known to send clients where no stream accepts writes */
+    bool is_blocker_mirror;  /* else it is fenced */
+    bool are_users_home;     /* every record points to dns_home */
+    bool has_dns;            /* a record is watched, so the flip is a separate step */
+    int64_t dns_left_ns;     /* until the last old answer is gone; 0 there is none */
+    const char *lock_home;   /* a silent region that has the lock's bucket; NULL none */
+    const char *switched_to; /* the target of the newest run, if that is a finished switchover */
+    const char *open_run;    /* a stopped switchover or failback; NULL none */
     struct {
         const char *step, *text; /* NULL: no resume of those two has just failed as before */
         int64_t left_ns;         /* until it is worth another try */

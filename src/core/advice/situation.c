@@ -177,6 +177,13 @@ static void count_stream(struct stream_count *streams, const char *name)
     streams->first = streams->count++ == 0 ? name : streams->first;
 }
 
+static bool is_leaderless(const struct model *model, const struct stream_row *row)
+{
+    return row->region != ROW_NONE && row->gone_mono_ns == NEVER &&
+           judge_answers(model, row->region) && judge_has_reported(model, row->region) &&
+           (!row->is_from_leader || row->is_past);
+}
+
 /* A mirror without messages comes first, because its stream can have its writes back at no cost. */
 static void count_broken(const struct stream_row *mirror, const struct stream_row *origin,
                          const char *server, struct step_region *region)
@@ -234,6 +241,8 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
         region->asleep_name = region->asleep++ == 0 ? stream->stream : region->asleep_name;
     } else if (mirror->state == MIRROR_STALLED || is_mirror_unreported(model, mirror)) {
         region->stalled_name = region->stalled++ == 0 ? stream->stream : region->stalled_name;
+    } else if (mirror->state == MIRROR_UNKNOWN && is_leaderless(model, stream)) {
+        count_stream(&region->leaderless, stream->stream);
     } else if (mirror->state == MIRROR_UNKNOWN &&
                model_age(model, mirror->since.mono_ns) > 2 * MISSES * model->interval_ns) {
         region->unreported_name =
@@ -642,6 +651,10 @@ static void read_runs(const struct model *model, struct situation *out)
             out->overdue_verb = run->verb != NULL ? run->verb : "run";
             out->overdue_left_ns = RUN_LOST_NS - run->contact_ns;
         }
+    }
+    if (newest != NULL && newest->state == ACT_DONE &&
+        text_equal(newest->verb, name_of(&names_plan_verb, VERB_SWITCHOVER))) {
+        out->switched_to = newest->to;
     }
     if (newest != NULL && (newest->state == ACT_STOPPED || newest->is_lost) &&
         newest->for_ns < OPEN_NS) {

@@ -131,8 +131,7 @@ static bool has_left_meta_group(const struct model *model, uint32_t region)
 {
     struct peer_reports peers;
     return is_serving(model, region) && judge_has_reported(model, region) &&
-           judge_peers_of(model, region, &peers) && !peers.is_young &&
-           2 * peers.alive < peers.known;
+           judge_peers_of(model, region, &peers) && 2 * peers.alive < peers.known;
 }
 
 /* log is NULL if the alarm was already raised. */

@@ -125,6 +125,9 @@ static void with_names_kept_the_return_leads_to_reconcile_and_failback(void **st
     pass(4);
     assert_string_equal(step().text,
                         "fail back to rg1, or demote it to standby: it has no mirror of ORDERS");
+    post_run("switchover", ACT_DONE, steps);
+    pass(10);
+    assert_string_equal(step().verb, "demote");
     post_run("demote", ACT_RUNNING, steps);
     assert_int_equal(step().kind, STEP_WAIT);
     streams[MIRROR].servers = RG1;

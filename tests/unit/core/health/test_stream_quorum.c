@@ -105,6 +105,15 @@ static void only_a_stream_without_a_majority_in_the_live_region_is_replaced(void
     assert_int_equal(alarms().counts[ALARM_MISPLACED], 0);
 }
 
+static void a_process_that_has_just_started_names_a_mirror_without_a_leader(void **state)
+{
+    (void)state;
+    streams[MIRROR].leader = -1;
+    start_later();
+    pass(2);
+    assert_has(step().text, "mirror ORDERS_MIRROR: it has no leader");
+}
+
 static void break_mirror(void)
 {
     streams[MIRROR].stopped = 0x30;
@@ -261,6 +270,7 @@ int main(void)
         TEST(before_2_15_a_cancel_also_helps_a_stream_without_a_leader),
         TEST(from_2_15_a_moving_stream_without_a_leader_is_replaced_by_its_mirror),
         TEST(only_a_stream_without_a_majority_in_the_live_region_is_replaced),
+        TEST(a_process_that_has_just_started_names_a_mirror_without_a_leader),
         TEST(one_stopped_replica_leaves_a_mirror_its_quorum),
         TEST(a_mirror_without_a_quorum_is_left_out_until_its_server_restarts),
         TEST(an_empty_mirror_without_a_quorum_is_worked_around),
