@@ -65,6 +65,9 @@ struct lock_options {
     const char *operator_, *host, *run;
     const struct permit *permit; /* outlives the lock */
     bool acknowledges_split;     /* erase the marks of two runs that each held one lock */
+    /* Called when the wait for a holder that may be dead begins. May be NULL. */
+    void (*on_wait)(void *context, const char *run);
+    void *context;
 };
 
 /*

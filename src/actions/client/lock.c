@@ -197,12 +197,16 @@ enum fs_status lock_watch(struct lock *lock, struct lock_view *view, struct err 
     if (status != ST_OK || may_take(lock, view)) {
         return status;
     }
-    if (lock->seen_ns == 0) {
+    bool is_first = lock->seen_ns == 0;
+    if (is_first) {
         lock->seen_ns = clock_boot_ns();
         lock->seen_revision = view->revision;
     }
     bool is_alive = view->revision != lock->seen_revision ||
                     (view->age_ns >= 0 && view->age_ns < 2 * LOCK_BEAT_NS);
+    if (is_first && !is_alive && lock->on_wait != NULL) {
+        lock->on_wait(lock->context, view->run);
+    }
     return is_alive ? refuse(view, err) : ST_AGAIN;
 }
 
@@ -259,6 +263,8 @@ struct lock *lock_create(const struct lock_options *options)
     lock_init_sync(&lock->mutex, &lock->stop);
     lock->retries = TRIES;
     lock->api = options->api;
+    lock->on_wait = options->on_wait;
+    lock->context = options->context;
     lock->subject = options->subject != NULL ? options->subject : LOCK_SUBJECT;
     text_copy(lock->region, sizeof(lock->region), options->region);
     text_copy(lock->operator_, sizeof(lock->operator_), options->operator_);

@@ -34,6 +34,8 @@ struct lock {
     int retries;                   /* of a write that takes it */
     uint64_t seen_revision;        /* of another holder, unchanged since seen_ns */
     int64_t seen_ns;
+    void (*on_wait)(void *context, const char *run);
+    void *context;
     struct lock_mark mark; /* written with each value */
     struct lock_set
         *set; /* across domains it has the regions' locks, and this one only the epoch */

@@ -151,7 +151,7 @@ void step_text_acting(const struct situation *now, struct step_view *out)
     line_count(out->text, sizeof(out->text), (out->left_ns + NS_PER_S - 1) / NS_PER_S);
     TEXT(out, "s: the ");
     TEXT(out, now->overdue_verb);
-    TEXT(out, " has stopped reporting, and can be resumed once its lock expires");
+    TEXT(out, " has stopped reporting, and no run can start until its lock expires");
     COST(out, "its process may have been killed; streams that it fenced accept no writes");
 }
 

@@ -30,8 +30,8 @@ void step_text_disabled(const struct step_region *region, struct step_view *out)
         step_cost(out, "until then the mirrors there copy nothing, and no failover is possible");
         return;
     }
-    step_cost(out, "until then the streams there are unavailable");
-    if (region->has_origins) {
+    step_cost(out, "until then the replicas there are unavailable");
+    if (region->has_origins && region->now->alarms.counts[ALARM_NO_WRITES] > 0) {
         step_cost(out, "; ");
         cost_failing_over(region, out);
     }

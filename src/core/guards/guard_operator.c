@@ -333,6 +333,7 @@ static void check_cooldown(struct guard_ctx *ctx)
         verb_has(ctx->plan->verb, VERB_NEEDS_DEATH) && !ctx->plan->assumes_death) {
         FIND(ctx, GUARD_GO, last->age_ns, last->run, " cannot continue without ", ctx->plan->from,
              ", so this run supersedes it");
+        guard_set_note(ctx);
         return;
     }
     if (last->is_unfinished) {
@@ -363,8 +364,8 @@ const struct guard guard_cooldown = {
     .accepts = "a new run despite an unfinished or recent one",
     .remedy = "Finish the earlier run with `farshore run --resume RUN`, or accept a new run with "
               "--waive G13.",
-    .go = "No run is unfinished, and no run of the last hour went in the opposite direction. A "
-          "failover supersedes an unfinished switchover, failback or demote.",
+    .go = "No run is unfinished, and no run of the last hour went in the opposite direction.",
+    .note = "A failover supersedes an unfinished switchover, failback or demote.",
     .warn = "There is such a run, and it was not acknowledged.",
 };
 

@@ -599,7 +599,8 @@ void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uin
     if (more > 0) {
         LINE_ADD(out, ALARM_TEXT_BYTES, " (and ");
         line_count(out, ALARM_TEXT_BYTES, more);
-        LINE_ADD(out, ALARM_TEXT_BYTES, " more)");
+        const char *streams = more == 1 ? " more stream)" : " more streams)";
+        LINE_ADD(out, ALARM_TEXT_BYTES, alarm->server != NULL ? streams : " more)");
     }
 }
 

@@ -312,6 +312,23 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
     live_run_take_remedy(live);
 }
 
+static void print_waiting(struct live_run *live, void *text)
+{
+    live->order.hooks.waiting(live->order.hooks.context, text);
+}
+
+static void note_lock_wait(void *context, const char *run)
+{
+    struct live_run *live = context;
+    char text[ERR_TEXT_BYTES];
+    (void)snprintf(text, sizeof(text),
+                   "run %s never released the lock: waiting up to %d s to be sure that it is dead",
+                   run, (int)(LOCK_SILENCE_NS / NS_PER_S));
+    if (live->order.hooks.waiting != NULL) {
+        live_run_on_loop(live, print_waiting, text);
+    }
+}
+
 /* Take the lock and execute the steps. A run writes nothing to the servers before this call. */
 static void lock_and_execute(struct live_run *live, struct permit *permit, struct journal *journal)
 {
@@ -323,6 +340,8 @@ static void lock_and_execute(struct live_run *live, struct permit *permit, struc
                                               .host = live->host,
                                               .run = live->run,
                                               .permit = permit,
+                                              .on_wait = note_lock_wait,
+                                              .context = live,
                                               .acknowledges_split =
                                                   live_run_acknowledges_split(live)};
     if (live_run_setup(live, permit, journal, &err) != ST_OK ||

@@ -16,7 +16,7 @@
 
 static int64_t now_ns;
 static bool is_alive; /* the holder: it writes every 3 s */
-static unsigned written;
+static unsigned written, waits;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 int64_t __wrap_clock_mono_ns(void);
@@ -91,14 +91,23 @@ enum fs_status __wrap_api_send(struct api *api, const struct api_request *reques
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
+static void count_wait(void *context, const char *run)
+{
+    (void)context;
+    assert_string_equal(run, "r");
+    waits++;
+}
+
 static enum fs_status take(bool is_held)
 {
     struct lock *lock = NULL;
     is_alive = is_held;
     now_ns = NS_PER_S;
-    written = 0;
+    written = waits = 0;
     enum fs_status status = lock_take(
-        &lock, &(struct lock_options){.region = "rg2", .operator_ = "bob", .host = "b", .run = "s"},
+        &lock,
+        &(struct lock_options){
+            .region = "rg2", .operator_ = "bob", .host = "b", .run = "s", .on_wait = count_wait},
         NULL);
     lock_leave(lock);
     return status;
@@ -115,6 +124,7 @@ static void one_of_yesterday_is_waited_for_shortly(void **state)
 {
     (void)state;
     assert_int_equal(take(false), ST_OK);
+    assert_int_equal(waits, 1);
     assert_true(now_ns > LOCK_BEAT_NS && now_ns < LOCK_SILENCE_NS / 2 + NS_PER_S);
 }
 

@@ -136,8 +136,9 @@ static void a_killed_failback_hides_its_fence_for_two_heartbeats_only(void **sta
     assert_string_equal(acting.text, "ana on bastion-2: failback, stopped reporting 8s ago");
     assert_int_equal(acting.severity, SEV_WARN);
     assert_int_equal(step().severity, SEV_CRIT);
-    assert_string_equal(step().text, "wait 7s: the failback has stopped reporting, and can be "
-                                     "resumed once its lock expires");
+    assert_string_equal(
+        step().text,
+        "wait 7s: the failback has stopped reporting, and no run can start until its lock expires");
     world_seconds(&world, 8);
     assert_string_equal(step().run, "20261123T031244Z-failback-1c2d");
 }
