@@ -123,7 +123,7 @@ class Story:
         site.note("the applications work")
 
     def fail_in_part(self):
-        """A minority needs no run, and returns. Otherwise NEXT must be critical, and offer to stop the region, which the crash then does."""
+        """A minority needs no run, and returns. Otherwise NEXT must offer to stop the region, which the crash then does."""
         PARTIAL_FAULTS[self.schedule.partial](self.site)
         if self.schedule.partial == "minority_dies":
             self.site.pause(12)

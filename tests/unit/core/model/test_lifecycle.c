@@ -141,7 +141,8 @@ static void put_edge(const struct strategy *strategy, const struct life_transiti
                                         "fence, drain and promote",
                                         "delete the fenced stream",
                                         "recreate the mirror",
-                                        "move"};
+                                        "move",
+                                        "cancel the move"};
     const char *separator = " (";
     strbuf_printf(out, "    s%d --> s%d: %s", row->state, row->goal,
                   steps[__builtin_ctz(row->steps)]);
