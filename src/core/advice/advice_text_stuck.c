@@ -70,13 +70,22 @@ void step_text_broken(const struct step_region *region, struct step_view *out)
              " cannot be failed over with its messages");
 }
 
+void step_text_asleep_alone(const struct step_region *region, struct step_view *out)
+{
+    step_say(out, "wait for mirror ");
+    step_say_names(out, region->asleep_name, region->asleep);
+    step_say(out, " to reconnect: that takes up to a minute");
+    step_cost(out, "a nudge cannot help a mirror with one replica");
+}
+
 void step_text_leaderless(const struct step_region *region, struct step_view *out)
 {
     out->region = region->target;
     step_say(out, "check the server logs for mirror ");
     step_say_names(out, region->leaderless.first, region->leaderless.count);
     step_say(out, ": it has no leader");
-    step_cost(out, "until it has one, it copies nothing and cannot be promoted");
+    step_cost(out, "until then it copies nothing; if this lasts, delete the mirror and run "
+                   "`farshore setup --mirrors`");
 }
 
 void step_text_empty_broken(const struct step_region *region, struct step_view *out)

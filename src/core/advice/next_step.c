@@ -241,9 +241,10 @@ static bool fits_broken(const struct step_region *region)
     return region->broken.count > 0;
 }
 
+/* Deleting a mirror is safe advice only while its origin works. */
 static bool fits_leaderless(const struct step_region *region)
 {
-    return region->leaderless.count > 0;
+    return region->leaderless.count > 0 && region->verdict == VERDICT_OK;
 }
 
 static bool fits_only_broken(const struct step_region *region)
@@ -425,6 +426,11 @@ static bool fits_asleep(const struct step_region *region)
     return region->asleep > 0 && !region->is_way_quiet;
 }
 
+static bool fits_asleep_alone(const struct step_region *region)
+{
+    return fits_asleep(region) && region->asleep_alone == region->asleep;
+}
+
 static bool fits_sick(const struct step_region *region)
 {
     return region->now->sick != NULL;
@@ -590,6 +596,7 @@ static const struct rule rules[] = {
     {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_text_waiting},
     {STEP_FAILBACK, SEV_WARN, fits_waiting, step_text_waiting},
     {STEP_WATCH, SEV_WARN, fits_missing_server, step_text_trouble},
+    {STEP_WAIT, SEV_WARN, fits_asleep_alone, step_text_asleep_alone},
     {STEP_NUDGE, SEV_WARN, fits_asleep, step_text_asleep},
     {STEP_WATCH, SEV_WARN, fits_sick, step_text_sick},
     {STEP_WATCH, SEV_WARN, fits_stalled, step_text_stalled},

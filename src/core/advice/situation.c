@@ -239,9 +239,11 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     }
     if (mirror->state == MIRROR_ASLEEP) {
         region->asleep_name = region->asleep++ == 0 ? stream->stream : region->asleep_name;
+        region->asleep_alone += stream_has_one_replica(model, stream) ? 1 : 0;
     } else if (mirror->state == MIRROR_STALLED || is_mirror_unreported(model, mirror)) {
         region->stalled_name = region->stalled++ == 0 ? stream->stream : region->stalled_name;
-    } else if (mirror->state == MIRROR_UNKNOWN && is_leaderless(model, stream)) {
+    } else if (mirror->state == MIRROR_UNKNOWN && is_leaderless(model, stream) &&
+               origin->gone_mono_ns == NEVER && origin->is_from_leader && !origin->is_past) {
         count_stream(&region->leaderless, stream->stream);
     } else if (mirror->state == MIRROR_UNKNOWN &&
                model_age(model, mirror->since.mono_ns) > 2 * MISSES * model->interval_ns) {

@@ -12,6 +12,7 @@
 
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_kept.h"
 #include "judge.h"
 #include "moved.h"
 
@@ -70,6 +71,16 @@ bool stream_is_led_alone(const struct model *model, const struct stream_row *row
     const struct members members = members_of(model, row);
     return row->is_from_leader && !row->is_past && is_fresh(model, row, row->sample_mono_ns) &&
            2 * members.silent > members.count;
+}
+
+bool stream_has_one_replica(const struct model *model, const struct stream_row *row)
+{
+    struct kept_config kept = {.age_ns = -1};
+    uint64_t replicas = 0;
+    (void)view_kept_config_in(model,
+                              row->region != ROW_NONE ? model->regions[row->region].name : NULL,
+                              row->account, row->stream, &kept);
+    return json_get_u64(json_span_text(kept.raw), "num_replicas", &replicas) && replicas <= 1;
 }
 
 static bool is_live_origin(const struct model *model, const struct stream_row *row)

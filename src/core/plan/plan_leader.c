@@ -14,6 +14,7 @@
  */
 #include <string.h>
 
+#include "core/health/stream_quorum.h"
 #include "core/util/store.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
@@ -27,16 +28,6 @@ static const char connected_note[] = "the mirror is connected to its origin";
 static bool is_idle(const struct mirror_row *mirror)
 {
     return mirror->state == MIRROR_ASLEEP || mirror->state == MIRROR_STALLED;
-}
-
-static bool has_one_replica(const struct model *model, const struct stream_row *row)
-{
-    struct kept_config kept = {.age_ns = -1};
-    uint64_t replicas = 0;
-    (void)view_kept_config_in(model,
-                              row->region != ROW_NONE ? model->regions[row->region].name : NULL,
-                              row->account, row->stream, &kept);
-    return json_get_u64(json_span_text(kept.raw), "num_replicas", &replicas) && replicas <= 1;
 }
 
 static const char *note_of(const struct model *model, const struct mirror_row *mirror)
@@ -56,7 +47,7 @@ static const char *note_of(const struct model *model, const struct mirror_row *m
     if (!stream_name_is_intact(model->streams[mirror->stream].stream)) {
         return "cannot nudge the mirror: its name contains control or invisible characters";
     }
-    return has_one_replica(model, &model->streams[mirror->stream])
+    return stream_has_one_replica(model, &model->streams[mirror->stream])
                ? "a nudge cannot help: the mirror has one replica, and reconnects within a minute"
                : NULL;
 }
