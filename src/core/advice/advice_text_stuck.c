@@ -84,8 +84,8 @@ void step_text_leaderless(const struct step_region *region, struct step_view *ou
     step_say(out, "check the server logs for mirror ");
     step_say_names(out, region->leaderless.first, region->leaderless.count);
     step_say(out, ": it has no leader");
-    step_cost(out, "until then it copies nothing; if this lasts, delete the mirror and run "
-                   "`farshore setup --mirrors`");
+    step_cost(out,
+              "until then it copies nothing; if this lasts, delete the mirror and create it again");
 }
 
 void step_text_empty_broken(const struct step_region *region, struct step_view *out)
