@@ -94,7 +94,7 @@ struct stream_fate {
     const char *other_mirror; /* FATE_NO_MIRROR: a mirror that cannot be promoted, or NULL */
     const char *other_region; /* its region; NULL if in another account or domain */
     const char *sources;      /* space-separated names, or NULL */
-    const char *stopped_on;   /* FATE_NO_QUORUM: a server to restart */
+    const char *stopped_on;   /* FATE_NO_QUORUM: the server of a stopped replica */
     const char *sourcer;      /* a stream in another region that sources it; NULL if none */
     int64_t msgs;             /* in the stream; -1 if unknown */
     struct loss_view loss;    /* the messages that `to` would lack */

@@ -89,7 +89,7 @@ void fate_apply_emptying(const struct model *model, const struct stream_row *row
 {
     enum empty_choice choice =
         options->creates_empty ? find_choice(model, options, fate) : EMPTY_NOT_CHOSEN;
-    /* A restart would give the mirror its messages back, so no standing choice covers that. */
+    /* The mirror may still get its quorum back, so no standing choice covers that. */
     if (choice == EMPTY_NOT_CHOSEN ||
         (fate_has(fate, FATE_NO_QUORUM) && choice != EMPTY_BY_OPTION) ||
         fate_obstacle_of_emptying(fate, config) != NULL) {

@@ -90,8 +90,8 @@ const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names
       "{s} is created empty in {t}{d}, more than its limit in failover.accept",                    \
       "let its consumers catch up, or raise the limit in failover.accept")                      \
     X(NO_QUORUM, "no-quorum", CHANGE, "no quorum",                                                 \
-      "{s} is left out: its mirror {m} has no quorum until {d} is restarted",                      \
-      "restart the servers on which the mirror's replicas have stopped, one at a time")
+      "{s} is left out: its mirror {m} has no quorum, and has stopped on {d}",                      \
+      "delete the mirror, and create it again while its origin is up")
 
 #define AS_NAME(id, word, level, label, explanation, remedy) [FATE_##id] = (word),
 #define AS_ROW(id, word, level, label, explanation, remedy)                                           \

@@ -1,7 +1,7 @@
 /*
  * stream_quorum.c - see stream_quorum.h.
  *
- * Facts: a replica that has met a write error stops until its server restarts. A moving stream has
+ * Facts: a replica that has met a write error stops, often again after a restart. A moving stream has
  *        members in both regions, and may need both for its quorum.
  * Rules: a missing leader alone proves nothing, because the stream may be in an election.
  * See:   tests/unit/core/health/test_stream_quorum.c

@@ -6,7 +6,7 @@
 
 #include "core/model/model_impl.h"
 
-/* The server whose stopped replica costs the stream its quorum, until it restarts; NULL if none. */
+/* The server whose stopped replica costs the stream its quorum; NULL if none. */
 const char *stream_broken_by(const struct model *model, const struct stream_row *row);
 
 /* Does its leader report that most replicas are silent? After a write error, it never steps down. */

@@ -132,15 +132,16 @@ static void one_stopped_replica_leaves_a_mirror_its_quorum(void **state)
     assert_has(command(), "plan failover");
 }
 
-static void a_mirror_without_a_quorum_is_left_out_until_its_server_restarts(void **state)
+static void a_mirror_without_a_quorum_is_left_out_until_it_has_one(void **state)
 {
     (void)state;
     break_mirror();
-    assert_has(step().text, "restart rg2-n3, and no other server");
+    assert_has(step().text, "delete mirror ORDERS_MIRROR and create it again");
     kill_rg1();
     plan_failover();
-    assert_has(plan->streams[0].lack, "has no quorum until rg2-n3 is restarted");
-    assert_has(step().text, "restart rg2-n3");
+    assert_has(plan->streams[0].lack, "has no quorum, and has stopped on rg2-n3");
+    assert_has(step().text, "check the server log for mirror ORDERS_MIRROR");
+    assert_has(step().cost, "--create-empty STREAM`");
     assert_int_equal(step().severity, SEV_CRIT);
     streams[MIRROR].stopped = 0;
     streams[MIRROR].raft = NULL;
@@ -272,7 +273,7 @@ int main(void)
         TEST(only_a_stream_without_a_majority_in_the_live_region_is_replaced),
         TEST(a_process_that_has_just_started_names_a_mirror_without_a_leader),
         TEST(one_stopped_replica_leaves_a_mirror_its_quorum),
-        TEST(a_mirror_without_a_quorum_is_left_out_until_its_server_restarts),
+        TEST(a_mirror_without_a_quorum_is_left_out_until_it_has_one),
         TEST(an_empty_mirror_without_a_quorum_is_worked_around),
         TEST(a_region_that_has_disabled_jetstream_is_critical),
         TEST(a_region_whose_raft_groups_have_stopped_needs_no_probe_for_the_alarm),
