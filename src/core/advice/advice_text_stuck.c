@@ -62,7 +62,7 @@ void step_text_no_writes(const struct step_region *region, struct step_view *out
 /* A restart replays the entry that stopped the replica, so it helps only if the disk was at fault. */
 void step_text_broken(const struct step_region *region, struct step_view *out)
 {
-    bool has_origin = region->verdict == VERDICT_OK;
+    bool has_origin = region->verdict == VERDICT_OK && region->is_broken_origin_up;
     out->region = region->target;
     step_say(out, has_origin ? "delete mirror " : "check the server log for mirror ");
     step_say_names(out, region->broken.first, region->broken.count);

@@ -78,7 +78,8 @@ struct step_region {
         broken; /* mirrors of its streams without a quorum; the rest is about the first */
     const char *broken_server;
     struct step_stream_name broken_origin;
-    bool is_broken_empty;           /* it holds no message */
+    bool is_broken_empty; /* it holds no message */
+    bool is_broken_origin_up;
     bool is_only_broken;            /* no other mirror is left to promote */
     uint32_t asleep_alone;          /* of `asleep`: those with one replica, which no nudge helps */
     struct stream_count leaderless; /* mirrors of its streams that no server leads */

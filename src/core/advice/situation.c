@@ -177,11 +177,16 @@ static void count_stream(struct stream_count *streams, const char *name)
     streams->first = streams->count++ == 0 ? name : streams->first;
 }
 
+static bool is_led(const struct stream_row *row)
+{
+    return row->gone_mono_ns == NEVER && row->is_from_leader && !row->is_past;
+}
+
 static bool is_leaderless(const struct model *model, const struct stream_row *row)
 {
     return row->region != ROW_NONE && row->gone_mono_ns == NEVER &&
            judge_answers(model, row->region) && judge_has_reported(model, row->region) &&
-           (!row->is_from_leader || row->is_past);
+           !is_led(row);
 }
 
 /* A mirror without messages comes first, because its stream can have its writes back at no cost. */
@@ -193,6 +198,7 @@ static void count_broken(const struct stream_row *mirror, const struct stream_ro
         region->broken_server = server;
         region->broken_origin = (struct step_stream_name){origin->account, origin->stream};
         region->is_broken_empty = mirror->msgs == 0;
+        region->is_broken_origin_up = is_led(origin);
     }
 }
 
@@ -242,8 +248,7 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
         region->asleep_alone += stream_has_one_replica(model, stream) ? 1 : 0;
     } else if (mirror->state == MIRROR_STALLED || is_mirror_unreported(model, mirror)) {
         region->stalled_name = region->stalled++ == 0 ? stream->stream : region->stalled_name;
-    } else if (mirror->state == MIRROR_UNKNOWN && is_leaderless(model, stream) &&
-               origin->gone_mono_ns == NEVER && origin->is_from_leader && !origin->is_past) {
+    } else if (mirror->state == MIRROR_UNKNOWN && is_leaderless(model, stream) && is_led(origin)) {
         count_stream(&region->leaderless, stream->stream);
     } else if (mirror->state == MIRROR_UNKNOWN &&
                model_age(model, mirror->since.mono_ns) > 2 * MISSES * model->interval_ns) {
