@@ -245,7 +245,7 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     }
     if (mirror->state == MIRROR_ASLEEP) {
         region->asleep_name = region->asleep++ == 0 ? stream->stream : region->asleep_name;
-        region->asleep_alone += stream_has_one_replica(model, stream) ? 1 : 0;
+        region->asleep_alone += stream_has_one_replica(stream) ? 1 : 0;
     } else if (mirror->state == MIRROR_STALLED || is_mirror_unreported(model, mirror)) {
         region->stalled_name = region->stalled++ == 0 ? stream->stream : region->stalled_name;
     } else if (mirror->state == MIRROR_UNKNOWN && is_leaderless(model, stream) && is_led(origin)) {

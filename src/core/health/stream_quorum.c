@@ -12,7 +12,6 @@
 
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
-#include "farshore/core/view_kept.h"
 #include "judge.h"
 #include "moved.h"
 
@@ -73,14 +72,11 @@ bool stream_is_led_alone(const struct model *model, const struct stream_row *row
            2 * members.silent > members.count;
 }
 
-bool stream_has_one_replica(const struct model *model, const struct stream_row *row)
+bool stream_has_one_replica(const struct stream_row *row)
 {
-    struct kept_config kept = {.age_ns = -1};
     uint64_t replicas = 0;
-    (void)view_kept_config_in(model,
-                              row->region != ROW_NONE ? model->regions[row->region].name : NULL,
-                              row->account, row->stream, &kept);
-    return json_get_u64(json_span_text(kept.raw), "num_replicas", &replicas) && replicas <= 1;
+    return json_get_u64(json_span_text(row->raw_config), "num_replicas", &replicas) &&
+           replicas <= 1;
 }
 
 static bool is_live_origin(const struct model *model, const struct stream_row *row)

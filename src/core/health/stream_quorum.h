@@ -13,7 +13,7 @@ const char *stream_broken_by(const struct model *model, const struct stream_row 
 bool stream_is_led_alone(const struct model *model, const struct stream_row *row);
 
 /* Such a stream cannot change its leader. False if its config is unknown. */
-bool stream_has_one_replica(const struct model *model, const struct stream_row *row);
+bool stream_has_one_replica(const struct stream_row *row);
 
 /* The silent region that the stream's placement names although the stream runs elsewhere; ROW_NONE. */
 uint32_t stream_sent_to(const struct model *model, const struct stream_row *row);

@@ -47,7 +47,7 @@ static const char *note_of(const struct model *model, const struct mirror_row *m
     if (!stream_name_is_intact(model->streams[mirror->stream].stream)) {
         return "cannot nudge the mirror: its name contains control or invisible characters";
     }
-    return stream_has_one_replica(model, &model->streams[mirror->stream])
+    return stream_has_one_replica(&model->streams[mirror->stream])
                ? "a nudge cannot help: the mirror has one replica, and reconnects within a minute"
                : NULL;
 }
