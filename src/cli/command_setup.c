@@ -461,7 +461,7 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
     }
     facts->has_no_system_account = config->has_no_system_account;
     ctx->state.erases_origins = strategy_erases_origins(config_strategy(config));
-    ctx->state.accept = plan_accept_of(config);
+    ctx->state.accept = config_accept_list(config);
     facts->lock_region = lock != NULL ? lock->name : NULL;
     const char *lack = has_login ? find_missing_region(ctx, config)
                                  : "a login in nats.operator.app for each account";

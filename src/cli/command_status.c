@@ -173,6 +173,7 @@ static int observe(const struct options *options, struct config *config)
     const struct session_options session = {.config = config,
                                             .mode = "status",
                                             .interval_ns = options->interval_ns,
+                                            .shows_next = args->watch,
                                             .is_brief = !is_fixed && !args->watch};
     enum fs_status status = live_session_open(&status_ctx.live, session, &err);
     if (status == ST_OK && args->watch) {
@@ -187,6 +188,7 @@ static int observe(const struct options *options, struct config *config)
     if (status == ST_OK) {
         ev_run(status_ctx.live.loop, 0);
         if (!args->watch) {
+            session_check_next(status_ctx.live.session);
             print_now(&status_ctx); /* main() reports a broken output */
         }
     }

@@ -81,6 +81,9 @@ bool config_region_has_urls(const struct config_region *region);
 /* The way to fail over that `domain` and failover.keep_names choose. */
 const struct strategy *config_strategy(const struct config *config);
 
+/* failover.accept; it borrows from the configuration. */
+struct accept_list config_accept_list(const struct config *config);
+
 /* Do the regions name JetStream domains of their own? */
 bool config_has_domains(const struct config *config);
 

@@ -180,6 +180,13 @@ static void check_names(const struct config *config, struct config_problems *pro
     }
 }
 
+struct accept_list config_accept_list(const struct config *config)
+{
+    const struct config_accept *rows = config->failover.accept.rows;
+    size_t count = config->failover.accept.count;
+    return (struct accept_list){count > 0 ? &rows->entry : NULL, count, sizeof(*rows)};
+}
+
 const struct strategy *config_strategy(const struct config *config)
 {
     return strategy_choose(config_has_domains(config), config->failover.keeps_names);

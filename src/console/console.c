@@ -341,6 +341,7 @@ int console_run(const struct console_options *options)
     struct session_options session = {.loop = loop,
                                       .config = options->config,
                                       .mode = options->mode,
+                                      .shows_next = true,
                                       .interval_ns = options->options->interval_ns,
                                       .has_no_writes = options->is_wall,
                                       .is_view_only = options->is_wall,

@@ -154,6 +154,7 @@ int plain_run(const struct console_options *options)
     struct session_options session = {.loop = plain.loop,
                                       .config = options->config,
                                       .mode = options->mode,
+                                      .shows_next = true,
                                       .interval_ns = options->options->interval_ns,
                                       .has_no_writes = options->is_wall,
                                       .is_view_only = options->is_wall,

@@ -30,6 +30,7 @@
 #include "session/bus/sleep_watch.h"
 #include "session/bus/verdict_events.h"
 #include "session_nats.h"
+#include "session_preview.h"
 #include "session_recorder.h"
 #include "session_state.h"
 #include "user_name.h"
@@ -56,6 +57,7 @@ struct session {
     struct feed_env env;
     void *states[FEEDS];               /* NULL: that feed does not run */
     struct session_recorder *recorder; /* NULL: nothing is recorded */
+    struct session_preview preview;
     char operator_name[64], host[64];
 };
 
@@ -101,6 +103,11 @@ bool session_needs_time(const struct session *session)
 void session_evaluate(struct session *session)
 {
     verdict_events_put(&session->verdicts, &(struct event){.type = EVT_TICK});
+}
+
+void session_check_next(struct session *session)
+{
+    session_preview_update(&session->preview, &session->bus, session->options.config, true);
 }
 
 struct bus *session_bus(struct session *session)
@@ -292,6 +299,9 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
         if (session->states[i] != NULL && feeds[i]->tick != NULL) {
             feeds[i]->tick(session->states[i], &session->env);
         }
+    }
+    if (session->options.shows_next) {
+        session_preview_update(&session->preview, &session->bus, session->options.config, false);
     }
     session->tick_due_ns = late_ns > SESSION_TICK_NS ? now_ns + SESSION_TICK_NS
                                                      : session->tick_due_ns + SESSION_TICK_NS;

@@ -31,6 +31,7 @@ struct session_options {
     bool is_observer;    /* writes the state bucket */
     bool is_brief;       /* the first probes and DNS queries are sent at once, not spread out */
     bool is_canary;      /* for live drills: sees the canary; leaves nats.c open */
+    bool shows_next;     /* NEXT's command is checked against its plan, as time passes */
     bool is_recorded;    /* record every event on the bus */
     const char *record_file; /* NULL: a new file in the configured folder */
 };
@@ -71,6 +72,9 @@ bool session_needs_time(const struct session *session);
 
 /* Put an extra EVT_TICK on the bus, so that verdicts and alarms include the latest replies. */
 void session_evaluate(struct session *session);
+
+/* Check NEXT's command against its plan now, before the state is printed once. */
+void session_check_next(struct session *session);
 
 /* The path of the current recording; false if there is none. */
 bool session_record_path(struct session *session, char *out, size_t out_bytes);

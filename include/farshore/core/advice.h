@@ -1,9 +1,9 @@
 /*
  * advice.h - the recommended next step, its cost, and advice about the meta quorum.
  *
- * The step comes from a table of situations (src/core/advice/next_step.c), and is never one that a
- * guard would stop. All functions only read the model, on the caller's thread. Strings that are not
- * arrays are borrowed from the model until its next event.
+ * A table of situations (src/core/advice/next_step.c) chooses the step. If its plan cannot run
+ * (preview.h), the obstacle takes its place. All functions only read the model, on the caller's thread.
+ * Strings that are not arrays are borrowed from the model until its next event.
  */
 #ifndef FARSHORE_CORE_ADVICE_H
 #define FARSHORE_CORE_ADVICE_H
@@ -47,6 +47,7 @@ struct step_view {
     const char *run;    /* the run to resume, or NULL */
     const char *plan;   /* else the verb that its text names, or NULL */
     bool is_returning;  /* there is nothing to run, but `plan return` shows the progress */
+    bool is_for_later;  /* its command can run only after what its text asks for */
     bool has_to;        /* its command needs --to with the region */
     bool creates_empty; /* its command names `stream` with --create-empty */
     bool has_from;      /* its command needs --from with the region */
@@ -98,6 +99,9 @@ struct quorum_advice {
     char text[ADVICE_BYTES]; /* "" if there is no advice */
     enum tri has_rescue;     /* do all responding servers support META.RESCUE? */
 };
+
+/* Does the step's command name its region with --from? */
+bool step_names_from(const struct step_view *step);
 
 /* Write the shell-quoted arguments of the farshore command that starts the step, or "". */
 void step_command(const struct step_view *step, char out[ADVICE_BYTES]);

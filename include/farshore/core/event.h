@@ -106,6 +106,7 @@
     EVENT(EVT_STEP, step, runs)                        /* the state of one of its steps */      \
     EVENT(EVT_LOCK, lock, runs)                        /* who has the lock */                   \
     EVENT(EVT_MOVE, move, runs)                        /* a move that is unfinished */          \
+    EVENT(EVT_PREVIEW, preview, preview)               /* why NEXT's plan cannot run */         \
     EVENT(EVT_STREAM_END, stream_end, moved)           /* where a fenced stream ended */        \
     EVENT(EVT_PAST_RETURN, past_return, moved)         /* a return, from another process */     \
     EVENT(EVT_APPLICATIONS, applications, applications) /* the move that they are compared across */ \

@@ -63,6 +63,11 @@ struct evt_move {
     const char *account, *account_key, *stream;
 };
 
+/* The members of struct preview (preview.h). All are NULL once no obstacle is known. */
+struct evt_preview {
+    const char *command, *obstacle, *remedy, *instead;
+};
+
 /*
  * A stream accepted writes after its region returned. These are the two messages on either side of
  * the outage, found by the fence watchdog, which may read messages. Messages between them may have

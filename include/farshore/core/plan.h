@@ -84,7 +84,8 @@ struct plan_request {
     const char *backup;         /* --backup; NULL: the newest completed one */
     struct custom_steps custom; /* the custom steps configured for this verb */
     bool is_without_steps;
-    bool assumes_death; /* for `check`: plan as if `from` died now; such a plan is never run */
+    bool assumes_death;   /* for `check`: plan as if `from` died now; such a plan is never run */
+    bool omits_consumers; /* for a preview (preview.h): they are slow to plan, and never a STOP */
     struct repair_request repair;
     uint32_t parallel_moves; /* 0: the default */
 };
@@ -117,6 +118,7 @@ struct plan_stream {
     bool is_unread;          /* the mirror's config is needed and missing, but can be queried */
     const char *readers;     /* the mirror's own consumers, "a, b"; NULL if none, or not a move */
     bool has_unreported_consumers; /* a move needs its consumers, which have not been queried yet */
+    bool omits_consumers;          /* as requested */
     bool is_promoted;              /* `mirror` was promoted earlier, and is no longer a mirror */
     bool is_partial;               /* the mirror filters or transforms the subjects of the origin */
     bool is_left_out;  /* `lack` comes from the stream's fate, so waiting will not clear it */
@@ -166,7 +168,7 @@ struct plan {
     struct plan_rates rates;
     uint32_t parallel_moves; /* at most so many streams move at a time */
     bool is_without_dns, is_without_kubernetes, keeps_names;
-    bool assumes_death; /* as requested */
+    bool assumes_death, omits_consumers; /* as requested */
 
     bool has_gates;  /* every JetStream server of `from` starts through a gate */
     bool is_virtual; /* a failover of virtual streams; `streams` are the writable ones in `to` */

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/config.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/guard_accepted.h"
@@ -86,7 +87,7 @@ void forms_open_plan(struct forms *forms, enum action action, const char *words)
     forms->ask.asked.request.keeps_names =
         plan_wants_names((enum plan_verb)verb, forms->host.config, &(struct options){0});
     forms->ask.asked.request.priority = plan_priority_of(forms->host.config);
-    forms->ask.asked.request.accept = plan_accept_of(forms->host.config);
+    forms->ask.asked.request.accept = config_accept_list(forms->host.config);
     forms->ask.asked.request.kube = plan_kube_settings_of(forms->host.config);
     forms->ask.asked.request.custom =
         custom_steps_check(forms->host.config, (enum plan_verb)verb, &forms->ask.asked.problems);

@@ -53,6 +53,11 @@ static void add_stream(const struct step_view *step, char out[ADVICE_BYTES])
              is_plain ? ref : "STREAM");
 }
 
+bool step_names_from(const struct step_view *step)
+{
+    return !step->has_to && (step->kind == STEP_UNFENCE || step->has_from);
+}
+
 void step_command(const struct step_view *step, char out[ADVICE_BYTES])
 {
     const char *verb = step->verb != NULL ? step->verb : step->plan;
@@ -65,8 +70,7 @@ void step_command(const struct step_view *step, char out[ADVICE_BYTES])
         line_add(out, ADVICE_BYTES, "plan ");
         line_add(out, ADVICE_BYTES, verb);
     }
-    if (step->run == NULL && (step->kind == STEP_UNFENCE || step->has_from || step->has_to) &&
-        step->region != NULL) {
+    if (step->run == NULL && (step_names_from(step) || step->has_to) && step->region != NULL) {
         LINE_ADD(out, ADVICE_BYTES, step->has_to ? " --to " : " --from ",
                  shell_word_is_plain(step->region) ? step->region : "REGION");
     }

@@ -351,12 +351,6 @@ void step_text_promote(const struct step_region *region, struct step_view *out)
     const struct situation *now = region->now;
     const struct total_loss_view loss = region_loss(now, region);
     enum fence_window window = region->fence.window;
-    bool needs_system_user = !region->is_fenced && now->is_account_only && window == FENCE_CLOSED;
-    if (needs_system_user) {
-        step_say(out, "have a system account user reopen and fence ");
-        step_say(out, region->name);
-        step_say(out, ", then ");
-    }
     step_say(out, "fail over to ");
     step_say(out, region->target != NULL ? region->target : "the standby");
     if (now->strategy->fence == FENCE_ON_RETURN) {
@@ -365,8 +359,6 @@ void step_text_promote(const struct step_region *region, struct step_view *out)
         step_say(out, ": ");
         step_say(out, region->name);
         step_say(out, " is already fenced; the failover ");
-    } else if (needs_system_user) {
-        step_say(out, ", which ");
     } else {
         step_say(out, window == FENCE_ALWAYS ? ", or fence only" : "");
         step_say(out, ": the failover fences ");

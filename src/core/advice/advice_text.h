@@ -53,7 +53,6 @@ void step_text_obstacle(const struct step_region *region, struct step_view *out)
 void step_text_disabled(const struct step_region *region, struct step_view *out);
 void step_text_no_writes(const struct step_region *region, struct step_view *out);
 void step_text_broken(const struct step_region *region, struct step_view *out);
-void step_text_asleep_alone(const struct step_region *region, struct step_view *out);
 void step_text_leaderless(const struct step_region *region, struct step_view *out);
 void step_text_empty_broken(const struct step_region *region, struct step_view *out);
 void step_text_cancel(const struct step_region *region, struct step_view *out);

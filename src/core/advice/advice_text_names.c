@@ -164,6 +164,7 @@ void step_text_unprotected(const struct step_region *region, struct step_view *o
 void step_text_retired(const struct step_region *region, struct step_view *out)
 {
     out->plan = "demote";
+    out->is_for_later = true;
     LINE_ADD(out->text, ADVICE_BYTES,
              "build a new standby with empty disks, then run `farshore plan demote`: ",
              region->name, " is retired");

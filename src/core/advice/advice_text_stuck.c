@@ -4,6 +4,39 @@
  * Rules: as in advice_text.c.
  */
 #include "advice_text.h"
+#include "core/model/model_impl.h"
+#include "farshore/base/text.h"
+
+void step_apply_preview(const struct model *model, struct step_view *step)
+{
+    const struct preview_row *found = model->preview_count > 0 ? model->previews : NULL;
+    const char *verb = step->verb != NULL ? step->verb : step->plan;
+    char command[ADVICE_BYTES];
+    unsigned other = 0;
+    step_command(step, command);
+    if (found == NULL || verb == NULL || found->obstacle == NULL ||
+        !text_equal(found->command, command)) {
+        return;
+    }
+    step->text[0] = step->cost[0] = '\0';
+    step->verb = step->plan = NULL;
+    step->left_ns = -1;
+    if (found->instead != NULL && name_value(&names_plan_verb, found->instead, &other)) {
+        step->plan = name_of(&names_plan_verb, other);
+        step_command(step, command);
+        LINE_ADD(step->text, ADVICE_BYTES, "run `farshore ", command, "`, because ", verb,
+                 " cannot run");
+        step_cost(step, found->obstacle);
+        return;
+    }
+    bool is_passing = step->kind == STEP_NUDGE; /* a mirror reconnects by itself */
+    *step = (struct step_view){.kind = is_passing ? STEP_WAIT : STEP_WATCH,
+                               .severity = step->severity,
+                               .region = step->region,
+                               .left_ns = -1};
+    LINE_ADD(step->text, ADVICE_BYTES, verb, " cannot run: ", found->obstacle);
+    step_cost(step, found->remedy != NULL ? found->remedy : "");
+}
 
 void step_text_obstacle(const struct step_region *region, struct step_view *out)
 {
@@ -76,14 +109,6 @@ void step_text_broken(const struct step_region *region, struct step_view *out)
         LINE_ADD(out->cost, ADVICE_BYTES, "otherwise wait for ", region->name,
                  ", or give up the messages with `farshore plan failover --create-empty STREAM`");
     }
-}
-
-void step_text_asleep_alone(const struct step_region *region, struct step_view *out)
-{
-    step_say(out, "wait for mirror ");
-    step_say_names(out, region->asleep_name, region->asleep);
-    step_say(out, " to reconnect: that takes up to a minute");
-    step_cost(out, "a nudge cannot help a mirror with one replica");
 }
 
 void step_text_leaderless(const struct step_region *region, struct step_view *out)

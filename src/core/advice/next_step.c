@@ -4,9 +4,9 @@
  * Why:   an operator in an incident needs one action, and its cost.
  * How:   the rules are tried in order, each on every region, and the first match wins. Rules that
  *        forbid a failover come before those that recommend one.
- * Rules: never recommend a step that a guard would stop (docs/GUARDS.md). Fence and promote need a
- *        DOWN verdict, a meta quorum (or a rescue), a healthy standby and a working local link. No
- *        step may depend on unknown data. A closed fence window is reopened first.
+ * Rules: whether a command can run is for its plan to say (preview.c). The rules about the verdict,
+ *        the quorum and the standby remain, because they also hold back a resume, which has no
+ *        preview. No step may depend on unknown data.
  * See:   situation.c; tests/unit/core/advice/test_advice_steps.c has a row for each situation
  */
 #include "next_step.h"
@@ -426,11 +426,6 @@ static bool fits_asleep(const struct step_region *region)
     return region->asleep > 0 && !region->is_way_quiet;
 }
 
-static bool fits_asleep_alone(const struct step_region *region)
-{
-    return fits_asleep(region) && region->asleep_alone == region->asleep;
-}
-
 static bool fits_sick(const struct step_region *region)
 {
     return region->now->sick != NULL;
@@ -596,7 +591,6 @@ static const struct rule rules[] = {
     {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_text_waiting},
     {STEP_FAILBACK, SEV_WARN, fits_waiting, step_text_waiting},
     {STEP_WATCH, SEV_WARN, fits_missing_server, step_text_trouble},
-    {STEP_WAIT, SEV_WARN, fits_asleep_alone, step_text_asleep_alone},
     {STEP_NUDGE, SEV_WARN, fits_asleep, step_text_asleep},
     {STEP_WATCH, SEV_WARN, fits_sick, step_text_sick},
     {STEP_WATCH, SEV_WARN, fits_stalled, step_text_stalled},

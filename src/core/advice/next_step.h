@@ -80,9 +80,8 @@ struct step_region {
     struct step_stream_name broken_origin;
     bool is_broken_empty; /* it holds no message */
     bool is_broken_origin_up;
-    bool is_only_broken;            /* no other mirror is left to promote */
-    uint32_t asleep_alone;          /* of `asleep`: those with one replica, which no nudge helps */
-    struct stream_count leaderless; /* mirrors of its streams that no server leads */
+    bool is_only_broken;                 /* no other mirror is left to promote */
+    struct stream_count leaderless;      /* mirrors of its streams that no server leads */
     struct stream_count misplaced_moves; /* streams of other regions that are moving here */
     uint32_t paused; /* controllers that deploy to it, and that farshore has left paused */
     bool may_resume; /* resuming them would take no pods from the users */
@@ -158,6 +157,9 @@ bool step_region_is_concerned(const struct step_region *region);
 
 void situation_read(const struct model *model, struct situation *out);
 void next_step(struct situation *now, struct step_view *out);
+
+/* If the model's preview has stopped the step's command, name the obstacle or another verb instead. */
+void step_apply_preview(const struct model *model, struct step_view *step);
 
 static inline bool step_region_is_up(const struct step_region *region)
 {

@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/plan_names.h"
+#include "farshore/core/preview.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_kept.h"
@@ -245,7 +246,6 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     }
     if (mirror->state == MIRROR_ASLEEP) {
         region->asleep_name = region->asleep++ == 0 ? stream->stream : region->asleep_name;
-        region->asleep_alone += stream_has_one_replica(stream) ? 1 : 0;
     } else if (mirror->state == MIRROR_STALLED || is_mirror_unreported(model, mirror)) {
         region->stalled_name = region->stalled++ == 0 ? stream->stream : region->stalled_name;
     } else if (mirror->state == MIRROR_UNKNOWN && is_leaderless(model, stream) && is_led(origin)) {
@@ -773,9 +773,15 @@ void situation_read(const struct model *model, struct situation *out)
         roles.primary != ROW_NONE ? judge_survives(model, roles.primary) : TRI_UNKNOWN;
 }
 
-void view_step(const struct model *model, struct step_view *out)
+void preview_choose(const struct model *model, struct step_view *out)
 {
     struct situation now;
     situation_read(model, &now);
     topology_next_step(model, &now, out);
+}
+
+void view_step(const struct model *model, struct step_view *out)
+{
+    preview_choose(model, out);
+    step_apply_preview(model, out);
 }

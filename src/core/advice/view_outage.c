@@ -47,6 +47,7 @@ void view_situation(const struct model *model, struct step_view *step, struct al
 
     situation_read(model, &now);
     topology_next_step(model, &now, step);
+    step_apply_preview(model, step);
     *alarms = now.alarms;
     *outage = (struct outage_view){.failing = 0};
     if (step->kind != STEP_NOTHING) {

@@ -40,6 +40,7 @@
     SOURCE(dns) \
     SOURCE(moved) \
     SOURCE(runs) \
+    SOURCE(preview) \
     SOURCE(applications) \
     SOURCE(incident) \
     SOURCE(observer) \
@@ -116,6 +117,8 @@ struct model {
     struct holder_row *holders; /* of the lock: one row, once its state is known */
     struct move_row *moves;     /* that runs have stored and not finished */
     uint32_t run_count, run_capacity, holder_count, holder_capacity, move_count, move_capacity;
+    struct preview_row *previews; /* one row, once a plan of NEXT has been stopped */
+    uint32_t preview_count, preview_capacity;
     struct incident_row *incidents; /* one row, once there has been an outage */
     uint32_t incident_count, incident_capacity;
     struct dns_row *dns; /* records, in the order of the configuration */

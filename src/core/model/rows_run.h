@@ -67,6 +67,11 @@ struct move_row {
     unsigned traits; /* enum run_trait; derived from the verb */
 };
 
+/* The latest evt_preview. */
+struct preview_row {
+    char *command, *obstacle, *remedy, *instead;
+};
+
 /* Older versions run steps in order, and leave out only steps that are done. */
 static inline enum act_step_state run_step_state(const struct run_step_row *step)
 {

@@ -249,6 +249,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->is_without_kubernetes = request->is_without_kubernetes;
     plan->keeps_names = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS);
     plan->assumes_death = request->assumes_death;
+    plan->omits_consumers = request->omits_consumers;
     plan->strategy =
         strategy_choose(strategy_is_across_domains(model_strategy(model)), plan->keeps_names);
     plan->recipe = request->recipe;

@@ -183,7 +183,7 @@ void plan_fit_consumers(const struct model *model, const struct plan_stream *str
     consumer_set_begin(out, model, &pair, alloc);
     if (stream->unseen.consumers != NULL) {
         consumer_set_add_listed(out, stream->unseen.consumers, stream->unseen.created);
-    } else if (!stream->unseen.is_unseen) {
+    } else if (!stream->unseen.is_unseen && !stream->omits_consumers) {
         consumer_set_add_sampled(out);
     }
     consumer_set_fit(out);

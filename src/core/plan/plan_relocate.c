@@ -426,7 +426,8 @@ static const char *lack_of_detaching(const struct plan_ctx *ctx, const struct pl
         const struct stream_row *row = &model->streams[model->mirrors[m].stream];
         /* A filtered mirror would be created again without its filter. */
         bool is_ours = text_equal(row->stream, stream->mirror) && !model->mirrors[m].is_partial;
-        if (!model->mirrors[m].is_gone && (!is_ours || row->consumers > 0)) {
+        if (row->gone_mono_ns == NEVER && !model->mirrors[m].is_gone &&
+            (!is_ours || row->consumers > 0)) {
             return JOIN(ctx->plan, DETACH_REASON, ": delete ", is_ours ? "the consumers of " : "",
                         row->stream, " first");
         }

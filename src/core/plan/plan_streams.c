@@ -169,6 +169,7 @@ struct plan_stream *plan_new_stream(struct plan *plan)
                   sizeof(*plan->streams));
     plan->has_failed = plan->has_failed || stream == NULL;
     if (stream != NULL) {
+        stream->omits_consumers = plan->omits_consumers;
         stream->origin_region = plan->strategy->scope(plan->from);
         stream->mirror_region = plan->strategy->scope(plan->to);
     }

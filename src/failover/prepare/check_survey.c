@@ -176,7 +176,7 @@ static void check_take_config(const struct config *config, struct ready_facts *f
     facts->priority = plan_priority_of(config);
     facts->archives =
         (struct stream_priority){config->copies.archives.rows, config->copies.archives.count};
-    facts->accept = plan_accept_of(config);
+    facts->accept = config_accept_list(config);
     check_find_control_plane(config, &facts->control_plane);
     custom_steps_survey(config, &facts->custom);
     facts->lag_warn_ns = config->objectives.lag_warn_ns;

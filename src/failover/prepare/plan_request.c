@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/config.h"
 #include "config/config_kube.h"
 #include "config/state_folder.h"
 #include "farshore/base/option.h"
@@ -83,13 +84,6 @@ struct stream_priority plan_priority_of(const struct config *config)
                                     config->failover.priority.count};
 }
 
-struct accept_list plan_accept_of(const struct config *config)
-{
-    const struct config_accept *rows = config->failover.accept.rows;
-    size_t count = config->failover.accept.count;
-    return (struct accept_list){count > 0 ? &rows->entry : NULL, count, sizeof(*rows)};
-}
-
 struct plan_kube_settings plan_kube_settings_of(const struct config *config)
 {
     const struct config_kube_cluster *cluster = NULL;
@@ -130,7 +124,7 @@ enum fs_status plan_query_config(const struct options *options, const struct con
     if (options->max_erase.is_given && !verb_has(asked->request.verb, VERB_REPAIRS)) {
         return err_set(err, ST_INVALID, "--max-erase is only for a new repair");
     }
-    asked->request.accept = plan_accept_of(config);
+    asked->request.accept = config_accept_list(config);
     asked->request.kube = plan_kube_settings_of(config);
     asked->request.custom = custom_steps_check(config, asked->request.verb, &asked->problems);
     if (asked->request.backup != NULL && asked->request.verb != VERB_RESTORE &&

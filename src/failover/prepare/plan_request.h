@@ -38,9 +38,8 @@ void plan_ask_end(struct plan_asked *asked);
 /* The `kubernetes` section; it borrows from the configuration. */
 struct plan_kube_settings plan_kube_settings_of(const struct config *config);
 
-/* failover.priority and failover.accept; they borrow from the configuration. */
+/* failover.priority; it borrows from the configuration. */
 struct stream_priority plan_priority_of(const struct config *config);
-struct accept_list plan_accept_of(const struct config *config);
 
 /* The longest time to observe before planning: --for, or a default that suits the options. */
 int64_t plan_look_ns(const struct options *options);

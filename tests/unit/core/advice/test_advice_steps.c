@@ -297,12 +297,6 @@ static void asleep(struct situation *now)
     RG1.asleep_name = "AGENTESE_MIRROR";
 }
 
-static void asleep_alone(struct situation *now)
-{
-    asleep(now);
-    RG1.asleep_alone = RG1.asleep;
-}
-
 static void asleep_beside_a_dead_server(struct situation *now)
 {
     asleep(now);
@@ -463,9 +457,6 @@ static const struct row rows[] = {
     {ROW(stalled), STEP_WATCH, SEV_WARN, "check mirror AGENTESE_MIRROR: stalled; is its disk full?",
      "a failover now would lose 1,204-1,814 messages"},
     {ROW(asleep_beside_a_dead_server), STEP_WATCH, SEV_WARN, "repair rg1: 2/3 servers respond", ""},
-    {ROW(asleep_alone), STEP_WAIT, SEV_WARN,
-     "wait for mirror AGENTESE_MIRROR and 1 more to reconnect: that takes up to a minute",
-     "a nudge cannot help a mirror with one replica"},
     {ROW(asleep), STEP_NUDGE, SEV_WARN,
      "reconnect mirror AGENTESE_MIRROR and 1 more with `farshore plan nudge`: the origin is back, "
      "but the mirror is in back-off",

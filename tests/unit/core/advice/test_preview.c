@@ -1,0 +1,149 @@
+/*
+ * test_preview.c - NEXT names a command only if its real plan can run.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/base/alloc.h"
+#include "farshore/core/preview.h"
+#include "support/core/names_world.h"
+
+#define CONTAINS(text, part) assert_non_null(strstr((text), (part)))
+#define WORK_QUEUE ",\"retention\":\"workqueue\""
+
+/* As a session does after a tick. */
+static struct step_view checked_step(void)
+{
+    struct step_view chosen;
+    struct preview preview;
+    preview_choose(world.model, &chosen);
+    preview_make(world.model, &chosen, (struct accept_list){0}, alloc_heap(), &preview);
+    struct event event = preview_event(&preview);
+    world_post(&world, &event);
+    return step();
+}
+
+static void expect_command(struct step_view view, const char *expected)
+{
+    char command[ADVICE_BYTES];
+    step_command(&view, command);
+    if (strcmp(command, expected) != 0) {
+        fail_msg("\"%s\" instead of \"%s\": %s; %s", command, expected, view.text, view.cost);
+    }
+}
+
+static void keep_names(void)
+{
+    struct event event = {.type = EVT_SETTINGS,
+                          .u.settings = {.interval_ns = NS_PER_S,
+                                         .hold_ns = 10 * NS_PER_S,
+                                         .clear_ns = 10 * NS_PER_S,
+                                         .keeps_names = true}};
+    world_post(&world, &event);
+}
+
+static void fail_over_and_return(void)
+{
+    kill_rg1();
+    promote_mirror(2);
+    reclaim_name(2);
+    streams[ORIGIN].name = NULL;
+    start_rg1();
+    pass(120);
+}
+
+static void each_command_of_a_plain_incident_is_named(void **state)
+{
+    (void)state;
+    keep_names();
+    kill_rg1();
+    expect_command(checked_step(), "plan failover");
+    promote_mirror(2);
+    expect_command(checked_step(), "plan reclaim");
+    reclaim_name(2);
+    streams[ORIGIN].name = NULL;
+    start_rg1();
+    pass(120);
+    expect_command(checked_step(), "plan failback");
+}
+
+static void a_guard_that_stops_the_failover_is_named_with_its_remedy(void **state)
+{
+    (void)state;
+    world.version = "2.10.27";
+    streams[MIRROR].more = ",\"storage\":\"memory\"";
+    pass(2);
+    kill_rg1();
+    expect_command(step(), "plan failover"); /* as in a recording without previews */
+    struct step_view view = checked_step();
+    expect_command(view, "");
+    assert_int_equal(view.kind, STEP_WATCH);
+    assert_int_equal(view.severity, SEV_CRIT);
+    CONTAINS(view.text, "failover cannot run: ORDERS");
+    CONTAINS(view.text, "use --recipe sources");
+    CONTAINS(view.text, "(G7)");
+    CONTAINS(view.cost, "--streams");
+
+    start_rg1();
+    pass(120);
+    assert_null(strstr(step().text, "cannot run")); /* that preview is of another command */
+}
+
+static void a_stop_whose_waiver_the_plan_prints_is_no_obstacle(void **state)
+{
+    (void)state;
+    streams[ORIGIN].more = WORK_QUEUE;
+    pass(2);
+    kill_rg1();
+    expect_command(checked_step(), "plan failover");
+}
+
+static void a_config_that_the_plan_would_query_is_no_obstacle(void **state)
+{
+    (void)state;
+    keep_names();
+    is_polling_configs = false;
+    start_later();
+    keep_names();
+    pass(5);
+    kill_rg1();
+    expect_command(checked_step(), "plan failover");
+}
+
+static void a_failback_that_cannot_run_gives_way_to_a_demote(void **state)
+{
+    (void)state;
+    keep_names();
+    fail_over_and_return();
+    streams[RECLAIMED].more = WORK_QUEUE;
+    streams[EXTRA] = (struct replicas){.name = "AUDIT",
+                                       .servers = RG2,
+                                       .leader = 3,
+                                       .created_ns = world.at_ns,
+                                       .seq = 200,
+                                       .origin = "ORDERS"};
+    pass(5);
+    struct step_view view = checked_step();
+    expect_command(view, "plan demote");
+    CONTAINS(view.text, "failback cannot run");
+    CONTAINS(view.cost, "AUDIT");
+
+    streams[EXTRA].name = NULL;
+    pass(15);
+    expect_command(checked_step(), "plan failback");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(each_command_of_a_plain_incident_is_named),
+        TEST(a_guard_that_stops_the_failover_is_named_with_its_remedy),
+        TEST(a_stop_whose_waiver_the_plan_prints_is_no_obstacle),
+        TEST(a_config_that_the_plan_would_query_is_no_obstacle),
+        TEST(a_failback_that_cannot_run_gives_way_to_a_demote),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
