@@ -38,6 +38,7 @@ class Job:
     skip_pattern: str | None = None  # in its output
     pool: str = CPU
     slots: int = 1
+    is_busy: bool = False  # such jobs get at most half of their pool, and others may overtake them
     phase: int = 0  # starts only when all jobs of earlier phases have ended
     rank: tuple = (0,)  # the lowest starts first
     may_retry: bool = False

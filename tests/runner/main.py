@@ -84,6 +84,7 @@ def main():
         return 130
     if options.only and not any(tier.is_wanted(name) for name in results.verdicts):
         results.add("--only", Result(FAIL, f"no test of the {options.tier} tier matches"))
+    results.repeat_failures()
     print(f"\n{options.tier} tier: {time.monotonic() - started:.0f} s")
     return 0 if results.summarize() else 1
 

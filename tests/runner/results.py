@@ -9,10 +9,10 @@ from jobs import FAIL, FLAKY, PASS, SKIP
 FAILURE_LINE = re.compile(r"^ *(FAIL|\[  FAILED  \]|\[  ERROR   \])|Assertion|[Ee]rror: |ERROR: |WARNING: Thread")
 
 
-def print_log(log):
+def print_log(log, most=30):
     """The end of a failed job's log, after the lines before it that name a failure."""
     lines = log.read_text(errors="replace").splitlines()
-    for line in [line for line in lines[:-30] if FAILURE_LINE.search(line)][:30] + lines[-30:]:
+    for line in [line for line in lines[:-most] if FAILURE_LINE.search(line)][:most] + lines[-most:]:
         print("      | " + line[:400])
     print(f"      log: {log}", flush=True)
 
@@ -28,6 +28,7 @@ class Results:
         self.verdicts = {}  # name: (verdict, reason), of this run
         self.earlier = self.read() if is_resumed and self.path.exists() else {}
         self.untested = set()  # the jobs whose only failure was a lab that did not start
+        self.failed_logs = {}
         self.reused = self.outdated = 0
 
     def read(self):
@@ -60,10 +61,18 @@ class Results:
         if result.verdict != PASS or not is_quiet:
             print(f"{result.verdict:5} {name} ({result.seconds:.0f} s){': ' if reason else ''}{reason}", flush=True)
         if result.verdict == FAIL and result.log:
+            self.failed_logs[name] = result.log
             print_log(result.log)
 
     def count(self, *verdicts):
         return sum(verdict in verdicts for verdict, _ in self.verdicts.values())
+
+    def repeat_failures(self):
+        """A CI system may keep only the end of the output."""
+        for name, log in self.failed_logs.items():
+            if self.verdicts[name][0] == FAIL:
+                print(f"the end of {name}:")
+                print_log(log, 6)
 
     def summarize(self):
         """Print the summary, with the counts as its last line. True if the run succeeded. In CI, FLAKY is a failure."""

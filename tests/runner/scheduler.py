@@ -44,6 +44,8 @@ class Scheduler:
         for pool, size in self.pool_sizes.items():
             free = size - sum(self.slots(job) for job in self.running if job.pool == pool)
             for job in [job for job in self.waiting if (job.pool, job.phase) == (pool, phase)]:
+                if job.is_busy and sum(other.is_busy for other in self.running) >= max(size // 2, 1):
+                    continue
                 free -= self.slots(job)
                 if free < 0:
                     break  # small jobs must not overtake a large one for ever

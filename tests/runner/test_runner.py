@@ -181,6 +181,11 @@ class Pools(Case):
         pair = [self.job(name, "mkdir lock && sleep 0.2 && rmdir lock", pool=LAB) for name in "ab"]
         self.assertEqual(self.summary(*pair, labs=1), ["2 passed, 0 failed, 0 skipped"])
 
+    def test_busy_labs_get_half_of_the_pool_and_others_overtake_them(self):
+        script = "mkdir lock && until test -e light; do sleep 0.05; done && rmdir lock"
+        busy = [self.job(name, script, pool=LAB, is_busy=True, timeout_s=60) for name in "ab"]
+        self.assertEqual(self.summary(*busy, self.job("c", "sleep 0.2; touch light", pool=LAB)), ["3 passed, 0 failed, 0 skipped"])
+
 
 class Tiers(Case):
     def test_each_tier_includes_the_one_before(self):

@@ -20,6 +20,7 @@ LABELS = ("unit", "lint", "golden", "integration", "e2e", "fuzz", "static")
 SERVER_LABELS = {"integration", "e2e"}
 PRESETS = ("release", "asan", "tsan")
 CTEST_PROPERTIES = {"COST", "ENVIRONMENT", "LABELS", "SKIP_REGULAR_EXPRESSION", "SKIP_RETURN_CODE", "TIMEOUT", "WORKING_DIRECTORY"}
+BUSY_S = 90  # the long labs have workloads: side by side, their servers miss pings, and guards warn
 CORES = len(os.sched_getaffinity(0))
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -184,7 +185,8 @@ class Tier:
     def parts(self, preset, name, command, properties, patterns):
         """A job for each part of a test (support/parts.py). The full tier starts with one part of every test,
         and ends with the heavy parts, one at a time."""
-        whole = self.test(preset, name, command, properties, LAB, may_retry=True, rank=(0, -properties.get("COST", 0)))
+        whole = self.test(preset, name, command, properties, LAB, may_retry=True, rank=(0, -properties.get("COST", 0)),
+                          is_busy=self.name == DEFAULT and properties.get("COST", 0) >= BUSY_S)
         if "parts" not in properties["LABELS"] or not self.servers["FARSHORE_NATS_SERVERS"]:
             return [whole]
         done = subprocess.run(whole.command, cwd=whole.cwd, env={**os.environ, **whole.env, "FARSHORE_TEST_PART": "?"},
@@ -199,7 +201,7 @@ class Tier:
             is_alone = self.name == FULL and is_heavy(part, properties["LABELS"])
             turn = math.inf if is_alone else number if self.name == FULL else 0
             found.append(self.test(preset, name, command, properties, LAB, part, may_retry=True, rank=(turn, whole.rank[1]),
-                                   slots=WHOLE_POOL if is_alone else 1))
+                                   slots=WHOLE_POOL if is_alone else 1, is_busy=whole.is_busy and not is_alone))
         return found
 
     # --- the rest ---

@@ -21,6 +21,7 @@ WAIVERS = {
 NO_LIST = "no stream list from"  # a server was slow, and the message asks for a retry
 REFUSALS = (*guards.AFTER_LOSS, *guards.BEFORE_MOVE, NO_LIST)  # NEXT, the plan and the run each look at the servers for themselves
 REFUSALS_AFTER_FAULT = (*guards.AFTER_RESTART, *guards.AFTER_KILLED_RUN)
+PASSING = ("G22", *guards.BEFORE_MOVE)  # their WARNs are not waived: a busy server responds again
 STOP_PODS = "Stop that application, and resume the run"  # before 2.15, a stream with one replica cannot move while it is updated
 
 
@@ -75,9 +76,13 @@ class Responder:
                 self.refuse(text)
                 return False
         words = shlex.split(line)
-        for waived in (words[at + 1] for at, word in enumerate(words) if word == "--waive"):
-            if unlisted := {guard.partition(":")[0] for guard in waived.split(",")} - self.waivers:
-                sys.exit(f"the plan asks for waivers that are not listed, {sorted(unlisted)}: {line}")
+        asked = {guard.partition(":")[0] for at, word in enumerate(words) if word == "--waive" for guard in words[at + 1].split(",")}
+        if unlisted := asked - self.waivers - {*PASSING}:
+            sys.exit(f"the plan asks for waivers that are not listed, {sorted(unlisted)}: {line}")
+        if passing := asked - self.waivers:
+            self.site.note(f"the plan warns of {sorted(passing)}, and is made again")
+            self.refusals.update(passing)
+            return False
         run = self.start(line, plan).wait()
         if run.code == REFUSED:
             self.refuse(run)
