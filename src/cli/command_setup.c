@@ -29,6 +29,7 @@
 #include "setup/setup_gate.h"
 #include "setup/setup_query.h"
 #include "setup/setup_report.h"
+#include "setup/setup_spread.h"
 #include "setup/setup_tail.h"
 
 #define CONFIRMATION "yes"
@@ -283,6 +284,19 @@ static enum fs_status create_own(struct setup_ctx *ctx, struct setup_state *stat
     return own_streams_create(&options, permit, state->own, &ctx->err);
 }
 
+static enum fs_status spread_own(struct setup_ctx *ctx, const struct permit *permit)
+{
+    struct own_streams_options regions[OWN_SPREAD_REGIONS];
+    (void)setup_spread_regions(&ctx->state, ctx->api, regions);
+    const struct lock_options locking = {.api = ctx->api,
+                                         .region = regions[0].region,
+                                         .operator_ = ctx->user,
+                                         .host = ctx->host,
+                                         .run = ctx->run,
+                                         .permit = permit};
+    return own_spread(regions, &locking, &ctx->err);
+}
+
 static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
 {
     struct setup_state *state = &ctx->state;
@@ -299,11 +313,19 @@ static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
                                                      .operator_ = ctx->user,
                                                      .host = ctx->host}};
     enum fs_status status = create_own(ctx, state->far, permit);
+    if (status == ST_OK && setup_missing_own(state) > 0 && setup_is_spread(&state->facts)) {
+        status = spread_own(ctx, permit); /* which restores them from their copies */
+    }
     status = status == ST_OK ? create_own(ctx, state, permit) : status;
-    return status == ST_OK && setup_missing_mirrors(state) > 0
-               ? setup_create_mirrors(&creation, state->wants_mirrors ? &state->mirrors : NULL,
-                                      state->wants_tails ? &state->tails : NULL, &ctx->err)
-               : status;
+    if (status == ST_OK && setup_missing_mirrors(state) > 0) {
+        status = setup_create_mirrors(&creation, state->wants_mirrors ? &state->mirrors : NULL,
+                                      state->wants_tails ? &state->tails : NULL, &ctx->err);
+    }
+    if (status == ST_OK && setup_is_spread_missing(state)) {
+        status = spread_own(ctx, permit);
+        state->spread.state = status == ST_OK ? SETUP_MIRROR_CREATED : SETUP_MIRROR_FAILED;
+    }
+    return status;
 }
 
 static enum fs_status find_missing(struct setup_ctx *ctx, struct setup_state *state)
@@ -342,6 +364,9 @@ static enum fs_status find_missing(struct setup_ctx *ctx, struct setup_state *st
     }
     const struct own_streams_options options = own_options_of(ctx, state);
     enum fs_status status = own_streams_read(&options, state->own, &ctx->err);
+    if (status == ST_OK) {
+        setup_spread_find(state, ctx->api);
+    }
     return status == ST_OK ? setup_fit(state, &ctx->err) : status;
 }
 
@@ -647,7 +672,8 @@ const struct command cmd_setup = {
     .summary = "create the buckets, the journal and mirrors",
     .details =
         "Shows what is missing: the KV buckets FARSHORE_LOCK and FARSHORE_STATE, the stream\n"
-        "FARSHORE_JOURNAL and, with --mirrors, a mirror in the standby "
+        "FARSHORE_JOURNAL, a lock and copies of those in each region,\n"
+        "and, with --mirrors, a mirror in the standby "
         "for each stream, KV bucket and\n"
         "object store; with --tail-mirrors, a small copy of each mirrored origin in its own "
         "region.\n"

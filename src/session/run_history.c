@@ -28,7 +28,7 @@
 
 void plan_past_cluster(const struct model *model, char out[PAST_CLUSTER_BYTES])
 {
-    int64_t created_ns = view_stream_created(model, "KV_FARSHORE_LOCK");
+    int64_t created_ns = view_deployment_created(model);
     out[0] = '\0';
     if (created_ns > 0) {
         (void)time_print_iso(out, created_ns);

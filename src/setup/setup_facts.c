@@ -14,6 +14,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/own_names.h"
 #include "farshore/feeds/survey.h"
 
 #define NKEY_LENGTH 56
@@ -153,8 +154,7 @@ static void summarise(struct setup_facts *facts, struct ready_facts *found)
         struct setup_account *account = setup_account_of(facts, found->streams[i].account);
         if (account != NULL) {
             account->has_streams = true;
-            account->has_lock |=
-                text_equal(found->streams[i].name, own_stream_table[OWN_LOCK].stream);
+            account->has_lock |= own_is_lock(found->streams[i].name);
         }
     }
 }

@@ -19,6 +19,7 @@
 #include "farshore/core/account_tier.h"
 #include "farshore/core/wide.h"
 #include "setup_room.h"
+#include "setup_spread.h"
 #include "setup_tail.h"
 
 #define TAIL_WINDOW_NS (900 * NS_PER_S)     /* three times the default stream RPO */
@@ -78,7 +79,7 @@ static enum fs_status fit_own(struct setup_state *state, struct setup_room *room
     const struct setup_account *first = find_first(&state->facts), *other = find_roomier(state);
     char why[ERR_TEXT_BYTES];
     state->own_servers = own_streams_replicas(state->facts.lock_servers);
-    if (first == NULL || setup_missing_own(state) == 0) {
+    if (first == NULL || (setup_missing_own(state) == 0 && !setup_is_spread_missing(state))) {
         return ST_OK;
     }
     struct json_span info = json_span_text(first->info);
@@ -395,6 +396,37 @@ static void fit_rows(const struct setup_state *state, struct setup_room *room,
     }
 }
 
+/* They come last, because a failover of the primary works without them. */
+static void fit_spread(struct setup_state *state, struct setup_room *room)
+{
+    struct own_streams_options regions[OWN_SPREAD_REGIONS];
+    const struct setup_account *first = find_first(&state->facts);
+    struct setup_spread *spread = &state->spread;
+    if (first == NULL || !setup_is_spread_missing(state) ||
+        !setup_spread_regions(state, NULL, regions)) {
+        return;
+    }
+    for (size_t i = 0; i < OWN_SPREAD_REGIONS; i++) {
+        struct setup_claim claim = {.account = first,
+                                    .region = regions[i].region,
+                                    .replicas = regions[i].servers,
+                                    .bytes = SETUP_MIB};
+        bool needs_limit =
+            account_tier_of(json_span_text(first->info), claim.replicas).needs_max_bytes;
+        for (int left = spread->missing[i]; left > 0; left--) {
+            claim.max_bytes =
+                needs_limit ? setup_smaller(own_stream_table[OWN_STREAM_COUNT - left].max_bytes,
+                                            state->own_bytes)
+                            : 0;
+            if (!setup_room_fits(room, &claim, spread->why)) {
+                spread->state = SETUP_MIRROR_SKIPPED;
+                return;
+            }
+            setup_room_take(room, &claim);
+        }
+    }
+}
+
 enum fs_status setup_fit(struct setup_state *state, struct err *err)
 {
     struct setup_room *room = setup_room_open(&state->facts);
@@ -412,6 +444,7 @@ enum fs_status setup_fit(struct setup_state *state, struct err *err)
     if (state->wants_tails) {
         fit_rows(state, room, &state->tails, entries);
     }
+    fit_spread(state, room);
     struct strbuf lines;
     strbuf_init(&lines, alloc_heap());
     setup_room_report(room, &lines);

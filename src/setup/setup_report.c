@@ -56,9 +56,15 @@ size_t setup_missing_mirrors(const struct setup_state *state)
            count_in(&state->reservations, SETUP_MIRROR_MISSING);
 }
 
+bool setup_is_spread_missing(const struct setup_state *state)
+{
+    return state->spread.is_needed && state->spread.state == SETUP_MIRROR_MISSING;
+}
+
 bool setup_is_missing(const struct setup_state *state)
 {
-    return setup_missing_own(state) + setup_missing_mirrors(state) > 0 ||
+    return setup_is_spread_missing(state) ||
+           setup_missing_own(state) + setup_missing_mirrors(state) > 0 ||
            (state->far != NULL && setup_missing_own(state->far) > 0);
 }
 
@@ -93,6 +99,23 @@ static void report_own(const struct setup_state *state, enum own_stream which, s
             strbuf_put_shell(out, facts->lock_region);
         }
         strbuf_put_char(out, '\n');
+    }
+}
+
+static void report_spread(const struct setup_state *state, struct strbuf *out)
+{
+    const struct setup_spread *spread = &state->spread;
+    const struct setup_facts *facts = &state->facts;
+    if (spread->is_needed && spread->state == SETUP_MIRROR_SKIPPED) {
+        strbuf_printf(
+            out, LINE "no lock stream or copy is created in %s and %s, so a run may need %s: %s\n",
+            "warning", facts->primary, facts->standby, facts->lock_region, spread->why);
+    } else if (spread->is_needed) {
+        strbuf_printf(
+            out, LINE "a lock stream, and copies of the state and the journal, in %s and %s%s\n",
+            spread->was_complete ? "ok" : state_names[spread->state], facts->primary,
+            facts->standby,
+            spread->was_complete ? "" : "; with them, farshore 0.3 and older refuse to run");
     }
 }
 
@@ -245,6 +268,7 @@ static void report_region(const struct setup_state *state, struct strbuf *out)
     for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
         report_own(state, which, out);
     }
+    report_spread(state, out);
     report_mirrors(state, out);
     report_reservations(&state->reservations, out);
     report_tails(state, out);

@@ -15,6 +15,14 @@ enum setup_exit {
     SETUP_EXIT_UNKNOWN,
 };
 
+/* A lock stream and two copies in each region (setup_spread.h). */
+struct setup_spread {
+    bool is_needed, was_complete;
+    enum setup_mirror_state state;
+    int missing[2]; /* of the three streams, in the lock region and in the other one */
+    char why[ERR_TEXT_BYTES];
+};
+
 struct setup_state {
     struct setup_facts facts;
     /* Across domains this is the standby's state, and `far` the primary's, which gets only buckets. */
@@ -22,6 +30,7 @@ struct setup_state {
     char query_error
         [ERR_TEXT_BYTES]; /* across domains: why this region is unknown; "" it is known */
     struct own_stream_report own[OWN_STREAM_COUNT];
+    struct setup_spread spread;
     struct setup_mirrors mirrors, tails;
     struct setup_mirrors reservations; /* across domains, of both regions */
     bool wants_mirrors;                /* --mirrors */
@@ -38,6 +47,7 @@ struct setup_state {
 /* Missing things that a confirmation would create. Tail mirrors and reservations count as mirrors. */
 size_t setup_missing_own(const struct setup_state *state);
 size_t setup_missing_mirrors(const struct setup_state *state);
+bool setup_is_spread_missing(const struct setup_state *state);
 bool setup_is_missing(const struct setup_state *state); /* any of those, here or in `far` */
 
 /* Append one line for each of farshore's streams, each missing mirror and each caveat. */

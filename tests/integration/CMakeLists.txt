@@ -2,6 +2,7 @@
 #
 # fs_lab_test(NAME SCRIPT SECONDS …) is the CTest test integration_NAME. SECONDS is how long it takes in
 # the fast cut (of a test with PARTS, its longest part), so that the longest can start first.
+# In the default tier, tests of 90 seconds or more get only half of the labs at a time.
 #   RUNS words…        the script's arguments; the name of a target stands for its file
 #   PARTS              the script calls parts.select(), and scripts/test runs each part by itself
 #   DEFAULT builds…    where it runs in the default tier: release, asan or tsan. BUILD:PATTERN runs only
@@ -138,6 +139,7 @@ fs_lab_test(released_continued released/continued.py 45 RUNS farshore stop_at PA
 fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore stop_at PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_fan_in keep_names/fan_in.py 180 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_move keep_names/move.py 210 RUNS farshore PARTS TIMEOUT 3600)
+fs_lab_test(keep_names_either_region keep_names/either_region.py 100 RUNS farshore stop_at PARTS DEFAULT release:lose_own_streams release:migrate)
 fs_lab_test(keep_names_stranded keep_names/stranded.py 120 RUNS farshore stop_at)
 fs_lab_test(keep_names_move_declaring keep_names/move_declaring.py 210 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_gate keep_names/gate.py 70 RUNS farshore stop_at PARTS DEFAULT asan:kept_names)

@@ -1,5 +1,9 @@
 /*
- * lock.h - one run at a time across all machines: the key `lock` of the bucket FARSHORE_LOCK.
+ * lock.h - one run at a time across all machines.
+ *
+ * After own_spread() the lock is a key in a stream of each region. A run holds them all, and deletes the stream
+ * of a silent region, so taking it needs a meta leader. Its epoch is the time at which it was taken.
+ * Before that, it is the key `lock` of the bucket FARSHORE_LOCK.
  *
  * The bucket's stream needs its quorum, but the meta group does not. The bucket is created in
  * advance, and `farshore check` reports if it is missing. The holder writes a heartbeat every 3 s;
@@ -42,6 +46,9 @@ struct lock_view {
     uint64_t revision, epoch;      /* 0 if none */
     char why[ERR_TEXT_BYTES];      /* the cause of MISSING or SILENT */
     struct lock_mark mark;
+    bool is_regional; /* each region of the super-cluster has a lock stream */
+    bool
+        is_bucket_silent; /* then: the region of the original streams does not respond. Only if `run` was NULL */
     /* Across domains. If MISSING, `region` lacks the bucket. If FREE or OURS, `why` may name the locks
      * that do not respond, and then `region` has one that does; or else two runs: lock_marks_split(). */
     bool is_across_domains;
@@ -64,7 +71,10 @@ struct lock_options {
     const char *subject; /* of another key, which locks something else; NULL: the run lock */
     const char *operator_, *host, *run;
     const struct permit *permit; /* outlives the lock */
-    bool acknowledges_split;     /* erase the marks of two runs that each held one lock */
+    const char *dead_region; /* whose lock stream is deleted at once if it is silent; may be NULL */
+    bool
+        works_without_meta; /* while no meta leader responds, the lock streams that respond are enough */
+    bool acknowledges_split; /* erase the marks of two runs that each held one lock */
     /* Called when the wait for a holder that may be dead begins. May be NULL. */
     void (*on_wait)(void *context, const char *run);
     void *context;
@@ -115,6 +125,12 @@ enum fs_status lock_follow(struct lock **out, const struct lock_options *options
  *          ST_NOT_FOUND without a bucket.
  */
 enum fs_status lock_follow_on(struct lock *lock, struct err *err);
+
+/* Is it a stream in each region of a super-cluster? */
+bool lock_is_regional(const struct lock *lock);
+
+/* Query whether a meta leader responds, which a lock that works_without_meta does not prove. */
+bool lock_has_meta_leader(struct lock *lock);
 
 uint64_t lock_epoch(const struct lock *lock);
 

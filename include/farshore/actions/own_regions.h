@@ -25,7 +25,10 @@ struct own_regions {
 /* Every domain's region. Without domains only `region`, the lock region, which may be NULL for any. */
 struct own_regions own_regions_all(struct api *api, const char *region);
 
-/* The same, without those that own_region_responds() rules out, unless it rules out all. */
+/* Every region that has an operator.app login. There may be none. */
+struct own_regions own_regions_configured(struct api *api);
+
+/* own_regions_all(), without those that own_region_responds() rules out, unless it rules out all. */
 struct own_regions own_regions_responding(struct api *api, const char *region);
 
 /* False if the region is not connected, or its streams were silent within the last 10 s. */

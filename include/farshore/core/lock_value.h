@@ -23,7 +23,8 @@ struct lock_mark {
 };
 
 struct lock_value {
-    bool is_held; /* not released */
+    bool is_held;     /* not released */
+    bool is_regional; /* the bucket only shows the holder of the regions' lock streams */
     char operator_[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], run[LOCK_WORD_BYTES];
     char holding[LOCK_WORD_BYTES]; /* random id of this acquisition */
     uint64_t epoch;                /* 0 none */

@@ -29,6 +29,8 @@ struct plan_lock {
     const char *region;              /* region of the lock bucket; NULL means the region `to` */
     int64_t age_ns;                  /* since the holder's last heartbeat */
     uint64_t epoch;                  /* revision of the lock; 0 if unknown */
+    bool is_regional; /* each region has a lock stream, and copies of the state and the journal */
+    bool is_bucket_silent; /* then: the region of the original streams does not respond */
     bool is_changed; /* this run held the lock, but its epoch changed: it was stolen or expired */
 };
 

@@ -32,6 +32,9 @@ bool view_kept_config(const struct model *model, const char *account, const char
 bool view_kept_config_in(const struct model *model, const char *region, const char *account,
                          const char *stream, struct kept_config *out);
 
+/* When the deployment's first lock bucket was created, which identifies the deployment; 0 unknown. */
+int64_t view_deployment_created(const struct model *model);
+
 /* The creation time (UTC) of the first stream of this name in any account; 0 if never seen. */
 int64_t view_stream_created(const struct model *model, const char *stream);
 /* The same in one region. Across domains, the function above prefers the standby's, which outlives a failover. */

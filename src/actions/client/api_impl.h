@@ -7,7 +7,9 @@
 #include <pthread.h>
 
 #include "farshore/actions/api.h"
+#include "farshore/actions/own_regions.h"
 #include "farshore/core/account.h"
+#include "farshore/core/own_names.h"
 #include "farshore/net/nats_queue.h"
 
 #define REGION_BYTES 64
@@ -65,6 +67,14 @@ struct api_streams {
     int64_t active_ns, stalled_ns; /* a step's last request; the end of the last gap between two */
 };
 
+#define LOCK_STREAMS_MOST OWN_REGIONS_MOST
+
+/* The regions' lock streams, by name. */
+struct lock_streams {
+    char names[LOCK_STREAMS_MOST][OWN_NAME_BYTES];
+    size_t count;
+};
+
 struct api_pool {
     struct nats_client *client;
     pthread_mutex_t mutex; /* guards the rest; taken before the client's */
@@ -75,6 +85,8 @@ struct api_pool {
     struct pair_request *pair_requests; /* of pair_store.c */
     struct api_inbox inboxes[NATS_DELIVERY_INBOXES];
     struct api_streams streams;
+    struct lock_streams locks; /* lock_remember() */
+    int64_t locks_until_ns;
     const struct strategy *strategy; /* as in api_options */
     struct api first;                /* the other handles are listed after it */
     struct api nowhere;              /* a handle that matches no account and sends nothing */
@@ -82,8 +94,8 @@ struct api_pool {
     struct api_link links[];
 };
 
-/* Send any request and wait, without the gate's checks. Only api.c, lock.c, bulk.c,
- * stream_reader.c, canary_load.c, own_streams.c and shared_value.c may call it; they apply their
+/* Send any request and wait, without the gate's checks. Only api.c, lock*.c, bulk.c,
+ * stream_reader.c, canary_load.c, own_*.c and shared_value.c may call it; they apply their
  * own rules. */
 enum fs_status api_send(struct api *api, const struct api_request *request, struct api_reply *reply,
                         struct err *err);

@@ -41,7 +41,7 @@ static const char *region_of(const struct lock *lock)
     return api_route_to(lock->api, lock->region[0] != '\0' ? lock->region : NULL);
 }
 
-static void put_value(const struct lock *lock, bool is_held, struct strbuf *out)
+void lock_print_value(const struct lock *lock, bool is_held, struct strbuf *out)
 {
     struct json_out json = json_out_object(out);
     json_bool(&json, "is_held", is_held);
@@ -51,6 +51,9 @@ static void put_value(const struct lock *lock, bool is_held, struct strbuf *out)
     json_text(&json, "holding", lock->holding);
     json_uint(&json, "epoch", lock->epoch);
     json_time(&json, "at", clock_wall_ns());
+    if (lock->is_regional) {
+        json_bool(&json, "is_regional", true);
+    }
     if (lock->mark.count > 0) {
         json_open(&json, "alone", '{');
         json_uint(&json, "count", lock->mark.count);
@@ -71,10 +74,10 @@ static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
     int64_t begin_ns = clock_boot_ns();
     number_print_u64(number, lock->revision);
     strbuf_init(&text, alloc_heap());
-    put_value(lock, is_held, &text);
+    lock_print_value(lock, is_held, &text);
     const struct nats_header header = {"Nats-Expected-Last-Subject-Sequence", number};
     const struct api_request request = {.region = region_of(lock),
-                                        .subject = lock->subject,
+                                        .subject = lock->key.subject,
                                         .body = text.text,
                                         .headers = &header,
                                         .header_count = 1,
@@ -113,13 +116,16 @@ static void mark_lost(struct lock *lock, const struct lock_view *to)
 enum fs_status lock_put(struct lock *lock, bool is_held, struct err *err)
 {
     struct lock_view view;
+    if (lock->regions != NULL) {
+        return lock_regions_put(lock, is_held, err);
+    }
     for (int i = 0; i < TRIES; i++) {
         enum fs_status status = put_once(lock, is_held, NULL);
         if (status != ST_REFUSED) {
             return status == ST_OK ? ST_OK
                                    : err_set(err, status, "cannot write to the lock bucket");
         }
-        status = lock_read_key(lock->api, lock->subject, region_of(lock), lock->run, &view, err);
+        status = lock_read_key(lock->api, &lock->key, region_of(lock), lock->run, &view, err);
         if (status != ST_OK || view.state == LOCK_SILENT || view.state == LOCK_MISSING) {
             return err_set(err, ST_TIMEOUT, "the lock bucket does not respond: %s", view.why);
         }
@@ -175,10 +181,9 @@ static bool may_take(const struct lock *lock, const struct lock_view *view)
     return !view->is_held || is_ours || is_still;
 }
 
-static enum fs_status read_view(struct lock *lock, struct lock_view *view, struct err *err)
+static enum fs_status check_view(enum fs_status status, const struct lock_view *view,
+                                 struct err *err)
 {
-    enum fs_status status =
-        lock_read_key(lock->api, lock->subject, region_of(lock), lock->run, view, err);
     if (status != ST_OK) {
         return status;
     }
@@ -189,6 +194,12 @@ static enum fs_status read_view(struct lock *lock, struct lock_view *view, struc
     return view->state == LOCK_SILENT
                ? err_set(err, ST_TIMEOUT, "the lock bucket does not respond: %s", view->why)
                : ST_OK;
+}
+
+static enum fs_status read_view(struct lock *lock, struct lock_view *view, struct err *err)
+{
+    return check_view(lock_read_key(lock->api, &lock->key, region_of(lock), lock->run, view, err),
+                      view, err);
 }
 
 enum fs_status lock_watch(struct lock *lock, struct lock_view *view, struct err *err)
@@ -226,6 +237,9 @@ enum fs_status lock_acquire(struct lock *lock, const struct permit *permit, stru
         lock->revision = view.revision;
         lock->mark = view.mark;
         status = lock_put(lock, true, tries < lock->retries ? NULL : err);
+        if (status == ST_OK && lock->epoch != 0) {
+            return ST_OK;
+        }
         if (status == ST_OK) {
             lock->epoch = lock->revision;
             return lock_put(lock, true, err); /* write again to publish the epoch */
@@ -239,6 +253,7 @@ enum fs_status lock_acquire(struct lock *lock, const struct permit *permit, stru
 
 static void destroy(struct lock *lock)
 {
+    lock_regions_free(lock->regions);
     pthread_cond_destroy(&lock->stop);
     pthread_mutex_destroy(&lock->mutex);
     free(lock);
@@ -265,12 +280,33 @@ struct lock *lock_create(const struct lock_options *options)
     lock->api = options->api;
     lock->on_wait = options->on_wait;
     lock->context = options->context;
-    lock->subject = options->subject != NULL ? options->subject : LOCK_SUBJECT;
+    lock->key = lock_key_of(LOCK_STREAM);
+    if (options->subject != NULL) {
+        text_copy(lock->key.subject, sizeof(lock->key.subject), options->subject);
+    }
     text_copy(lock->region, sizeof(lock->region), options->region);
     text_copy(lock->operator_, sizeof(lock->operator_), options->operator_);
     text_copy(lock->host, sizeof(lock->host), options->host);
     text_copy(lock->run, sizeof(lock->run), options->run);
     return lock;
+}
+
+static enum fs_status take_any(struct lock *lock, const struct lock_options *options,
+                               struct err *err)
+{
+    struct lock_streams streams;
+    struct lock_view bucket;
+    if (own_regions_are_many(options->api)) {
+        return lock_set_take(lock, options, err);
+    }
+    enum lock_layout layout = options->subject == NULL ? lock_find(lock->api, region_of(lock),
+                                                                   lock->run, &bucket, &streams)
+                                                       : LAYOUT_BUCKET;
+    if (layout == LAYOUT_NONE && bucket.state != LOCK_MISSING) {
+        return err_set(err, ST_NOT_FOUND, LOCK_NO_STREAMS);
+    }
+    return layout == LAYOUT_REGIONS ? lock_regions_take(lock, options, &streams, err)
+                                    : lock_acquire(lock, options->permit, err);
 }
 
 enum fs_status lock_take(struct lock **out, const struct lock_options *options, struct err *err)
@@ -284,9 +320,7 @@ enum fs_status lock_take(struct lock **out, const struct lock_options *options, 
         return err_set(err, ST_NO_MEMORY, "lock: out of memory");
     }
     (void)snprintf(lock->holding, sizeof(lock->holding), "%016" PRIx64, random);
-    enum fs_status status = own_regions_are_many(options->api)
-                                ? lock_set_take(lock, options, err)
-                                : lock_acquire(lock, options->permit, err);
+    enum fs_status status = take_any(lock, options, err);
     if (status == ST_OK && lock->set == NULL) {
         status = thread_start(&lock->thread, run_heartbeat, lock, err);
         lock->has_thread = status == ST_OK;
@@ -331,7 +365,7 @@ static bool leaves_fences(const char *run)
 static enum fs_status read_any_view(struct lock *lock, struct lock_view *view, struct err *err)
 {
     if (!own_regions_are_many(lock->api)) {
-        return read_view(lock, view, err);
+        return check_view(lock_read(lock->api, region_of(lock), lock->run, view, err), view, err);
     }
     if (own_region_responds(lock->api, lock->region) && read_view(lock, view, NULL) == ST_OK) {
         return ST_OK;
@@ -438,6 +472,21 @@ void lock_describe_gaps(struct lock *lock, struct strbuf *out)
     if (lock->set != NULL) {
         lock_set_describe(lock->set, out);
     }
+}
+
+enum fs_status lock_announce_regions(struct lock *lock, struct err *err)
+{
+    pthread_mutex_lock(&lock->mutex);
+    lock->is_regional = true;
+    enum fs_status status = lock->lost[0] != '\0' ? err_set(err, ST_REFUSED, "%s", lock->lost)
+                                                  : lock_put(lock, true, err);
+    pthread_mutex_unlock(&lock->mutex);
+    return status;
+}
+
+bool lock_is_regional(const struct lock *lock)
+{
+    return lock->regions != NULL;
 }
 
 uint64_t lock_epoch(const struct lock *lock)

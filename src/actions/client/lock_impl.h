@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <stddef.h>
 
+#include "api_impl.h"
 #include "farshore/actions/lock.h"
 
 #define LOCK_STREAM "KV_FARSHORE_LOCK"
@@ -15,7 +16,16 @@
 #define LOCK_FRESH_NS INT64_C(1000000000) /* a heartbeat this recent proves that the lock is ours */
 #define LOCK_POLL_NS INT64_C(500000000)
 
+#define LOCK_NO_STREAMS "no region has a lock stream: run `farshore setup`"
+#define LOCK_NO_KEY 404 /* the status of a direct get */
+
 struct lock_set;
+struct lock_regions;
+
+/* Where a lock's value is stored. */
+struct lock_key {
+    char stream[OWN_NAME_BYTES], subject[OWN_NAME_BYTES];
+};
 
 struct lock {
     pthread_mutex_t mutex;
@@ -23,7 +33,7 @@ struct lock {
     pthread_t thread;
     bool has_thread, is_stopping;
     struct api *api;
-    const char *subject;
+    struct lock_key key;
     char region[LOCK_WORD_BYTES], operator_[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES],
         run[LOCK_WORD_BYTES], holding[LOCK_WORD_BYTES];
     bool is_followed; /* only watched, not held (lock_follow()) */
@@ -36,13 +46,19 @@ struct lock {
     int64_t seen_ns;
     void (*on_wait)(void *context, const char *run);
     void *context;
-    struct lock_mark mark; /* written with each value */
+    bool is_regional; /* written with each value: readers must look for the regions' lock streams */
+    struct lock_regions *regions; /* if not NULL, it has the keys, and this lock none */
+    struct lock_mark mark;        /* written with each value */
     struct lock_set
         *set; /* across domains it has the regions' locks, and this one only the epoch */
 };
 
-/* lock_read() for the key with this subject. */
-enum fs_status lock_read_key(struct api *api, const char *subject, const char *region,
+/* Send the direct get for a key. */
+enum fs_status lock_get(struct api *api, const struct lock_key *key, const char *region,
+                        int64_t wait_ns, struct api_reply *reply, struct err *err);
+
+/* lock_read() for one key. */
+enum fs_status lock_read_key(struct api *api, const struct lock_key *key, const char *region,
                              const char *run, struct lock_view *out, struct err *err);
 
 /* Fill out from the key's value. The caller has set out->revision, and out->age_ns to -1. */
@@ -61,6 +77,53 @@ enum fs_status lock_acquire(struct lock *lock, const struct permit *permit, stru
 
 /* Renew or release it. Returns as lock_check(). */
 enum fs_status lock_put(struct lock *lock, bool is_held, struct err *err);
+
+void lock_print_value(const struct lock *lock, bool is_held, struct strbuf *out);
+
+/* Store in the bucket's value that it is about to be closed. Returns as lock_check(). */
+enum fs_status lock_announce_regions(struct lock *lock, struct err *err);
+
+/* ---- lock_layout.c ---- */
+
+enum lock_layout {
+    LAYOUT_UNKNOWN, /* no meta leader responds */
+    LAYOUT_NONE,    /* the bucket is missing or closed, and no region has a lock stream */
+    LAYOUT_BUCKET,
+    LAYOUT_REGIONS,
+};
+
+/* The run lock's key in a region's lock stream; for any other name, in the bucket. */
+struct lock_key lock_key_of(const char *stream);
+
+/* The configured region that a lock stream is named after; NULL none. */
+const char *lock_region_of(struct api *api, const char *stream);
+
+/* Does a replica answer a direct get at once? */
+bool lock_key_responds(struct api *api, const struct lock_key *key, const char *region);
+
+/* Query the meta leader, through `region` or else another. */
+enum lock_layout lock_list(struct api *api, const char *region, struct lock_streams *out);
+
+/* Read the bucket, and list the streams unless its value shows that it is open. Never LAYOUT_UNKNOWN: without a
+ * meta leader, out has the stream of each configured region. */
+enum lock_layout lock_find(struct api *api, const char *region, const char *run,
+                           struct lock_view *bucket, struct lock_streams *out);
+
+/* For two heartbeats, spare the reads of this process the list. After that, lock_recall() gives none. */
+void lock_remember(struct api *api, const struct lock_streams *streams);
+void lock_recall(struct api *api, struct lock_streams *out);
+
+/* ---- lock_regions.c: the lock streams of a super-cluster's regions ---- */
+
+enum fs_status lock_regions_take(struct lock *whole, const struct lock_options *options,
+                                 const struct lock_streams *streams, struct err *err);
+enum fs_status lock_regions_put(struct lock *whole, bool is_held, struct err *err);
+void lock_regions_free(struct lock_regions *set);
+
+/* Call these before and after creating a region's lock stream. Between them every renewal reads the list, because a
+ * create without a reply may be applied at any time. */
+void lock_expect_stream(struct lock *whole);
+enum fs_status lock_adopt_stream(struct lock *whole, const char *stream, struct err *err);
 
 /* ---- lock_domains.c: the same functions as in lock.h, for the locks of all domains ---- */
 

@@ -24,6 +24,7 @@ void lock_decode(struct lock_view *out, const char *text, size_t length, const c
     memcpy(out->holding, value.holding, sizeof(out->holding));
     out->epoch = value.epoch;
     out->mark = value.mark;
+    out->is_regional = value.is_regional;
     if (value.at_ns != 0) {
         out->age_ns = clock_wall_ns() - value.at_ns;
         out->age_ns = out->age_ns < 0 ? 0 : out->age_ns;
@@ -87,7 +88,8 @@ static enum fs_status read_domains(struct api *api, const char *run, struct lock
         const char *name = all.names[i];
         struct lock_view view = {.state = LOCK_SILENT};
         if (is_among(&responding, name)) {
-            status = lock_read_key(api, LOCK_SUBJECT, name, run, &view, err);
+            const struct lock_key key = lock_key_of(LOCK_STREAM);
+            status = lock_read_key(api, &key, name, run, &view, err);
         }
         marks[i] = view.mark;
         if (view.state == LOCK_SILENT) {
@@ -116,38 +118,82 @@ static enum fs_status read_domains(struct api *api, const char *run, struct lock
     return status;
 }
 
+/* A holder has the key of every stream, so the first that responds is enough. That of `region` is tried first. */
+static bool read_streams(struct api *api, const struct lock_streams *streams, const char *region,
+                         const char *run, struct lock_view *out)
+{
+    for (size_t turn = 0; turn < 2 * streams->count; turn++) {
+        const char *stream = streams->names[turn % streams->count];
+        const char *own = lock_region_of(api, stream);
+        const struct lock_key key = lock_key_of(stream);
+        if (text_equal(own, region) == (turn < streams->count) &&
+            lock_read_key(api, &key, own, run, out, NULL) == ST_OK && out->state != LOCK_SILENT) {
+            out->is_regional = true;
+            return true;
+        }
+    }
+    return false;
+}
+
+static void read_super_cluster(struct api *api, const char *region, const char *run,
+                               struct lock_view *out)
+{
+    struct lock_streams streams;
+    lock_recall(api, &streams);
+    if (run != NULL && read_streams(api, &streams, region, run, out)) {
+        return;
+    }
+    enum lock_layout layout = lock_find(api, region, run, out, &streams);
+    bool is_bucket_silent = out->state == LOCK_SILENT || out->state == LOCK_MISSING;
+    if (layout == LAYOUT_REGIONS) {
+        (void)read_streams(api, &streams, region, run, out);
+    } else if (layout == LAYOUT_NONE && out->state != LOCK_MISSING) {
+        *out = (struct lock_view){.state = LOCK_MISSING, .age_ns = -1, .why = LOCK_NO_STREAMS};
+    } else {
+        out->is_regional = false;
+        return;
+    }
+    out->is_regional = true;
+    out->is_bucket_silent = is_bucket_silent;
+}
+
 enum fs_status lock_read(struct api *api, const char *region, const char *run,
                          struct lock_view *out, struct err *err)
 {
-    return own_regions_are_many(api) ? read_domains(api, run, out, err)
-                                     : lock_read_key(api, LOCK_SUBJECT, region, run, out, err);
+    if (own_regions_are_many(api)) {
+        return read_domains(api, run, out, err);
+    }
+    read_super_cluster(api, region, run, out);
+    return ST_OK;
 }
 
-enum fs_status lock_read_key(struct api *api, const char *subject, const char *region,
-                             const char *run, struct lock_view *out, struct err *err)
+enum fs_status lock_get(struct api *api, const struct lock_key *key, const char *region,
+                        int64_t wait_ns, struct api_reply *reply, struct err *err)
 {
     char get[NATS_SUBJECT_BYTES];
-    (void)snprintf(get, sizeof(get), "$JS.API.DIRECT.GET." LOCK_STREAM ".%s", subject);
+    (void)snprintf(get, sizeof(get), "$JS.API.DIRECT.GET.%s.%s", key->stream, key->subject);
+    const struct api_request request = {
+        .region = api_route_to(api, region), .subject = get, .is_shared = true, .wait_ns = wait_ns};
+    return api_read(api, &request, reply, err);
+}
+
+enum fs_status lock_read_key(struct api *api, const struct lock_key *key, const char *region,
+                             const char *run, struct lock_view *out, struct err *err)
+{
     struct api_reply reply = {0};
     region = api_route_to(api, region);
     int64_t begin_ns = clock_mono_ns();
-    const struct api_request request = {
-        .region = region,
-        .subject = get,
-        .is_shared = true,
-        .wait_ns = LOCK_WAIT_NS,
-    };
     *out = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
-    enum fs_status status = api_read(api, &request, &reply, err);
+    enum fs_status status = lock_get(api, key, region, LOCK_WAIT_NS, &reply, err);
     if (status == ST_OK && reply.outcome == OUTCOME_OK) {
         out->revision = reply.stored_seq;
         lock_decode(out, reply.body.text, reply.body.length, run);
-    } else if (reply.status == 404) { /* the bucket exists, but the key was never written */
+    } else if (reply.status == LOCK_NO_KEY) { /* the bucket exists, but the key was never written */
         out->state = LOCK_FREE;
     } else {
         bool is_gone =
             (reply.status == NATS_STATUS_NO_RESPONDERS || reply.outcome == OUTCOME_UNKNOWN) &&
-            is_missing(api, region);
+            !own_is_regional_lock(key->stream) && is_missing(api, region);
         out->state = is_gone ? LOCK_MISSING : LOCK_SILENT;
         text_copy(out->why, sizeof(out->why), reply.text);
         if (!is_gone && clock_mono_ns() - begin_ns >= LOCK_POLL_NS) {

@@ -36,18 +36,24 @@ bool own_regions_are_many(const struct api *api)
     return api_strategy(api)->lock == LOCK_IN_EACH_DOMAIN;
 }
 
-struct own_regions own_regions_all(struct api *api, const char *region)
+struct own_regions own_regions_configured(struct api *api)
 {
-    struct own_regions all = {.names = {region}};
-    for (size_t i = 0; own_regions_are_many(api) && i < api->pool->link_count; i++) {
+    struct own_regions all = {0};
+    for (size_t i = 0; api != NULL && i < api->pool->link_count; i++) {
         const struct api_link *link = &api->pool->links[i];
         if (has_own_streams(link) && all.count < OWN_REGIONS_MOST) {
             all.names[all.count++] = link->region;
         }
     }
     qsort((void *)all.names, all.count, sizeof(all.names[0]), text_compare_items);
-    all.count = all.count > 0 ? all.count : 1;
     return all;
+}
+
+struct own_regions own_regions_all(struct api *api, const char *region)
+{
+    const struct own_regions all =
+        own_regions_are_many(api) ? own_regions_configured(api) : (struct own_regions){0};
+    return all.count > 0 ? all : (struct own_regions){.names = {region}, .count = 1};
 }
 
 bool own_region_is_connected(struct api *api, const char *region)

@@ -18,12 +18,13 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "lock_impl.h"
+#include "own_impl.h"
 
 #define MIB (INT64_C(1) << 20)
 #define REPLICAS_MOST 3u
 #define DEFAULT_WAIT_NS (30 * NS_PER_S)
 #define INFO_WAIT_NS (2 * NS_PER_S)
-#define PAUSE_NS (250 * NS_PER_MS)
 
 #define CODE_NO_PEERS 10005
 #define CODE_NO_JETSTREAM 10039
@@ -87,10 +88,10 @@ static int64_t deadline_of(const struct own_streams_options *options)
 /* Pause before the next attempt; false when there is no time for one. */
 static bool pause_before(int64_t until_ns)
 {
-    if (clock_mono_ns() + PAUSE_NS >= until_ns) {
+    if (clock_mono_ns() + OWN_PAUSE_NS >= until_ns) {
         return false;
     }
-    clock_sleep_ns(PAUSE_NS);
+    clock_sleep_ns(OWN_PAUSE_NS);
     return true;
 }
 
@@ -107,18 +108,17 @@ static bool read_placement(const struct strbuf *info, struct own_stream_report *
     return !json_has(reply, "cluster") || json_get(reply, "cluster.leader").length > strlen("\"\"");
 }
 
-/* Send one STREAM.INFO. True if the stream exists and accepts writes. */
-static bool read_once(struct api *api, const char *region, enum own_stream which,
-                      struct own_stream_report *report)
+bool own_read(const struct own_streams_options *options, const char *stream,
+              struct own_stream_report *report, struct strbuf *info)
 {
-    char subject[64];
+    char subject[NATS_SUBJECT_BYTES];
+    struct api *api = options->api;
     struct api_reply reply = {0};
     struct err err = {0};
     bool has_leader = false;
-    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s",
-                   own_stream_table[which].stream);
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", stream);
     const struct api_request request = {
-        .region = api_route_to(api, region), .subject = subject, .wait_ns = INFO_WAIT_NS};
+        .region = api_route_to(api, options->region), .subject = subject, .wait_ns = INFO_WAIT_NS};
     *report = (struct own_stream_report){.state = OWN_UNKNOWN};
     if (api_read(api, &request, &reply, &err) != ST_OK) {
         text_copy(report->why, sizeof(report->why), err.text);
@@ -131,6 +131,10 @@ static bool read_once(struct api *api, const char *region, enum own_stream which
         report->state = reply.code == CODE_OFFLINE ? OWN_EXISTS : OWN_UNKNOWN;
         text_copy(report->why, sizeof(report->why), reply.text);
     }
+    if (info != NULL) {
+        strbuf_reset(info);
+        strbuf_put_bytes(info, reply.body.length > 0 ? reply.body.text : "", reply.body.length);
+    }
     api_reply_end(&reply);
     return has_leader;
 }
@@ -140,7 +144,8 @@ static void read_until_known(struct api *api, const char *region, enum own_strea
                              int64_t until_ns, struct own_stream_report *report)
 {
     do {
-        (void)read_once(api, region, which, report);
+        (void)own_read(&(struct own_streams_options){.api = api, .region = region},
+                       own_stream_table[which].stream, report, NULL);
     } while (report->state == OWN_UNKNOWN && pause_before(until_ns));
 }
 
@@ -216,26 +221,48 @@ enum fs_status own_streams_read(const struct own_streams_options *options,
 
 /* ---- creating ---- */
 
-/* The gate for creates: it checks the permit, and sends only configs from own_stream_table. */
+static const char *name_of_variant(const struct own_variant *variant)
+{
+    return variant->name != NULL ? variant->name : own_stream_table[variant->like].stream;
+}
+
+static enum fs_status put_config(const struct own_streams_options *options,
+                                 const struct own_variant *variant, int64_t max_bytes,
+                                 struct strbuf *out, struct err *err)
+{
+    char name[OWN_NAME_BYTES + 2];
+    struct edit edits[OWN_EDITS_MOST + 1] = {{"name", name}};
+    struct strbuf base;
+    (void)snprintf(name, sizeof(name), "\"%s\"", name_of_variant(variant));
+    memcpy(edits + 1, variant->edits, sizeof(variant->edits));
+    strbuf_init(&base, alloc_heap());
+    own_stream_config(variant->like, own_streams_cluster(options), options->servers, max_bytes,
+                      &base);
+    enum fs_status status = base.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : edit_object(base.text, base.length, edits,
+                                                          own_edit_count(variant) + 1, out, err);
+    strbuf_destroy(&base);
+    return status;
+}
+
+/* The gate for creates: it checks the permit, and sends only variants of own_stream_table. */
 static enum fs_status send_create(const struct own_streams_options *options,
-                                  const struct permit *permit, enum own_stream which,
+                                  const struct permit *permit, const struct own_variant *variant,
                                   int64_t max_bytes, struct api_reply *reply, struct err *err)
 {
-    char subject[64];
+    char subject[NATS_SUBJECT_BYTES];
     struct strbuf body;
     enum fs_status status = permit_check(permit, err);
     if (status != ST_OK) {
         return status;
     }
-    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.CREATE.%s",
-                   own_stream_table[which].stream);
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.CREATE.%s", name_of_variant(variant));
     strbuf_init(&body, alloc_heap());
-    own_stream_config(which, own_streams_cluster(options), options->servers, max_bytes, &body);
+    status = put_config(options, variant, max_bytes, &body, err);
     const struct api_request request = {.region = api_route_to(options->api, options->region),
                                         .subject = subject,
                                         .body = body.text};
-    status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                             : api_send(options->api, &request, reply, err);
+    status = status == ST_OK ? api_send(options->api, &request, reply, err) : status;
     strbuf_destroy(&body);
     return status;
 }
@@ -259,14 +286,14 @@ static bool should_retry(const struct api_reply *reply, int64_t wanted_bytes, in
 }
 
 /* Poll until the stream has a leader. After a definite refusal, one read is enough. */
-static void read_back(const struct own_streams_options *options, enum own_stream which,
+static void read_back(const struct own_streams_options *options, const char *stream,
                       const struct api_reply *reply, struct own_stream_report *report)
 {
     int64_t until_ns = deadline_of(options);
     bool is_refused = reply->outcome == OUTCOME_REFUSED && reply->code != CODE_NAME_IN_USE;
     bool has_leader = false;
     do {
-        has_leader = read_once(options->api, options->region, which, report);
+        has_leader = own_read(options, stream, report, NULL);
     } while (!has_leader && !(is_refused && report->state != OWN_EXISTS) && pause_before(until_ns));
     if (has_leader) {
         report->state = OWN_CREATED;
@@ -279,42 +306,64 @@ static void read_back(const struct own_streams_options *options, enum own_stream
     text_copy(report->why, sizeof(report->why), why);
 }
 
-static enum fs_status create_one(const struct own_streams_options *options,
-                                 const struct permit *permit, enum own_stream which,
-                                 struct own_stream_report *report, struct err *err)
+enum fs_status own_create(const struct own_streams_options *options, const struct permit *permit,
+                          const struct own_variant *variant, struct own_stream_report *report,
+                          struct err *err)
 {
     int64_t until_ns = deadline_of(options);
-    int64_t max_bytes = 0, wanted_bytes = own_stream_table[which].max_bytes;
+    int64_t max_bytes = 0, wanted_bytes = own_stream_table[variant->like].max_bytes;
     if (options->most_bytes > 0 && options->most_bytes < wanted_bytes) {
         wanted_bytes = options->most_bytes;
     }
     struct api_reply reply = {0};
     enum fs_status status = ST_OK;
     do {
-        status = send_create(options, permit, which, max_bytes, &reply, err);
+        status = send_create(options, permit, variant, max_bytes, &reply, err);
     } while (status == ST_OK && reply.outcome == OUTCOME_REFUSED &&
              should_retry(&reply, wanted_bytes, &max_bytes, until_ns));
     if (status == ST_OK) {
-        read_back(options, which, &reply, report);
+        read_back(options, name_of_variant(variant), &reply, report);
     }
     api_reply_end(&reply);
     if (status != ST_OK || report->state == OWN_CREATED) {
         return status;
     }
     bool is_refused = report->state == OWN_MISSING;
-    return err_set(err, is_refused ? ST_REFUSED : ST_TIMEOUT, "%s the %s in %.64s: %.300s",
+    return err_set(err, is_refused ? ST_REFUSED : ST_TIMEOUT, "%s the %s%s in %.64s: %.300s",
                    is_refused ? "cannot create" : "cannot confirm the creation of",
-                   own_stream_table[which].title, options->region, report->why);
+                   variant->name != NULL ? "stream " : "",
+                   variant->name != NULL ? variant->name : own_stream_table[variant->like].title,
+                   options->region, report->why);
+}
+
+/* An interrupted own_spread(), or two runs that deleted each other's lock stream, can leave none. */
+static enum fs_status create_first_lock(const struct own_streams_options *options,
+                                        const struct permit *permit, struct err *err)
+{
+    struct own_streams_options like;
+    struct strbuf metadata;
+    strbuf_init(&metadata, alloc_heap());
+    bool is_known = own_read_deployment(options, &metadata, &like);
+    enum fs_status status = own_create_lock(&like, permit, is_known ? metadata.text : NULL, err);
+    strbuf_destroy(&metadata);
+    return status;
 }
 
 enum fs_status own_streams_create(const struct own_streams_options *options,
                                   const struct permit *permit,
                                   struct own_stream_report out[OWN_STREAM_COUNT], struct err *err)
 {
+    struct lock_streams streams;
     enum fs_status status = own_streams_read(options, out, err);
+    if (status == ST_OK && out[OWN_LOCK].state == OWN_EXISTS &&
+        !own_regions_are_many(options->api) &&
+        lock_list(options->api, options->region, &streams) == LAYOUT_NONE) {
+        status = create_first_lock(options, permit, err);
+    }
     for (enum own_stream which = 0; status == ST_OK && which < OWN_STREAM_COUNT; which++) {
         if (out[which].state == OWN_MISSING) {
-            status = create_one(options, permit, which, &out[which], err);
+            status =
+                own_create(options, permit, &(struct own_variant){.like = which}, &out[which], err);
         }
     }
     return status;

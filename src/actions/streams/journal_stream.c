@@ -3,6 +3,7 @@
  *
  * Facts: the stream's leader answers STREAM.MSG.GET, so the reply is never stale, but it needs a
  *        meta leader. A direct get needs none, and any replica may answer it.
+ * Rules: a region's copy may be far behind, so it is read only while no replica responds.
  */
 #include "journal_stream.h"
 
@@ -13,9 +14,11 @@
 #include "farshore/actions/own_regions.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/own_names.h"
 #include "stored_message.h"
 
 #define ANSWER_NS (2 * NS_PER_S)
+#define STREAM "FARSHORE_JOURNAL"
 #define NO_MESSAGE 10037
 #define NOT_FOUND 404
 
@@ -46,9 +49,10 @@ static enum fs_status take_message(const struct api_reply *reply, uint64_t *seq,
 }
 
 /* *seq 0: the last message. */
-static enum fs_status get(struct api *api, const char *region, const char *subject, uint64_t *seq,
-                          struct strbuf *out, struct err *err)
+static enum fs_status get(struct api *api, const char *region, const char *stream,
+                          const char *subject, uint64_t *seq, struct strbuf *out, struct err *err)
 {
+    char request_subject[NATS_SUBJECT_BYTES];
     struct api_reply reply = {0};
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
@@ -58,8 +62,9 @@ static enum fs_status get(struct api *api, const char *region, const char *subje
     }
     json_text(&json, *seq > 0 ? "next_by_subj" : "last_by_subj", subject);
     json_close(&json, '}');
+    (void)snprintf(request_subject, sizeof(request_subject), "$JS.API.STREAM.MSG.GET.%s", stream);
     const struct api_request request = {.region = api_route_to(api, region),
-                                        .subject = "$JS.API.STREAM.MSG.GET.FARSHORE_JOURNAL",
+                                        .subject = request_subject,
                                         .body = body.text,
                                         .wait_ns = ANSWER_NS};
     enum fs_status status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
@@ -70,34 +75,74 @@ static enum fs_status get(struct api *api, const char *region, const char *subje
     return status;
 }
 
+/* The last message, from any replica. ST_TIMEOUT if none responds. out may be NULL. */
+static enum fs_status get_directly(struct api *api, const char *region, const char *stream,
+                                   const char *subject, struct strbuf *out)
+{
+    char direct[NATS_SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    enum fs_status status = ST_TIMEOUT;
+    (void)snprintf(direct, sizeof(direct), "$JS.API.DIRECT.GET.%s.%s", stream, subject);
+    const struct api_request request = {
+        .region = api_route_to(api, region), .subject = direct, .wait_ns = ANSWER_NS};
+    if (api_read(api, &request, &reply, NULL) == ST_OK && reply.outcome == OUTCOME_OK) {
+        status = ST_OK;
+    } else if (reply.status == NOT_FOUND) {
+        status = ST_END;
+    }
+    if (status == ST_OK && out != NULL) {
+        strbuf_put_bytes(out, reply.body.text, reply.body.length);
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+/* Read the last message from a connected region's copy, whose name is then in `copy`. Otherwise as get_directly(). */
+static enum fs_status get_from_copy(struct api *api, const char *subject, char copy[OWN_NAME_BYTES],
+                                    struct strbuf *out)
+{
+    const struct own_regions regions = own_regions_configured(api);
+    enum fs_status status = ST_TIMEOUT;
+    for (size_t i = 0; i < regions.count && status == ST_TIMEOUT && !own_regions_are_many(api);
+         i++) {
+        if (own_region_is_connected(api, regions.names[i])) {
+            status = get_directly(api, regions.names[i],
+                                  own_name(copy, OWN_JOURNAL_COPY, regions.names[i]), subject, out);
+        }
+    }
+    return status;
+}
+
+static bool is_unread(enum fs_status status)
+{
+    return status == ST_TIMEOUT || status == ST_REFUSED;
+}
+
 enum fs_status journal_stream_next(struct api *api, const char *region, const char *subject,
                                    uint64_t *seq, struct strbuf *out, struct err *err)
 {
+    char copy[OWN_NAME_BYTES];
     *seq = *seq > 0 ? *seq : 1;
-    return get(api, region, subject, seq, out, err);
+    enum fs_status status = get(api, region, STREAM, subject, seq, out, err);
+    if (is_unread(status) && get_directly(api, region, STREAM, subject, NULL) == ST_TIMEOUT &&
+        get_from_copy(api, subject, copy, NULL) != ST_TIMEOUT) {
+        status = get(api, region, copy, subject, seq, out, NULL);
+    }
+    return status;
 }
 
 enum fs_status journal_stream_last(struct api *api, const char *region, const char *subject,
                                    struct strbuf *out, struct err *err)
 {
-    char direct[NATS_SUBJECT_BYTES];
-    struct api_reply reply = {0};
+    char copy[OWN_NAME_BYTES];
     uint64_t seq = 0;
-    enum fs_status status = get(api, region, subject, &seq, out, err);
-    if (status != ST_TIMEOUT && status != ST_REFUSED) {
+    enum fs_status status = get(api, region, STREAM, subject, &seq, out, err);
+    if (!is_unread(status)) {
         return status;
     }
-    (void)snprintf(direct, sizeof(direct), "$JS.API.DIRECT.GET.FARSHORE_JOURNAL.%s", subject);
-    const struct api_request request = {
-        .region = api_route_to(api, region), .subject = direct, .wait_ns = ANSWER_NS};
-    if (api_read(api, &request, &reply, NULL) == ST_OK) {
-        status = reply.outcome == OUTCOME_OK ? ST_OK : reply.status == NOT_FOUND ? ST_END : status;
-    }
-    if (status == ST_OK) {
-        strbuf_put_bytes(out, reply.body.text, reply.body.length);
-    }
-    api_reply_end(&reply);
-    return status;
+    enum fs_status other = get_directly(api, region, STREAM, subject, out);
+    other = other == ST_TIMEOUT ? get_from_copy(api, subject, copy, out) : other;
+    return other == ST_TIMEOUT ? status : other;
 }
 
 /* The last line of a message, which is a value or a piece of a journal. */

@@ -17,6 +17,7 @@
 #include "core/views/saved_config.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/plan_names.h"
 #include "farshore/core/preview.h"
 #include "farshore/core/tail_mirror.h"
@@ -547,8 +548,7 @@ static enum tri has_lock(const struct model *model, const char **home)
     uint32_t reported = 0;
     for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->stream == NULL || strcmp(row->stream, "KV_FARSHORE_LOCK") != 0 ||
-            row->gone_mono_ns != NEVER || row->region == ROW_NONE) {
+        if (!own_is_lock(row->stream) || row->gone_mono_ns != NEVER || row->region == ROW_NONE) {
             continue;
         }
         if (judge_answers(model, row->region)) {

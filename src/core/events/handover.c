@@ -15,6 +15,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/pair_notes.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account.h"
@@ -103,7 +104,7 @@ static bool is_origin(const struct model *model, const struct stream_row *row)
     bool is_kept = row->raw_config != NULL || row->history.count > 0;
     bool is_bare = row->bare_mono_ns != NEVER && model_age(model, row->bare_mono_ns) > BARE_NS;
     bool may_be = row->account != NULL && row->mirror == ROW_NONE && is_kept && !is_bare &&
-                  strcmp(row->stream, PAIR_NOTES) != 0;
+                  strcmp(row->stream, PAIR_NOTES) != 0 && !own_is_lock(row->stream);
     return row->first_mirror != ROW_NONE || row->successor != NULL || may_be;
 }
 

@@ -22,6 +22,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/mqtt.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_coverage.h"
@@ -497,7 +498,8 @@ static bool is_config_needed(const struct model *model, const struct stream_row 
                          (row->wants_probe || row->pair.origin != NULL || row->pair.is_fenced ||
                           model->stream_count <= UNMIRRORED_CONFIGS_MOST);
     return row->first_mirror != ROW_NONE || row->successor != NULL || row->sources != NULL ||
-           has_home || may_be_paired || sourcing_find(model, row, &(uint32_t){0}) > 0 ||
+           has_home || may_be_paired || own_is_lock(row->stream) ||
+           sourcing_find(model, row, &(uint32_t){0}) > 0 ||
            tail_mirror_origin(row->stream) != NULL || may_be_emptied(model, row);
 }
 

@@ -19,6 +19,7 @@ void lock_value_read(const char *text, size_t length, struct lock_value *out)
         {"run", JSON_AS_TEXT(struct lock_value, run)},
         {"holding", JSON_AS_TEXT(struct lock_value, holding)},
         {"is_held", JSON_AS_BOOL(struct lock_value, is_held)},
+        {"is_regional", JSON_AS_BOOL(struct lock_value, is_regional)},
         {"epoch", JSON_AS_U64(struct lock_value, epoch)},
         {"at", JSON_AS_TIME(struct lock_value, at_ns)},
         {0},

@@ -10,8 +10,11 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/view_kept.h"
 #include "readiness_impl.h"
+
+#define BEHIND_NS (60 * NS_PER_S)
 
 static const struct bucket {
     const char *stream, *name;
@@ -25,6 +28,7 @@ static const struct bucket {
 
 /* Remedies that are given once for all three. */
 struct advice {
+    bool is_spread; /* a region has a lock stream, so the buckets may be in either */
     bool is_missing;
     const char *listed; /* an account of a later login in which a bucket was found; NULL none */
 };
@@ -78,8 +82,9 @@ static const char *find_dependent(const struct ready_ctx *ctx, const char *regio
 }
 
 static void judge_found(struct ready_ctx *ctx, const struct bucket *bucket, const char *region,
-                        const struct ready_stream *found)
+                        const struct ready_stream *found, bool is_spread)
 {
+    region = is_spread && text_equal(found->region, ctx->primary) ? ctx->primary : region;
     if (!text_equal(found->region, region) && text_equal(found->region, ctx->primary)) {
         ITEM(ctx, bucket->missing, bucket->name, "is stored in ", found->region,
              ", the primary, and would be lost with it; the bucket ", bucket->purpose);
@@ -93,11 +98,10 @@ static void judge_found(struct ready_ctx *ctx, const struct bucket *bucket, cons
         ITEM(ctx, bucket->missing, bucket->name, "has no leader, so it accepts no writes");
         ADD_REMEDY(ctx, "restore servers until a majority of the replicas of ", bucket->stream,
                    " is up");
-    } else if (bucket->missing == READY_STOP && find_dependent(ctx, region) != NULL) {
+    } else if (!is_spread && bucket->missing == READY_STOP && find_dependent(ctx, region) != NULL) {
         ITEM(ctx, READY_WARN, bucket->name, "would be lost with ", region, ", so ",
              find_dependent(ctx, region), " cannot be failed over from there");
-        ADD_REMEDY(ctx, "keep all origins in one region, or set lock.region to a third region and "
-                        "move the buckets there");
+        ADD_REMEDY(ctx, "run `farshore setup`, which gives each region a lock and copies");
     } else {
         ITEM(ctx, READY_GO, bucket->name, "in ", region, ", leader ", found->leader);
     }
@@ -128,7 +132,7 @@ static void judge_bucket(struct ready_ctx *ctx, const struct bucket *bucket, con
     const char *scope = ctx->strategy->scope(region);
     ctx->item_account = account;
     if (found.own != NULL) {
-        judge_found(ctx, bucket, region, found.own);
+        judge_found(ctx, bucket, region, found.own, advice->is_spread);
         warn_of_second_lock(ctx, bucket, other);
     } else if (account == NULL && other != NULL) {
         ITEM(ctx, READY_UNKNOWN, bucket->name, "exists in account ", ready_account_name(ctx, other),
@@ -148,6 +152,60 @@ static void judge_bucket(struct ready_ctx *ctx, const struct bucket *bucket, con
         ITEM(ctx, bucket->missing, bucket->name, "missing", scope != NULL ? " in " : "",
              scope != NULL ? scope : "", "; the bucket ", bucket->purpose);
         advice->is_missing = true;
+    }
+}
+
+static const struct ready_stream *find_regional(const struct ready_ctx *ctx, const char *prefix,
+                                                const char *region, const char *account)
+{
+    char name[OWN_NAME_BYTES];
+    return region != NULL ? find_bucket(ctx, region, own_name(name, prefix, region), account).own
+                          : NULL;
+}
+
+/* A region's lock stream and its copies, without which it cannot take over from the other one. */
+static void judge_regional(struct ready_ctx *ctx, const char *region, const char *account,
+                           struct advice *advice)
+{
+    static const char *const prefixes[ARRAY_COUNT(buckets)] = {OWN_LOCK_STREAM, OWN_STATE_COPY,
+                                                               OWN_JOURNAL_COPY};
+    for (size_t i = 0; i < ARRAY_COUNT(prefixes) && region != NULL && ready_has_region(ctx, region);
+         i++) {
+        char name[OWN_NAME_BYTES];
+        const struct ready_stream *row = find_regional(ctx, prefixes[i], region, account);
+        const struct ready_stream *origin =
+            i > 0 ? find_bucket(ctx, region, buckets[i].stream, account).own : NULL;
+        (void)own_name(name, prefixes[i], region);
+        ctx->item_account = account;
+        if (row == NULL) {
+            ITEM(ctx, READY_WARN, name, "missing, so a failover to ", region, " may lack the ",
+                 i > 0 ? "bucket that " : "lock", i > 0 ? buckets[i].purpose : "");
+            advice->is_missing = true;
+        } else if (row->leader == NULL) {
+            ITEM(ctx, READY_WARN, name, "has no leader, so it accepts no writes");
+            ADD_REMEDY(ctx, "restore servers until a majority of the replicas of ", name, " is up");
+        } else if (origin != NULL && origin->msgs > 0 &&
+                   row->last_ns < origin->last_ns - BEHIND_NS) {
+            ITEM(ctx, READY_WARN, name, "is more than a minute behind ", buckets[i].name);
+            ADD_REMEDY(ctx, "if it does not catch up, delete the stream ", name,
+                       " and run `farshore setup`");
+        }
+    }
+}
+
+static void judge_spread(struct ready_ctx *ctx, const char *region, const char *account,
+                         struct advice *advice)
+{
+    uint32_t warnings = ready_count(ctx, READY_WARN);
+    if (advice->is_spread) {
+        judge_regional(ctx, ctx->primary, account, advice);
+        judge_regional(ctx, ctx->standby, account, advice);
+        EVIDENCE(ctx, ready_count(ctx, READY_WARN) == warnings
+                          ? ", with a lock and copies in each region"
+                          : ", but a region lacks a working lock or copy");
+    } else if (ready_count(ctx, READY_GO) == ARRAY_COUNT(buckets) &&
+               (text_equal(region, ctx->primary) || text_equal(region, ctx->standby))) {
+        EVIDENCE(ctx, "; run `farshore setup` so that they survive its loss");
     }
 }
 
@@ -193,11 +251,15 @@ static void check_buckets(struct ready_ctx *ctx)
     }
     ready_note_age(ctx, ctx->facts_age_ns);
     const char *account = ready_own_account(ctx);
+    advice.is_spread = find_regional(ctx, OWN_LOCK_STREAM, ctx->primary, account) != NULL ||
+                       find_regional(ctx, OWN_LOCK_STREAM, ctx->standby, account) != NULL;
     for (size_t i = 0; i < ARRAY_COUNT(buckets); i++) {
         judge_bucket(ctx, &buckets[i], region, account, &advice);
     }
     uint32_t found = ready_count(ctx, READY_GO);
-    EVIDENCE(ctx, ready_print(&there, found), " of 3 buckets are in ", region);
+    const struct ready_stream *state = find_bucket(ctx, region, buckets[1].stream, account).own;
+    EVIDENCE(ctx, ready_print(&there, found), " of 3 buckets are in ",
+             advice.is_spread && state != NULL ? state->region : region);
     if (ctx->strategy->lock == LOCK_IN_EACH_DOMAIN && ctx->primary != NULL) {
         /* A failover works without the primary's buckets, but the way back does not. */
         for (size_t i = 0; i < ARRAY_COUNT(buckets); i++) {
@@ -207,6 +269,8 @@ static void check_buckets(struct ready_ctx *ctx)
         }
         EVIDENCE(ctx, ", and ", ready_print(&there, ready_count(ctx, READY_GO) - found),
                  " of 3 in ", ctx->primary);
+    } else {
+        judge_spread(ctx, region, account, &advice);
     }
     ready_report_unknown(ctx, ", ");
     if (advice.listed != NULL) {

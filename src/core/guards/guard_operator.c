@@ -9,6 +9,7 @@
 
 #include "core/plan/plan_select.h"
 #include "farshore/base/text.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/view_account.h"
 #include "guard_impl.h"
 
@@ -33,7 +34,9 @@ static void check_lock_holder(struct guard_ctx *ctx)
              lock->why != NULL ? lock->why : "a run acquires it first");
         return;
     case LOCK_MISSING:
-        FIND(ctx, GUARD_STOP, 0, "the lock bucket FARSHORE_LOCK does not exist");
+        FIND(ctx, GUARD_STOP, 0,
+             lock->is_regional ? "no region has a lock stream"
+                               : "the lock bucket FARSHORE_LOCK does not exist");
         return;
     case LOCK_SILENT:
         FIND(ctx, GUARD_STOP, 0, "the lock bucket does not respond: ", or_unknown(lock->why));
@@ -55,11 +58,20 @@ static void check_lock_holder(struct guard_ctx *ctx)
         FIND(ctx, GUARD_STOP, lock->age_ns, "this run does not hold the lock");
         return;
     }
+    if (lock->is_bucket_silent && ctx->step == GUARD_ALL &&
+        verb_has(ctx->plan->verb, VERB_NEEDS_DEATH)) {
+        FIND(ctx, GUARD_GO, lock->age_ns,
+             "the lock is free; the run first restores farshore's state and journal in ",
+             ctx->plan->to, " from their copies, without the lines that only ", ctx->plan->from,
+             " has");
+        return;
+    }
     FIND(ctx, GUARD_GO, lock->age_ns,
          lock->state == LOCK_FREE ? "the lock is free" : "this run holds the lock");
 }
 
-/* True if one of farshore's own streams is in a region whose death the plan assumes. */
+/* True if one of farshore's own streams is in a region whose death the plan assumes. A region that has a lock
+ * stream has their copies too; the check `buckets` verifies that. */
 static bool dies_with_region(const struct guard_ctx *ctx, const char *name)
 {
     const struct model *model = ctx->model;
@@ -67,7 +79,8 @@ static bool dies_with_region(const struct guard_ctx *ctx, const char *name)
     bool is_there = false, is_elsewhere = false;
     for (uint32_t i = 0; ctx->plan->assumes_death && i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (text_equal(row->stream, name) && row->gone_mono_ns == NEVER &&
+        bool is_regional = own_is_regional_lock(row->stream);
+        if ((is_regional || text_equal(row->stream, name)) && row->gone_mono_ns == NEVER &&
             (key == NULL || text_equal(view_account_key(model, row->account), key))) {
             is_there = is_there || row->region == ctx->from;
             is_elsewhere = is_elsewhere || row->region != ctx->from;
@@ -106,7 +119,7 @@ static void check_lock(struct guard_ctx *ctx)
     if (ctx->plan->strategy->lock == LOCK_IN_EACH_DOMAIN) { /* that region itself has reported it */
         FIND(ctx, GUARD_GO, 0, "the bucket FARSHORE_LOCK does not exist in ", name,
              ": the run creates it in each region that responds, then acquires the locks");
-    } else if (view_stream_created(ctx->model, "KV_FARSHORE_LOCK") > 0) {
+    } else if (!lock->is_regional && view_stream_created(ctx->model, "KV_FARSHORE_LOCK") > 0) {
         FIND(ctx, GUARD_STOP, 0,
              "the bucket FARSHORE_LOCK is not in the account of the first operator.app entry");
         SET_REMEDY(ctx, "Put the credentials of the account that has the bucket first in ",
@@ -127,12 +140,13 @@ const struct guard guard_lock = {
     .title = "Run lock",
     .judge = check_lock,
     .day = {.check = "buckets",
-            .remedy = "keep the bucket FARSHORE_LOCK in the standby, with a quorum, in the account "
-                      "of the first operator.app login"},
+            .remedy =
+                "run `farshore setup`, which gives each region a lock in the account of the first "
+                "operator.app login, and restore its quorum"},
     .before = STEP_SENDS,
     .retry = GUARD_RETRY_WHILE_LOCK_SILENT,
     .remedy = "Wait until the other run ends; the lock of a dead process expires after 15 s. If "
-              "the lock bucket does not respond, restore the quorum of KV_FARSHORE_LOCK and of the "
+              "the lock does not respond, restore the quorum of its streams and of the "
               "meta group. `farshore setup` creates a missing bucket.",
     .go = "The lock is free, or this run holds it with an unchanged epoch; or its bucket does not "
           "exist and the run creates it first.",

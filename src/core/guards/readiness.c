@@ -14,6 +14,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/view_coverage.h"
@@ -267,7 +268,8 @@ static bool is_own_stream(const struct ready_ctx *ctx, const struct ready_stream
     }
     const char *account = ready_own_account(ctx);
     return account == NULL || strcmp(stream->account, account) == 0 ||
-           tail_mirror_origin(stream->name) != NULL;
+           tail_mirror_origin(stream->name) != NULL || own_is_regional_lock(stream->name) ||
+           own_is_copy(stream->name);
 }
 
 bool ready_is_application(const struct ready_ctx *ctx, const struct ready_stream *stream)

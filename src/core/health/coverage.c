@@ -12,6 +12,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/move.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/pair_notes.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account.h"
@@ -32,7 +33,7 @@ bool coverage_is_own(const char *stream)
     if (stream[0] != 'K' && stream[0] != 'F' && stream[0] != TAIL_MIRROR_PREFIX[0]) {
         return false;
     }
-    return strcmp(stream, "KV_FARSHORE_LOCK") == 0 || strcmp(stream, "KV_FARSHORE_STATE") == 0 ||
+    return own_is_lock(stream) || own_is_copy(stream) || strcmp(stream, "KV_FARSHORE_STATE") == 0 ||
            strcmp(stream, "FARSHORE_JOURNAL") == 0 || tail_mirror_origin(stream) != NULL ||
            home_marker_origin(stream) != NULL || move_is_trial(stream) ||
            strcmp(stream, PAIR_NOTES) == 0;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/hash.h"
+#include "farshore/core/own_names.h"
 #include "wiring.h"
 
 struct stream_key {
@@ -247,7 +248,7 @@ bool stream_is_notable(const struct stream_row *row)
            (row->successor != NULL || row->former_region != NULL || row->replaced_from != NULL ||
             row->moved_from != NULL || row->harm.region != NULL || row->is_held_tail ||
             row->is_unprotected || row->refuses_writes || row->pair.alarm != WRITERS_NO_CAUSE ||
-            row->bare_mono_ns != NEVER || strcmp(row->stream, "KV_FARSHORE_LOCK") == 0);
+            row->bare_mono_ns != NEVER || own_is_lock(row->stream));
 }
 
 void stream_mark(struct model *model, const struct stream_row *row)

@@ -11,6 +11,7 @@
 #include "farshore/base/text.h"
 #include "plan_unseen.h"
 
+#define MISSED_HEARTBEAT_NS (11 * NS_PER_S)
 #define SKEW_NS (60 * NS_PER_S) /* between the journal's clock and the servers' */
 
 static bool is_silent(enum verdict verdict)
@@ -64,7 +65,8 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     view_observer(model, &observer);
     view_verdict(model, region, &verdict);
     view_meta(model, &meta);
-    bool is_alone = observer.state != OBSERVER_ALIVE;
+    /* An observer whose bucket died with the region still runs, but can report nothing. */
+    bool is_alone = observer.state != OBSERVER_ALIVE || observer.age_ns > MISSED_HEARTBEAT_NS;
     out->has_quorum =
         meta.has_quorum == TRI_YES && (meta.leader != NULL || !model_has_system_account(model));
     out->needs_verdict = is_alone && verb_has(plan->verb, VERB_NEEDS_DEATH) &&

@@ -21,6 +21,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/relocate.h"
 #include "farshore/core/tail_mirror.h"
@@ -194,7 +195,7 @@ static void judge_dead_stream(struct plan_ctx *ctx, const char *account, const c
 {
     struct plan *plan = ctx->plan;
     const struct stream_row *row = find_row(ctx->model, account, name);
-    bool is_copy = tail_mirror_origin(name) != NULL ||
+    bool is_copy = tail_mirror_origin(name) != NULL || own_is_copy(name) ||
                    (row != NULL && row->mirror != ROW_NONE &&
                     is_running(ctx, &ctx->model->streams[ctx->model->mirrors[row->mirror].origin]));
     if (is_copy || plan_find_stream(plan, account, name) != NULL) {
@@ -207,6 +208,16 @@ static void judge_dead_stream(struct plan_ctx *ctx, const char *account, const c
                  row != NULL && row->sample_mono_ns != NEVER ? row->msgs : -1);
 }
 
+/* The model does not have farshore's copies, and taking the lock deletes a dead lock stream. */
+static bool is_spared(const struct plan *plan, const char *name)
+{
+    char state[OWN_NAME_BYTES], journal[OWN_NAME_BYTES];
+    bool is_dead_copy = strcmp(name, own_name(state, OWN_STATE_COPY, plan->from)) == 0 ||
+                        strcmp(name, own_name(journal, OWN_JOURNAL_COPY, plan->from)) == 0;
+    return rehearsal_hides(name) || move_is_trial(name) || own_is_regional_lock(name) ||
+           (own_is_copy(name) && !is_dead_copy);
+}
+
 static void add_discards(struct plan_ctx *ctx, const struct plan_assigned *assigned)
 {
     struct plan *plan = ctx->plan;
@@ -217,8 +228,7 @@ static void add_discards(struct plan_ctx *ctx, const struct plan_assigned *assig
         (void)json_get_text(list.item, "", raw, sizeof(raw));
         char name[NAME_MAX_BYTES];
         text_clean(name, sizeof(name), raw, strlen(raw));
-        if (rehearsal_hides(name) || move_is_trial(name) ||
-            is_running(ctx, find_row(ctx->model, account, name))) {
+        if (is_spared(plan, name) || is_running(ctx, find_row(ctx->model, account, name))) {
             continue;
         }
         if (strcmp(name, raw) != 0) { /* farshore sends no name with control characters */

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/wide.h"
 
 static bool view_config_of(const struct model *model, uint32_t row, struct kept_config *out)
@@ -85,6 +86,20 @@ int64_t view_stream_created(const struct model *model, const char *stream)
                            ? first_created(model, standby, stream)
                            : 0;
     return there_ns > 0 ? there_ns : first_created(model, ROW_NONE, stream);
+}
+
+int64_t view_deployment_created(const struct model *model)
+{
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        int64_t created_ns = own_is_lock(row->stream) && row->gone_mono_ns == NEVER
+                                 ? own_read_deployment_time(json_span_text(row->raw_config))
+                                 : 0;
+        if (created_ns > 0) {
+            return created_ns;
+        }
+    }
+    return view_stream_created(model, "KV_FARSHORE_LOCK");
 }
 
 size_t view_kept_consumers(const struct model *model)

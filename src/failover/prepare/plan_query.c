@@ -286,7 +286,9 @@ void plan_take_live_facts(const struct plan_live_facts *received, struct plan_fa
                                      .why = lock->why[0] != '\0' ? lock->why : NULL,
                                      .region = received->lock_region,
                                      .age_ns = lock->age_ns,
-                                     .epoch = lock->epoch};
+                                     .epoch = lock->epoch,
+                                     .is_regional = lock->is_regional,
+                                     .is_bucket_silent = lock->is_bucket_silent};
     if (lock->is_across_domains) {
         facts->lock.region = lock->region[0] != '\0' ? lock->region : NULL;
     }

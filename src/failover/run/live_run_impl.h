@@ -25,6 +25,14 @@
 
 struct live_question;
 
+struct live_run_own {
+    const struct permit *permit;
+    struct lock *lock;
+    struct journal *journal;
+    bool is_restore_due;
+    char note[ERR_TEXT_BYTES]; /* for the run's result; "" none */
+};
+
 struct live_run {
     struct live_run_order order;
     pthread_t thread;
@@ -79,6 +87,7 @@ struct live_run {
     long keeper;              /* process id of the fence watchdog; 0 if none */
     struct run_report report; /* set when the run ends */
     bool had_lock;
+    struct live_run_own own;
     bool has_created;      /* the step `setup` created one of farshore's own streams */
     bool lacks_keeper;     /* the fence watchdog failed to start */
     bool has_failed_again; /* as in evt_run */
@@ -143,7 +152,28 @@ void live_run_start_kube_watchdog(struct live_run *live, const char *journal_pat
 
 struct run_custom live_run_custom(struct live_run *live);
 
+/* ---- live_run_own.c: farshore's own streams in both regions ---- */
+
+/* Set what the lock needs to know about the plan. */
+void live_run_prepare_lock(const struct live_run *live, struct lock_options *options);
+
+/* With the lock, before the first step: restore them in a failover, and complete them before a move. */
+void live_run_own_begin(struct live_run *live, const struct permit *permit, struct lock *lock,
+                        struct journal *journal);
+
+/* Before each change, on any step's thread: a restore has to wait until a rescue has made a meta leader. */
+void live_run_own_restore(struct live_run *live);
+
+/* Add what happened to the run's result. */
+void live_run_own_end(struct live_run *live);
+
+/* Tell the operator why nothing seems to happen. */
+void live_run_say_waiting(struct live_run *live, const char *text);
+
 /* ---- live_run_setup.c: the step `setup`, on the run's thread ---- */
+
+/* For live_run_on_loop(): set the servers of a struct own_streams_options. */
+void live_run_count_servers(struct live_run *live, void *context);
 
 /* Create farshore's own streams if the run begins with that step. ST_OK: the lock can be taken. */
 enum fs_status live_run_setup(struct live_run *live, const struct permit *permit,

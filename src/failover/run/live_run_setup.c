@@ -19,7 +19,7 @@
 #include "farshore/core/view_account_api.h"
 #include "live_run_impl.h"
 
-static void count_servers(struct live_run *live, void *context)
+void live_run_count_servers(struct live_run *live, void *context)
 {
     const struct model *model = session_model(live->order.session);
     struct own_streams_options *options = context;
@@ -89,7 +89,7 @@ static enum fs_status create_in(struct live_run *live, const char *region,
     struct own_stream_report reports[OWN_STREAM_COUNT];
     struct own_streams_options options = {.api = live->api, .region = region};
     uint64_t number = 0;
-    live_run_on_loop(live, count_servers, &options);
+    live_run_on_loop(live, live_run_count_servers, &options);
     enum fs_status status = write_intent(&options, step, journal, &number, err);
     if (status != ST_OK) {
         return status;

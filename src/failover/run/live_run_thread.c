@@ -213,8 +213,9 @@ static void reread(struct live_run *live, struct permit *permit, struct journal 
 
 static enum fs_status await_copy(void *context, bool is_required, struct err *err)
 {
-    const struct live_run *live = context;
+    struct live_run *live = context;
     const struct options *options = live->order.options;
+    live_run_own_restore(live);
     bool is_decided = options->run_again.count + options->take_as_done.count > 0;
     return run_copy_await(live->copy, is_required && !is_decided, err);
 }
@@ -317,6 +318,15 @@ static void print_waiting(struct live_run *live, void *text)
     live->order.hooks.waiting(live->order.hooks.context, text);
 }
 
+void live_run_say_waiting(struct live_run *live, const char *text)
+{
+    char copy[ERR_TEXT_BYTES];
+    text_copy(copy, sizeof(copy), text);
+    if (live->order.hooks.waiting != NULL) {
+        live_run_on_loop(live, print_waiting, copy);
+    }
+}
+
 static void note_lock_wait(void *context, const char *run)
 {
     struct live_run *live = context;
@@ -324,9 +334,7 @@ static void note_lock_wait(void *context, const char *run)
     (void)snprintf(text, sizeof(text),
                    "run %s never released the lock: waiting up to %d s to be sure that it is dead",
                    run, (int)(LOCK_SILENCE_NS / NS_PER_S));
-    if (live->order.hooks.waiting != NULL) {
-        live_run_on_loop(live, print_waiting, text);
-    }
+    live_run_say_waiting(live, text);
 }
 
 /* Take the lock and execute the steps. A run writes nothing to the servers before this call. */
@@ -334,16 +342,16 @@ static void lock_and_execute(struct live_run *live, struct permit *permit, struc
 {
     struct err err = {0};
     struct lock *lock = NULL;
-    const struct lock_options lock_options = {.api = live->api,
-                                              .region = live->lock_region,
-                                              .operator_ = live->user,
-                                              .host = live->host,
-                                              .run = live->run,
-                                              .permit = permit,
-                                              .on_wait = note_lock_wait,
-                                              .context = live,
-                                              .acknowledges_split =
-                                                  live_run_acknowledges_split(live)};
+    struct lock_options lock_options = {.api = live->api,
+                                        .region = live->lock_region,
+                                        .operator_ = live->user,
+                                        .host = live->host,
+                                        .run = live->run,
+                                        .permit = permit,
+                                        .on_wait = note_lock_wait,
+                                        .context = live,
+                                        .acknowledges_split = live_run_acknowledges_split(live)};
+    live_run_prepare_lock(live, &lock_options);
     if (live_run_setup(live, permit, journal, &err) != ST_OK ||
         lock_take(&lock, &lock_options, &err) != ST_OK) {
         if (live->order.logged == NULL) {
@@ -359,10 +367,12 @@ static void lock_and_execute(struct live_run *live, struct permit *permit, struc
     }
     live->had_lock = true;
     live_run_note_lock_gaps(live, lock, journal);
+    live_run_own_begin(live, permit, lock, journal);
     live_run_share_begin(live, permit, journal);
     live_run_emit_begin(live);
     execute(live, permit, lock, journal);
     warn_if_no_watchdog(live);
+    live_run_own_end(live);
     live_run_note_lock_gaps(live, lock, NULL);
     live_run_share_end(live);
     lock_give(lock);

@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/monitor.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/permission.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/tail_mirror.h"
@@ -238,6 +239,7 @@ static struct ready_stream *add_stream(const struct jsz *jsz, const struct jsz_s
         row->peers++;
     }
     take_config(facts, stream->config, row);
+    row->sources = own_is_copy(name) ? NULL : row->sources; /* only the check `buckets` judges it */
     take_consumers(facts, stream->consumers, row);
     if (row->origin == NULL && jsz->version[0] != '\0') {
         row->hazard =

@@ -16,6 +16,7 @@
 
 #include "farshore/base/strbuf.h"
 #include "farshore/core/handover.h"
+#include "farshore/core/own_names.h"
 #include "farshore/feeds/state_store.h"
 #include "own_route.h"
 #include "state_value.h"
@@ -56,6 +57,9 @@ struct state_request {
     enum state_key key;
     int part; /* from 1 */
     bool is_put;
+    size_t copy; /* of a get: 0 for the bucket, else 1 + the index in `copies` */
+    bool
+        was_silent; /* of a get from a copy: the bucket timed out, and did not just lack responders */
 };
 
 /* The result of a request, as the loop gets it. */
@@ -99,6 +103,9 @@ struct state_store {
     enum lock_place lock;
     struct state_store *next;        /* an observer's store for another domain; owned */
     char region[STATE_WRITER_BYTES]; /* of such an observer's bucket; else "" */
+    char copies[NATS_FEED_REGIONS]
+               [OWN_NAME_BYTES]; /* what a reader tries when the bucket does not respond */
+    size_t copy_count;
     struct own_route route;
     ev_timer ticker;
     bool is_stopped, is_up, is_ready_reported;

@@ -23,7 +23,7 @@
 #include "state_impl.h"
 
 #define BUCKET "FARSHORE_STATE"
-#define DIRECT_GET "$JS.API.DIRECT.GET.KV_" BUCKET ".$KV." BUCKET
+#define DIRECT_GET "$JS.API.DIRECT.GET."
 #define MAPPED_GET "farshore.told.state"
 #define KEY_BYTES 64
 #define SOURCE "state bucket"
@@ -69,15 +69,23 @@ static bool send_request(struct state_store *store, struct state_request request
     return true;
 }
 
-bool state_get(struct state_store *store, enum state_key key, int part)
+static bool send_get(struct state_store *store, struct state_request request)
 {
     char name[KEY_BYTES];
     char subject[NATS_SUBJECT_BYTES];
-    print_key(name, key, part);
-    (void)snprintf(subject, sizeof(subject), "%s.%s", store->is_view ? MAPPED_GET : DIRECT_GET,
-                   name);
-    return send_request(store, (struct state_request){key, part, false},
-                        (struct nats_outgoing){.subject = subject});
+    print_key(name, request.key, request.part);
+    if (store->is_view) {
+        (void)snprintf(subject, sizeof(subject), MAPPED_GET ".%s", name);
+    } else {
+        (void)snprintf(subject, sizeof(subject), DIRECT_GET "%s.$KV." BUCKET ".%s",
+                       request.copy > 0 ? store->copies[request.copy - 1] : "KV_" BUCKET, name);
+    }
+    return send_request(store, request, (struct nats_outgoing){.subject = subject});
+}
+
+bool state_get(struct state_store *store, enum state_key key, int part)
+{
+    return send_get(store, (struct state_request){.key = key, .part = part});
 }
 
 bool state_put(struct state_store *store, enum state_key key, int part, const char *text,
@@ -94,7 +102,8 @@ bool state_put(struct state_store *store, enum state_key key, int part, const ch
                                     .body = text,
                                     .headers = &header,
                                     .header_count = expected >= 0 ? 1 : 0};
-    return send_request(store, (struct state_request){key, part, true}, message);
+    return send_request(store, (struct state_request){.key = key, .part = part, .is_put = true},
+                        message);
 }
 
 void state_note(struct state_store *store, enum severity severity, const char *text)
@@ -258,10 +267,20 @@ static void on_reply(void *context, const struct nats_reply *reply)
 
 /* ---- on the loop ---- */
 
-static void finish_request(struct state_store *store, const struct state_answer *answer)
+/* A get that nobody answers is repeated for each region's copy. If none answers either, the bucket's result counts. */
+static void finish_request(struct state_store *store, struct state_answer *answer)
 {
+    struct state_request next = answer->request;
     store->open_count--;
     store->open[answer->request.key][answer->request.part - 1]--;
+    if (!next.is_put && (answer->result == STATE_NO_BUCKET || answer->result == STATE_SILENCE)) {
+        next.was_silent = next.copy > 0 ? next.was_silent : answer->result == STATE_SILENCE;
+        if (next.copy++ < store->copy_count && store->is_up && !store->is_stopped &&
+            send_get(store, next)) {
+            return;
+        }
+        answer->result = next.was_silent ? STATE_SILENCE : STATE_NO_BUCKET;
+    }
     state_answered(store, answer);
 }
 
@@ -314,6 +333,8 @@ static void on_denied(void *context, const char *subject)
     struct state_store *store = context;
     if (strncmp(subject, "$KV.", 4) == 0) {
         store->is_put_denied = true;
+    } else if (strstr(subject, OWN_STATE_COPY) != NULL) {
+        store->copy_count = 0; /* a login of an older `setup users` */
     } else {
         store->is_get_denied = true;
     }

@@ -123,7 +123,12 @@ enum fs_status state_store_connect(struct state_store *store, const struct nats_
     if (store->is_stopped) {
         return err_set(err, ST_INVALID, "region %s: cannot connect during shutdown", region->name);
     }
-    if (store->lock == LOCK_IN_ONE_REGION || store->model == NULL) {
+    bool is_one_bucket = store->lock == LOCK_IN_ONE_REGION;
+    if (is_one_bucket && store->model == NULL && !store->is_view &&
+        store->copy_count < NATS_FEED_REGIONS) {
+        (void)own_name(store->copies[store->copy_count++], OWN_STATE_COPY, region->name);
+    }
+    if (is_one_bucket || store->model == NULL) {
         return own_route_connect(&store->route, region, is_first, err);
     }
     if (!is_first && add_store(store, err) != ST_OK) {

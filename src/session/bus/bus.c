@@ -19,6 +19,7 @@
 #include "farshore/core/canary.h"
 #include "farshore/core/event_table.h"
 #include "farshore/core/move.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/rehearsal.h"
 
 #define STAMP_NS NS_PER_MS
@@ -83,9 +84,9 @@ static const char *stream_of(const struct event *event)
 
 void bus_put(struct bus *bus, const struct event *event)
 {
-    /* Hide the drills' streams and trial streams, whose changes would look like a real failover. */
+    /* Hide the drills' streams, trial streams and farshore's copies, whose changes would look like a real failover. */
     const char *stream = stream_of(event);
-    if (move_is_trial(stream) || rehearsal_is_stream(stream) ||
+    if (move_is_trial(stream) || own_is_copy(stream) || rehearsal_is_stream(stream) ||
         (!bus->shows_canary && canary_is_stream(stream))) {
         return;
     }

@@ -18,7 +18,7 @@ from leaf_deployment import Domains, other_of
 from on_call import FAILED_OVER, OWN_STREAMS, TAIL, Incident
 from operator_mode import ApiError, retry, write_private
 from relay import Relay
-from servers import KILL, die_with_parent, wait_for_port
+from servers import KILL, wait_for_port
 from workload import Workload
 
 
@@ -44,12 +44,6 @@ class Site(Incident):
             self.workload = Workload(self.dir, self.streams, self.urls, ["-creds", self.accounts[ACCOUNT].creds, "-ca", self.ca], self.seed)
             self.workload.deploy("east")
             retry("the mirrors", lambda: self.farshore("setup", "--mirrors", "--yes").returncode == 0)
-
-    def start_observer(self):
-        with open(os.path.join(self.dir, "observer.log"), "a", encoding="utf-8") as log:
-            self.observer = subprocess.Popen([self.program, "--config", self.config, "observe"], env=self.env, stdout=log, stderr=log,
-                                             preexec_fn=die_with_parent)
-        self.children.append(self.observer)
 
     def bounce(self, name, seconds):
         self.kills.append(time.time())

@@ -45,6 +45,11 @@ def check(what, is_true, evidence=""):
         sys.exit(f"{what}: {evidence}")
 
 
+def is_regional(name):
+    """A region's lock stream or copy, which a failover may delete."""
+    return name.startswith(("FARSHORE_LOCK_", "FARSHORE_STATE_COPY_", "FARSHORE_JOURNAL_COPY_"))
+
+
 def server_version():
     """Such as (2, 12, 15)."""
     text = subprocess.run([server_path(), "--version"], capture_output=True, text=True, check=True).stdout
@@ -118,8 +123,12 @@ class Deployment(SuperCluster):
         for name, config in self.origins.items():
             self.add_pair(name, config, consumers or {})
         retry("setup", lambda: self.farshore("setup", "--yes", *(["--tail-mirrors"] if has_tails else [])).returncode == 0)
-        self.observer = subprocess.Popen([farshore, "--config", self.config, "observe"], env=self.env, stdout=subprocess.DEVNULL,
-                                         preexec_fn=die_with_parent)
+        self.start_observer()
+
+    def start_observer(self):
+        with open(os.path.join(self.dir, "observer.log"), "a", encoding="utf-8") as log:
+            self.observer = subprocess.Popen([self.program, "--config", self.config, "observe"], env=self.env, stdout=log, stderr=log,
+                                             preexec_fn=die_with_parent)
         self.children.append(self.observer)
 
     def __exit__(self, kind, value, trace):
@@ -192,6 +201,13 @@ class Deployment(SuperCluster):
         finally:
             client.close()
 
+    def expire_lock(self):
+        """Saves the 15 s that the lock of a dead run lasts."""
+        self.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
+        for name in self.regional_names():
+            if name.startswith("FARSHORE_LOCK_"):
+                self.request("$JS.API.STREAM.PURGE." + name)
+
     def publish(self, subject, bodies, region="west"):
         """Each body until it is acknowledged. Returns the last acknowledgement."""
         client, ack = self.client(ACCOUNT, region), None
@@ -208,7 +224,10 @@ class Deployment(SuperCluster):
         return self.info(stream)["cluster"]["name"]
 
     def names(self):
-        return self.ask("STREAM.NAMES")["streams"]
+        return [name for name in self.ask("STREAM.NAMES")["streams"] if not is_regional(name)]
+
+    def regional_names(self):
+        return set(filter(is_regional, self.ask("STREAM.NAMES")["streams"]))
 
     def payloads(self, stream, region="west"):
         """Of all messages, as text, in order."""

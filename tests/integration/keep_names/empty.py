@@ -129,7 +129,7 @@ def killed(farshore, stop_at):
                     "XDG_STATE_HOME": f"{site.dir}/state-{step}"}
             result = site.act("failover", *options, env=stop, waive=["G13"], retry_on=AFTER_LOSS)
             check(f"the run is killed after {step}", result["returncode"] == -KILL, result)
-            site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
+            site.expire_lock()
             options = options[:2]
             if step == "empty-erase":
                 site.observer.kill()

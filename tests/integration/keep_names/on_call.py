@@ -25,7 +25,7 @@ import threading
 import time
 
 import guards
-from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment, check, server_version
+from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment, check, is_regional, server_version
 from operator_mode import ApiError, retry
 from servers import KILL, Client, die_with_parent, wait_for_port
 
@@ -320,10 +320,6 @@ class Incident(Deployment):
         self.observer.kill()
         self.observer.wait()
 
-    def expire_lock(self):
-        """Saves the 15 s that the lock of a dead run lasts."""
-        self.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"})
-
     def purge_journal(self, run):
         self.ask("STREAM.PURGE.FARSHORE_JOURNAL", {"filter": "farshore.journal." + run})
 
@@ -364,7 +360,7 @@ class Incident(Deployment):
                 if row["config"].get("durable_name") and not row["name"].startswith("JS_")}  # those are of mirrors and sources
 
     def remember_configs(self):
-        self.all_names = set(self.names())
+        self.all_names, self.all_regional = set(self.names()), self.regional_names()
         self.configs = {name: portable(self.info(name)["config"]) for name in self.origins}
         self.consumers = retry("the consumers", lambda: {name: self.consumers_of(name) for name in self.origins})
 
@@ -398,7 +394,8 @@ class Incident(Deployment):
         """What keeps the streams from the goal, by the JetStream API alone."""
         found = []
         try:
-            if not names and (changed := set(self.read("STREAM.NAMES")["streams"]) ^ self.all_names):
+            changed = set() if names else set(self.read("STREAM.NAMES")["streams"]) ^ (self.all_names | self.all_regional)
+            if changed := {name for name in changed if goal != FAILED_OVER or not is_regional(name)}:
                 found.append(f"these streams are missing or left over: {sorted(changed)}")
             for name in names or self.origins:
                 found.extend(self.stream_problems(name, goal))

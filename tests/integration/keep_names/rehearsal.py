@@ -106,11 +106,14 @@ def refuses_without_space(site):
 
 def yields_to_a_run(site):
     process = start(site)
-    site.publish("$KV.FARSHORE_LOCK.lock", [{"is_held": True, "run": "colleague"}])
+    subjects = [f"$KV.FARSHORE_LOCK.region.{region}" for region in ("east", "west")]
+    for subject in subjects:
+        site.publish(subject, [{"is_held": True, "run": "colleague"}])
     output = process.communicate(timeout=120)[0]
     check("it stops for a run, and deletes its streams", process.returncode == 3 and "stopped for the run colleague" in output
           and not temporary(site), output)
-    site.publish("$KV.FARSHORE_LOCK.lock", [{"is_held": False}])
+    for subject in subjects:
+        site.publish(subject, [{"is_held": False}])
 
 
 def main():

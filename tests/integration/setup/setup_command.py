@@ -145,7 +145,7 @@ def add_origins(nats):
 def own_streams(nats):
     use_accounts(nats, "ORDERS")
     code, out = farshore(nats, "setup")
-    check("without --yes, three streams are missing and the exit code is 1", code == 1 and out.count("missing  ") == 3, code, out)
+    check("without --yes, its own streams are missing and the exit code is 1", code == 1 and out.count("missing  ") == 4, code, out)
     check("an account with streams and no login is named", "account BILLING has streams" in out, out)
     code, out = on_terminal(nats, "no")
     check("neither that nor the answer no creates anything", code == 1 and not OWN & names(nats, "ORDERS"), code, out)
@@ -169,12 +169,12 @@ def hold_lock(nats):
     client = nats.client("ORDERS", "west")
     process = None
     while process is None or process.poll() is None:
-        client.request("$KV.FARSHORE_LOCK.lock", {"is_held": True, "operator": "ana", "host": "h", "run": "r", "holding": "x",
-                                                  "epoch": 1, "at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())})
+        client.request("$KV.FARSHORE_LOCK.region.west", {"is_held": True, "operator": "ana", "host": "h", "run": "r", "holding": "x",
+                                                         "epoch": 1, "at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())})
         process = process or start(nats, "setup", "--yes", "--mirrors")
         time.sleep(0.5)
     client.close()
-    nats.api("ORDERS", "west", "STREAM.PURGE.KV_FARSHORE_LOCK")
+    nats.api("ORDERS", "west", "STREAM.PURGE.FARSHORE_LOCK_west")
     return process.returncode, process.stdout.read()
 
 
@@ -243,7 +243,8 @@ def create():
         code, out = farshore(nats, "setup", "--yes")
         check("a lock in an account without a login is refused too",
               code == 2 and "account ORDERS" in out and not names(nats, "STRICT"), code, out)
-        nats.api("ORDERS", "west", "STREAM.DELETE.KV_FARSHORE_LOCK")
+        for name in ("KV_FARSHORE_LOCK", "FARSHORE_LOCK_east", "FARSHORE_LOCK_west"):
+            nats.api("ORDERS", "west", "STREAM.DELETE." + name)
         nats.kill("east")
         code, out = farshore(nats, "setup", "--yes")
         check("with the primary dead, and max_bytes required, the streams are created",
@@ -352,7 +353,7 @@ def users(keeps_names=False):
         acknowledge_one(nats)
         publish(nats, "R&D's", "east", "ideas.new")
         code, out = farshore(nats, "setup", "--yes", "--mirrors", *(["--tail-mirrors"] if keeps_names else []))
-        check("setup works with the least-privilege users", code == 0 and out.count("created  ") == (7 if keeps_names else 5), code, out)
+        check("setup works with the least-privilege users", code == 0 and out.count("created  ") == (8 if keeps_names else 6), code, out)
         with open(os.path.join(nats.dir, "watch.out"), "w+", encoding="utf-8") as log:
             observer = start(nats, "observe", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             wall = start(nats, "wall", "--plain", stdout=log, stderr=log)

@@ -1,0 +1,247 @@
+/*
+ * own_restore.c - create farshore's own streams again, from the copies in the region that is left.
+ *
+ * How:   the copy stops sourcing, the lost stream is deleted, and a new one sources the copy. That one gets
+ *        its subjects once it is complete, and then all copies are deleted, because its sequences may differ.
+ *        A copy without a source therefore marks a restore that was interrupted.
+ * Rules: a state bucket or journal stream is deleted only if this region has its copy.
+ * See:   include/farshore/actions/own_spread.h; tests/integration/keep_names/either_region.py
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "api_impl.h"
+#include "farshore/actions/own_spread.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "lock_impl.h"
+#include "own_impl.h"
+
+#define ELECTION_NS (15 * NS_PER_S)
+#define STALL_NS (30 * NS_PER_S)
+#define DELETE_NS (10 * NS_PER_S)
+
+struct restore {
+    const struct own_streams_options *region;
+    const struct permit *permit;
+    struct lock *lock;
+    enum own_stream which;
+    const char *stream;
+    char copy[OWN_NAME_BYTES];
+    struct strbuf info, copy_info;
+};
+
+/* A replica answers a direct get without a leader. */
+static bool has_replica(const struct restore *restore)
+{
+    static const char *const keys[OWN_STREAM_COUNT] = {[OWN_LOCK] = LOCK_SUBJECT,
+                                                       [OWN_STATE] = "$KV.FARSHORE_STATE.run",
+                                                       [OWN_JOURNAL] = "farshore.journal.none"};
+    struct lock_key key;
+    text_copy(key.stream, sizeof(key.stream), restore->stream);
+    text_copy(key.subject, sizeof(key.subject), keys[restore->which]);
+    return lock_key_responds(restore->region->api, &key, restore->region->region);
+}
+
+/* OWN_EXISTS only with a leader, and then with restore->info. OWN_UNKNOWN: it has none. */
+static enum own_stream_state read_stream(struct restore *restore)
+{
+    struct own_stream_report report;
+    int64_t until_ns = clock_mono_ns() + ELECTION_NS;
+    while (!own_read(restore->region, restore->stream, &report, &restore->info)) {
+        if (report.state == OWN_MISSING) {
+            return OWN_MISSING;
+        }
+        if (clock_mono_ns() >= until_ns || !has_replica(restore)) {
+            return OWN_UNKNOWN;
+        }
+        clock_sleep_ns(OWN_PAUSE_NS);
+    }
+    return OWN_EXISTS;
+}
+
+/* A request about a dead stream commits without a reply. */
+static enum fs_status delete_stream(const struct restore *restore, const char *stream,
+                                    struct err *err)
+{
+    char subject[NATS_SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    struct own_stream_report report = {0};
+    struct api *api = restore->region->api;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", stream);
+    const struct api_request request = {.region = api_route_to(api, restore->region->region),
+                                        .subject = subject,
+                                        .wait_ns = OWN_PAUSE_NS};
+    enum fs_status status = permit_check(restore->permit, err);
+    status = status == ST_OK ? lock_check(restore->lock, err) : status;
+    status = status == ST_OK ? api_send(api, &request, &reply, err) : status;
+    int64_t until_ns = clock_mono_ns() + (reply.is_unsent ? 0 : DELETE_NS);
+    while (status == ST_OK && reply.outcome != OUTCOME_OK && reply.code != API_NO_STREAM &&
+           (own_read(restore->region, stream, &report, NULL) || report.state != OWN_MISSING)) {
+        if (clock_mono_ns() >= until_ns) {
+            status = err_set(err, ST_TIMEOUT, "cannot confirm that %.100s is deleted: %.300s",
+                             stream, reply.text);
+        }
+        clock_sleep_ns(OWN_PAUSE_NS);
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+static enum fs_status restore_bucket(const struct restore *restore, enum own_stream_state state,
+                                     struct err *err)
+{
+    struct own_streams_options like;
+    struct own_stream_report report;
+    struct strbuf metadata;
+    strbuf_init(&metadata, alloc_heap());
+    enum fs_status status = own_read_deployment(restore->region, &metadata, &like)
+                                ? ST_OK
+                                : err_set(err, ST_TIMEOUT, "cannot read the lock's streams");
+    if (status == ST_OK && state != OWN_MISSING) {
+        status = delete_stream(restore, restore->stream, err);
+    }
+    const struct own_variant closed = own_closed_bucket(metadata.text);
+    status = status == ST_OK ? own_create(&like, restore->permit, &closed, &report, err) : status;
+    strbuf_destroy(&metadata);
+    return status;
+}
+
+static enum fs_status recreate(struct restore *restore, enum own_stream_state state,
+                               struct err *err)
+{
+    struct json_span copy = json_span_buf(&restore->copy_info);
+    struct own_streams_options like = *restore->region;
+    struct own_stream_report report;
+    struct own_source_texts texts;
+    enum fs_status status = ST_OK;
+    if (json_has(copy, "config.sources")) { /* the servers refuse a cycle */
+        status = own_update(restore->region, restore->permit, copy,
+                            &(struct own_variant){.edits = {{"sources", NULL}}}, err);
+    }
+    if (status == ST_OK && state != OWN_MISSING) {
+        status = delete_stream(restore, restore->stream, err);
+    }
+    struct own_variant variant = own_sourcing(restore->which, NULL, copy, &texts);
+    /* Until it is complete, readers must get no answer from it. */
+    variant.edits[own_edit_count(&variant)] = (struct edit){"allow_direct", "false"};
+    like.servers = (unsigned)json_u64(copy, "config.num_replicas");
+    (void)json_get_i64(copy, "config.max_bytes", &like.most_bytes);
+    return status == ST_OK ? own_create(&like, restore->permit, &variant, &report, err) : status;
+}
+
+static enum fs_status await_messages(struct restore *restore, struct err *err)
+{
+    struct own_stream_report report;
+    uint64_t wanted = json_u64(json_span_buf(&restore->copy_info), "state.messages"), had = 0;
+    for (int64_t until_ns = clock_mono_ns() + STALL_NS; clock_mono_ns() < until_ns;) {
+        if (own_read(restore->region, restore->stream, &report, &restore->info)) {
+            struct json_span info = json_span_buf(&restore->info);
+            uint64_t count = json_u64(info, "state.messages");
+            /* With a max_bytes it may keep fewer than its copy, so the sequences count too. */
+            uint64_t first_seq = json_u64(info, "config.first_seq");
+            uint64_t last_seq = json_u64(info, "state.last_seq");
+            if (count >= wanted || last_seq >= wanted + (first_seq > 0 ? first_seq - 1 : 0)) {
+                return ST_OK;
+            }
+            until_ns = last_seq > had ? clock_mono_ns() + STALL_NS : until_ns;
+            had = last_seq;
+        }
+        clock_sleep_ns(OWN_PAUSE_NS / 2);
+    }
+    return err_set(err, ST_TIMEOUT, "%.100s does not receive the messages of %.100s",
+                   restore->stream, restore->copy);
+}
+
+static enum fs_status open_stream(struct restore *restore, struct err *err)
+{
+    char subjects[OWN_NAME_BYTES];
+    (void)snprintf(subjects, sizeof(subjects), "[\"%s\"]",
+                   own_stream_table[restore->which].subject);
+    const struct own_variant open = {
+        .edits = {{"sources", NULL}, {"subjects", subjects}, {"allow_direct", "true"}}};
+    enum fs_status status = await_messages(restore, err);
+    status = status == ST_OK ? lock_check(restore->lock, err) : status;
+    return status == ST_OK ? own_update(restore->region, restore->permit,
+                                        json_span_buf(&restore->info), &open, err)
+                           : status;
+}
+
+/* This region's goes last, because it marks the restore as unfinished. */
+static enum fs_status delete_copies(const struct restore *restore, struct err *err)
+{
+    char name[OWN_NAME_BYTES];
+    const struct own_regions regions = own_regions_configured(restore->region->api);
+    enum fs_status status = ST_OK;
+    for (size_t i = 0; i < regions.count && status == ST_OK; i++) {
+        if (strcmp(own_name(name, own_copy_prefix(restore->which), regions.names[i]),
+                   restore->copy) != 0) {
+            status = delete_stream(restore, name, err);
+        }
+    }
+    return status == ST_OK ? delete_stream(restore, restore->copy, err) : status;
+}
+
+/* ST_END if there is nothing to do, or no copy to do it with. */
+static enum fs_status restore_stream(struct restore *restore, bool is_other_dead, struct err *err)
+{
+    struct own_stream_report report;
+    enum own_stream_state state = read_stream(restore);
+    bool is_lost = state == OWN_MISSING || (state == OWN_UNKNOWN && is_other_dead);
+    if (restore->which == OWN_LOCK) {
+        return is_lost ? restore_bucket(restore, state, err) : ST_END;
+    }
+    (void)own_name(restore->copy, own_copy_prefix(restore->which), restore->region->region);
+    if (!own_read(restore->region, restore->copy, &report, &restore->copy_info)) {
+        return !is_lost || report.state == OWN_MISSING
+                   ? ST_END
+                   : err_set(err, ST_TIMEOUT, "%.100s has no leader", restore->copy);
+    }
+    bool was_begun = !json_has(json_span_buf(&restore->copy_info), "config.sources");
+    if (!is_lost && (state != OWN_EXISTS || !was_begun)) {
+        return ST_END;
+    }
+    enum fs_status status = is_lost ? recreate(restore, state, err) : ST_OK;
+    if (status == ST_OK && (is_lost || json_has(json_span_buf(&restore->info), "config.sources"))) {
+        status = open_stream(restore, err);
+    }
+    return status == ST_OK ? delete_copies(restore, err) : status;
+}
+
+bool own_needs_restore(const struct own_streams_options *region)
+{
+    struct restore restore = {.region = region};
+    struct own_stream_report report;
+    bool is_needed = false;
+    strbuf_init(&restore.info, alloc_heap());
+    for (; restore.which < OWN_STREAM_COUNT && !is_needed; restore.which++) {
+        const char *prefix = own_copy_prefix(restore.which);
+        restore.stream = own_stream_table[restore.which].stream;
+        is_needed = !own_read(region, restore.stream, &report, NULL) ||
+                    (prefix != NULL &&
+                     own_read(region, own_name(restore.copy, prefix, region->region), &report,
+                              &restore.info) &&
+                     !json_has(json_span_buf(&restore.info), "config.sources"));
+    }
+    strbuf_destroy(&restore.info);
+    return is_needed;
+}
+
+enum fs_status own_restore(const struct own_streams_options *region, const struct permit *permit,
+                           struct lock *lock, bool is_other_dead, size_t *restored, struct err *err)
+{
+    struct restore restore = {.region = region, .permit = permit, .lock = lock};
+    enum fs_status status = ST_OK;
+    strbuf_init(&restore.info, alloc_heap());
+    strbuf_init(&restore.copy_info, alloc_heap());
+    for (; restore.which < OWN_STREAM_COUNT && status == ST_OK; restore.which++) {
+        restore.stream = own_stream_table[restore.which].stream;
+        status = restore_stream(&restore, is_other_dead, err);
+        *restored += status == ST_OK ? 1 : 0;
+        status = status == ST_END ? ST_OK : status;
+    }
+    strbuf_destroy(&restore.copy_info);
+    strbuf_destroy(&restore.info);
+    return status;
+}

@@ -1,0 +1,112 @@
+/*
+ * live_run_own.c - keep farshore's own streams working for a run, and in both regions.
+ *
+ * Why:   a failover must write its records to the journal stream, which may have died with the region. And a
+ *        move must not begin while only one region has a lock stream, because either region may die during it.
+ * Rules: neither is a step of the plan, so that a resumed run does them too. A failure does not stop the run:
+ *        a step that needs these streams reports that itself.
+ * See:   include/farshore/actions/own_spread.h; tests/integration/keep_names/either_region.py
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/actions/own_spread.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "live_run_impl.h"
+
+#define CREATE_NS (15 * NS_PER_S)
+
+static bool begins_with_rescue(const struct live_run *live)
+{
+    return plan_find_step(&live->judged, "rescue") != SIZE_MAX;
+}
+
+void live_run_prepare_lock(const struct live_run *live, struct lock_options *options)
+{
+    enum plan_verb verb = live->plan->verb;
+    options->dead_region = verb_has(verb, VERB_NEEDS_DEATH) ? live->plan->from : NULL;
+    options->works_without_meta =
+        begins_with_rescue(live) || verb_has(verb, VERB_ONLY_RESCUES | VERB_ONLY_KUBERNETES);
+}
+
+static struct own_streams_options options_in(struct live_run *live, const char *region)
+{
+    struct own_streams_options options = {.api = live->api, .region = region, .wait_ns = CREATE_NS};
+    live_run_on_loop(live, live_run_count_servers, &options);
+    return options;
+}
+
+static void restore(struct live_run *live)
+{
+    struct live_run_own *own = &live->own;
+    const struct own_streams_options region = options_in(live, live->plan->to);
+    struct err err = {0};
+    size_t restored = 0;
+    enum fs_status status = journal_value(own->journal, "lock", "restores_streams", "true", &err);
+    if (status == ST_OK) {
+        live_run_say_waiting(live, "restoring farshore's state and journal from their copies");
+        status = own_restore(&region, own->permit, own->lock, true, &restored, &err);
+    }
+    if (status != ST_OK) {
+        (void)snprintf(own->note, sizeof(own->note),
+                       "farshore's own streams were not restored: %.300s", err.text);
+    } else if (restored > 0) {
+        (void)snprintf(own->note, sizeof(own->note), "farshore's own streams are now in %.64s",
+                       region.region);
+    }
+}
+
+static void spread(struct live_run *live)
+{
+    struct live_run_own *own = &live->own;
+    const char *const names[OWN_SPREAD_REGIONS] = {live->plan->from, live->plan->to};
+    for (size_t i = 0; i < OWN_SPREAD_REGIONS; i++) {
+        const struct own_streams_options region = options_in(live, names[i]);
+        struct err err = {0};
+        if (own_spread_to(&region, own->permit, own->lock, &err) != ST_OK) {
+            (void)snprintf(own->note, sizeof(own->note),
+                           "%.64s lacks farshore's lock or a copy, so run `farshore setup`: %.250s",
+                           region.region, err.text);
+        }
+    }
+}
+
+void live_run_own_begin(struct live_run *live, const struct permit *permit, struct lock *lock,
+                        struct journal *journal)
+{
+    struct live_run_own *own = &live->own;
+    enum plan_verb verb = live->plan->verb;
+    *own = (struct live_run_own){.permit = permit, .lock = lock, .journal = journal};
+    if (!lock_is_regional(lock) || live->order.canary != NULL) {
+        return;
+    }
+    if (verb_has(verb, VERB_MOVES_LIVE | VERB_AFTER_FAILOVER)) {
+        spread(live);
+    } else if (verb_has(verb, VERB_NEEDS_DEATH) &&
+               own_needs_restore(
+                   &(struct own_streams_options){.api = live->api, .region = live->plan->to})) {
+        own->is_restore_due = true;
+        live_run_own_restore(live);
+    }
+}
+
+void live_run_own_restore(struct live_run *live)
+{
+    static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* the other steps wait for it */
+    pthread_mutex_lock(&mutex);
+    if (live->own.is_restore_due && lock_has_meta_leader(live->own.lock)) {
+        live->own.is_restore_due = false;
+        restore(live);
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+void live_run_own_end(struct live_run *live)
+{
+    size_t length = strlen(live->report.text);
+    if (live->own.note[0] != '\0') {
+        (void)snprintf(live->report.text + length, sizeof(live->report.text) - length, "; %s",
+                       live->own.note);
+    }
+}
