@@ -336,8 +336,7 @@ static const struct option_spec plan_table[] = {
      "override failover.keep_names: mirrors are promoted under their own names",
      SHARED(no_keep_names)},
     {"--parallel-moves", "N",
-     "switchover, failback, demote: at most N streams move, and are without a second region, at a "
-     "time (default 256)",
+     "switchover, failback, demote: at most N streams move at a time (default 256)",
      SHARED(parallel_moves), .range = &moves_range},
     {"--json", NULL, "JSON; docs/FORMATS.md", SHARED(json)},
     {"--for", "TIME",

@@ -19,6 +19,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/jsz.h"
+#include "farshore/core/move_copy.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_coverage.h"
@@ -229,7 +230,8 @@ static void on_stream(void *context, const struct jsz_account *listed, struct js
         jsz->account->has_lock = true;
         text_copy(found->lock_region, sizeof(found->lock_region), found->regions[jsz->region].name);
     }
-    if (coverage_is_own(name) || rehearsal_hides(name)) {
+    if (coverage_is_own(name) || rehearsal_hides(name) ||
+        move_copy_read(name, detail.config, NULL)) {
         return;
     }
     struct discovery_stream *rows =

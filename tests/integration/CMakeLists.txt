@@ -140,6 +140,7 @@ fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore s
 fs_lab_test(keep_names_fan_in keep_names/fan_in.py 180 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_move keep_names/move.py 210 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_either_region keep_names/either_region.py 100 RUNS farshore stop_at PARTS DEFAULT release:lose_own_streams release:migrate)
+fs_lab_test(keep_names_move_copies keep_names/move_copies.py 210 RUNS farshore stop_at PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_stranded keep_names/stranded.py 120 RUNS farshore stop_at)
 fs_lab_test(keep_names_move_declaring keep_names/move_declaring.py 210 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_gate keep_names/gate.py 70 RUNS farshore stop_at PARTS DEFAULT asan:kept_names)

@@ -124,8 +124,10 @@ struct plan_stream {
     bool is_left_out;  /* `lack` comes from the stream's fate, so waiting will not clear it */
     bool is_relocated; /* NATS moves the stream and its mirror; no fence or promotion */
     bool is_detached;  /* the mirror is deleted for the relocation, and then recreated */
-    bool is_reversed;  /* only while steps are added: the writes move back, from `to` to `from` */
-    uint32_t rank;     /* index of the first match in failover.priority, else that list's length */
+    bool has_copy[2];  /* the relocation creates a move copy (move_copy.h) in `from`, and in `to` */
+    const char *uncopied; /* why it cannot create the copies that it needs; or NULL */
+    bool is_reversed; /* only while steps are added: the writes move back, from `to` to `from` */
+    uint32_t rank;    /* index of the first match in failover.priority, else that list's length */
     enum life_state state; /* on the verb's premise, such as a dead region, which guards check */
     unsigned steps; /* enum life_steps: those that the table has for the verb from that state on */
     struct plan_unseen unseen;

@@ -108,7 +108,9 @@
     STEP_KIND(DO_LISTEN, listen, "LISTEN")                                                         \
     STEP_KIND(DO_WAKE_CLIENTS, wake_clients, "WAKE_CLIENTS")                                       \
     STEP_KIND(DO_UNRESERVE, unreserve, "UNRESERVE")                                                \
-    STEP_KIND(DO_CANCEL_MOVE, cancel_move, "CANCEL_MOVE")
+    STEP_KIND(DO_CANCEL_MOVE, cancel_move, "CANCEL_MOVE")                                          \
+    STEP_KIND(DO_END_COPY, end_copy, "END_COPY")                                                   \
+    STEP_KIND(DO_SUPERSEDE, supersede, "SUPERSEDE")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

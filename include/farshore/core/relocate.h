@@ -14,6 +14,10 @@
  * named value of a MOVE step. */
 #define RELOCATE_DECLARED "declared"
 
+/* The max_bytes of the tail mirror that a move creates at its end: a member of the move's record. A
+ * failover that interrupts the move passes it on in its own record, and then in PLAN_HOME. */
+#define RELOCATE_TAIL_BYTES "tail_bytes"
+
 /* A named value of a mirror's MOVE step: its origin, which must not be in the same region. */
 #define RELOCATE_APART_FROM "apart_from"
 

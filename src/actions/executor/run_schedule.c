@@ -33,7 +33,7 @@
 struct batch_state {
     bool is_begun, is_over;
     bool is_deferred; /* a cutover step that runs after all other stages */
-    bool is_move; /* its stream is without a second region from its first change to its last move */
+    bool is_move;     /* its stream needs both regions from its first change to its last move */
     int64_t bytes;
 };
 

@@ -207,7 +207,7 @@ static bool describe_lane(const struct settle_ctx *ctx, struct lane *lane, struc
                           json_get_text(json_span_text(plan_step_value(step, PLAN_INTERIM)), "",
                                         lane->interim, sizeof(lane->interim));
         if (is_reclaim || (step->kind == DO_MOVE && detached != NULL)) {
-            bool is_mirror = is_reclaim && text_equal(step->stream, lane->interim);
+            bool is_mirror = is_reclaim && plan_step_value(step, PLAN_CATCH_UP) == NULL;
             lane->goal = is_reclaim ? step->region : step->expect;
             *pair = (struct move_pair){.region = step->region,
                                        .account_key = plan_step_key(step),

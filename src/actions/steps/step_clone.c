@@ -22,6 +22,7 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/move.h"
+#include "farshore/core/move_copy.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_record.h"
@@ -49,12 +50,26 @@ static struct step_clone *state_of(const struct step_ctx *ctx)
 
 /* ---- the first sequence ---- */
 
+/* The first message that a queue still holds, or else the last one of its mirror `expect`. */
+static bool read_first_held(struct step_ctx *ctx, const char *queue, uint64_t *out)
+{
+    struct stream_state held = {0}, mirror = {0};
+    bool is_read = step_query_state(ctx, queue, &held) == STEP_CHECK_YES &&
+                   step_query_state(ctx, ctx->step->expect, &mirror) == STEP_CHECK_YES;
+    *out = held.first_seq < mirror.last_seq ? held.first_seq : mirror.last_seq;
+    return is_read;
+}
+
 static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
 {
     const struct plan_step *step = ctx->step;
     char name[STREAM_NAME_BYTES], subject[STEP_SUBJECT_BYTES];
     struct api_reply reply = {0};
     uint64_t done = 0;
+    if (json_get_text(json_span_text(plan_step_value(step, MOVE_COPY_STARTS_WITH)), "", name,
+                      sizeof(name))) {
+        return read_first_held(ctx, name, out);
+    }
     *out = json_u64(json_span_text(plan_step_value(step, PLAN_FIRST_SEQ)), "");
     if (!json_get_text(json_span_text(plan_step_value(step, PLAN_SOLE_CONSUMER)), "", name,
                        sizeof(name))) {

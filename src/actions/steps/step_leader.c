@@ -17,6 +17,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/move_copy.h"
 #include "step.h"
 
 #define CONTACT_NS (1500 * NS_PER_MS) /* heartbeats come each second */
@@ -105,6 +106,10 @@ static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply
     wake->has_stepped_down = status == ST_OK && reply->outcome == OUTCOME_OK;
     if (wake->has_stepped_down) {
         text_copy(ctx->text, sizeof(ctx->text), "the mirror's leader stepped down");
+    } else if (reply->code == API_NO_STREAM && move_copy_origin(ctx->step->stream) != NULL) {
+        text_copy(ctx->text, sizeof(ctx->text), "the temporary mirror was not created");
+        wake->has_stepped_down = true; /* the operator has skipped that step */
+        reply->outcome = OUTCOME_OK;
     }
     return status;
 }

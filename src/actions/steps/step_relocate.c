@@ -75,7 +75,7 @@ static bool keeps_newest(struct json_span info)
            !json_is_true(info, "config.allow_msg_ttl");
 }
 
-static void read_position(const struct step_ctx *ctx, struct json_span info, struct position *out)
+void relocate_read_position(const struct step_ctx *ctx, struct json_span info, struct position *out)
 {
     uint64_t replicas = json_u64(info, "config.num_replicas"), peers = 1, current = 1;
     *out = (struct position){.is_in_memory = json_is_text(info, "config.storage", "memory"),
@@ -113,7 +113,7 @@ enum step_check relocate_query_position(struct step_ctx *ctx, struct position *o
     *out = (struct position){0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     if (checked == STEP_CHECK_YES) {
-        read_position(ctx, json_span_buf(&reply.body), out);
+        relocate_read_position(ctx, json_span_buf(&reply.body), out);
     }
     if (checked == STEP_CHECK_YES && (out->leader[0] == '\0' || out->region[0] == '\0')) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s has no leader", ctx->step->stream);

@@ -54,6 +54,9 @@ struct watch {
 
 /* ---- step_relocate.c ---- */
 
+/* info: a reply to STREAM.INFO. */
+void relocate_read_position(const struct step_ctx *ctx, struct json_span info,
+                            struct position *out);
 /* STEP_CHECK_YES: the stream's leader has reported its position. Else out is a follower's, or zeroed. */
 enum step_check relocate_query_position(struct step_ctx *ctx, struct position *out);
 /* The step's declared placement (relocate.h); empty if it has none. */

@@ -12,6 +12,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/move_copy.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_coverage.h"
@@ -99,6 +100,13 @@ static enum fs_status execute_renew(struct step_ctx *ctx, struct api_reply *repl
     if (checked != STEP_CHECK_YES) {
         return err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%.100s: %.300s",
                        ctx->step->expect, ctx->text);
+    }
+    char name[STREAM_NAME_BYTES];
+    struct stream_state copy;
+    if (json_get_text(json_span_text(plan_step_value(ctx->step, MOVE_COPY_ALSO)), "", name,
+                      sizeof(name)) &&
+        step_query_state(ctx, name, &copy) == STEP_CHECK_YES && copy.last_seq < mirror.last_seq) {
+        mirror = copy;
     }
     enum fs_status status = delete_old(ctx, reply, err);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {

@@ -21,6 +21,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
+#include "farshore/core/move_copy.h"
 #include "farshore/core/mqtt.h"
 #include "farshore/core/own_names.h"
 #include "farshore/core/plan_step.h"
@@ -314,6 +315,9 @@ static uint32_t take_external_origin(struct model *model, const char *account,
 static uint32_t take_mirror(struct model *model, const char *account, const char *stream_name,
                             const char *origin_name, const char *external)
 {
+    /* The move copy of a queue reads through the queue's mirror, and outlives it. */
+    const char *copied = move_copy_origin(stream_name);
+    origin_name = copied != NULL ? copied : origin_name;
     uint32_t origin = external != NULL
                           ? take_external_origin(model, account, stream_name, origin_name, external)
                           : stream_take(model, account, origin_name);

@@ -15,6 +15,7 @@
 #include "farshore/core/home_marker.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/move.h"
+#include "farshore/core/move_copy.h"
 #include "farshore/core/tail_mirror.h"
 
 #define API_STREAM "$JS.API.STREAM."
@@ -79,7 +80,9 @@ static const char *doubt_holder(const struct drop *drop, const char *name,
     if (stream->is_tail_mirror) {
         return stream->is_held ? "has not received its unreplicated messages" : NULL;
     }
-    if (!stream->is_restored && !text_equal(stream->mirrored, drop->holder)) {
+    bool is_move_copy =
+        stream->mirrored[0] != '\0' && text_equal(move_copy_origin(name), drop->holder);
+    if (!stream->is_restored && !is_move_copy && !text_equal(stream->mirrored, drop->holder)) {
         return "is not its origin";
     }
     return holder->last_seq < stream->last_seq ? "ends before it" : NULL;

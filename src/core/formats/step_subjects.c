@@ -206,6 +206,9 @@ DECLARE(move, LIST(STREAM(SOMETIMES, "LEADER.STEPDOWN.{stream}"), UPDATES,
 DECLARE(renew_tail,
         LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
         .any = TAIL);
+DECLARE(end_copy, LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"),
+                       STREAM(SOMETIMES, "MSG.GET.{expect}")));
+DECLARE(supersede, LIST(STREAM(REQUIRED, "DELETE.{stream}")), .deletes_stream = true);
 DECLARE(detach, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
         .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);
 

@@ -450,18 +450,15 @@ const struct guard guard_names = {
 
 /* ---- a mirror that is deleted for its origin's move ---- */
 
-static void note_single_region(struct guard_ctx *ctx)
+static void note_uncopied(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    const struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; plan->verb == VERB_SWITCHOVER && i < plan->stream_count; i++) {
-        if (plan->streams[i].is_relocated && plan->streams[i].lack == NULL) {
-            FIND_REASON(ctx, "one-region", NULL, NULL, GUARD_GO, 0, "only ", plan->to,
-                        " has a whole copy of a stream while its mirror moves to ", plan->from);
-            guard_set_note(ctx);
-            SET_REMEDY(ctx, "--parallel-moves limits how many streams are in that state at once.");
-            return;
-        }
-    }
+    FIND_REASON(
+        ctx, "one-region", stream->account, stream->origin, GUARD_GO, 0, stream->origin,
+        " cannot fail over during a part of its move. It gets no temporary mirror, because ",
+        stream->uncopied);
+    guard_set_note(ctx);
+    SET_REMEDY(ctx, "Remove the cause, or move fewer streams in one run with --streams. "
+                    "--parallel-moves limits how many streams are at risk at once.");
 }
 
 static void check_detached(struct guard_ctx *ctx)
@@ -480,6 +477,9 @@ static void check_detached(struct guard_ctx *ctx)
         if (is_fragile && !stream->is_detached) {
             FIND_BY_STREAM(ctx, "one-replica", stream, GUARD_WARN, stream->origin, risk);
         }
+        if (stream->uncopied != NULL) {
+            note_uncopied(ctx, stream);
+        }
         if (!stream->is_detached) {
             continue;
         }
@@ -488,8 +488,10 @@ static void check_detached(struct guard_ctx *ctx)
         int64_t copied = mirror != ROW_NONE ? rows[mirror].msgs : 0;
         struct ready_number count;
         FIND_BY_STREAM(ctx, "detached", stream, GUARD_WARN, stream->origin,
-                       " has no mirror while it moves: ", stream->mirror,
-                       " is deleted, with about ",
+                       stream->has_copy[0] || stream->has_copy[1]
+                           ? " has only a snapshot while it moves: "
+                           : " has no mirror while it moves: ",
+                       stream->mirror, " is deleted, with about ",
                        ready_print(&count, copied > own ? copied - own : 0),
                        " consumed messages, and created again", is_fragile ? ". It" : "",
                        is_fragile ? risk : "");
@@ -497,7 +499,6 @@ static void check_detached(struct guard_ctx *ctx)
             guard_set_risk(ctx, RISK_UNMIRRORED_MOVE, -1);
         }
     }
-    note_single_region(ctx);
 }
 
 const struct guard guard_detached = {
@@ -514,7 +515,10 @@ const struct guard guard_detached = {
           "reports a version before 2.15.",
     .warn = "A work queue or interest stream can drop messages if it moves "
             "while it is mirrored. So its mirror is deleted first, and created again afterwards. "
+            "A failover in between loses the messages that were published since the deletion. "
             "Or a stream with one replica moves while a server is older than 2.15.",
-    .note = "A switchover moves each mirror after its origin. If the new primary dies meanwhile, "
-            "the stream is down until that region returns.",
+    .note =
+        "A stream moves without a temporary mirror, for lack of space or permissions, or because "
+        "of its config. If a region dies meanwhile, the stream may be down until that region "
+        "returns.",
 };

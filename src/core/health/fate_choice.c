@@ -12,6 +12,7 @@
 #include "fate_impl.h"
 #include "origin_break.h"
 #include "shortfall.h"
+#include "stream_life.h"
 #include "stream_quorum.h"
 
 /* Compared in this order; higher is better. */
@@ -20,6 +21,7 @@ enum rank {
     RANK_EXISTS,
     RANK_MESSAGES,
     RANK_CONFIG,
+    RANK_PERMANENT,
     RANKS
 };
 
@@ -56,6 +58,20 @@ static int64_t rank_messages(const struct model *model, const struct mirror_row 
     return wide_signed(reached) - skipped - shortfall_of(model, row).low;
 }
 
+/* True for a mirror whose move was interrupted, if its region has the copy that was made for that. */
+static bool yields_to_move_copy(const struct model *model, const struct stream_row *origin,
+                                const struct stream_row *mirror)
+{
+    for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *other = &model->streams[model->mirrors[m].stream];
+        if (other != mirror && other->region == mirror->region && other->gone_mono_ns == NEVER &&
+            stream_is_move_copy(other)) {
+            return !stream_is_settled(model, mirror);
+        }
+    }
+    return false;
+}
+
 static struct candidate rank(const struct model *model, const struct mirror_row *row,
                              const struct fate_options *options)
 {
@@ -66,7 +82,9 @@ static struct candidate rank(const struct model *model, const struct mirror_row 
         out.ranks[RANK_NAMED] |= fate_is_named(model, options->mirrors[i], mirror) ? 1 : 0;
     }
     out.ranks[RANK_EXISTS] = mirror->gone_mono_ns == NEVER && !mirror_is_foreign(model, row) &&
-                             stream_broken_by(model, mirror) == NULL;
+                             stream_broken_by(model, mirror) == NULL &&
+                             !yields_to_move_copy(model, origin, mirror);
+    out.ranks[RANK_PERMANENT] = !stream_is_move_copy(mirror);
     out.ranks[RANK_MESSAGES] = rank_messages(model, row);
     out.ranks[RANK_CONFIG] = (row->is_partial ? 0 : 4) + (row->renames ? 0 : 2) +
                              (stream_traits_smaller(&mirror->traits, &origin->traits) == NULL);
@@ -98,12 +116,14 @@ static bool is_better(const struct model *model, const struct candidate *one,
 struct mirror_choice fate_choose_mirror(const struct model *model, const struct stream_row *origin,
                                         uint32_t to, const struct fate_options *options)
 {
-    static const enum fate_choice why[RANKS + 1] = {CHOICE_NAMED, CHOICE_ONLY, CHOICE_COMPLETE,
-                                                    CHOICE_CONFIG, CHOICE_NAME};
+    static const enum fate_choice why[RANKS + 1] = {CHOICE_NAMED,  CHOICE_ONLY,   CHOICE_COMPLETE,
+                                                    CHOICE_CONFIG, CHOICE_CONFIG, CHOICE_NAME};
     struct candidate best = {.stream = ROW_NONE}, second = {.stream = ROW_NONE};
     for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         const struct mirror_row *row = &model->mirrors[m];
-        if (row->is_gone || model->streams[row->stream].region != to) {
+        const struct stream_row *mirror = &model->streams[row->stream];
+        if (row->is_gone || mirror->region != to ||
+            (options->skips_move_copies && stream_is_move_copy(mirror))) {
             continue;
         }
         bool is_only = m == origin->first_mirror && row->sibling == ROW_NONE;

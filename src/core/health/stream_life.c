@@ -7,6 +7,7 @@
 
 #include "core/model/wiring.h"
 #include "core/util/versions.h"
+#include "farshore/core/move_copy.h"
 #include "judge.h"
 #include "moved.h"
 #include "stream_quorum.h"
@@ -30,6 +31,13 @@ static enum stream_role role_of(const struct model *model, const struct stream_r
     enum stream_role role = stream_last_role(model, row);
     bool is_known = role == STREAM_IS_ABSENT || role == STREAM_IS_FENCED; /* without its servers */
     return is_known || judge_answers(model, stream_home(model, row)) ? role : STREAM_IS_DEAD;
+}
+
+bool stream_is_move_copy(const struct stream_row *row)
+{
+    return row->mirror != ROW_NONE && move_copy_origin(row->stream) != NULL &&
+           (row->raw_config == NULL ||
+            move_copy_read(row->stream, json_span_text(row->raw_config), NULL));
 }
 
 unsigned stream_copies(const struct model *model, const struct stream_row *row)

@@ -26,4 +26,7 @@ bool stream_is_replaced(const struct model *model, const struct stream_row *orig
 /* Is the origin in the state LIFE_MISPLACED? */
 bool stream_needs_cancel(const struct model *model, const struct stream_row *row);
 
+/* True for a temporary mirror of a planned move (core/move_copy.h). */
+bool stream_is_move_copy(const struct stream_row *row);
+
 #endif

@@ -97,6 +97,19 @@ uint32_t stream_sent_to(const struct model *model, const struct stream_row *row)
     return region != ROW_NONE && !judge_answers(model, region) ? region : ROW_NONE;
 }
 
+/* A move adds and removes members one by one, so their number alone may not show it. */
+static bool is_moving(uint64_t replicas, const struct members *members)
+{
+    return members->count > (replicas > 0 ? replicas : 1) || members->absent_region != ROW_NONE;
+}
+
+bool stream_is_settled(const struct model *model, const struct stream_row *row)
+{
+    const struct members members = members_of(model, row);
+    uint64_t replicas = json_u64(json_span_text(row->raw_config), "num_replicas");
+    return row->is_from_leader && !is_moving(replicas, &members);
+}
+
 uint32_t stream_stranded_by(const struct model *model, const struct stream_row *row)
 {
     if (row->is_from_leader || row->is_past || row->raft == NULL || row->replicas == 0 ||
@@ -104,9 +117,7 @@ uint32_t stream_stranded_by(const struct model *model, const struct stream_row *
         return ROW_NONE;
     }
     const struct members members = members_of(model, row);
-    /* A move adds and removes members one by one, so their number alone may not show it. */
-    bool is_moving = members.count > row->replicas || members.absent_region != ROW_NONE;
-    if (!is_moving || 2 * members.present > members.count) {
+    if (!is_moving(row->replicas, &members) || 2 * members.present > members.count) {
         return ROW_NONE;
     }
     /* This process may never have seen the dead servers. */

@@ -19,6 +19,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view_streams.h"
 #include "farshore/core/wide.h"
+#include "plan_move_copy.h"
 #include "plan_select.h"
 #include "plan_unfinished.h"
 
@@ -124,8 +125,9 @@ static void find_copies(struct search *search)
     uint32_t origin = model_find_stream(model, stream->account, stream->origin);
     for (uint32_t m = origin != ROW_NONE ? model->streams[origin].first_mirror : ROW_NONE;
          m != ROW_NONE; m = model->mirrors[m].sibling) {
-        if (!model->mirrors[m].is_gone &&
-            !text_equal(model->streams[model->mirrors[m].stream].stream, stream->mirror)) {
+        const struct stream_row *row = &model->streams[model->mirrors[m].stream];
+        if (!model->mirrors[m].is_gone && !text_equal(row->stream, stream->mirror) &&
+            !plan_supersedes(search->ctx, stream, row)) {
             take_mirror(search, &model->mirrors[m]);
         }
     }

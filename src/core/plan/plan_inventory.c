@@ -19,15 +19,16 @@ struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *st
 {
     /* A bucket that --streams names is promoted even if it does not keep its name. */
     bool is_named_bucket = ctx->request->stream_count > 0 && stream_is_bucket(stream);
-    return (struct fate_options){.from = ctx->plan->from,
-                                 .to = ctx->plan->to,
-                                 .keeps_names = ctx->plan->keeps_names || is_named_bucket,
-                                 .mirrors = ctx->request->mirrors,
-                                 .mirror_count = ctx->request->mirror_count,
-                                 .empties = ctx->request->empties,
-                                 .empty_count = ctx->request->empty_count,
-                                 .creates_empty =
-                                     ctx->plan->keeps_names && ctx->plan->verb == VERB_FAILOVER};
+    return (struct fate_options){
+        .from = ctx->plan->from,
+        .to = ctx->plan->to,
+        .keeps_names = ctx->plan->keeps_names || is_named_bucket,
+        .skips_move_copies = verb_has(ctx->plan->verb, VERB_MOVES_LIVE | VERB_AFTER_FAILOVER),
+        .mirrors = ctx->request->mirrors,
+        .mirror_count = ctx->request->mirror_count,
+        .empties = ctx->request->empties,
+        .empty_count = ctx->request->empty_count,
+        .creates_empty = ctx->plan->keeps_names && ctx->plan->verb == VERB_FAILOVER};
 }
 
 /*

@@ -23,11 +23,14 @@
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/move_copy.h"
 #include "farshore/core/placement.h"
+#include "farshore/core/relocate.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
+#include "plan_move_copy.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
 
@@ -121,6 +124,7 @@ void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
     if (naming->copies != NULL) {
         json_raw(&out, PLAN_COPIES, naming->copies);
     }
+    plan_put_superseded(ctx, stream, &out);
     plan_put_consumers(ctx, stream, &out);
     plan_put_readers(ctx, stream, true, "mirror_consumers", &out);
     plan_end_record(ctx->plan, stream, &out);
@@ -359,7 +363,9 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
                                  const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
-    const char *home = plan_home_placement(ctx, raws);
+    const struct edit tail = {RELOCATE_TAIL_BYTES,
+                              plan_read_set(plan, stream->record, RELOCATE_TAIL_BYTES)};
+    const char *home = plan_edit(plan, plan_home_placement(ctx, raws), &tail, 1);
     const char *config = plan_mirror_config(plan, raws->copy, stream->origin);
     const struct edit here = {"placement",
                               JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}")};
@@ -371,6 +377,12 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
     if (json_is_true(json_span_text(raws->own), rollups.name) &&
         plan_wants_member(config, rollups.name)) {
         config = plan_edit(plan, config, &rollups, 1);
+    }
+    const char *name = plan_final_mirror(plan, stream);
+    if (!text_equal(name, stream->mirror)) { /* a move copy was promoted */
+        const struct edit renamed = {"name", plan_quote(plan, name)};
+        config =
+            plan_edit_metadata(plan, plan_edit(plan, config, &renamed, 1), MOVE_COPY_KEY, NULL);
     }
     return plan_edit_metadata(plan, config, PLAN_HOME, plan_quote(plan, home));
 }
@@ -681,6 +693,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     if (plan_has_steps(stream, STEPS_ERASE)) {
         add_trial(ctx, stream, &configs);
         plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_ERASE);
+        plan_add_superseded(ctx, stream);
         add_erase(ctx, stream);
     }
     uint32_t first = plan->step_count;
@@ -717,20 +730,20 @@ const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream
 /* Replace the interim stream with a mirror of the new stream, which has all its messages. */
 static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-
     struct plan *plan = ctx->plan;
     const struct plan_raws raws = plan_raws_of(ctx, stream);
-    const struct plan_stream pair = reversed(plan, stream);
+    struct plan_stream pair = reversed(plan, stream);
     uint32_t first = plan->step_count;
     if (plan_has_steps(stream, STEPS_REMOVE)) {
         plan_add_removal(ctx, &pair, plan_has_steps(stream, STEPS_SWAP) ? NULL : &plan_compares,
                          plan_list_recorded_readers(plan, stream, "mirror_consumers"));
     }
+    pair.origin = plan_final_mirror(plan, stream);
     struct plan_step *step =
         add_clone(ctx, &pair, mirror_config(ctx, stream, &raws),
-                  JOIN(plan, "recreate ", stream->mirror, " as a mirror of ", stream->origin));
+                  JOIN(plan, "recreate ", pair.origin, " as a mirror of ", stream->origin));
     plan_add_value(step, PLAN_TAIL_RECORD, plan_tail_record(plan, stream));
-    plan_add_recorded_readers(ctx, stream, "mirror_consumers", stream->mirror, "reader");
+    plan_add_recorded_readers(ctx, stream, "mirror_consumers", pair.origin, "reader");
     plan_add_fan_in(ctx, stream, FAN_IN_LAST);
     mark_steps(plan, first, stream);
 }

@@ -3,12 +3,12 @@
  *
  * Why:   a stream that moves by an update of `placement` keeps its name, consumers and retention.
  * How:   for each origin and mirror: store the origin's placement in the mirror's metadata
- *        (PLAN_HOME), move the origin, move the mirror in the opposite direction, renew the tail
- *        mirror, and remove the metadata. A failover that keeps names leaves the pair as if the
+ *        (PLAN_HOME), create the move copies (plan_move_copy.c), move the origin, renew the tail
+ *        mirror, move the mirror in the opposite direction, and remove the copies and the metadata.
+ *        A failover that keeps names leaves the pair as if the
  *        origin had just moved, so a new plan uses that metadata to find and finish both cases.
- * Rules: a moving stream loses its quorum if either region dies. So a run limits how many move at a
- *        time (run_schedule.c), and the origin moves first, so that the region being left never has
- *        the only complete copy.
+ * Rules: a moving stream loses its quorum if either region dies. So the origin and its mirror never move
+ *        at the same time, and a run limits how many streams do (run_schedule.c).
  *        An origin whose owner names no cluster ends with the owner's placement (relocate.h).
  * See:   step_relocate.c; docs/OPERATIONS.md "Switchover";
  *        tests/unit/core/plan/test_plan_relocate.c
@@ -18,15 +18,18 @@
 #include <string.h>
 
 #include "core/health/sourcing_rows.h"
+#include "core/health/stream_life.h"
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/move.h"
+#include "farshore/core/move_copy.h"
 #include "farshore/core/relocate.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/wide.h"
 #include "plan_accounts.h"
+#include "plan_move_copy.h"
 #include "plan_unfinished.h"
 
 /* ---- finding pairs ---- */
@@ -88,6 +91,9 @@ static uint32_t find_local_mirror(const struct model *model, const struct stream
     uint32_t found = ROW_NONE;
     for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         const struct mirror_row *mirror = &model->mirrors[m];
+        if (stream_is_move_copy(&model->streams[mirror->stream])) {
+            continue;
+        }
         if (!mirror->is_gone && model->streams[mirror->stream].region != origin->region) {
             return ROW_NONE;
         }
@@ -266,7 +272,8 @@ static const char *placement_in(struct plan *plan, const struct pair *pair, cons
     if (has_home(pair->mirror.config, region) && read_home(pair->mirror.config, home)) {
         const struct edit edits[] = {{"cluster", plan_quote(plan, region)},
                                      {PLAN_HOME_SURVIVOR, NULL},
-                                     {RELOCATE_DECLARED, NULL}};
+                                     {RELOCATE_DECLARED, NULL},
+                                     {RELOCATE_TAIL_BYTES, NULL}};
         return plan_edit(plan, home, edits, ARRAY_COUNT(edits));
     }
     return placement_of(plan, pair->mirror, region);
@@ -421,13 +428,18 @@ static const char *lack_of_detaching(const struct plan_ctx *ctx, const struct pl
     if (origin == ROW_NONE) {
         return "the servers have not reported its mirrors yet";
     }
+    int64_t copies = 0; /* each reads the mirror through a consumer */
+    for (uint32_t m = model->streams[origin].first_mirror; m != ROW_NONE;
+         m = model->mirrors[m].sibling) {
+        copies += stream_is_move_copy(&model->streams[model->mirrors[m].stream]) ? 1 : 0;
+    }
     for (uint32_t m = model->streams[origin].first_mirror; m != ROW_NONE;
          m = model->mirrors[m].sibling) {
         const struct stream_row *row = &model->streams[model->mirrors[m].stream];
         /* A filtered mirror would be created again without its filter. */
         bool is_ours = text_equal(row->stream, stream->mirror) && !model->mirrors[m].is_partial;
-        if (row->gone_mono_ns == NEVER && !model->mirrors[m].is_gone &&
-            (!is_ours || row->consumers > 0)) {
+        if (row->gone_mono_ns == NEVER && !model->mirrors[m].is_gone && !stream_is_move_copy(row) &&
+            (!is_ours || row->consumers > copies)) {
             return JOIN(ctx->plan, DETACH_REASON, ": delete ", is_ours ? "the consumers of " : "",
                         row->stream, " first");
         }
@@ -472,6 +484,7 @@ static void record_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     const struct pair pair = pair_of(ctx, stream);
     const struct stream_row *tail = find_tail(ctx->model, stream->account, stream->origin);
+    char home[PLAN_HOME_BYTES];
     struct strbuf text;
     struct json_out out = plan_begin_record(ctx, stream, MOVE_RELOCATE, &text);
     json_raw(&out, "placement", goal_of(plan, &pair, pair.origin, primary_of(plan)));
@@ -485,7 +498,10 @@ static void record_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     }
     if (tail != NULL) {
         int64_t max_bytes = plan_read_number(tail->raw_config, "max_bytes");
-        json_int(&out, "tail_bytes", max_bytes > 0 ? max_bytes : TAIL_MIRROR_BYTES);
+        json_int(&out, RELOCATE_TAIL_BYTES, max_bytes > 0 ? max_bytes : TAIL_MIRROR_BYTES);
+    } else if (read_home(pair.mirror.config, home) &&
+               plan_read_number(home, RELOCATE_TAIL_BYTES) > 0) {
+        json_int(&out, RELOCATE_TAIL_BYTES, plan_read_number(home, RELOCATE_TAIL_BYTES));
     }
     plan_end_record(plan, stream, &out);
 }
@@ -551,7 +567,7 @@ static bool has_interest(const struct plan_stream *stream)
 static const char *tail_in_record(struct plan *plan, const struct plan_stream *stream)
 {
     char name[STREAM_NAME_BYTES];
-    return json_has(json_span_text(stream->record), "tail_bytes") &&
+    return json_has(json_span_text(stream->record), RELOCATE_TAIL_BYTES) &&
                    tail_mirror_name(stream->origin, name)
                ? plan_keep(plan, name)
                : NULL;
@@ -676,16 +692,16 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
  * than one replica.
  */
 static void add_nudge(struct plan_ctx *ctx, const struct plan_stream *stream,
-                      const struct pair *pair)
+                      const struct pair *pair, const char *id, const char *mirror)
 {
     struct plan *plan = ctx->plan;
-    if (plan_read_number(pair->mirror.config, "num_replicas") <= 1) {
+    if (mirror == NULL || plan_read_number(pair->mirror.config, "num_replicas") <= 1) {
         return;
     }
-    struct plan_step *step = plan_add_step_of(ctx, stream, DO_WAKE, "nudge",
-                                              JOIN(plan, "step down the leader of ", stream->mirror,
-                                                   ", so that the mirror reconnects at once"));
-    step->subject = JOIN(plan, "$JS.API.STREAM.LEADER.STEPDOWN.", stream->mirror);
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_WAKE, id,
+        JOIN(plan, "step down the leader of ", mirror, ", so that the mirror reconnects at once"));
+    plan_send_to(plan, step, "LEADER.STEPDOWN", mirror);
     step->expect = stream->origin;
     plan_add_value(step, PLAN_ALWAYS, "true");
     step->undo = "nothing to undo";
@@ -695,14 +711,16 @@ static void add_nudge(struct plan_ctx *ctx, const struct plan_stream *stream,
 DEFINE_STEP_KIND(renew_tail, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION | STEP_NEEDS_RECORD);
 
-static void add_tail(struct plan_ctx *ctx, const struct plan_stream *stream, const char *region)
+/* copy: the move copy that a failover would promote for now, or NULL. */
+static void add_tail(struct plan_ctx *ctx, const struct plan_stream *stream, const char *region,
+                     const char *copy)
 {
     struct plan *plan = ctx->plan;
     const struct tail_mirror_spec spec = {
         .name = tail_in_record(plan, stream),
         .origin = stream->origin,
         .placement = json_span_text(goal_in_record(plan, stream, false)),
-        .max_bytes = plan_read_number(stream->record, "tail_bytes")};
+        .max_bytes = plan_read_number(stream->record, RELOCATE_TAIL_BYTES)};
     if (spec.name == NULL) {
         return;
     }
@@ -715,6 +733,9 @@ static void add_tail(struct plan_ctx *ctx, const struct plan_stream *stream, con
     plan_send_to(plan, step, "CREATE", spec.name);
     step->body = plan_keep_end(plan, &config);
     step->expect = stream->mirror;
+    if (copy != NULL) {
+        plan_add_value(step, MOVE_COPY_ALSO, plan_quote(plan, copy));
+    }
 }
 
 /* STREAM.DELETE of a mirror or tail mirror that is created again after its origin has moved. */
@@ -794,30 +815,72 @@ static bool accepts_writes(const struct plan_stream *stream, const struct pair *
     return stream->subjects != NULL && !json_is_true(json_span_text(pair->origin.config), "sealed");
 }
 
-static void add_relocation(struct plan_ctx *ctx, const struct plan_stream *stream)
+/* Give a move copy to each region that the move would leave without a usable one. */
+static void add_copies(struct plan_ctx *ctx, struct plan_stream *stream, const struct pair *pair,
+                       struct copy_budget *budget)
+{
+    struct plan *plan = ctx->plan;
+    const char *primary = primary_of(plan), *standby = standby_of(plan);
+    struct copy_request request = {pair->origin.config, pair->mirror.config, {NULL, NULL}};
+    size_t left = text_equal(standby, plan->from) ? 0 : 1;
+    if (!text_equal(pair->origin.region, standby) ||
+        stream->earlier.mirror.presence == MOVE_ABSENT) {
+        return;
+    }
+    if (stream->is_detached || !is_settled_in(pair->mirror, standby)) {
+        request.placements[left] = goal_in_record(plan, stream, true);
+    }
+    if (stream->is_detached && text_equal(pair->mirror.region, primary)) {
+        request.placements[1 - left] = placement_of(plan, pair->mirror, primary);
+    }
+    plan_add_move_copies(ctx, stream, &request, budget);
+}
+
+/* Move the origin while its mirror keeps following it. Returns true if the tail mirror has followed. */
+static bool add_mirrored_move(struct plan_ctx *ctx, struct plan_stream *stream,
+                              const struct pair *pair, struct copy_budget *budget)
+{
+    struct plan *plan = ctx->plan;
+    const char *primary = primary_of(plan), *standby = standby_of(plan);
+    if (!verb_has(plan->verb, VERB_RETURNS_HOME) && !is_settled_in(pair->mirror, standby) &&
+        is_placed_in(pair->origin, standby)) {
+        add_mark(ctx, stream, home_in(plan, pair, standby));
+    }
+    add_copies(ctx, stream, pair, budget);
+    const char *copy = plan_move_copy_in(ctx, stream, standby);
+    add_move(ctx, stream, pair, false, primary);
+    if (!is_settled_in(pair->origin, primary)) {
+        add_nudge(ctx, stream, pair, "nudge-copy", copy);
+        add_nudge(ctx, stream, pair, "nudge", stream->mirror);
+    }
+    if (copy != NULL) { /* from now on, a failover to the copy needs it */
+        add_tail(ctx, stream, primary, copy);
+    }
+    return copy != NULL;
+}
+
+static void add_relocation(struct plan_ctx *ctx, struct plan_stream *stream,
+                           struct copy_budget *budget)
 {
     struct plan *plan = ctx->plan;
     const struct pair pair = pair_of(ctx, stream);
-    bool is_failback = verb_has(plan->verb, VERB_RETURNS_HOME);
     const char *primary = primary_of(plan), *standby = standby_of(plan);
+    bool has_tail = false;
     if (has_marker(stream)) {
         add_marked_move(ctx, stream, &pair, primary);
         return;
     }
     if (lacks_mirror(stream)) {
+        add_copies(ctx, stream, &pair, budget);
         add_detached_move(ctx, stream, &pair, primary, standby);
     } else {
-        if (!is_failback && !is_settled_in(pair.mirror, standby) &&
-            is_placed_in(pair.origin, standby)) {
-            add_mark(ctx, stream, home_in(plan, &pair, standby));
-        }
-        add_move(ctx, stream, &pair, false, primary);
-        if (!is_settled_in(pair.origin, primary)) {
-            add_nudge(ctx, stream, &pair);
-        }
+        has_tail = add_mirrored_move(ctx, stream, &pair, budget);
     }
     add_move(ctx, stream, &pair, true, standby);
-    add_tail(ctx, stream, primary);
+    if (!has_tail) {
+        add_tail(ctx, stream, primary, NULL);
+    }
+    plan_end_move_copies(ctx, stream, standby);
     add_unmark(ctx, stream);
 }
 
@@ -837,10 +900,11 @@ uint32_t plan_count_relocated(const struct plan *plan)
 
 void plan_add_relocations(struct plan_ctx *ctx)
 {
-    const struct plan *plan = ctx->plan;
+    struct plan *plan = ctx->plan;
+    struct copy_budget budget = {0};
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (is_planned(&plan->streams[i])) {
-            add_relocation(ctx, &plan->streams[i]);
+            add_relocation(ctx, &plan->streams[i], &budget);
         }
     }
     for (uint32_t i = 0; i < plan->stream_count && verb_has(plan->verb, VERB_MOVES_LIVE); i++) {

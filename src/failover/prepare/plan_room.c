@@ -1,7 +1,7 @@
 /*
- * plan_room.c - query the free capacity of the standby's servers and of the streams' accounts.
+ * plan_room.c - query the free capacity of the servers and of the streams' accounts.
  *
- * See:   plan_query.h; guard G34
+ * See:   plan_query.h; guard G34; src/core/plan/plan_move_copy.c
  */
 #include <stdlib.h>
 #include <string.h>
@@ -40,7 +40,8 @@ static void add_store(struct plan_live_facts *received, struct json_span answer)
     }
 }
 
-static void gather(struct api *api, const char *region, int64_t wait_ns,
+/* cluster: NULL for all servers. */
+static void gather(struct api *api, const char *region, const char *cluster, int64_t wait_ns,
                    struct plan_live_facts *received)
 {
     struct api_reply reply = {0};
@@ -48,7 +49,6 @@ static void gather(struct api *api, const char *region, int64_t wait_ns,
 
     strbuf_init(&body, alloc_heap());
     struct json_out filter = json_out_object(&body);
-    const char *cluster = api_strategy(api)->cluster(region);
     json_text_if_any(&filter, "cluster", cluster);
     json_close(&filter, '}');
     const struct api_request request = {.region = region,
@@ -72,13 +72,13 @@ static void gather(struct api *api, const char *region, int64_t wait_ns,
     strbuf_destroy(&body);
 }
 
-static void query_server_capacity(struct api *api, const char *region, int64_t wanted,
-                                  struct plan_live_facts *received)
+static void query_server_capacity(struct api *api, const char *region, const char *cluster,
+                                  int64_t wanted, struct plan_live_facts *received)
 {
     static const struct server_store none; /* no reply is a known result too */
     for (int64_t wait_ns = GATHER_NS; wait_ns < GATHER_MOST_NS; wait_ns *= 2) {
         received->room.servers = (struct server_stores){&none, 0};
-        gather(api, region, wait_ns, received);
+        gather(api, region, cluster, wait_ns, received);
         if ((int64_t)received->room.servers.count >= wanted) {
             break;
         }
@@ -115,7 +115,9 @@ static bool has_usage(const struct plan_live_facts *received, const char *accoun
 void plan_fetch_capacity(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
     const char *account = NULL;
-    if (!plan->keeps_names || !verb_has(plan->verb, VERB_LOSES_MESSAGES) || plan->lack != NULL) {
+    bool is_reclaim = plan->keeps_names && verb_has(plan->verb, VERB_LOSES_MESSAGES);
+    bool is_move = verb_has(plan->verb, VERB_MOVES_LIVE) && plan_count_relocated(plan) > 0;
+    if ((!is_reclaim && !is_move) || plan->lack != NULL) {
         return;
     }
     received->room.usages = received->usages =
@@ -128,5 +130,7 @@ void plan_fetch_capacity(struct api *api, const struct plan *plan, struct plan_l
         }
         account = stream->account;
     }
-    query_server_capacity(api, plan->to, plan->standby_servers, received);
+    /* A planned move may put its copies into both regions. */
+    query_server_capacity(api, plan->to, is_move ? NULL : api_strategy(api)->cluster(plan->to),
+                          plan->standby_servers, received);
 }

@@ -81,7 +81,7 @@ static void print_moves(const struct plan *plan, struct strbuf *out)
     if (plan_count_relocated(plan) > 1) {
         strbuf_put(out, "\nMOVES\n  At most ");
         phase_put_count(count_at_once(plan), "stream", out);
-        strbuf_put(out, " at a time will be moving, and so without a second region.\n"
+        strbuf_put(out, " at a time will be moving, and so need both regions.\n"
                         "  For fewer, add --parallel-moves N.\n");
     }
 }

@@ -9,12 +9,16 @@ import signal
 import sys
 import time
 
-from deployment import check
+from deployment import check, server_version
 from guards import BEFORE_MOVE
 from on_call import FAILED_OVER, HOME, STREAMS, SWITCHED, Hold, Incident, check_resume_hint
-from operator_mode import ApiError, retry
+from operator_mode import retry
 
-MANY = {**{f"S{number}": {"subjects": [f"s{number}.>"]} for number in range(10)}, "KV_PREFS": STREAMS["KV_PREFS"]}
+MANY = {**{f"S{number}": {"subjects": [f"s{number}.>"]} for number in range(10)}, "KV_PREFS": STREAMS["KV_PREFS"],
+        "TASKS": {"subjects": ["tasks.>"], "retention": "workqueue"}}
+if server_version() >= (2, 15):  # older servers allow an interest stream no tail mirror
+    MANY["NEWS"] = {"subjects": ["news.>"], "retention": "interest"}
+IDLE_CONSUMERS = {(name, "idle"): {} for name, config in MANY.items() if "retention" in config}  # they keep the messages
 
 
 def write_to_all(site, written, region):
@@ -25,9 +29,9 @@ def write_to_all(site, written, region):
         written[name].update(json.dumps({"n": body}) for body in bodies)
 
 
-def check_complete(site, written):
+def check_complete(site, written, region):
     def is_complete(name):
-        if lost := written[name] - set(site.payloads(name)):
+        if lost := written[name] - set(site.payloads(name, region)):
             sys.exit(f"{name} has lost {sorted(lost)}")
         return True
     for name in MANY:
@@ -35,24 +39,22 @@ def check_complete(site, written):
     site.note("every stream has all of its messages")
 
 
-def away_from_west(site):
-    """The streams that have no leader in west, or still are mirrors."""
+def away_from(site, region):
+    """The streams that have no leader in the region, or still are mirrors."""
     def is_there(name):
-        try:
-            info = site.read("STREAM.INFO." + name)
-        except ApiError:
-            return False
-        return info["cluster"].get("name") == "west" and info["cluster"].get("leader") and "mirror" not in info["config"]
+        info = site.request("$JS.API.STREAM.INFO." + name, region=region) or {}
+        cluster = info.get("cluster", {})
+        return cluster.get("name") == region and cluster.get("leader") and "mirror" not in info["config"]
     return [name for name in MANY if not is_there(name)]
 
 
-def fail_over_the_rest(site, machine):
-    """Follows NEXT until west has every stream."""
+def fail_over_the_rest(site, machine, region):
+    """Follows NEXT until the region has every stream."""
     until = time.monotonic() + 150
-    while away := away_from_west(site):
+    while away := away_from(site, region):
         step = machine.status()["next"]
         if time.monotonic() > until:
-            sys.exit(f"NEXT does not bring {away} to west: {step}: {site.request('$JS.API.STREAM.INFO.' + away[0])}")
+            sys.exit(f"NEXT does not bring {away} to {region}: {step}")
         if step.get("command"):
             machine.take_step(step["command"])
         site.pause(2)
@@ -93,12 +95,12 @@ def end_run(site, run):
 
 
 def play_mid_move(farshore, stop_at, seed):
-    """West has the lock, so no run can start until it returns."""
+    """If west dies in a failback, the streams that are not home yet have to wait for it."""
     pick, region = random.Random(seed), "east" if seed % 2 else "west"
     verb, position = pick.choice(("switchover", "failback")), pick.random()
     delay, run_dies = pick.choice((0, 0.5, 1, 2)), pick.random() < 0.5
     print(f"{region} dies in the {verb}, {delay} s after {position:.0%} of its steps; the run dies too: {run_dies}", flush=True)
-    with Incident(farshore, stop_at, origins=MANY) as site:
+    with Incident(farshore, stop_at, origins=MANY, consumers=IDLE_CONSUMERS) as site:
         written, machine = collections.defaultdict(set), site.machine()
         prepare(site, verb, written)
         run = begin_move(site, machine, verb, position)
@@ -108,13 +110,14 @@ def play_mid_move(farshore, stop_at, seed):
         site.note(f"{region} is killed")
         site.lose(region)
         end_run(site, run)
-        if region == "east":
-            fail_over_the_rest(site, machine)
-            write_to_all(site, written, "west")
-            check_complete(site, written)
+        if region == "east" or verb == "switchover":
+            survivor = "west" if region == "east" else "east"
+            fail_over_the_rest(site, machine, survivor)
+            write_to_all(site, written, survivor)
+            check_complete(site, written, survivor)
         site.note(f"{region} starts")
         site.start(region)
         machine.follow_next(SWITCHED, HOME)
         write_to_all(site, written, "west")
         site.wait_until_mirrored()
-        check_complete(site, written)
+        check_complete(site, written, "west")

@@ -16,7 +16,7 @@ from on_call import DONE, REFUSED, Hold, check_resume_hint, status_problems
 WAIVERS = {
     "G13": "the streams were moved within the last hour",
     "G23": "a queue delivers messages again; the auditor checks the number",
-    "G37": "a queue has no mirror while it moves",
+    "G37": "a queue has only a snapshot while it moves",
 }
 NO_LIST = "no stream list from"  # a server was slow, and the message asks for a retry
 REFUSALS = (*guards.AFTER_LOSS, *guards.BEFORE_MOVE, NO_LIST)  # NEXT, the plan and the run each look at the servers for themselves

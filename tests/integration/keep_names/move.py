@@ -143,8 +143,8 @@ def killed(farshore):
         configs, apps = configs_of(site), site.start_apps("a")
         process = start_verb(site, "switchover")
         stages = {"the mirror is marked": lambda: HOME in site.info("ORDERS_MIRROR")["config"].get("metadata", {}),
-                  "the mirror is moving": lambda: is_placed(site, "ORDERS_MIRROR", "east"),
-                  "the tail mirror is deleted or new": lambda: not is_placed(site, TAIL + "ORDERS", "east")}
+                  "the tail mirror is deleted or new": lambda: not is_placed(site, TAIL + "ORDERS", "east"),
+                  "the mirror is moving": lambda: is_placed(site, "ORDERS_MIRROR", "east")}
         run = None
         for what, is_true in stages.items():
             wait_for(process, what, is_true)

@@ -21,7 +21,7 @@ MOVE_KINDS = {"delete-tail", "delete-mirror", "move", "mirror", "nudge", "move-m
 KINDS = {  # of steps, which each verb must have been killed at
     "failover": {"fence", "promote", "hold", "trial", "erase", "mirror", "drain", "consumer", "remove"},
     "failback": {"copy", *MOVE_KINDS},
-    "switchover": {"mark", "follow", *MOVE_KINDS},
+    "switchover": {"mark", "move-copy", "end-copy", "follow", *MOVE_KINDS},
 }
 GUARDS = {
     "failover": {"waive": ["G23:JOBS"], "retry_on": AFTER_LOSS + AFTER_KILLED_RUN},

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "farshore/core/guard.h"
+#include "farshore/core/plan_permissions.h"
 #include "farshore/core/relocate.h"
 #include "support/core/plan_world.h"
 
@@ -46,12 +47,17 @@ static void put_pair(unsigned origin_server, const char *origin, unsigned mirror
     put_stream("JOBS", origin_server, NULL, origin);
 }
 
+static void make_from(const struct plan_request *request, const struct plan_facts *facts)
+{
+    plan_destroy(plan);
+    plan = plan_make(world.model, facts, request, alloc_heap());
+    assert_false(plan->has_failed);
+}
+
 static void make(enum plan_verb verb, bool keeps_names, const char *to)
 {
-    const struct plan_request request = {.verb = verb, .keeps_names = keeps_names, .to = to};
-    plan_destroy(plan);
-    plan = plan_make(world.model, &plan_world_told, &request, alloc_heap());
-    assert_false(plan->has_failed);
+    make_from(&(struct plan_request){.verb = verb, .keeps_names = keeps_names, .to = to},
+              &plan_world_told);
 }
 
 static const char *body_of(const char *id)
@@ -80,9 +86,10 @@ static void a_switchover_swaps_the_placements_origin_first(void **state)
     put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
     put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, FOLLOWING);
     make(VERB_SWITCHOVER, true, NULL);
-    assert_string_equal(plan_world_ids(plan),
-                        "listen mark.JOBS move.JOBS wake-clients.JOBS move-mirror.JOBS "
-                        "renew-tail.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
+    assert_string_equal(
+        plan_world_ids(plan),
+        "listen mark.JOBS move-copy.JOBS move.JOBS wake-clients.JOBS renew-tail.JOBS "
+        "move-mirror.JOBS end-copy.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
     assert_string_equal(body_of("mark.JOBS"), "{" HOME_RG1 "}");
     assert_string_equal(body_of("move.JOBS"), "{" IN_RG2 "}");
     assert_string_equal(body_of("move-mirror.JOBS"), "{" IN_RG1 "}");
@@ -222,10 +229,11 @@ static void a_work_queue_moves_without_its_mirrors(void **state)
     put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
     put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, FOLLOWING);
     make(VERB_SWITCHOVER, true, NULL);
-    assert_string_equal(plan_world_ids(plan),
-                        "listen delete-tail.JOBS delete-mirror.JOBS move.JOBS wake-clients.JOBS "
-                        "mirror.JOBS move-mirror.JOBS "
-                        "renew-tail.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
+    assert_string_equal(
+        plan_world_ids(plan),
+        "listen move-copy.JOBS move-copy-to.JOBS delete-tail.JOBS delete-mirror.JOBS "
+        "move.JOBS wake-clients.JOBS mirror.JOBS move-mirror.JOBS "
+        "renew-tail.JOBS end-copy.JOBS end-copy-to.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
     assert_string_equal(body_of("mirror.JOBS"), COPY(IN_RG1));
     const struct plan_facts facts = {.waivers = &(struct plan_waiver){"G37:JOBS"},
                                      .waiver_count = 1};
@@ -487,27 +495,150 @@ static void a_work_queue_does_not_move_while_another_stream_sources_it(void **st
     assert_null(plan->streams[0].lack);
 }
 
-static void a_switchover_says_that_one_region_has_the_only_copy_for_a_time(void **state)
+/* ---- move copies ---- */
+
+#define IN_RG1_COPY "FARSHORE_COPY_rg1_JOBS"
+#define IN_RG2_COPY "FARSHORE_COPY_rg2_JOBS"
+#define MOVE_COPY(name, of, placement)                                                             \
+    "{\"name\":\"" name "\",\"mirror\":{\"name\":\"" of "\"}," placement                           \
+    ",\"metadata\":{\"farshore.mirror\":\"COPY\"}}"
+
+static void a_move_copy_has_the_config_of_the_mirror_and_republishes_nothing(void **state)
+{
+    (void)state;
+    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2 ",\"republish\":{\"dest\":\"x\"}," HOME_RG1));
+    make(VERB_SWITCHOVER, true, "rg2");
+    assert_string_equal(body_of("move-copy.JOBS"), MOVE_COPY(IN_RG1_COPY, "JOBS", IN_RG1));
+}
+
+static void the_move_copies_of_a_queue_read_its_mirror(void **state)
+{
+    (void)state;
+    put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_string_equal(body_of("move-copy.JOBS"), MOVE_COPY(IN_RG1_COPY, "COPY", IN_RG1));
+    assert_string_equal(body_of("move-copy-to.JOBS"), MOVE_COPY(IN_RG2_COPY, "COPY", IN_RG2));
+}
+
+static void a_failback_copies_only_a_queue(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    make(VERB_FAILBACK, true, NULL);
+    assert_non_null(strstr(plan_world_ids(plan), "move.JOBS"));
+    assert_null(strstr(plan_world_ids(plan), "-copy"));
+    put_stream("JOBS", RG2, NULL, JOBS("\"retention\":\"workqueue\"," IN_RG2));
+    make(VERB_FAILBACK, true, NULL);
+    assert_non_null(strstr(plan_world_ids(plan), "listen move-copy-to.JOBS delete-mirror.JOBS"));
+    assert_string_equal(body_of("move-copy-to.JOBS"), MOVE_COPY(IN_RG2_COPY, "COPY", IN_RG2));
+}
+
+static void a_new_plan_deletes_the_copy_of_an_interrupted_run(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    put_stream(IN_RG1_COPY, RG1, "JOBS", MOVE_COPY(IN_RG1_COPY, "JOBS", IN_RG1));
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_string_equal(plan->to, "rg2");
+    assert_string_equal(plan->streams[0].mirror, "COPY");
+    assert_non_null(strstr(plan_world_ids(plan), "move-mirror.JOBS end-copy.JOBS unmark.JOBS"));
+    assert_null(strstr(plan_world_ids(plan), "move-copy"));
+}
+
+/* The switchover has no copy, and G37 gives this reason without asking for a waiver. */
+static void expect_no_copy(const struct plan_facts *facts, const char *reason)
 {
     struct guard_report report;
     size_t notes = 0;
-    (void)state;
-    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
-    make(VERB_SWITCHOVER, true, NULL);
-    guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
+    make_from(&(struct plan_request){.verb = VERB_SWITCHOVER, .keeps_names = true}, facts);
+    assert_non_null(strstr(plan_world_ids(plan), "mark.JOBS move.JOBS"));
+    assert_null(strstr(plan_world_ids(plan), "-copy"));
+    guard_evaluate(world.model, facts, plan, GUARD_ALL, alloc_heap(), &report);
     for (uint32_t i = 0; i < report.count; i++) {
-        notes += report.rows[i].state == GUARD_GO &&
-                 strstr(report.rows[i].text, "only rg2 has a whole copy") != NULL;
+        notes += report.rows[i].state == GUARD_GO && strstr(report.rows[i].text, reason) != NULL;
     }
     assert_int_equal(notes, 1);
     guard_report_end(&report);
+}
+
+static void a_switchover_says_why_a_stream_gets_no_copy(void **state)
+{
+    (void)state;
+    struct plan_facts facts = plan_world_told;
+    struct server_store store = {"rg1", NULL, {{.reserved_bytes = 1000, .limit_bytes = 1999}}};
+    struct plan_usage usage = {"APP", "{\"streams\":2,\"limits\":{\"max_streams\":2}}"};
+    put_pair(RG1, JOBS("\"max_bytes\":1000," IN_RG1), RG2, COPY("\"max_bytes\":1000," IN_RG2));
+    facts.room = (struct plan_room){.servers = {&store, 1}};
+    expect_no_copy(&facts, "the servers of rg1 lack the free space");
+    store.space[0].limit_bytes = 1000000;
+    make_from(&(struct plan_request){.verb = VERB_SWITCHOVER, .keeps_names = true}, &facts);
+    assert_non_null(strstr(plan_world_ids(plan), "move-copy.JOBS"));
+
+    facts.room = (struct plan_room){.usages = &usage, .usage_count = 1};
+    expect_no_copy(&facts, "the limits of account APP");
+    usage.raw = "{\"reserved_storage\":2000,\"limits\":{\"max_storage\":3500}}";
+    expect_no_copy(&facts, "the limits of account APP");
+
+    const struct login_permissions login = {
+        "rg2", "APP", true, "{\"deny\":[\"$JS.API.STREAM.CREATE." IN_RG1_COPY "\"]}"};
+    facts = plan_world_told;
+    facts.logins.permissions = &login;
+    facts.logins.permission_count = 1;
+    expect_no_copy(&facts, "may not publish to $JS.API.STREAM.CREATE." IN_RG1_COPY);
+}
+
+static void fail_over_to_rg1(void)
+{
+    make_from(&(struct plan_request){.verb = VERB_FAILOVER,
+                                     .keeps_names = true,
+                                     .from = "rg2",
+                                     .to = "rg1",
+                                     .recipe = RECIPE_IN_PLACE},
+              &plan_world_told);
+}
+
+static void a_failover_promotes_the_copy_and_creates_the_permanent_mirror(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    put_stream(IN_RG1_COPY, RG1, "COPY", MOVE_COPY(IN_RG1_COPY, "COPY", IN_RG1));
+    fail_over_to_rg1();
+    assert_string_equal(plan->streams[0].mirror, IN_RG1_COPY);
+    assert_non_null(strstr(plan_world_ids(plan),
+                           "supersede.JOBS.COPY supersede.JOBS." IN_RG2_COPY " erase.JOBS"));
+    assert_null(strstr(plan_world_ids(plan), "fill."));
+    const struct plan_step *step = plan_world_step(plan, "mirror." IN_RG1_COPY);
+    assert_string_equal(step->subject, "$JS.API.STREAM.CREATE.COPY");
+    assert_non_null(strstr(step->body, "{\"name\":\"COPY\",\"mirror\":{\"name\":\"JOBS\"}"));
+    assert_null(strstr(step->body, "farshore.mirror"));
+}
+
+static void a_failover_prefers_the_permanent_mirror_unless_that_is_still_moving(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG1, COPY(IN_RG1 "," HOME_RG1));
+    put_stream(IN_RG1_COPY, RG1, "JOBS", MOVE_COPY(IN_RG1_COPY, "JOBS", IN_RG1));
+    fail_over_to_rg1();
+    assert_string_equal(plan->streams[0].mirror, "COPY");
+    assert_non_null(strstr(plan_world_ids(plan), "supersede.JOBS." IN_RG1_COPY " erase.JOBS"));
+    struct event event = world_stream("APP", "COPY", RG1, 10);
+    event.u.stream.raft = "leader:rg1-n1 current:rg2-n1";
+    world_post(&world, &event);
+    fail_over_to_rg1();
+    assert_string_equal(plan->streams[0].mirror, IN_RG1_COPY);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_work_queue_does_not_move_while_another_stream_sources_it),
-        TEST(a_switchover_says_that_one_region_has_the_only_copy_for_a_time),
+        TEST(a_move_copy_has_the_config_of_the_mirror_and_republishes_nothing),
+        TEST(the_move_copies_of_a_queue_read_its_mirror),
+        TEST(a_failback_copies_only_a_queue),
+        TEST(a_new_plan_deletes_the_copy_of_an_interrupted_run),
+        TEST(a_switchover_says_why_a_stream_gets_no_copy),
+        TEST(a_failover_promotes_the_copy_and_creates_the_permanent_mirror),
+        TEST(a_failover_prefers_the_permanent_mirror_unless_that_is_still_moving),
         TEST(a_tail_without_a_source_is_reported_as_lost),
         TEST(a_demote_warns_until_the_folders_of_all_replicas_are_imported),
         TEST(a_switchover_swaps_the_placements_origin_first),

@@ -74,6 +74,7 @@ static void planned_steps_agree_with_their_kind(void **state)
     is_seen[DO_CREATE] = is_seen[DO_ACTIVATE] = is_seen[DO_SESSIONS] = true;
     is_seen[DO_OFFLINE] = true;                           /* test_plan_unseen.c */
     is_seen[DO_LISTEN] = is_seen[DO_WAKE_CLIENTS] = true; /* test_plan_relocate.c */
+    is_seen[DO_END_COPY] = is_seen[DO_SUPERSEDE] = true;  /* test_plan_relocate.c */
     is_seen[DO_REPAIR] = true;                            /* test_plan_repair.c */
     is_seen[DO_CANCEL_MOVE] = true;                       /* test_stream_quorum.c */
     /* tests/unit/core/domains and tests/integration/domains */

@@ -1,0 +1,118 @@
+"""A region dies in a planned move, and each kind of stream fails over to the copy that the move has left in the other one.
+
+usage: move_copies.py FARSHORE STOP_AT
+"""
+import json
+import sys
+
+import guards
+import parts
+from deployment import check, server_version
+from on_call import HOME, SWITCHED, Incident, skip_old_servers
+from operator_mode import retry
+
+KINDS = {
+    "ORDERS": {"subjects": ["orders.>"]},
+    "TASKS": {"subjects": ["tasks.>"], "retention": "workqueue"},
+    "NEWS": {"subjects": ["news.>"], "retention": "interest"},
+}
+CONSUMERS = {(name, "worker"): {} for name in KINDS}
+COPY = "FARSHORE_COPY_"
+WRITTEN = [json.dumps(number) for number in range(20)]
+AFTER_DEATH = (*guards.AFTER_LOSS, *guards.AFTER_KILLED_RUN, "G15", guards.NO_GUARD)
+
+
+def deploy(farshore, stop_at, *names):
+    site = Incident(farshore, stop_at, origins={name: KINDS[name] for name in names}, consumers=CONSUMERS)
+    for name in names:
+        site.publish(name.lower() + ".old", range(20), "east")
+    site.wait_until_mirrored()
+    site.wait_until_observed()
+    return site
+
+
+def kill_run(site, machine, verb, step, line="outcome"):
+    run = machine.begin(verb, waive=["G13", "G37:*"], retry_on=guards.BEFORE_MOVE + guards.AFTER_RESTART, stop=site.killed_at(step, line))
+    check(f"the {verb} is killed at {step}", run.code < 0, run.text)
+
+
+def fail_over(site, machine, dead, alive, stop=None):
+    return machine.begin("failover", "--from", dead, "--to", alive, waive=["G4", "G13", "G23:*", "G33:*"], retry_on=AFTER_DEATH, stop=stop)
+
+
+def check_failed_over(site, region):
+    names = site.ask("STREAM.NAMES", region=region)["streams"]
+    check("no temporary mirror is left", not [name for name in names if name.startswith(COPY)], names)
+    for name in site.origins:
+        check(f"{name} has every message in {region}", site.payloads(name, region) == WRITTEN, site.payloads(name, region))
+        check(f"{name} has its consumer", site.ask(f"CONSUMER.INFO.{name}.worker", region=region)["num_pending"] == len(WRITTEN))
+        last = site.publish(name.lower() + ".new", [20], region)["seq"]
+        retry(f"{name}_MIRROR", lambda name=name, last=last: site.info(name + "_MIRROR", region)["state"]["last_seq"] == last)
+
+
+def check_recovery(site, machine, dead):
+    site.start(dead)
+    machine.follow_next(SWITCHED, HOME)
+    for name in site.origins:
+        check(f"{name} has every message afterwards", site.payloads(name) == [*WRITTEN, "20"], site.payloads(name))
+
+
+def destination_dies(farshore, stop_at):
+    """The origin has arrived, and its mirror has begun to leave."""
+    with deploy(farshore, stop_at, "ORDERS") as site:
+        machine = site.machine()
+        kill_run(site, machine, "switchover", "move-mirror.ORDERS", "intent")
+        site.request("$JS.API.STREAM.UPDATE.ORDERS_MIRROR", {**site.info("ORDERS_MIRROR")["config"], "placement": {"cluster": "east"}})
+        site.lose("west")
+        run = fail_over(site, machine, "west", "east")
+        check("the failover is DONE", run.code == 0, run.text)
+        check_failed_over(site, "east")
+        check_recovery(site, machine, "west")
+
+
+def queue_destination_dies(farshore, stop_at):
+    """A queue has arrived, and has no mirror yet. Its failover is interrupted too."""
+    for name in ("TASKS", "NEWS") if server_version() >= (2, 15) else ("TASKS",):  # older servers allow NEWS no tail mirror
+        with deploy(farshore, stop_at, name) as site:
+            machine = site.machine()
+            kill_run(site, machine, "switchover", "move." + name)
+            site.lose("west")
+            run = fail_over(site, machine, "west", "east", stop=site.killed_at(f"remove.{COPY}east_{name}"))
+            check("the failover is killed", run.code < 0, run.text)
+            run = machine.resume(machine.last_run(), retry_on=AFTER_DEATH)
+            check("the resumed failover is DONE", run.code == 0, run.text)
+            check_failed_over(site, "east")
+            check_recovery(site, machine, "west")
+
+
+def queue_source_dies(farshore, stop_at):
+    """The queue's mirror is deleted, and the queue has not begun to move."""
+    with deploy(farshore, stop_at, "TASKS") as site:
+        machine = site.machine()
+        kill_run(site, machine, "switchover", "move.TASKS", "intent")
+        site.lose("east")
+        run = fail_over(site, machine, "east", "west")
+        check("the failover is DONE", run.code == 0, run.text)
+        check_failed_over(site, "west")
+        check_recovery(site, machine, "east")
+
+
+def new_plan(farshore, stop_at):
+    """Another machine finishes the move, and deletes the copies of the killed run."""
+    with deploy(farshore, stop_at, "ORDERS", "TASKS") as site:
+        kill_run(site, site.machine(), "switchover", "move-copy-to.TASKS")
+        check("the copies exist", {COPY + "east_TASKS", COPY + "west_TASKS"} <= set(site.names()), site.names())
+        run = site.machine().begin("switchover", "--to", "west", waive=["G13", "G37:*"],
+                                   retry_on=guards.BEFORE_MOVE + guards.AFTER_KILLED_RUN)
+        check("the new switchover is DONE", run.code == 0, run.text)
+        site.check_goal(SWITCHED)
+
+
+def main():
+    skip_old_servers()
+    for part in parts.select([destination_dies, queue_destination_dies, queue_source_dies, new_plan]):
+        part(*sys.argv[1:])
+
+
+if __name__ == "__main__":
+    main()
