@@ -8,6 +8,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/advice.h"
 #include "farshore/core/outage_record.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_run.h"
 #include "feeds/kv/run_watch_impl.h"
@@ -59,6 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         run_watch_read_ends((const char *)data, size, 5, INT64_MAX, &sink);
         run_watch_read_moves((const char *)data, size, 5, INT64_MAX, &sink);
         read_outage(model, data, size);
+        (void)own_read_deployment_time(json_span((const char *)data, size));
         view_alarms(model, &alarms);
         view_acting(model, &acting);
         if (view_run(model, RUN_ELSEWHERE, &run)) {

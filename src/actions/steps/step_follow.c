@@ -9,10 +9,19 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/actions/run.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "step.h"
 
 #define NAME_BYTES 256
+#define MOVE_NS                                                                                    \
+    (150 * NS_PER_S) /* clients do not wait for this step, and a busy server elects slowly */
+#define GUARDS_NS (2 * NS_PER_S)
+
+struct follow {
+    int64_t sent_ns, judged_ns; /* 0 before the request */
+};
 
 /* out is "" if the value is missing. */
 static void read_text(struct json_span info, const char *path, char out[NAME_BYTES])
@@ -62,6 +71,25 @@ static enum step_check evaluate_placement(struct step_ctx *ctx, struct json_span
     return is_whole ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
+/* The wait goes on only while the step's guards hold: after a region's death, a failover needs the lock. */
+static void extend_wait(struct step_ctx *ctx)
+{
+    struct follow *follow = ctx->state;
+    const struct run_hooks *hooks = &ctx->options->hooks;
+    int64_t now_ns = clock_mono_ns();
+    bool is_of_stream = false;
+    if (follow->sent_ns == 0 || now_ns - follow->sent_ns > MOVE_NS ||
+        now_ns - follow->judged_ns < GUARDS_NS) {
+        return;
+    }
+    follow->judged_ns = now_ns;
+    if (hooks->judge == NULL ||
+        hooks->judge(hooks->context, (size_t)(ctx->step - ctx->options->steps), &is_of_stream,
+                     NULL) == ST_OK) {
+        ctx->progress++;
+    }
+}
+
 static enum step_check check_followed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
@@ -73,17 +101,23 @@ static enum step_check check_followed(struct step_ctx *ctx)
         text_copy(ctx->text, sizeof(ctx->text), "the stream does not exist: nothing to move");
     }
     api_reply_end(&reply);
+    if (checked != STEP_CHECK_YES) {
+        extend_wait(ctx);
+    }
     return checked;
 }
 
 static enum fs_status move_stream(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
+    struct follow *follow = ctx->state;
+    follow->sent_ns = follow->judged_ns = clock_mono_ns();
     return step_update(ctx, plan_renew_place, reply, err);
 }
 
-/* A long timeout: clients do not wait for this step, and a busy server elects slowly. */
 const struct step_ops step_ops_follow = {
     .check = check_followed,
     .execute = move_stream,
-    .timeout_ns = 180 * NS_PER_S,
+    .state_bytes = sizeof(struct follow),
+    .timeout_ns = 20 * NS_PER_S,
+    .is_interruptible = true,
 };

@@ -423,6 +423,7 @@ static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx
 enum fs_status live_run_evaluate(void *context, size_t step, bool *is_of_stream, struct err *err)
 {
     struct guard_ctx guard_ctx = {.step = step, .err = err};
+    live_run_own_restore(context);
     enum fs_status status = fetch_and_evaluate(context, &guard_ctx);
     *is_of_stream = guard_ctx.is_of_stream;
     return status;

@@ -161,7 +161,7 @@ void live_run_prepare_lock(const struct live_run *live, struct lock_options *opt
 void live_run_own_begin(struct live_run *live, const struct permit *permit, struct lock *lock,
                         struct journal *journal);
 
-/* Before each change, on any step's thread: a restore has to wait until a rescue has made a meta leader. */
+/* Before each step, on its thread: a restore has to wait until a rescue has made a meta leader. */
 void live_run_own_restore(struct live_run *live);
 
 /* Add what happened to the run's result. */

@@ -213,9 +213,8 @@ static void reread(struct live_run *live, struct permit *permit, struct journal 
 
 static enum fs_status await_copy(void *context, bool is_required, struct err *err)
 {
-    struct live_run *live = context;
+    const struct live_run *live = context;
     const struct options *options = live->order.options;
-    live_run_own_restore(live);
     bool is_decided = options->run_again.count + options->take_as_done.count > 0;
     return run_copy_await(live->copy, is_required && !is_decided, err);
 }
