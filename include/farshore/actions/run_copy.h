@@ -43,6 +43,9 @@ void run_copy_state(struct run_copy *copy, const char *text);
  */
 enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct err *err);
 
+/* The streams exist again: do not wait for the next retry. NULL is fine. */
+void run_copy_retry(struct run_copy *copy);
+
 /* True if copying is failing; out then receives the reason. False if copy is NULL. */
 bool run_copy_error(struct run_copy *copy, char *out, size_t out_bytes);
 

@@ -14,6 +14,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -49,6 +50,7 @@ struct run_copy {
     char error[ERR_TEXT_BYTES]; /* "" while copying works */
     off_t copied, wanted;       /* file bytes that the servers have, and that a step waits for */
 
+    atomic_bool is_retry_due;
     /* Only the thread uses the members below. */
     bool was_ending, has_stored_state;
     char *unsent; /* a state that is not acknowledged yet; NULL if none */
@@ -129,6 +131,9 @@ static bool copy_piece(struct run_copy *copy)
 {
     char id[JOURNAL_RUN_BYTES + 96];
     struct err err = {0};
+    if (atomic_exchange(&copy->is_retry_due, false)) {
+        copy->again_ns = copy->state_again_ns = 0;
+    }
     if (clock_mono_ns() < copy->again_ns) {
         return false;
     }
@@ -397,6 +402,13 @@ enum fs_status run_copy_await(struct run_copy *copy, bool is_required, struct er
         }
     }
     return best != NULL ? await_one(best, is_required, err) : ST_OK;
+}
+
+void run_copy_retry(struct run_copy *copy)
+{
+    for (; copy != NULL; copy = copy->next) {
+        atomic_store(&copy->is_retry_due, true);
+    }
 }
 
 bool run_copy_error(struct run_copy *copy, char *out, size_t out_bytes)

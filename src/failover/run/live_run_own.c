@@ -47,6 +47,7 @@ static void restore(struct live_run *live)
     if (status == ST_OK) {
         live_run_say_waiting(live, "restoring farshore's state and journal from their copies");
         status = own_restore(&region, own->permit, own->lock, true, &restored, &err);
+        run_copy_retry(live->copy);
     }
     if (status != ST_OK) {
         (void)snprintf(own->note, sizeof(own->note),

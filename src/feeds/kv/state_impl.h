@@ -57,9 +57,9 @@ struct state_request {
     enum state_key key;
     int part; /* from 1 */
     bool is_put;
-    size_t copy; /* of a get: 0 for the bucket, else 1 + the index in `copies` */
-    bool
-        was_silent; /* of a get from a copy: the bucket timed out, and did not just lack responders */
+    uint8_t copy;    /* of a get: 0 for the bucket, else 1 + the index in `copies` */
+    uint8_t tries;   /* of the bucket and its copies, before this one */
+    bool was_silent; /* the bucket timed out, and did not just lack responders */
 };
 
 /* The result of a request, as the loop gets it. */
@@ -104,8 +104,10 @@ struct state_store {
     struct state_store *next;        /* an observer's store for another domain; owned */
     char region[STATE_WRITER_BYTES]; /* of such an observer's bucket; else "" */
     char copies[NATS_FEED_REGIONS]
-               [OWN_NAME_BYTES]; /* what a reader tries when the bucket does not respond */
-    size_t copy_count;
+               [OWN_NAME_BYTES];    /* what a reader tries when the bucket does not respond */
+    uint8_t copy_count, first_copy; /* the latter as in struct state_request, until copy_until_ns */
+    int64_t copy_until_ns;
+    bool has_changed_source; /* the open requests wait in vain */
     struct own_route route;
     ev_timer ticker;
     bool is_stopped, is_up, is_ready_reported;

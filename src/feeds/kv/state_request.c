@@ -31,7 +31,8 @@
 #define INBOX_BYTES (64 << 20) /* what ten thousand origins may need */
 #define NOT_FOUND 404
 #define AHEAD_NS NS_PER_S
-#define TOO_LARGE 10054 /* message size exceeds maximum allowed */
+#define HEARTBEAT_NS NS_PER_S /* a frozen region is noticed by this small value */
+#define TOO_LARGE 10054       /* message size exceeds maximum allowed */
 
 /* ---- requests ---- */
 
@@ -59,8 +60,12 @@ static void print_key(char out[KEY_BYTES], enum state_key key, int part)
 static bool send_request(struct state_store *store, struct state_request request,
                          struct nats_outgoing message)
 {
-    const struct nats_request_options options = {
-        .timeout_ns = STATE_ANSWER_NS, .tag = &request, .tag_bytes = sizeof(request)};
+    bool is_brief = store->copy_count > 0 && request.key == STATE_OBSERVER &&
+                    store->wants[STATE_OBSERVER].silences == 0;
+    const struct nats_request_options options = {.timeout_ns =
+                                                     is_brief ? HEARTBEAT_NS : STATE_ANSWER_NS,
+                                                 .tag = &request,
+                                                 .tag_bytes = sizeof(request)};
     if (own_route_send(&store->route, &message, &options) != ST_OK) {
         return false;
     }
@@ -85,7 +90,10 @@ static bool send_get(struct state_store *store, struct state_request request)
 
 bool state_get(struct state_store *store, enum state_key key, int part)
 {
-    return send_get(store, (struct state_request){.key = key, .part = part});
+    bool prefers_copy = store->copy_count > 0 && clock_mono_ns() < store->copy_until_ns;
+    return send_get(store, (struct state_request){.key = key,
+                                                  .part = part,
+                                                  .copy = prefers_copy ? store->first_copy : 0});
 }
 
 bool state_put(struct state_store *store, enum state_key key, int part, const char *text,
@@ -267,19 +275,34 @@ static void on_reply(void *context, const struct nats_reply *reply)
 
 /* ---- on the loop ---- */
 
-/* A get that nobody answers is repeated for each region's copy. If none answers either, the bucket's result counts. */
-static void finish_request(struct state_store *store, struct state_answer *answer)
+/* Repeat a get that nobody has answered, for the bucket and each region's copy. False once all were tried. */
+static bool try_elsewhere(struct state_store *store, struct state_answer *answer)
 {
     struct state_request next = answer->request;
+    next.was_silent = next.copy > 0 ? next.was_silent : answer->result == STATE_SILENCE;
+    answer->result = next.was_silent ? STATE_SILENCE : STATE_NO_BUCKET;
+    next.copy = next.copy < store->copy_count ? next.copy + 1 : 0;
+    if (next.tries == 0 && answer->request.copy == 0 && clock_mono_ns() < store->copy_until_ns &&
+        store->copy_count > 0) {
+        next.copy = store->first_copy > 0 ? store->first_copy : next.copy;
+    }
+    return next.tries++ < store->copy_count && store->is_up && !store->is_stopped &&
+           send_get(store, next);
+}
+
+static void finish_request(struct state_store *store, struct state_answer *answer)
+{
+    const struct state_request *request = &answer->request;
     store->open_count--;
-    store->open[answer->request.key][answer->request.part - 1]--;
-    if (!next.is_put && (answer->result == STATE_NO_BUCKET || answer->result == STATE_SILENCE)) {
-        next.was_silent = next.copy > 0 ? next.was_silent : answer->result == STATE_SILENCE;
-        if (next.copy++ < store->copy_count && store->is_up && !store->is_stopped &&
-            send_get(store, next)) {
-            return;
-        }
-        answer->result = next.was_silent ? STATE_SILENCE : STATE_NO_BUCKET;
+    store->open[request->key][request->part - 1]--;
+    bool is_unanswered = answer->result == STATE_NO_BUCKET || answer->result == STATE_SILENCE;
+    if (!request->is_put && is_unanswered && try_elsewhere(store, answer)) {
+        return;
+    }
+    if (!is_unanswered && request->tries > 0) {
+        store->has_changed_source = clock_mono_ns() >= store->copy_until_ns && request->was_silent;
+        store->first_copy = request->copy;
+        store->copy_until_ns = clock_mono_ns() + STATE_EVERY_NS;
     }
     state_answered(store, answer);
 }

@@ -40,6 +40,10 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
     int64_t now_ns = clock_mono_ns();
     (void)loop;
     (void)events;
+    if (store->has_changed_source) {
+        store->has_changed_source = false;
+        nats_client_expire_all(store->route.client);
+    }
     state_read_tick(store, now_ns);
     if (store->model != NULL) {
         state_write_watch(store, now_ns);

@@ -71,15 +71,26 @@ static void take_time(struct bus *bus)
 /* The stream that an event describes; NULL none. */
 static const char *stream_of(const struct event *event)
 {
-    enum event_type type = event->type;
-    return type == EVT_STREAM          ? event->u.stream.stream
-           : type == EVT_MIRROR        ? event->u.mirror.stream
-           : type == EVT_STREAM_CONFIG ? event->u.stream_config.stream
-           : type == EVT_ADVISORY      ? event->u.advisory.stream
-           : type == EVT_CONSUMER      ? event->u.consumer.stream
-           : type == EVT_PAST_STREAM   ? event->u.past_stream.stream
-           : type == EVT_STREAM_END    ? event->u.stream_end.stream
-                                       : NULL;
+    switch ((int)event->type) {
+    case EVT_STREAM:
+        return event->u.stream.stream;
+    case EVT_MIRROR:
+        return event->u.mirror.stream;
+    case EVT_SOURCE:
+        return event->u.source.stream;
+    case EVT_STREAM_CONFIG:
+        return event->u.stream_config.stream;
+    case EVT_ADVISORY:
+        return event->u.advisory.stream;
+    case EVT_CONSUMER:
+        return event->u.consumer.stream;
+    case EVT_PAST_STREAM:
+        return event->u.past_stream.stream;
+    case EVT_STREAM_END:
+        return event->u.stream_end.stream;
+    default:
+        return NULL;
+    }
 }
 
 void bus_put(struct bus *bus, const struct event *event)
