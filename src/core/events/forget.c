@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/health/stream_life.h"
 #include "core/health/subject_drift.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
@@ -166,6 +167,9 @@ static void log_gone(struct model *model, uint32_t stream, const char *why)
     if (row->mirror != ROW_NONE) {
         struct mirror_row *mirror = &model->mirrors[row->mirror];
         bool is_settled = is_origin_settled(model, mirror);
+        if (is_settled && stream_is_move_copy(row)) {
+            return;
+        }
         mirror->state = MIRROR_LAST_KNOWN;
         model_begin_since(model, &mirror->since);
         model_set_text(model, &mirror->error, why);
@@ -174,6 +178,26 @@ static void log_gone(struct model *model, uint32_t stream, const char *why)
     } else if (row->first_mirror != ROW_NONE) {
         CHANGE(model, SEV_WARN, "stream ", row->stream, " is gone, but its mirrors remain: ", why);
     }
+}
+
+/*
+ * The silent region to which a planned move has taken an origin that its own region no longer lists;
+ * ROW_NONE. The destination may have died before any poll saw the stream there.
+ */
+static uint32_t find_silent_destination(const struct model *model, const struct stream_row *row)
+{
+    bool is_moving = false;
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
+        is_moving = is_moving || (stream_is_move_copy(mirror) && mirror->region == row->region &&
+                                  mirror->gone_mono_ns == NEVER);
+    }
+    if (!is_moving) {
+        return ROW_NONE;
+    }
+    uint32_t primary = model_region_of_role(model, ROLE_PRIMARY);
+    uint32_t other = row->region == primary ? model_region_of_role(model, ROLE_STANDBY) : primary;
+    return other != ROW_NONE && !judge_answers(model, other) ? other : ROW_NONE;
 }
 
 static void sweep_stream(struct model *model, uint32_t stream, const struct listed *since)
@@ -191,7 +215,17 @@ static void sweep_stream(struct model *model, uint32_t stream, const struct list
         row->gone_mono_ns = model->mono_ns;
         log_gone(model, stream, is_unlisted ? GONE_TEXT : LEADERLESS_TEXT);
     }
-    int64_t shown_ns = row->mirror != ROW_NONE ? FORGET_MIRROR_NS : FORGET_NS;
+    uint32_t destination = find_silent_destination(model, row);
+    if (destination != ROW_NONE) {
+        CHANGE(model, SEV_WARN, "stream ", row->stream, " has moved to ",
+               model->regions[destination].name, ", which does not respond");
+        row->gone_mono_ns = NEVER;
+        stream_set_region(model, row, destination);
+        return;
+    }
+    int64_t shown_ns = stream_is_move_copy(row)  ? 0 /* its deletion is no news */
+                       : row->mirror != ROW_NONE ? FORGET_MIRROR_NS
+                                                 : FORGET_NS;
     if (row->first_mirror != ROW_NONE || model_age(model, row->gone_mono_ns) < shown_ns ||
         (row->mirror != ROW_NONE && !is_origin_settled(model, &model->mirrors[row->mirror]))) {
         return;

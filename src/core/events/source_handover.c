@@ -41,6 +41,11 @@ static void apply_past_server(struct model *model, const struct event *any)
     int64_t contact_ns = time_of(model, event->age_ns);
     int64_t pushed_ns = time_of(model, event->push_age_ns);
     if (row->last_mono_ns == NEVER) {
+        /* The peers of a moving stream may have named it as a server of their own region. */
+        uint32_t region = model_region(model, event->cluster);
+        if (region != ROW_NONE && region != row->region) {
+            server_move(model, server, region);
+        }
         model_set_text(model, &row->id, event->id);
         model_set_text(model, &row->version, event->version);
         model_set_text(model, &row->host, event->host);

@@ -27,6 +27,7 @@
 #include "farshore/core/relocate.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
+#include "plan_relocate.h"
 #include "plan_unfinished.h"
 
 #define SUPERSEDED "superseded"     /* in a move record: [{"name":...}] */
@@ -363,6 +364,23 @@ static const char *find_interrupted(const struct plan_ctx *ctx, const struct pla
         }
     }
     return NULL;
+}
+
+const char *plan_undo_move_settings(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                    const char *config)
+{
+    struct plan *plan = ctx->plan;
+    const char *record = config != NULL && verb_has(plan->verb, VERB_LOSES_MESSAGES)
+                             ? find_interrupted(ctx, stream)
+                             : NULL;
+    if (record == NULL) {
+        return config;
+    }
+    const char *before = plan_read_object(plan, json_span_text(record), "config");
+    const char *declared = plan_declared_in_record(plan, record);
+    struct edit edits[2] = {{"retention", plan_read_set(plan, before, "retention")},
+                            {"placement", text_equal(declared, "{}") ? NULL : declared}};
+    return plan_edit(plan, config, edits, declared != NULL ? 2 : 1);
 }
 
 static void put_name(struct json_out *out, const char *name)

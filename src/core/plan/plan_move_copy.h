@@ -35,6 +35,11 @@ void plan_end_move_copies(struct plan_ctx *ctx, const struct plan_stream *stream
 
 /* ---- failover ---- */
 
+/* The origin's config with the retention and placement of its owner, which an interrupted move may have
+ * replaced. Returns config itself for other streams and verbs, and NULL for NULL. */
+const char *plan_undo_move_settings(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                    const char *config);
+
 /* True if a failover that keeps the stream's name deletes this other mirror of it. */
 bool plan_supersedes(const struct plan_ctx *ctx, const struct plan_stream *stream,
                      const struct stream_row *other);

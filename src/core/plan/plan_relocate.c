@@ -549,9 +549,9 @@ static const char *goal_in_record(struct plan *plan, const struct plan_stream *s
 }
 
 /* The records of earlier releases have only the origin's config. */
-static const char *declared_in_record(struct plan *plan, const struct plan_stream *stream)
+const char *plan_declared_in_record(struct plan *plan, const char *text)
 {
-    struct json_span record = json_span_text(stream->record);
+    struct json_span record = json_span_text(text);
     return json_has(record, RELOCATE_DECLARED) ? plan_read_object(plan, record, RELOCATE_DECLARED)
                                                : read_declared(plan, json_get(record, "config"));
 }
@@ -653,7 +653,7 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
     const char *other = text_equal(region, plan->to) ? plan->from : plan->to;
     struct site site = is_mirror ? pair->mirror : pair->origin;
     bool is_retained = !is_mirror && has_interest(stream);
-    const char *declared = is_mirror ? NULL : declared_in_record(plan, stream);
+    const char *declared = is_mirror ? NULL : plan_declared_in_record(plan, stream->record);
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_MOVE, is_mirror ? "move-mirror" : "move",
         is_settled_in(site, region) || (is_mirror && lacks_mirror(stream))

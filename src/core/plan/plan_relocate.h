@@ -18,6 +18,9 @@ bool plan_has_displaced(const struct plan_ctx *ctx, uint32_t from, uint32_t to);
  * (relocate.h), even if an unfinished move has since changed its config. */
 const char *plan_home_placement(struct plan_ctx *ctx, const struct plan_raws *raws);
 
+/* The declared placement (relocate.h) of the stream in a move record; NULL if it names a cluster. */
+const char *plan_declared_in_record(struct plan *plan, const char *text);
+
 /* If the stream is to be relocated, fill in its plan entry. Otherwise change nothing and return
  * false. */
 bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream);

@@ -21,6 +21,7 @@
 #include "farshore/core/wide.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
+#include "plan_move_copy.h"
 #include "plan_relocate.h"
 #include "plan_select.h"
 #include "plan_unfinished.h"
@@ -112,7 +113,7 @@ struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stre
         raws.own = find_journaled(facts->originals, facts->original_count, stream);
     }
     raws.own = raws.own != NULL ? raws.own : plan_recorded_config(ctx, stream);
-    raws.own = raws.own != NULL ? raws.own : file;
+    raws.own = plan_undo_move_settings(ctx, stream, raws.own != NULL ? raws.own : file);
     if (raws.own == NULL && raws.now != NULL && ctx->plan->strategy->fence == FENCE_ON_RETURN) {
         raws.own = with_subjects_of(ctx->plan, raws.now,
                                     config_is_parked(raws.copy) ? copy.before : raws.copy);

@@ -110,12 +110,24 @@ static void put_replica(struct jsz *jsz, const char *peer)
                    .u.replica = {.server = jsz->server, .cluster = jsz->cluster, .peer = peer}});
 }
 
+/* A moving stream has members in two regions. Without its config, more than three may mean that. */
+static bool may_be_moving(const struct jsz_stream *stream)
+{
+    uint64_t replicas = 3, members = stream->leader[0] != '\0' ? 1 : 0;
+    (void)json_get_u64(stream->config, "num_replicas", &replicas);
+    for (struct json_list list = json_list(stream->replicas, ""); json_list_object(&list);) {
+        members++;
+    }
+    return members > replicas;
+}
+
 /* The group's servers are in this server's region only when the group's cluster is. */
 static void put_replicas(struct jsz *jsz, const struct jsz_stream *stream)
 {
     struct jsz_peer peer;
     struct json_reader in = json_reader(stream->replicas);
-    bool is_listed = text_equal(stream->cluster, jsz->cluster) && json_enter_array(&in);
+    bool is_listed = text_equal(stream->cluster, jsz->cluster) && !may_be_moving(stream) &&
+                     json_enter_array(&in);
     while (is_listed && json_has_element(&in)) {
         if (jsz_read_peer(&in, &peer)) {
             put_replica(jsz, peer.name);

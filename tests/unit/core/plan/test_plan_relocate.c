@@ -587,14 +587,14 @@ static void a_switchover_says_why_a_stream_gets_no_copy(void **state)
     expect_no_copy(&facts, "may not publish to $JS.API.STREAM.CREATE." IN_RG1_COPY);
 }
 
-static void fail_over_to_rg1(void)
+static void fail_over_to_rg1(const struct plan_facts *facts)
 {
     make_from(&(struct plan_request){.verb = VERB_FAILOVER,
                                      .keeps_names = true,
                                      .from = "rg2",
                                      .to = "rg1",
                                      .recipe = RECIPE_IN_PLACE},
-              &plan_world_told);
+              facts);
 }
 
 static void a_failover_promotes_the_copy_and_creates_the_permanent_mirror(void **state)
@@ -602,7 +602,7 @@ static void a_failover_promotes_the_copy_and_creates_the_permanent_mirror(void *
     (void)state;
     put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
     put_stream(IN_RG1_COPY, RG1, "COPY", MOVE_COPY(IN_RG1_COPY, "COPY", IN_RG1));
-    fail_over_to_rg1();
+    fail_over_to_rg1(&plan_world_told);
     assert_string_equal(plan->streams[0].mirror, IN_RG1_COPY);
     assert_non_null(strstr(plan_world_ids(plan),
                            "supersede.JOBS.COPY supersede.JOBS." IN_RG2_COPY " erase.JOBS"));
@@ -618,14 +618,34 @@ static void a_failover_prefers_the_permanent_mirror_unless_that_is_still_moving(
     (void)state;
     put_pair(RG2, JOBS(IN_RG2), RG1, COPY(IN_RG1 "," HOME_RG1));
     put_stream(IN_RG1_COPY, RG1, "JOBS", MOVE_COPY(IN_RG1_COPY, "JOBS", IN_RG1));
-    fail_over_to_rg1();
+    fail_over_to_rg1(&plan_world_told);
     assert_string_equal(plan->streams[0].mirror, "COPY");
     assert_non_null(strstr(plan_world_ids(plan), "supersede.JOBS." IN_RG1_COPY " erase.JOBS"));
     struct event event = world_stream("APP", "COPY", RG1, 10);
     event.u.stream.raft = "leader:rg1-n1 current:rg2-n1";
     world_post(&world, &event);
-    fail_over_to_rg1();
+    fail_over_to_rg1(&plan_world_told);
     assert_string_equal(plan->streams[0].mirror, IN_RG1_COPY);
+}
+
+static void a_failover_restores_the_retention_and_placement_that_the_move_changed(void **state)
+{
+    (void)state;
+    struct plan_move move = {
+        .record =
+            "{\"kind\":\"relocate\",\"verb\":\"switchover\",\"from\":\"rg1\",\"to\":\"rg2\","
+            "\"account\":\"APP\",\"account_key\":\"APP\",\"stream\":\"JOBS\",\"mirror\":\"COPY\","
+            "\"config\":{\"retention\":\"interest\"},\"mirror_config\":{},\"tail_bytes\":77}"};
+    struct plan_facts facts = plan_world_told;
+    assert_true(move_read_head(json_span_text(move.record), &move.head));
+    facts.moves.rows = &move;
+    facts.moves.count = 1;
+    put_stream(IN_RG1_COPY, RG1, "COPY", MOVE_COPY(IN_RG1_COPY, "COPY", IN_RG1));
+    put_stream("JOBS", RG2, NULL, JOBS("\"retention\":\"limits\"," IN_RG2));
+    fail_over_to_rg1(&facts);
+    assert_non_null(strstr(body_of("configure.JOBS"), "\"retention\":\"interest\""));
+    assert_null(strstr(body_of("configure.JOBS"), "placement"));
+    assert_non_null(strstr(body_of("mirror." IN_RG1_COPY), "\\\"tail_bytes\\\":77"));
 }
 
 int main(void)
@@ -661,6 +681,8 @@ int main(void)
         TEST(a_failback_also_brings_home_streams_that_were_promoted),
         TEST(a_run_resumes_after_its_last_pair_has_moved),
         cmocka_unit_test(only_the_planned_member_of_a_config_changes),
+        cmocka_unit_test_setup_teardown(
+            a_failover_restores_the_retention_and_placement_that_the_move_changed, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -368,10 +368,42 @@ static void a_mirror_whose_servers_have_shut_jetstream_off_is_not_deleted(void *
     world_end(&world);
 }
 
+static void an_origin_that_left_its_move_copy_is_in_the_silent_region(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    for (unsigned second = 0; second < 20; second++) {
+        if (second == 5) {
+            kill_region(1);
+        }
+        struct event event = world_stream("APP", "FARSHORE_COPY_rg1_ORIGIN", 0, 10);
+        world_post(&world, &event);
+        event = world_mirror("APP", "FARSHORE_COPY_rg1_ORIGIN", "ORIGIN", 0);
+        event.u.mirror.server = world_server_name(0);
+        event.u.mirror.cluster = world_region_name(0);
+        world_post(&world, &event);
+        second_with(second < 5 ? "ORIGIN" : NULL, NULL, false);
+    }
+    assert_true(world_has_change(&world, "stream ORIGIN has moved to rg2"));
+}
+
+static void a_deleted_move_copy_is_removed_at_once(void **state)
+{
+    (void)state;
+    begin_few();
+    seconds_with("ORIGIN", "FARSHORE_COPY_rg2_ORIGIN", 5);
+    assert_true(is_shown("FARSHORE_COPY_rg2_ORIGIN"));
+    seconds_with("ORIGIN", NULL, 5);
+    assert_false(is_shown("FARSHORE_COPY_rg2_ORIGIN"));
+    assert_false(world_has_change(&world, "is gone"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_deleted_mirror_is_shown_for_ten_minutes_then_removed),
+        cmocka_unit_test(a_deleted_move_copy_is_removed_at_once),
+        cmocka_unit_test(an_origin_that_left_its_move_copy_is_in_the_silent_region),
         cmocka_unit_test(rows_of_deleted_streams_are_used_again),
         cmocka_unit_test(a_mirror_that_is_deleted_while_its_origin_is_dead_stays),
         cmocka_unit_test(a_mirror_whose_origin_we_never_saw_stays_while_a_region_is_silent),

@@ -235,6 +235,20 @@ static void a_peer_without_a_name_is_no_server(void **state)
     strbuf_destroy(&lines.text);
 }
 
+static void the_peers_of_a_moving_stream_are_no_servers_of_this_region(void **state)
+{
+    (void)state;
+    struct lines lines;
+    struct decode_result result;
+    decode_text("{" SERVER ",\"data\":{\"account_details\":[{\"name\":\"APP\",\"stream_detail\":[{"
+                "\"name\":\"S\",\"cluster\":{\"name\":\"rg1\",\"leader\":\"a1\",\"replicas\":["
+                "{\"name\":\"a2\"},{\"name\":\"a3\"},{\"name\":\"b1\"}]}}]}]}}",
+                ASK_STREAMS, "rg1", &lines, &result);
+    assert_int_equal(lines.counts[EVT_STREAM], 1);
+    assert_int_equal(lines.counts[EVT_REPLICA], 0);
+    strbuf_destroy(&lines.text);
+}
+
 static void broken_reply_is_said_and_incomplete(void **state)
 {
     (void)state;
@@ -475,6 +489,7 @@ int main(void)
         cmocka_unit_test(sequences_are_exact),
         cmocka_unit_test(redeliveries_of_a_consumer_are_reported),
         cmocka_unit_test(a_peer_without_a_name_is_no_server),
+        cmocka_unit_test(the_peers_of_a_moving_stream_are_no_servers_of_this_region),
         cmocka_unit_test(broken_reply_is_said_and_incomplete),
         cmocka_unit_test(a_reply_beyond_the_nesting_limit_names_it),
         cmocka_unit_test(broken_gatewayz_makes_nothing_gone),
