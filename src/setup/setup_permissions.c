@@ -12,7 +12,6 @@
 #include "farshore/base/text.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/leaf_link.h"
-#include "farshore/core/own_names.h"
 #include "farshore/core/pull_log.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/step_subjects.h"
@@ -26,9 +25,6 @@
 #define OBSERVING                                                                                  \
     "$KV.FARSHORE_STATE.>\n$JS.API.DIRECT.GET.KV_FARSHORE_STATE.>\n"                               \
     "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.>\n$JS.API.DIRECT.GET.*.$KV.FARSHORE_STATE.>\n"
-#define SPREADING                                                                                  \
-    OWN_LOCK_SUBJECT "*\n$JS.API.DIRECT.GET.*." OWN_LOCK_SUBJECT "*\n" OWN_HOLDER_SUBJECT          \
-                     "\n$JS.API.DIRECT.GET.*.farshore.journal.*\n"
 #define REHEARSING                                                                                 \
     CANARY_RESULT_SUBJECT "\n" CANARY_RESULT_GET "\n" REHEARSAL_LOCK_SUBJECT                       \
                           "\n" REHEARSAL_LOCK_GET "\n" REHEARSAL_RESULT_SUBJECT                    \
@@ -43,7 +39,7 @@ static const struct {
     [SETUP_VIEW] = {MONITORING READING_RUNS, ""},
     [SETUP_OPERATOR_SYS] = {MONITORING, ""},
     [SETUP_OBSERVE] = {PROBING, OBSERVING},
-    [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n", REHEARSING SPREADING},
+    [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n", REHEARSING},
 };
 
 /* Unless an earlier line covers it. */

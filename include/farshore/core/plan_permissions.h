@@ -30,6 +30,7 @@ struct need_search {
     const struct login_permissions *logins;
     size_t login_count;
     const char *lock_region; /* the lock bucket's region; NULL for any */
+    bool has_lock_streams;
     /* Called for each subject that is denied, and each whose login's permissions are unknown. */
     void (*found)(void *context, const struct step_need *need);
     void *context;

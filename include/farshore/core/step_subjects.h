@@ -56,6 +56,8 @@ const struct step_subjects *step_subjects_of(enum plan_kind kind);
 
 /* What every run sends beside its steps: the lock, its state, and the copy of its journal. */
 extern const struct step_subjects step_subjects_of_run;
+/* What it sends in addition once the regions have lock streams (own_names.h). */
+extern const struct step_subjects step_subjects_of_regions;
 /* The read requests used for planning. Any step may also send them. */
 extern const struct step_subjects step_subjects_of_planning;
 

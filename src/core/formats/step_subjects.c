@@ -7,7 +7,9 @@
  */
 #include "farshore/core/step_subjects.h"
 
+#include "farshore/base/array.h"
 #include "farshore/base/assert.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/view_subjects.h"
 
 #define REQUIRED true
@@ -248,6 +250,11 @@ const struct step_subjects step_subjects_of_run = {
          OWN(SOMETIMES, DIRECT_GET "FARSHORE_JOURNAL.farshore.journal.*")),
     .failover = MIRROR};
 
+const struct step_subjects step_subjects_of_regions = {
+    LIST(OWN(REQUIRED, OWN_LOCK_SUBJECT "*"), OWN(REQUIRED, DIRECT_GET "*." OWN_LOCK_SUBJECT "*"),
+         OWN(SOMETIMES, OWN_HOLDER_SUBJECT), OWN(SOMETIMES, DIRECT_GET "*.farshore.journal.*")),
+    .failover = MIRROR};
+
 const struct step_subjects step_subjects_of_planning = {
     LIST(APP(SOMETIMES, "$JS.API.INFO"), STREAM(REQUIRED, "NAMES"), STREAM(SOMETIMES, "LIST"),
          STREAM(REQUIRED, "INFO.{stream}"), LISTS(SOMETIMES, "{stream}"), JSZ(SOMETIMES)),
@@ -264,8 +271,11 @@ const struct step_subjects *step_subjects_of(enum plan_kind kind)
 
 const struct step_subjects *step_subjects_at(size_t index)
 {
-    if (index < 2) {
-        return index == 0 ? &step_subjects_of_planning : &step_subjects_of_run;
+    static const struct step_subjects *const first[] = {
+        &step_subjects_of_planning, &step_subjects_of_regions, &step_subjects_of_run};
+    if (index < ARRAY_COUNT(first)) {
+        return first[index];
     }
-    return index - 2 < PLAN_KINDS ? kinds[index - 2] : NULL;
+    index -= ARRAY_COUNT(first);
+    return index < PLAN_KINDS ? kinds[index] : NULL;
 }

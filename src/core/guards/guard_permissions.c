@@ -71,6 +71,7 @@ static void check_permissions(struct guard_ctx *ctx)
     const struct need_search search = {.logins = logins->permissions,
                                        .login_count = logins->permission_count,
                                        .lock_region = ctx->facts->lock.region,
+                                       .has_lock_streams = ctx->facts->lock.is_regional,
                                        .found = take_need,
                                        .context = &findings};
     if (search.login_count == 0) {

@@ -13,6 +13,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/move.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/step_subjects.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account_api.h"
@@ -120,9 +121,20 @@ static void test_entry(struct search *search, const struct step_subject *entry, 
     }
 }
 
+static bool has_lock_streams(const struct ready_facts *facts)
+{
+    for (uint32_t i = 0; i < facts->stream_count; i++) {
+        if (own_is_regional_lock(facts->streams[i].name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static unsigned roles_of(const struct search *search, const struct step_subjects *declared)
 {
     if (declared->is_never_urgent ||
+        (declared == &step_subjects_of_regions && !has_lock_streams(search->ctx->facts)) ||
         !step_subjects_apply(declared, ready_strategy(search->ctx->facts))) {
         return 0;
     }

@@ -96,15 +96,22 @@ static void test_step(const struct need_search *search, const struct plan_step *
     }
 }
 
+static void test_run(const struct need_search *search, const struct step_subjects *declared)
+{
+    for (const struct step_subject *entry = declared->list; entry->pattern != NULL; entry++) {
+        const struct login_permissions *login =
+            find_login(search, entry->login, search->lock_region, NULL);
+        test_need(search, &(struct step_need){NULL, login, entry->pattern, entry->is_required});
+    }
+}
+
 void plan_search_needs(const struct need_search *search, const struct plan_step *steps,
                        size_t count)
 {
     const struct login_permissions *unlimited[PLAN_KINDS][LOGIN_KINDS] = {0};
-    for (const struct step_subject *entry = step_subjects_of_run.list; entry->pattern != NULL;
-         entry++) {
-        const struct login_permissions *login =
-            find_login(search, entry->login, search->lock_region, NULL);
-        test_need(search, &(struct step_need){NULL, login, entry->pattern, entry->is_required});
+    test_run(search, &step_subjects_of_run);
+    if (search->has_lock_streams) {
+        test_run(search, &step_subjects_of_regions);
     }
     for (const struct plan_step *step = steps; step < steps + count; step++) {
         const struct step_subjects *declared = step_subjects_of(step->kind);

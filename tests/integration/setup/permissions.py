@@ -70,6 +70,7 @@ def check_notices_each_missing_subject(scenario):
         print("servers before 2.10 do not report permissions")
         return
     app, system = deploy(scenario)
+    retry("the regions' lock streams", lambda: scenario.farshore("setup", "--yes").returncode == 0)
     never_urgent = r"canary|rehearsal|MSG\.DELETE|SERVER\.REMOVE"  # only the drills, repair and retire need them
     app, system = ([subject for subject in subjects if not re.search(never_urgent, subject)] for subjects in (app, system))
     one_stream = [subject.replace(".*", "." + stream, 1) if re.match(r"\$JS\.(API\.(STREAM|CONSUMER)|SNAPSHOT)", subject) else subject
