@@ -162,8 +162,8 @@ static void report_streams(const struct gate *gate)
                    stream->successor->region);
         } else if (stream->may_be_deleted) {
             report(gate,
-                   "%s/%s is being replaced by an unfinished failover; its messages stay in place, "
-                   "and are linked for an export",
+                   "%s/%s is being replaced by an unfinished failover; its messages are linked for "
+                   "an export",
                    account, stream->name);
         } else if (stream->fate == GATE_FENCED) {
             report(gate, "%s/%s has lost its subjects to %s in %s; its messages stay in place",

@@ -6,7 +6,10 @@
  * Rules: the meta group's peer list and term stay. Without them, servers that return together would
  *        take themselves for a new, smaller meta group, and could elect a leader with no streams.
  *        Of a fenced origin only meta.inf goes. The server then opens its messages when the meta
- *        leader assigns it, with the fenced config. If it may have been deleted, they are also linked.
+ *        leader assigns it, with the fenced config. An origin that may have been deleted is linked
+ *        and stays whole. Without the meta state it serves nothing, and the server erases it if the
+ *        meta leader has no such stream. A folder without meta.inf would stay, and a later move
+ *        would find the old messages in it.
  * See:   gate_aside.h; tests/unit/gate/test_gate.c
  */
 #include "gate_aside.h"
@@ -198,7 +201,8 @@ static void place_streams(struct mover *mover, const char *stamp)
         if (mover->folders[i] != NULL) {
             place(mover, PATH(from, store->root, account, "streams", name),
                   PATH(to, mover->folders[i], "stream"));
-        } else if (store->streams[i].fate == GATE_FENCED && stamp != NULL) {
+        } else if (store->streams[i].fate == GATE_FENCED && !store->streams[i].may_be_deleted &&
+                   stamp != NULL) {
             place(mover, PATH(from, store->root, account, "streams", name, "meta.inf"),
                   PATH(to, store->aside, "meta", stamp, "fenced", account, name, "meta.inf"));
         }

@@ -148,19 +148,41 @@ def released(farshore):
         check_tail(site)
 
 
+def start_unassigned(site):
+    """Starts east while no other server runs. It lists the old stream, which must not accept writes."""
+    others = list(site.servers.running.values())
+    for process in others:
+        process.send_signal(signal.SIGSTOP)
+    site.start("east")
+    time.sleep(2)
+    replies = [site.request(subject, body, "east") for subject, body in (("orders.new", "late"), ("$JS.API.DIRECT.GET.ORDERS", {"seq": 1}))]
+    for process in others:
+        process.send_signal(signal.SIGCONT)
+    check("the old stream serves nothing, although east is cut off", not any(replies), replies)
+    site.wait_for_meta_leader()
+
+
 def stopped_run(farshore):
-    """The run dies after the origin's delete, or once the name is back but the mirror is not."""
-    for step, finding in (("erase.ORDERS", "unfinished failover"), ("remove.ORDERS_MIRROR", "ORDERS was replaced")):
+    """The run dies before the origin's delete, after it, or once the name is back but the mirror is not."""
+    for line, finding in (('"step":"erase.ORDERS","epoch":', "unfinished failover"),
+                          ('"kind":"outcome","step":"erase.ORDERS"', "unfinished failover"),
+                          ('"kind":"outcome","step":"remove.ORDERS_MIRROR"', "ORDERS was replaced")):
         with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
             strand(site)
-            kill = {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}"', "FS_STOP_WHERE": "behind"}
+            kill = {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": line, "FS_STOP_WHERE": "behind"}
             result = site.act("failover", waive=["G4", "G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART, env=kill)
-            check(f"the run is killed after {step}", result["returncode"] == -signal.SIGKILL, result)
+            check(f"the run is killed after {line}", result["returncode"] == -signal.SIGKILL, result)
             done = gate(site, "east-n1")
             check("the gate recognizes the run", done.returncode == 0 and finding in done.stdout, done)
-            start_cut_off(site)
+            (start_unassigned if "unfinished" in finding else start_cut_off)(site)
+            if "outcome" in line:
+                old = os.path.join(site.dir, "east-n1", "jetstream", "*", "streams", "ORDERS")
+                retry("the end of the deleted origin's folder, which a failback would reuse", lambda old=old: not glob.glob(old), 60)
+            else:
+                retry("the fenced origin with its messages", lambda site=site: len(site.payloads("ORDERS")) == 21)
+                check("it has no subject of its own", "orders.>" not in local_subjects(site, "east-n1")["ORDERS"])
             with open(export(site)[1], encoding="utf-8") as file:
-                lines = [json.loads(line) for line in file]
+                lines = [json.loads(text) for text in file]
             check("the export has the unreplicated messages", lines[-1].get("messages") == 21, lines[-1:])
 
 

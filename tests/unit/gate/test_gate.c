@@ -322,7 +322,7 @@ static void only_its_own_mirror_fences_an_origin(void **state)
         GATE_FENCED);
 }
 
-static void an_origin_that_may_be_deleted_is_fenced_and_linked(void **state)
+static void an_origin_that_may_be_deleted_is_linked_and_left_whole(void **state)
 {
     struct scene *scene = *state;
     meta_state = "[" OWN_STREAMS "," ASSIGNED("FARSHORE_JOURNAL", OLD, "," RECORD) "]";
@@ -331,9 +331,8 @@ static void an_origin_that_may_be_deleted_is_fenced_and_linked(void **state)
     assert_int_equal(fate_beside(scene, JOURNAL(RECORD)), GATE_FENCED);
     assert_int_equal(set_aside(scene), ST_OK);
     assert_true(has(scene, "jetstream/SHOP/streams/ORDERS/msgs/1.blk"));
-    assert_false(has(scene, "jetstream/SHOP/streams/ORDERS/meta.inf"));
+    assert_true(has(scene, "jetstream/SHOP/streams/ORDERS/meta.inf")); /* the server decides */
     assert_true(has(scene, "set-aside/streams/SHOP/ORDERS"));
-    assert_false(compare(scene));
 }
 
 static void a_replaced_stream_without_a_folder_outdates_the_meta_state(void **state)
@@ -513,7 +512,7 @@ int main(void)
         TEST(a_replica_of_the_running_stream_stays_whatever_the_records_say),
         TEST(another_deployment_with_the_same_names_replaces_nothing),
         TEST(only_its_own_mirror_fences_an_origin),
-        TEST(an_origin_that_may_be_deleted_is_fenced_and_linked),
+        TEST(an_origin_that_may_be_deleted_is_linked_and_left_whole),
         TEST(a_replaced_stream_without_a_folder_outdates_the_meta_state),
         TEST(a_gate_that_ends_at_any_rename_is_finished_by_the_next),
         TEST(a_store_from_a_backup_overwrites_nothing),
