@@ -103,7 +103,8 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped, bool 
     struct strbuf config;
     strbuf_init(&config, alloc_heap());
     setup_query_consumers(ctx->origin_api, &ctx->reads, &origin);
-    bool is_same = origin.config != NULL && text_equal(origin.region, ctx->facts->primary) &&
+    bool is_same = origin.config != NULL &&
+                   text_equal(origin.region, ctx->mirror->origin->region) &&
                    setup_mirror_obstacle(ctx->facts, &origin) == NULL &&
                    setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
                    setup_put_limit(&config, ctx->mirror->max_bytes) &&

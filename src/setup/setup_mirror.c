@@ -20,6 +20,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
+#include "farshore/core/home_marker.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/mqtt.h"
@@ -27,6 +28,7 @@
 #include "farshore/core/promoted.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_coverage.h"
+#include "setup_tail.h"
 
 const char *setup_mirror_obstacle(const struct setup_facts *facts,
                                   const struct ready_stream *origin)
@@ -107,6 +109,18 @@ static const char *suffix_in(const struct setup_facts *facts)
     return facts->far != NULL ? "" : SETUP_MIRROR_SUFFIX;
 }
 
+/* After a switchover the origin is in the standby, and its mirror belongs in the primary. */
+static bool is_switched(const struct setup_facts *facts, const struct ready_stream *origin)
+{
+    return text_equal(origin->region, facts->standby);
+}
+
+static const char *mirror_region_of(const struct setup_facts *facts,
+                                    const struct ready_stream *origin)
+{
+    return is_switched(facts, origin) ? facts->primary : facts->standby;
+}
+
 enum fs_status setup_mirror_config(const struct setup_facts *facts,
                                    const struct ready_stream *origin, struct strbuf *out,
                                    struct err *err)
@@ -115,7 +129,8 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
     char replicas[NUMBER_TEXT_BYTES];
     struct strbuf mirror, name, placement;
     uint64_t count = json_u64(json_span_text(origin->config), "num_replicas");
-    count = count < facts->standby_servers ? count : facts->standby_servers;
+    unsigned servers = is_switched(facts, origin) ? facts->primary_servers : facts->standby_servers;
+    count = count < servers ? count : servers;
     number_print_u64(replicas, count > 0 ? count : 1);
     (void)snprintf(plain_name, sizeof(plain_name), "%s%s", origin->name, suffix_in(facts));
     strbuf_init(&mirror, out->alloc);
@@ -123,7 +138,7 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
     strbuf_init(&placement, out->alloc);
     strbuf_put_json(&name, plain_name);
     struct json_out json = json_out_object(&placement);
-    json_text(&json, "cluster", facts->standby);
+    json_text(&json, "cluster", mirror_region_of(facts, origin));
     json_close(&json, '}');
     const struct edit edits[] = {
         {"name", name.text},
@@ -218,7 +233,7 @@ static void explain_taken_name(const struct setup_facts *facts, const struct rea
         (void)snprintf(
             row->why, sizeof(row->why),
             "another stream has this name; create a mirror in %.64s under a different name",
-            facts->standby);
+            row->region);
     }
 }
 
@@ -258,14 +273,41 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
     }
 }
 
+/*
+ * Has a switchover reversed the roles? The mirrors show that. If there is none, the primary has no
+ * stream either. After a failover the mirrors are still in the standby, and a failback moves them.
+ */
+static bool are_roles_reversed(const struct setup_facts *facts)
+{
+    const struct ready_facts *inventory = &facts->inventory;
+    size_t mirrors_in_primary = 0, in_primary = 0;
+    for (uint32_t i = 0; i < inventory->stream_count; i++) {
+        const struct ready_stream *stream = &inventory->streams[i];
+        bool is_mirror = stream->origin != NULL && !coverage_is_own(stream->name);
+        if (text_equal(stream->region, facts->standby) &&
+            (is_mirror || home_marker_origin(stream->name) != NULL)) {
+            return false;
+        }
+        if (text_equal(stream->region, facts->primary) && !coverage_is_own(stream->name)) {
+            in_primary++;
+            mirrors_in_primary += is_mirror ? 1 : 0;
+        }
+    }
+    return facts->far == NULL && facts->primary_servers > 0 &&
+           (mirrors_in_primary > 0 || in_primary == 0);
+}
+
 /* account has the origins. twin gets their mirrors: the same account, or the standby's, or NULL. */
 static void find_in(const struct setup_facts *facts, const struct setup_account *account,
                     const struct setup_account *twin, const struct config_list *accept_loss,
-                    struct setup_mirrors *out)
+                    bool is_reversed, struct setup_mirrors *out)
 {
     for (size_t i = 0; i < account->stream_count; i++) {
         const struct ready_stream *stream = &account->streams[i];
-        if (!text_equal(stream->region, facts->primary) || coverage_is_own(stream->name)) {
+        bool is_candidate = is_switched(facts, stream)
+                                ? is_reversed && setup_find_mirror(account, stream) == NULL
+                                : text_equal(stream->region, facts->primary);
+        if (!is_candidate || coverage_is_own(stream->name)) {
             continue;
         }
         if (twin != NULL && is_paired(facts, twin, stream)) {
@@ -275,7 +317,7 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
             *row = (struct setup_mirror){.account = twin != NULL ? twin : account,
                                          .far_account = facts->far != NULL ? account : NULL,
                                          .origin = stream,
-                                         .region = facts->standby};
+                                         .region = mirror_region_of(facts, stream)};
             (void)snprintf(row->name, sizeof(row->name), "%s%s", stream->name, suffix_in(facts));
             strbuf_init(&row->config, alloc_heap());
             if (twin != NULL) {
@@ -295,6 +337,7 @@ bool setup_mirrors_find(const struct setup_facts *facts, const struct config_lis
                         struct setup_mirrors *out)
 {
     const struct setup_facts *origins = facts->far != NULL ? facts->far : facts;
+    bool is_reversed = are_roles_reversed(facts);
     *out = (struct setup_mirrors){
         .rows = calloc(origins->inventory.stream_count + 1, sizeof(*out->rows))};
     for (size_t i = 0; out->rows != NULL && i < origins->account_count; i++) {
@@ -303,7 +346,7 @@ bool setup_mirrors_find(const struct setup_facts *facts, const struct config_lis
             facts->far != NULL ? setup_find_twin(facts, account) : account;
         /* A stream that did not respond may be the mirror that seems to be missing. */
         if (account->list_error[0] == '\0' && (twin == NULL || twin->list_error[0] == '\0')) {
-            find_in(facts, account, twin, accept_loss, out);
+            find_in(facts, account, twin, accept_loss, is_reversed, out);
         }
     }
     return out->rows != NULL;

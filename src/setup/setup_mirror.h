@@ -72,7 +72,7 @@ bool setup_is_named(const char *entry, const struct setup_account *account, cons
 /* Set max_bytes in a config; 0 changes nothing. False without memory. */
 bool setup_put_limit(struct strbuf *config, int64_t max_bytes);
 
-/* Append the config of the origin's mirror in the standby. Returns as edit_object(). */
+/* Append the config of the origin's mirror in the other region. Returns as edit_object(). */
 enum fs_status setup_mirror_config(const struct setup_facts *facts,
                                    const struct ready_stream *origin, struct strbuf *out,
                                    struct err *err);

@@ -642,9 +642,36 @@ static void the_unit_runs_an_installed_program(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static void after_a_switchover_the_mirrors_belong_in_the_primary(void **state)
+{
+    (void)state;
+    setup.facts.primary_servers = 1;
+    add_stream("west", "`name`:`A`,`num_replicas`:3");
+    add_stream("west", "`name`:`B`");
+    add_stream("east", "`name`:`B_MIRROR`,`mirror`:{`name`:`B`}");
+    find_mirrors();
+    assert_int_equal(setup.mirrors.count, 1);
+    assert_string_equal(setup.mirrors.rows[0].region, "east");
+    assert_non_null(strstr(setup.mirrors.rows[0].config.text, json("`cluster`:`east`")));
+    assert_non_null(strstr(setup.mirrors.rows[0].config.text, json("`num_replicas`:1")));
+}
+
+static void after_a_failover_the_standby_gets_no_new_mirrors(void **state)
+{
+    (void)state;
+    setup.facts.primary_servers = 1;
+    add_stream("west", "`name`:`A`");
+    add_stream("west", "`name`:`B`");
+    add_stream("west", "`name`:`B_MIRROR`,`mirror`:{`name`:`B`}");
+    find_mirrors();
+    assert_int_equal(setup.mirrors.count, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(after_a_switchover_the_mirrors_belong_in_the_primary),
+        TEST(after_a_failover_the_standby_gets_no_new_mirrors),
         TEST(a_mirror_keeps_limits_and_unknown_members_byte_for_byte),
         TEST(the_mirror_of_a_sealed_object_store_takes_rollups),
         TEST(some_streams_need_or_get_no_mirror),
