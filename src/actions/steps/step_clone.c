@@ -477,6 +477,24 @@ static bool has_stalled(struct step_ctx *ctx, struct json_span info)
     return true;
 }
 
+/*
+ * The delete ends the loops of clients that wait on the clone's consumers. An update is no way around
+ * that: a mirror with one replica then goes on without the messages that it has refused (2.15.3).
+ */
+static enum fs_status restart(struct step_ctx *ctx, struct json_span info, struct api_reply *reply,
+                              struct err *err)
+{
+    if (json_u64(info, "state.consumer_count") > 0 && ctx->on_status != NULL) {
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "%.255s is deleted with its consumers, and created again: restart "
+                       "applications that stop consuming",
+                       ctx->step->stream);
+        ctx->on_status(ctx->listener, ctx->text);
+    }
+    enum fs_status status = delete_copy(ctx, reply, err);
+    return status == ST_OK ? create(ctx, reply, err) : status;
+}
+
 /* An interrupted run may already have created the clone, perhaps with one replica. */
 static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
@@ -492,8 +510,7 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
                 (json_is_text(config, "mirror.name", step->expect) &&
                  (is_full(ctx, json_span_buf(&found.body)) ||
                   has_stalled(ctx, json_span_buf(&found.body)))))) {
-        status = delete_copy(ctx, reply, err);
-        status = status == ST_OK ? create(ctx, reply, err) : status;
+        status = restart(ctx, json_span_buf(&found.body), reply, err);
     } else if (!json_is_text(config, "mirror.name", step->expect)) {
         status = err_set(err, ST_REFUSED, "%s", ctx->text);
     } else if (json_u64(config, "num_replicas") <
