@@ -13,6 +13,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account_api.h"
+#include "farshore/core/view_alarms.h"
 #include "farshore/core/view_topology.h"
 #include "farshore/core/wide.h"
 #include "guard_impl.h"
@@ -96,9 +97,28 @@ static bool has_hold_elapsed(const struct guard_ctx *ctx)
     return hold_is_served(ctx->model, ctx->from, ctx->step != GUARD_ALL);
 }
 
-static const char *explain_not_dead(enum verdict verdict)
+/* True if only a minority of servers is up, which allows neither failover nor switchover. */
+static bool has_lost_most(const struct guard_ctx *ctx)
 {
-    switch (verdict) {
+    struct region_view view;
+    view_region(ctx->model, ctx->from, &view);
+    return view.verdict == VERDICT_DEGRADED && view.servers_up > 0 &&
+           2 * view.servers_up <= view.servers;
+}
+
+/* A switchover needs the streams of the region to work. */
+static bool can_switch_over(const struct guard_ctx *ctx)
+{
+    struct alarms_view alarms;
+    view_alarms(ctx->model, &alarms);
+    return !has_lost_most(ctx) &&
+           (alarms.counts[ALARM_NO_WRITES] == 0 ||
+            !text_equal(alarms.first[ALARM_NO_WRITES].region, from_name(ctx)));
+}
+
+static const char *explain_not_dead(const struct guard_ctx *ctx)
+{
+    switch (verdict_of(ctx)) {
     case VERDICT_PARTITION:
         return ": it is running, but cut off from the other regions; a failover now causes split "
                "brain";
@@ -106,7 +126,11 @@ static const char *explain_not_dead(enum verdict verdict)
         return ": other regions still reach it; a failover now causes split brain";
     case VERDICT_OK:
     case VERDICT_DEGRADED:
-        return ": it is running; use a switchover to move a live region";
+        return has_lost_most(ctx)
+                   ? ": most of its servers are down, and its streams have no quorum. "
+                     "Stop the remaining servers, then fail over after the hold"
+               : can_switch_over(ctx) ? ": it is running; use a switchover to move a live region"
+                                      : ": its servers respond, although writes are failing";
     case VERDICT_SUSPECT:
     case VERDICT_FLAPPING:
     case VERDICT_BLIND:
@@ -123,7 +147,11 @@ static const char *explain_not_dead(enum verdict verdict)
 static void remedy_life(struct guard_ctx *ctx)
 {
     enum verdict verdict = verdict_of(ctx);
-    if (verdict == VERDICT_OK || verdict == VERDICT_DEGRADED) {
+    bool is_up = verdict == VERDICT_OK || verdict == VERDICT_DEGRADED;
+    if (is_up && !can_switch_over(ctx)) {
+        SET_REMEDY(ctx, "Repair ", from_name(ctx),
+                   ", or stop all of its servers and fail over after the hold.");
+    } else if (is_up) {
         SET_REMEDY(ctx, "Move a region that is alive with `farshore plan switchover`, or stop ",
                    "all of its servers first.");
     } else if (verdict == VERDICT_PARTITION) {
@@ -142,15 +170,6 @@ static void remedy_life(struct guard_ctx *ctx)
         SET_REMEDY(ctx, "Repair this machine's connection to ", from_name(ctx),
                    ": the other regions reach it.");
     }
-}
-
-/* True if only a minority of servers is up, which allows neither failover nor switchover. */
-static bool has_lost_most(const struct guard_ctx *ctx)
-{
-    struct region_view view;
-    view_region(ctx->model, ctx->from, &view);
-    return view.verdict == VERDICT_DEGRADED && view.servers_up > 0 &&
-           2 * view.servers_up <= view.servers;
 }
 
 static void check_death(struct guard_ctx *ctx)
@@ -175,10 +194,7 @@ static void check_death(struct guard_ctx *ctx)
         return;
     }
     if (verdict != VERDICT_DOWN) {
-        FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is ", verdict_name,
-             has_lost_most(ctx) ? ": most of its servers are down, and its streams have no quorum. "
-                                  "Stop the remaining servers, then fail over after the hold"
-                                : explain_not_dead(verdict));
+        FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is ", verdict_name, explain_not_dead(ctx));
         remedy_life(ctx);
         return;
     }

@@ -47,10 +47,10 @@ bool judge_has_reported(const struct model *model, uint32_t region)
         if (row->region != region || row->state != SERVER_UP || !row->has_jetstream) {
             continue;
         }
-        if (row->streams_mono_ns == NEVER && row->leads_mono_ns == NEVER) {
+        if (!server_has_listed(row)) {
             return false;
         }
-        reported++;
+        reported += row->is_disabled ? 0 : 1;
     }
     return reported > 0 && judge_answers(model, region);
 }

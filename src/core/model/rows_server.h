@@ -161,4 +161,10 @@ void server_move(struct model *model, uint32_t server, uint32_t region);
 /* Index a row that was read from a snapshot; a free one needs nothing. */
 bool server_adopt(struct model *model, uint32_t server);
 
+/* Is it known which streams the server runs? With JetStream disabled, it runs none. */
+static inline bool server_has_listed(const struct server_row *row)
+{
+    return row->streams_mono_ns != NEVER || row->leads_mono_ns != NEVER || row->is_disabled;
+}
+
 #endif

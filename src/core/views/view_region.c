@@ -139,7 +139,7 @@ void view_server(const struct model *model, size_t index, struct server_view *ou
     out->connections_delta_60s = series_delta(&row->clients);
     out->has_jetstream = row->has_jetstream;
     out->has_gate = row->has_gate;
-    out->has_listed_streams = row->streams_mono_ns != NEVER || row->leads_mono_ns != NEVER;
+    out->has_listed_streams = server_has_listed(row);
     out->is_meta_leader = judge_is_meta_leader(model, server);
     out->is_lameduck = row->is_lameduck;
     out->is_via_other = is_up && model_age(model, row->own_mono_ns) > MISSES * model->interval_ns;

@@ -91,7 +91,7 @@ static void post_list(unsigned server)
                                       .has_config = is_polling_configs,
                                       .has_consumers = is_polling_configs,
                                       .is_disabled = is_disabled,
-                                      .is_complete = true}};
+                                      .is_complete = !is_disabled}};
     world_post(&world, &end);
 }
 

@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/guard.h"
 #include "farshore/core/plan.h"
+#include "farshore/core/view_coverage.h"
 #include "support/core/names_world.h"
 
 #define IN_BOTH                                                                                    \
@@ -179,6 +181,49 @@ static void a_region_that_has_disabled_jetstream_is_critical(void **state)
     assert_int_equal(alarms().counts[ALARM_NO_WRITES], 0);
 }
 
+static void a_server_with_jetstream_disabled_has_no_streams_to_wait_for(void **state)
+{
+    struct coverage_view coverage;
+    (void)state;
+    disabled_servers = 0x20;
+    start_later();
+    pass(5);
+    view_coverage(world.model, &coverage);
+    assert_true(coverage.is_known);
+    assert_true(world_server(&world, "rg2-n3").has_listed_streams);
+}
+
+static bool suggests_switchover(void)
+{
+    struct guard_report report;
+    const struct plan_facts facts = {.is_dry = true};
+    bool is_so = false;
+    plan_destroy(plan);
+    plan =
+        plan_make(world.model, &facts, &(struct plan_request){.verb = VERB_FAILOVER}, alloc_heap());
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    assert_string_equal(guard_first_obstacle(&report)->id, "G1");
+    for (uint32_t i = 0; i < report.count; i++) {
+        is_so = is_so || strstr(report.rows[i].text, "switchover") != NULL ||
+                strstr(report.rows[i].remedy, "switchover") != NULL;
+    }
+    guard_report_end(&report);
+    return is_so;
+}
+
+static void a_refused_failover_suggests_a_switchover_only_while_the_streams_work(void **state)
+{
+    (void)state;
+    assert_true(suggests_switchover());
+    disabled_servers = RG1;
+    pass(20);
+    assert_false(suggests_switchover());
+    disabled_servers = 0;
+    world.is_alive[1] = world.is_alive[2] = false;
+    pass(20);
+    assert_false(suggests_switchover());
+}
+
 static void a_region_whose_raft_groups_have_stopped_needs_no_probe_for_the_alarm(void **state)
 {
     (void)state;
@@ -276,6 +321,8 @@ int main(void)
         TEST(a_mirror_without_a_quorum_is_left_out_until_it_has_one),
         TEST(an_empty_mirror_without_a_quorum_is_worked_around),
         TEST(a_region_that_has_disabled_jetstream_is_critical),
+        TEST(a_server_with_jetstream_disabled_has_no_streams_to_wait_for),
+        TEST(a_refused_failover_suggests_a_switchover_only_while_the_streams_work),
         TEST(a_region_whose_raft_groups_have_stopped_needs_no_probe_for_the_alarm),
         TEST(probes_that_fail_for_longer_than_an_election_are_an_alarm),
         TEST(a_probe_that_never_succeeded_counts_only_beside_a_missing_quorum),
