@@ -151,6 +151,7 @@ fs_lab_test(keep_names_pull_again keep_names/pull_again.py 180 RUNS farshore PAR
 fs_lab_test(keep_names_applications keep_names/applications.py 150 RUNS farshore PARTS)
 fs_lab_test(keep_names_retire keep_names/retire.py 300 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_repair keep_names/repair.py 240 RUNS farshore PARTS TIMEOUT 1800)
+fs_lab_test(keep_names_next keep_names/next.py 150 RUNS farshore stop_at PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_alarms keep_names/alarms.py 180 RUNS farshore PARTS)
 fs_lab_test(keep_names_empty keep_names/empty.py 180 RUNS farshore stop_at PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_restored keep_names/restored.py 150 RUNS farshore PARTS TIMEOUT 1800)

@@ -61,6 +61,7 @@ struct evt_move {
     int64_t index;
     const char *verb, *from, *to;
     const char *account, *account_key, *stream;
+    const char *mirror; /* NULL in recordings of earlier releases */
 };
 
 /* The members of struct preview (preview.h). All are NULL once no obstacle is known. */

@@ -65,7 +65,9 @@ enum life_state {
     LIFE_MOVING,
     LIFE_MISPLACED,
     LIFE_TWO_WRITERS,
-    LIFE_CONFLICT,
+    LIFE_NAME_TAKEN,
+    LIFE_CLOSED,
+    LIFE_DELETED,
     LIFE_STATES,
 };
 

@@ -152,6 +152,7 @@ static void put_summary(const struct writer *writer, struct json_span moves, str
             json_text(&out, "account", head.account);
             json_text(&out, "account_key", head.account_key);
             json_text(&out, "stream", head.stream);
+            json_text(&out, "mirror", head.mirror);
             json_close(&out, '}');
         }
     }

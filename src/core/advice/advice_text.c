@@ -12,6 +12,7 @@
 #include "core/util/line.h"
 
 #include "farshore/base/duration.h"
+#include "farshore/core/view_account.h"
 
 #define NAME_SHOWN 48 /* bytes */
 
@@ -56,6 +57,23 @@ void step_say_names(struct step_view *out, const char *first, uint32_t count)
         step_say(out, " and ");
         text_count(out, (int64_t)count - 1, " more", " more");
     }
+}
+
+void step_name_stream(const struct situation *now, const char *account, const char *stream,
+                      struct step_view *out)
+{
+    out->account = now->model != NULL && view_has_several_accounts(now->model) ? account : NULL;
+    out->stream = stream;
+}
+
+void step_name_command(const char *verb, struct step_view *out)
+{
+    char command[ADVICE_BYTES];
+    out->verb = NULL;
+    out->plan = verb;
+    out->has_from = true;
+    step_command(out, command);
+    LINE_ADD(out->text, ADVICE_BYTES, ": `farshore ", command, "`");
 }
 
 /* Append a text such as "lose 1,204-1,814 messages (+320/s)". */
@@ -471,20 +489,6 @@ void step_text_dead_observer(const struct step_region *region, struct step_view 
     step_say(out, region->now->dead_observer);
     step_say(out, ": it has stopped saving the state");
     step_cost(out, "without it, a failover takes longer and redelivers more messages");
-}
-
-void step_text_bare(const struct step_region *region, struct step_view *out)
-{
-    const struct situation *now = region->now;
-    step_say(out, "create a mirror of ");
-    step_say_names(out, now->coverage.stream, now->coverage.bare);
-    step_say(out, " in ");
-    step_say(out, now->coverage.standby);
-    step_say(out, ": a failover from ");
-    step_say(out, region->name);
-    step_say(out, now->coverage.bare > 1 ? " would lose all their messages"
-                                         : " would lose all its messages");
-    step_cost(out, "or list streams that may be lost under objectives.accept_loss");
 }
 
 void step_text_clearing(const struct step_region *region, struct step_view *out)

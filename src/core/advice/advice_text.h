@@ -15,6 +15,12 @@
 /* Used instead of advice to start a run while another run is in progress. */
 void step_text_acting(const struct situation *now, struct step_view *out);
 
+/* Limit the step's command to one stream. */
+void step_name_stream(const struct situation *now, const char *account, const char *stream,
+                      struct step_view *out);
+/* Give the step this verb with --from, and append its command to the text: no console key has it. */
+void step_name_command(const char *verb, struct step_view *out);
+
 void step_text_blind(const struct step_region *region, struct step_view *out);
 void step_text_refilling(const struct step_region *region, struct step_view *out);
 void step_text_partition(const struct step_region *region, struct step_view *out);
@@ -39,7 +45,6 @@ void step_text_unreported(const struct step_region *region, struct step_view *ou
 void step_text_late(const struct step_region *region, struct step_view *out);
 void step_text_no_lock(const struct step_region *region, struct step_view *out);
 void step_text_dead_observer(const struct step_region *region, struct step_view *out);
-void step_text_bare(const struct step_region *region, struct step_view *out);
 void step_text_clearing(const struct step_region *region, struct step_view *out);
 void step_text_trouble(const struct step_region *region, struct step_view *out);
 void step_text_retired(const struct step_region *region, struct step_view *out);
@@ -52,9 +57,6 @@ void step_say_names(struct step_view *out, const char *first, uint32_t count);
 void step_text_obstacle(const struct step_region *region, struct step_view *out);
 void step_text_disabled(const struct step_region *region, struct step_view *out);
 void step_text_no_writes(const struct step_region *region, struct step_view *out);
-void step_text_broken(const struct step_region *region, struct step_view *out);
-void step_text_leaderless(const struct step_region *region, struct step_view *out);
-void step_text_empty_broken(const struct step_region *region, struct step_view *out);
 void step_text_cancel(const struct step_region *region, struct step_view *out);
 void step_text_misplaced(const struct step_region *region, struct step_view *out);
 void step_text_paused(const struct step_region *region, struct step_view *out);
@@ -69,6 +71,7 @@ void step_text_split(const struct step_region *region, struct step_view *out);
 void step_text_back(const struct step_region *region, struct step_view *out);
 void step_text_open(const struct step_region *region, struct step_view *out);
 void step_text_unfinished(const struct step_region *region, struct step_view *out);
+void step_text_in_snapshot(const struct step_region *region, struct step_view *out);
 void step_text_unserved(const struct step_region *region, struct step_view *out);
 void step_text_parted(const struct step_region *region, struct step_view *out);
 
@@ -83,6 +86,13 @@ void step_text_waiting(const struct step_region *region, struct step_view *out);
 void step_text_harm(const struct step_region *region, struct step_view *out);
 void step_text_unplanned(const struct step_region *region, struct step_view *out);
 void step_text_unprotected(const struct step_region *region, struct step_view *out);
+
+/* advice_text_mirrors.c */
+void step_text_bare(const struct step_region *region, struct step_view *out);
+void step_text_broken(const struct step_region *region, struct step_view *out);
+void step_text_leaderless(const struct step_region *region, struct step_view *out);
+void step_text_empty_broken(const struct step_region *region, struct step_view *out);
+void step_text_tailless(const struct step_region *region, struct step_view *out);
 
 /* advice_text_domains.c */
 void step_text_fence_returned(const struct step_region *region, struct step_view *out);

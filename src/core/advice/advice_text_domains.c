@@ -7,27 +7,9 @@
  */
 #include "advice_text.h"
 #include "core/util/line.h"
-#include "farshore/core/view_account.h"
 
 #define TEXT(out, ...) LINE_ADD((out)->text, ADVICE_BYTES, __VA_ARGS__)
 #define COST(out, ...) LINE_ADD((out)->cost, ADVICE_BYTES, __VA_ARGS__)
-
-static void name_stream(const struct situation *now, const char *account, const char *stream,
-                        struct step_view *out)
-{
-    out->account = now->model != NULL && view_has_several_accounts(now->model) ? account : NULL;
-    out->stream = stream;
-}
-
-static void name_command(const char *verb, struct step_view *out)
-{
-    char command[ADVICE_BYTES];
-    out->verb = NULL;
-    out->plan = verb;
-    out->has_from = true;
-    step_command(out, command);
-    TEXT(out, ": `farshore ", command, "`");
-}
 
 /* Were all of the region's origins failed over, so that a fence of the whole region is right? */
 static bool is_abandoned(const struct step_region *region)
@@ -39,12 +21,12 @@ void step_text_fence_returned(const struct step_region *region, struct step_view
 {
     TEXT(out, "fence ");
     if (!is_abandoned(region) && region->open_loser.stream != NULL) {
-        name_stream(region->now, region->open_loser.account, region->open_loser.stream, out);
+        step_name_stream(region->now, region->open_loser.account, region->open_loser.stream, out);
         TEXT(out, out->stream, " in ");
     }
     TEXT(out, region->name, ", and keep clients away");
     if (out->stream != NULL || region->role != ROLE_PRIMARY) {
-        name_command("fence", out);
+        step_name_command("fence", out);
     } else {
         TEXT(out, ": its old origins accept writes");
     }
@@ -68,9 +50,9 @@ void step_text_two_writers(const struct step_region *region, struct step_view *o
              " in the region that its clients should not use: `farshore plan fence --from REGION "
              "--streams STREAM`");
     } else {
-        name_stream(now, alarm->account, alarm->stream, out);
+        step_name_stream(now, alarm->account, alarm->stream, out);
         TEXT(out, "fence ", alarm->stream, " in ", region->name);
-        name_command("fence", out);
+        step_name_command("fence", out);
     }
     alarm_print(text, alarm, now->alarms.counts[ALARM_TWO_WRITERS] - 1);
     COST(out, text, "; after the fence, demote loses nothing");
@@ -78,9 +60,10 @@ void step_text_two_writers(const struct step_region *region, struct step_view *o
 
 void step_text_demote_loser(const struct step_region *region, struct step_view *out)
 {
-    name_stream(region->now, region->fenced_accident.account, region->fenced_accident.stream, out);
+    step_name_stream(region->now, region->fenced_accident.account, region->fenced_accident.stream,
+                     out);
     TEXT(out, "make ", out->stream, " in ", region->name, " a mirror again");
-    name_command("demote", out);
+    step_name_command("demote", out);
     COST(out, "demote first copies the messages that only ", region->name,
          " has; until then the stream has no mirror");
 }

@@ -207,6 +207,16 @@ void step_text_unfinished(const struct step_region *region, struct step_view *ou
     COST(out, ": until then its writes, reads and consumers may fail");
 }
 
+void step_text_in_snapshot(const struct step_region *region, struct step_view *out)
+{
+    step_name_stream(region->now, region->in_snapshot.account, region->in_snapshot.stream, out);
+    TEXT(out, "unfence ");
+    step_say_names(out, out->stream, 1);
+    step_name_command("unfence", out);
+    LINE_ADD(out->cost, ADVICE_BYTES, "until then its writes are failing; ", region->name,
+             " has all its messages, and a stopped failover has deleted its mirror");
+}
+
 void step_text_unserved(const struct step_region *region, struct step_view *out)
 {
     if (advise_open_run(region->now, out)) {

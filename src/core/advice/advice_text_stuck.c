@@ -92,47 +92,6 @@ void step_text_no_writes(const struct step_region *region, struct step_view *out
     }
 }
 
-/* A restart replays the entry that stopped the replica, so it helps only if the disk was at fault. */
-void step_text_broken(const struct step_region *region, struct step_view *out)
-{
-    bool has_origin = region->verdict == VERDICT_OK && region->is_broken_origin_up;
-    out->region = region->target;
-    step_say(out, has_origin ? "delete mirror " : "check the server log for mirror ");
-    step_say_names(out, region->broken.first, region->broken.count);
-    LINE_ADD(out->text, ADVICE_BYTES, has_origin ? " and create it again" : "",
-             ": it has no quorum, and its replica on ", region->broken_server, " has stopped");
-    step_cost(out, "a restart helps only after a disk fault; ");
-    if (has_origin) {
-        LINE_ADD(out->cost, ADVICE_BYTES, "until then ", region->broken_origin.stream,
-                 " cannot be failed over with its messages");
-    } else {
-        LINE_ADD(out->cost, ADVICE_BYTES, "otherwise wait for ", region->name,
-                 ", or give up the messages with `farshore plan failover --create-empty STREAM`");
-    }
-}
-
-void step_text_leaderless(const struct step_region *region, struct step_view *out)
-{
-    out->region = region->target;
-    step_say(out, "check the server logs for mirror ");
-    step_say_names(out, region->leaderless.first, region->leaderless.count);
-    step_say(out, ": it has no leader");
-    step_cost(out,
-              "until then it copies nothing; if this lasts, delete the mirror and create it again");
-}
-
-void step_text_empty_broken(const struct step_region *region, struct step_view *out)
-{
-    out->plan = "failover";
-    out->creates_empty = true;
-    out->account = region->broken_origin.account;
-    out->stream = region->broken_origin.stream;
-    step_say(out, "run `farshore plan failover --create-empty ");
-    step_say_names(out, out->stream, 1);
-    step_say(out, "`: its mirror has no quorum, and holds no message");
-    step_cost(out, "the stream starts empty, without the messages that only its origin has");
-}
-
 void step_text_cancel(const struct step_region *region, struct step_view *out)
 {
     out->verb = "failover";

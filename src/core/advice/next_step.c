@@ -78,6 +78,12 @@ static bool fits_fenced_accident(const struct step_region *region)
     return region->fenced_accident.stream != NULL && region->verdict == VERDICT_OK;
 }
 
+static bool fits_in_snapshot(const struct step_region *region)
+{
+    return region->in_snapshot.stream != NULL && step_region_is_up(region) &&
+           region->now->has_quorum == TRI_YES && region->now->has_lock != TRI_NO;
+}
+
 static bool fits_unfinished(const struct step_region *region)
 {
     return region->now->unfinished.region == region && region->now->has_quorum == TRI_YES &&
@@ -453,6 +459,11 @@ static bool fits_bare(const struct step_region *region)
     return region->role == ROLE_PRIMARY && region->now->coverage.bare > 0;
 }
 
+static bool fits_tailless(const struct step_region *region)
+{
+    return region->tailless.count > 0;
+}
+
 static bool fits_misplaced(const struct step_region *region)
 {
     return has_alarm(region, ALARM_MISPLACED);
@@ -542,6 +553,7 @@ static const struct rule rules[] = {
     {STEP_RESTART, SEV_CRIT, fits_stuck, step_text_keeper},
     {STEP_FENCE, SEV_CRIT, fits_split_domain, step_text_fence_returned},
     {STEP_FENCE, SEV_CRIT, fits_split, step_text_split},
+    {STEP_UNFENCE, SEV_CRIT, fits_in_snapshot, step_text_in_snapshot},
     {STEP_FINISH, SEV_CRIT, fits_unfinished, step_text_unfinished},
     {STEP_WAIT, SEV_CRIT, fits_stale, step_text_stale},
     {STEP_WAIT, SEV_CRIT, fits_back, step_text_back},
@@ -616,6 +628,7 @@ static const struct rule rules[] = {
     {STEP_WAIT, SEV_UNKNOWN, fits_unjudged, step_text_unjudged},
     {STEP_WATCH, SEV_WARN, fits_dead_observer, step_text_dead_observer},
     {STEP_WATCH, SEV_WARN, fits_paused, step_text_paused},
+    {STEP_WATCH, SEV_WARN, fits_tailless, step_text_tailless},
     {STEP_MOVE_LEADER, SEV_INFO, fits_move, step_text_move},
     {STEP_NOTHING, SEV_OK, fits_healthy, step_text_healthy},
 };
@@ -663,7 +676,7 @@ static bool is_for_run(const struct rule *rule)
            rule->fits == fits_blocked_of_dead || rule->fits == fits_blocked_foreign ||
            rule->fits == fits_diverted || rule->fits == fits_paused ||
            rule->fits == fits_leaderless || rule->fits == fits_empty_broken ||
-           rule->fits == fits_misplaced;
+           rule->fits == fits_misplaced || rule->fits == fits_tailless || rule->fits == fits_bare;
 }
 
 /* The default verb for a step of this kind. The rule's text function may override it. */

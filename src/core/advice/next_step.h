@@ -80,8 +80,9 @@ struct step_region {
     struct step_stream_name broken_origin;
     bool is_broken_empty; /* it holds no message */
     bool is_broken_origin_up;
-    bool is_only_broken;                 /* no other mirror is left to promote */
-    struct stream_count leaderless;      /* mirrors of its streams that no server leads */
+    bool is_only_broken;            /* no other mirror is left to promote */
+    struct stream_count leaderless; /* mirrors of its streams that no server leads */
+    struct stream_count tailless;   /* its origins without a tail mirror, while others have one */
     struct stream_count misplaced_moves; /* streams of other regions that are moving here */
     uint32_t paused; /* controllers that deploy to it, and that farshore has left paused */
     bool may_resume; /* resuming them would take no pods from the users */
@@ -96,6 +97,8 @@ struct step_region {
     const char *misplaced; /* a displaced one whose placement names this region again; NULL none */
     /* Across domains, one of each: failed over and not fenced; promoted by accident and fenced. */
     struct step_stream_name open_loser, fenced_accident;
+    struct step_stream_name
+        in_snapshot; /* a fenced origin whose mirror a stopped run has deleted */
 };
 
 struct situation {

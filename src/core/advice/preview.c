@@ -105,7 +105,9 @@ static struct plan *make_plan(const struct model *model, struct plan_request req
                               enum plan_verb verb, const struct fs_alloc *alloc)
 {
     request.verb = verb;
-    request.keeps_names = verb_has(verb, VERB_TAKES_KEEP_NAMES) && model->keeps_names;
+    if (verb_has(verb, VERB_TAKES_KEEP_NAMES)) {
+        request.keeps_names = model->keeps_names;
+    }
     return plan_make(model, &assumed, &request, alloc);
 }
 

@@ -21,6 +21,7 @@
 #include "farshore/core/plan_names.h"
 #include "farshore/core/preview.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_kube.h"
@@ -134,7 +135,8 @@ static const char *find_refusal(const struct model *model, const struct mirror_r
     if (json_is_text(copy, "discard", "new") &&
         ((most_msgs > 0 && row->msgs >= most_msgs) ||
          (most_bytes > 0 && row->bytes > most_bytes - most_bytes / 4))) {
-        return "it is stuck, and full with discard new: raise its limits";
+        return "it is stuck, and full with discard new: delete it, and create it with higher "
+               "limits";
     }
     if (json_is_true(origin, "allow_rollup_hdrs") && !json_is_true(copy, "allow_rollup_hdrs")) {
         return "it is stuck, probably on a roll-up: set its allow_rollup_hdrs";
@@ -259,8 +261,10 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     if (is_late(model, mirror)) {
         region->late_name = region->late++ == 0 ? stream->stream : region->late_name;
     }
+    /* The advice for a stream without a mirror says more than that one was deleted. */
+    bool is_missing = stream->gone_mono_ns != NEVER && out->coverage.bare > 0;
     const char *sickness =
-        out->sick == NULL ? mirror_problem(model, mirror, region->asleep > 0) : NULL;
+        out->sick == NULL && !is_missing ? mirror_problem(model, mirror, region->asleep > 0) : NULL;
     if (sickness != NULL) {
         out->sick = stream->stream;
         out->sickness = sickness;
@@ -359,6 +363,59 @@ static void read_displaced(const struct model *model, struct situation *out)
         }
         if (stream_copies(model, row) < COPY_ELSEWHERE) {
             here->served = here->serves++ == 0 ? row->stream : here->served;
+        }
+    }
+}
+
+static bool can_have_tail(const struct model *model, const struct stream_row *origin)
+{
+    struct strbuf consumers;
+    strbuf_init(&consumers, model->alloc);
+    strbuf_put_char(&consumers, '[');
+    for (uint32_t at = origin->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
+        if (model->consumers[at].raw != NULL) {
+            STRBUF_PUT(&consumers, consumers.length > 1 ? "," : "",
+                       "{\"config\":", model->consumers[at].raw, "}");
+        }
+    }
+    strbuf_put_char(&consumers, ']');
+    bool is_from_2_15 = versions_all_from(model, ROW_NONE, 2, 15, 0) == TRI_YES;
+    bool can = !consumers.has_failed &&
+               tail_mirror_obstacle(json_span_text(origin->raw_config), json_span_buf(&consumers),
+                                    is_from_2_15 ? "2.15.0" : "2.10.0") == NULL;
+    strbuf_destroy(&consumers);
+    return can;
+}
+
+static bool lacks_tail(const struct model *model, const struct stream_row *origin)
+{
+    char name[STREAM_NAME_BYTES];
+    if (origin->raw_config == NULL || !is_led(origin) || coverage_is_own(origin->stream) ||
+        !tail_mirror_name(origin->stream, name)) {
+        return false;
+    }
+    uint32_t tail = model_find_stream(model, origin->account, name);
+    return (tail == ROW_NONE || model->streams[tail].gone_mono_ns != NEVER) &&
+           stream_life(model, origin) == LIFE_PROTECTED && can_have_tail(model, origin);
+}
+
+/* Tail mirrors are optional, so one counts as missing only where the deployment uses them. */
+static void read_tailless(const struct model *model, struct situation *out)
+{
+    uint32_t tails = 0;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->sources != NULL && row->gone_mono_ns == NEVER &&
+            tail_mirror_origin(row->stream) != NULL) {
+            tails++;
+        }
+    }
+    for (uint32_t i = 0; tails > 0 && tails < model->shown_count && i < model->shown_count; i++) {
+        const struct mirror_row *mirror = &model->mirrors[model->shown[i]];
+        const struct stream_row *origin = &model->streams[mirror->origin];
+        if (origin->region < out->region_count && is_first_away(model, mirror, origin->region) &&
+            judge_has_reported(model, origin->region) && lacks_tail(model, origin)) {
+            count_stream(&out->regions[origin->region].tailless, origin->stream);
         }
     }
 }
@@ -558,7 +615,8 @@ static enum tri has_lock(const struct model *model, const char **home)
     }
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
-        if (row->name == NULL || row->state != SERVER_UP || !row->has_jetstream) {
+        if (row->name == NULL || row->state != SERVER_UP || !row->has_jetstream ||
+            row->is_disabled) {
             continue;
         }
         if (row->streams_mono_ns == NEVER) {
@@ -609,6 +667,36 @@ static void read_unfinished(struct situation *out)
         out->unfinished.region = to;
         out->unfinished.run = is_silent && out->obstacle.text == NULL ? out->open_failover : NULL;
         out->unfinished.verb = is_silent ? name_of(&names_plan_verb, verb) : "reclaim";
+    }
+}
+
+/* Only a run's record shows that a fenced origin's mirror is gone, and was not promoted. */
+static void read_snapshots(const struct model *model, struct situation *out)
+{
+    for (uint32_t i = 0; i < model->move_count; i++) {
+        const struct move_row *move = &model->moves[i];
+        const char *account = view_account_name(model, move->account_key);
+        uint32_t from = model_find_region(model, move->from);
+        uint32_t to = model_find_region(model, move->to);
+        if (account == NULL || !model_is_name(move->mirror) || from >= out->region_count ||
+            to == ROW_NONE || !judge_answers(model, to) || !judge_has_reported(model, to)) {
+            continue;
+        }
+        uint32_t origin = model_find_stream_in(model, from, account, move->stream);
+        uint32_t mirror = model_find_stream_in(model, to, account, move->mirror);
+        if (origin == ROW_NONE || model->streams[origin].region != from) {
+            continue;
+        }
+        const struct stream_row *row = &model->streams[origin];
+        const struct life_evidence evidence = {
+            stream_last_role(model, row),
+            mirror != ROW_NONE ? stream_last_role(model, &model->streams[mirror])
+                               : STREAM_IS_ABSENT,
+            0};
+        if (life_state_of(&evidence) == LIFE_IN_SNAPSHOT &&
+            life_next(out->strategy, VERB_UNFENCE, LIFE_IN_SNAPSHOT) != NULL) {
+            out->regions[from].in_snapshot = (struct step_stream_name){row->account, row->stream};
+        }
     }
 }
 
@@ -709,6 +797,24 @@ static void read_paused(const struct model *model, uint32_t region, struct step_
     out->may_resume = !has_nack && (is_in_sync || out->role == ROLE_STANDBY);
 }
 
+static void read_quorum(const struct model *model, struct role_pair roles, struct situation *out)
+{
+    struct quorum_advice advice;
+    view_quorum_advice(model, &advice);
+    out->is_account_only = !model_has_system_account(model);
+    out->has_rescue = out->is_account_only ? TRI_UNKNOWN : advice.has_rescue;
+    out->has_quorum = model->meta.has_quorum;
+    out->has_lock = has_lock(model, &out->lock_home);
+    out->alive = model->meta.alive;
+    out->size = model->meta.size;
+    out->quorum = model->meta.quorum;
+    uint32_t leader = model->meta.leader;
+    out->leader_region =
+        leader != ROW_NONE ? model->regions[model->servers[leader].region].name : NULL;
+    out->survives_primary =
+        roles.primary != ROW_NONE ? judge_survives(model, roles.primary) : TRI_UNKNOWN;
+}
+
 void situation_read(const struct model *model, struct situation *out)
 {
     memset(out, 0, sizeof(*out));
@@ -735,16 +841,20 @@ void situation_read(const struct model *model, struct situation *out)
         out->is_blind = out->is_blind || out->regions[i].verdict == VERDICT_BLIND;
     }
     read_successors(model, out);
+    view_coverage(model, &out->coverage);
     read_mirrors(model, roles.standby, out);
     read_displaced(model, out);
+    if (strategy_erases_origins(out->strategy)) {
+        read_tailless(model, out);
+    }
     view_alarms(model, &out->alarms);
     read_dns(model, out);
     read_runs(model, out);
     read_unfinished(out);
+    read_snapshots(model, out);
     struct acting_view acting;
     view_acting(model, &acting);
     text_copy(out->acting, sizeof(out->acting), acting.is_acting ? acting.brief : "");
-    view_coverage(model, &out->coverage);
     read_servers(model, out);
     for (uint32_t i = 0; i < out->region_count; i++) {
         /* This scans all mirrors. For other regions, it is computed only if the step names them. */
@@ -757,20 +867,7 @@ void situation_read(const struct model *model, struct situation *out)
             read_paused(model, i, &out->regions[i]);
         }
     }
-    struct quorum_advice advice;
-    view_quorum_advice(model, &advice);
-    out->is_account_only = !model_has_system_account(model);
-    out->has_rescue = out->is_account_only ? TRI_UNKNOWN : advice.has_rescue;
-    out->has_quorum = model->meta.has_quorum;
-    out->has_lock = has_lock(model, &out->lock_home);
-    out->alive = model->meta.alive;
-    out->size = model->meta.size;
-    out->quorum = model->meta.quorum;
-    uint32_t leader = model->meta.leader;
-    out->leader_region =
-        leader != ROW_NONE ? model->regions[model->servers[leader].region].name : NULL;
-    out->survives_primary =
-        roles.primary != ROW_NONE ? judge_survives(model, roles.primary) : TRI_UNKNOWN;
+    read_quorum(model, roles, out);
 }
 
 void preview_choose(const struct model *model, struct step_view *out)

@@ -325,6 +325,7 @@ static void set_move(struct model *model, struct move_row *row, const struct evt
     model_set_text(model, &row->account, event->account);
     model_set_text(model, &row->account_key, event->account_key);
     model_set_text(model, &row->stream, event->stream);
+    model_set_text(model, &row->mirror, event->mirror);
 }
 
 static void apply_move(struct model *model, const struct event *any)
@@ -390,6 +391,7 @@ static const struct event_field move_fields[] = {
     TEXT("account", move.account),
     TEXT("account_key", move.account_key),
     TEXT("stream", move.stream),
+    TEXT("mirror", move.mirror),
 };
 
 static const struct event_info events[] = {
@@ -501,6 +503,7 @@ static const struct state_field move_columns[] = {
     COLUMN("account", account, STATE_TEXT),
     COLUMN("account_key", account_key, STATE_TEXT),
     COLUMN("stream", stream, STATE_TEXT),
+    COLUMN_ADDED("mirror", mirror, STATE_TEXT),
 };
 #undef ROW
 

@@ -504,7 +504,8 @@ static bool is_config_needed(const struct model *model, const struct stream_row 
     return row->first_mirror != ROW_NONE || row->successor != NULL || row->sources != NULL ||
            has_home || may_be_paired || own_is_lock(row->stream) ||
            sourcing_find(model, row, &(uint32_t){0}) > 0 ||
-           tail_mirror_origin(row->stream) != NULL || may_be_emptied(model, row);
+           tail_mirror_origin(row->stream) != NULL || may_be_emptied(model, row) ||
+           config_is_parked(raw);
 }
 
 static void apply_stream_config(struct model *model, const struct event *any)

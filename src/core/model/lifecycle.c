@@ -19,7 +19,7 @@ static const struct life_state_info states[LIFE_STATES] = {
     [LIFE_DOWN] = {"down", "The origin's region is dead, or it was moving and has no quorum without a dead region. The mirror is alive.", 0},
     [LIFE_LOST] = {"lost", "The origin's region is dead, and no other region has a copy.", 0},
     [LIFE_FENCED] = {"fenced", "The origin has given up its subjects, and nothing has taken them.", 0},
-    [LIFE_IN_SNAPSHOT] = {"in a snapshot", "The mirror was deleted for a promotion by restore, and is not restored yet.", LIFE_NEEDS_SUPER_CLUSTER},
+    [LIFE_IN_SNAPSHOT] = {"in a snapshot", "The origin is fenced, and its mirror was deleted for a promotion by restore. A resume on that run's machine restores it.", LIFE_NEEDS_SUPER_CLUSTER},
     [LIFE_UNOPENED] = {"unopened", "The mirror has stopped mirroring, and lacks the origin's subjects.", 0},
     [LIFE_PROMOTED] = {"promoted", "The former mirror accepts the writes, and the origin is fenced or dead.", LIFE_WRITABLE},
     [LIFE_ERASED] = {"erased", "The old origin is deleted, and the former mirror has the messages.", LIFE_HALFWAY},
@@ -30,7 +30,9 @@ static const struct life_state_info states[LIFE_STATES] = {
     [LIFE_MOVING] = {"moving", "The servers are moving the origin between the regions, and then its mirror, unless that was deleted for the move.", LIFE_HALFWAY | LIFE_WRITABLE | LIFE_NEEDS_SUPER_CLUSTER},
     [LIFE_MISPLACED] = {"misplaced", "The servers are moving the origin to a dead region, and cancelling that returns it to its replicas.", LIFE_NEEDS_SUPER_CLUSTER},
     [LIFE_TWO_WRITERS] = {"two writers", "The origin and the former mirror both accept writes.", LIFE_UNEXPECTED},
-    [LIFE_CONFLICT] = {"conflict", "Another client has created or deleted one of the two streams.", LIFE_UNEXPECTED},
+    [LIFE_NAME_TAKEN] = {"name taken", "Another client has created a stream with the origin's name, and the former mirror accepts the writes.", LIFE_UNEXPECTED | LIFE_WRITABLE},
+    [LIFE_CLOSED] = {"closed", "The former mirror is fenced, and the stream with the origin's name is dead or another client's.", LIFE_UNEXPECTED},
+    [LIFE_DELETED] = {"deleted", "Another client has deleted the stream that had the writes. farshore does not undo that, and leaves a remaining mirror alone.", LIFE_UNEXPECTED},
 };
 
 #define IS(role) (1u << STREAM_IS_##role)
@@ -55,10 +57,11 @@ static const struct {
     {0,                           ANY,           IS(UNKNOWN),               LIFE_UNKNOWN},
     {FACT_MOVING,                 RESPONDS,      ANY,                       LIFE_MOVING},
     {FACT_MOVING,                 IS(DEAD),      ANY,                       LIFE_MISPLACED},
-    {FACT_MOVING,                 ANY,           ANY,                       LIFE_CONFLICT},
+    {FACT_MOVING,                 IS(FENCED),    ANY,                       LIFE_FENCED},
+    {FACT_MOVING,                 ANY,           ANY,                       LIFE_DELETED},
     {0,                           IS(DEAD),      IS(MIRROR),                LIFE_DOWN},
     {0,                           IS(DEAD),      IS(WRITER),                LIFE_PROMOTED},
-    {0,                           IS(DEAD),      IS(ABSENT) | IS(DEAD),     LIFE_LOST},
+    {0,                           IS(DEAD),      MISSING | IS(DEAD),        LIFE_LOST},
     {0,                           IS(FENCED),    IS(MIRROR) | IS(DEAD),     LIFE_FENCED},
     {0,                           IS(FENCED),    SOURCE,                    LIFE_PROMOTED},
     {0,                           IS(FENCED),    MISSING,                   LIFE_IN_SNAPSHOT},
@@ -70,7 +73,9 @@ static const struct {
     {FACT_AT_GOAL,                IS(WRITER),    ANY,                       LIFE_REMIRRORING},
     {FACT_ONE_REGION,             IS(WRITER),    IS(MIRROR),                LIFE_UNPROTECTED},
     {0,                           IS(WRITER),    IS(MIRROR),                LIFE_PROTECTED},
-    {0,                           IS(WRITER),    IS(ABSENT) | IS(DEAD),     LIFE_UNMIRRORED},
+    {0,                           IS(WRITER),    ANY,                       LIFE_UNMIRRORED},
+    {0,                           ANY,           IS(WRITER),                LIFE_NAME_TAKEN},
+    {0,                           ANY,           IS(FENCED),                LIFE_CLOSED},
 };
 
 #define BY(verb) (1u << VERB_##verb)
@@ -92,6 +97,8 @@ static const struct life_transition transitions[] = {
     {LIFE_UNOPENED,    LIFE_PROMOTED,    STEPS_OPEN,      BY(FAILOVER) | BY(PROMOTE), ROWS_DOMAINS},
     {LIFE_PROMOTED,    LIFE_PROMOTED,    STEPS_OPEN,      BY(FAILOVER),               ROWS_DOMAINS},
     {LIFE_FENCED,      LIFE_PROTECTED,   STEPS_UNFENCE,   BY(UNFENCE),                ALL},
+    {LIFE_IN_SNAPSHOT, LIFE_UNMIRRORED,  STEPS_UNFENCE,   BY(UNFENCE),                SUPER_CLUSTER},
+    {LIFE_CLOSED,      LIFE_NAME_TAKEN,  STEPS_UNFENCE,   BY(UNFENCE),                ALL},
     {LIFE_TWO_WRITERS, LIFE_PROMOTED,    STEPS_FENCE,     BY(FENCE),                  ALL},
     {LIFE_TWO_WRITERS, LIFE_PROMOTED,    STEPS_FENCE,     BY(FAILBACK),               ROWS_DOMAINS},
 
@@ -172,7 +179,7 @@ enum life_state life_state_of(const struct life_evidence *evidence)
             return rules[i].state;
         }
     }
-    return LIFE_CONFLICT;
+    return LIFE_DELETED;
 }
 
 const struct life_state_info *life_info(enum life_state state)

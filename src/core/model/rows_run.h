@@ -63,7 +63,7 @@ struct incident_row {
 #define MOVE_ROWS_MOST 500
 
 struct move_row {
-    char *verb, *from, *to, *account, *account_key, *stream;
+    char *verb, *from, *to, *account, *account_key, *stream, *mirror;
     unsigned traits; /* enum run_trait; derived from the verb */
 };
 

@@ -231,6 +231,8 @@ const char *plan_route_to(const struct plan *plan, const char *region)
 
 const char *plan_gives_subjects_in(const struct plan *plan)
 {
-    return plan_route_to(
-        plan, verb_has(plan->verb, VERB_RETURNS_HOME | VERB_ONLY_UNFENCES) ? plan->from : plan->to);
+    if (verb_has(plan->verb, VERB_ONLY_UNFENCES)) {
+        return plan->from; /* the other region may be dead */
+    }
+    return plan_route_to(plan, verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->from : plan->to);
 }

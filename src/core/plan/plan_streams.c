@@ -271,6 +271,33 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     plan_record_swap(ctx, stream);
 }
 
+/*
+ * A fenced stream that --streams names, and that has no counterpart left: its mirror is in a snapshot,
+ * or it is the former mirror itself. G8 stops the unfence if another stream has taken its subjects.
+ */
+static void add_lone_stream(struct plan_ctx *ctx, const struct stream_row *row)
+{
+    struct plan *plan = ctx->plan;
+    if (ctx->request->stream_count == 0 || row->gone_mono_ns != NEVER ||
+        !config_is_parked(row->raw_config) ||
+        life_next(plan->strategy, plan->verb, LIFE_IN_SNAPSHOT) == NULL) {
+        return;
+    }
+    struct plan_stream *stream = plan_new_stream(plan);
+    if (stream == NULL) {
+        return;
+    }
+    stream->account = plan_keep(plan, row->account);
+    stream->account_key = plan_keep(plan, view_account_key(ctx->model, row->account));
+    stream->origin = stream->mirror = stream->successor = plan_keep(plan, row->stream);
+    stream->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1, .rpo_ns = -1};
+    plan_set_state(plan, stream, LIFE_IN_SNAPSHOT);
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    stream->subjects = plan_read_subjects(plan, raws.own);
+    stream->config_age_ns = raws.age_ns;
+    stream->lack = plan_obstacle_of_stream(ctx, stream, &raws);
+}
+
 /* ---- selection ---- */
 
 /* The stream that the `sources` recipe created from this mirror, if it exists; otherwise the
@@ -450,6 +477,9 @@ void plan_take_streams(struct plan_ctx *ctx)
         if ((displaced != ROW_NONE || is_of_region(ctx, row)) && plan_is_asked(ctx, row) &&
             plan_find_sorted(plan, taken, row) == NULL) {
             uint32_t copy = displaced != ROW_NONE ? displaced : copy_of(ctx, row);
+            if (copy == ROW_NONE) {
+                add_lone_stream(ctx, row);
+            }
             if (copy == ROW_NONE || (copy != displaced && !verb_applies(ctx, row, copy, filter))) {
                 continue;
             }

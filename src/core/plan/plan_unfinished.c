@@ -69,7 +69,12 @@ const char *plan_recorded_config(const struct plan_ctx *ctx, const struct plan_s
     const struct plan_moves *moves = &ctx->facts->moves;
     for (size_t i = 0; i < moves->count; i++) {
         const struct plan_move *move = &moves->rows[i];
-        if (move->stream.presence == MOVE_FENCED && text_equal(move->head.stream, stream->origin) &&
+        bool is_origin =
+            move->stream.presence == MOVE_FENCED && text_equal(move->head.stream, stream->origin);
+        bool is_former_mirror = move->head.kind == MOVE_RECLAIM &&
+                                move->mirror.presence == MOVE_FENCED &&
+                                text_equal(move->head.mirror, stream->origin);
+        if ((is_origin || is_former_mirror) &&
             text_equal(move->head.account_key, stream->account_key)) {
             const char *config =
                 plan_read_object(ctx->plan, json_span_text(move->record), "config");
@@ -241,6 +246,11 @@ static const char *find_lack(struct plan_ctx *ctx, const struct plan_stream *str
         return JOIN(plan, "its move is unfinished, and ",
                     move->mirror.presence == MOVE_SILENT ? stream->mirror : stream->origin,
                     " does not respond: plan again when that stream has a leader");
+    }
+    if (stream->state == LIFE_CLOSED) {
+        return JOIN(plan, "another client has created a stream ", stream->origin,
+                    ": delete it, and plan again. Until then, `farshore plan unfence --from ",
+                    plan->to, " --streams ", stream->mirror, "` restores the writes");
     }
     if (life_is(stream->state, LIFE_UNEXPECTED)) {
         return JOIN(plan, "another client has created a stream ", stream->origin, " beside ",

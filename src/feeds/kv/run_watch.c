@@ -17,6 +17,7 @@
 
 #include <ev.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -183,20 +184,21 @@ void run_watch_read_outage(const char *text, size_t length, int64_t wall_ns, int
 void run_watch_read_moves(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
                           const struct event_sink *out)
 {
-    static const char *const keys[] = {"verb", "from", "to", "account", "account_key", "stream"};
-    char raw[STREAM_NAME_BYTES], clean[6][STREAM_NAME_BYTES];
+    static const char *const keys[] = {"verb",        "from",   "to",    "account",
+                                       "account_key", "stream", "mirror"};
+    char raw[STREAM_NAME_BYTES], clean[ARRAY_COUNT(keys)][STREAM_NAME_BYTES];
     struct event event = {.type = EVT_MOVE};
     int64_t count = 0;
     (void)wall_ns;
     (void)most_ns;
     for (struct json_list rows = json_list(json_span(text, length), "moves");
          count < MOVES_MOST && json_list_object(&rows); count++) {
-        for (size_t i = 0; i < 6; i++) {
+        for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
             bool is_text = json_get_text(rows.item, keys[i], raw, sizeof(raw));
             (void)text_clean(clean[i], sizeof(clean[i]), raw, is_text ? strlen(raw) : 0);
         }
-        event.u.move =
-            (struct evt_move){count, clean[0], clean[1], clean[2], clean[3], clean[4], clean[5]};
+        event.u.move = (struct evt_move){count,    clean[0], clean[1], clean[2],
+                                         clean[3], clean[4], clean[5], clean[6]};
         out->put(out->context, &event);
     }
     if (count == 0) {

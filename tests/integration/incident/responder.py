@@ -11,7 +11,7 @@ import sys
 import time
 
 import guards
-from on_call import DONE, REFUSED, Hold, check_resume_hint, status_problems
+from on_call import DONE, REFUSED, Hold, check_resume_hint, confirm_setup, status_problems
 
 WAIVERS = {
     "G13": "the streams were moved within the last hour",
@@ -140,7 +140,7 @@ class Responder:
                 while self.stopped_pods:
                     site.workload.spawn(self.stopped_pods.pop().split("-")[1], "pod")
                 return
-            line = first or step.get("command")
+            line = first or confirm_setup(step.get("command"))
             if line and " plan return" in line:  # the harness plays the region's return
                 line = None
             for chore in CHORES:

@@ -172,7 +172,7 @@ class Machine:
 
     def take_step(self, line):
         """Pastes NEXT's command, and the command that a plan prints."""
-        command = self.paste(line).wait()
+        command = self.paste(confirm_setup(line)).wait()
         if "plan" in shlex.split(line):
             if not (line := self.printed_run(command)):
                 return
@@ -210,6 +210,11 @@ class Machine:
                     site.bounce(name, 0)
                     restarted = time.monotonic()
             site.pause(2)
+
+
+def confirm_setup(line):
+    """On a terminal, `setup` would ask."""
+    return line + " --yes" if line and shlex.split(line)[1] == "setup" else line
 
 
 def check_resume_hint(run):

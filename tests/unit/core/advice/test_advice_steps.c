@@ -421,7 +421,8 @@ static const struct row rows[] = {
     {ROW(bare), STEP_WATCH, SEV_WARN,
      "create a mirror of ORDERS and 2 more in rg2: a failover from rg1 would lose all their "
      "messages",
-     "or list streams that may be lost under objectives.accept_loss"},
+     "run `farshore setup --mirrors`, or list streams that may be lost under "
+     "objectives.accept_loss"},
     {ROW(promoted), STEP_WATCH, SEV_WARN, "repair rg1: 0/3 servers respond", ""},
     {ROW(standby_down), STEP_WATCH, SEV_WARN, "repair rg2: 0/3 servers respond",
      "until then a failover to this region may not be possible"},

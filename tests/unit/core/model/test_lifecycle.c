@@ -35,22 +35,35 @@ static bool reaches_writes(const struct strategy *strategy, enum life_state stat
     return is_so;
 }
 
-static void only_the_listed_states_have_no_way_to_writes(void **state)
+/* Unknown is a lack of evidence, which NEXT names (test_advice_mirrors.c), and no state of the servers. */
+static void only_a_lost_or_deleted_stream_has_no_way_to_writes(void **state)
 {
-    static const char *const dead_ends[] = {"unknown, lost, in a snapshot, conflict, ",
-                                            "unknown, lost, in a snapshot, conflict, ",
-                                            "unknown, lost, conflict, "};
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(strategies); i++) {
         struct strbuf list;
         strbuf_init(&list, alloc_heap());
-        for (enum life_state life = 0; life < LIFE_STATES; life++) {
+        for (enum life_state life = LIFE_UNKNOWN + 1; life < LIFE_STATES; life++) {
             if (exists_in(strategies[i], life) && !reaches_writes(strategies[i], life, 3)) {
                 STRBUF_PUT(&list, life_info(life)->name, ", ");
             }
         }
-        assert_string_equal(list.text, dead_ends[i]);
+        assert_string_equal(list.text, "lost, deleted, ");
         strbuf_destroy(&list);
+    }
+}
+
+static void no_dead_end_has_a_stream_that_accepted_writes(void **state)
+{
+    (void)state;
+    for (unsigned at = 0; at < STREAM_ROLES * STREAM_ROLES * 2; at++) {
+        const struct life_evidence evidence = {at % STREAM_ROLES, at / STREAM_ROLES % STREAM_ROLES,
+                                               at / STREAM_ROLES / STREAM_ROLES * FACT_AT_GOAL};
+        enum life_state life = life_state_of(&evidence);
+        /* Only a stream with the origin's name can be a stranger. */
+        if ((life == LIFE_LOST || life == LIFE_DELETED) && evidence.mirror != STREAM_IS_STRANGER) {
+            assert_true(evidence.origin != STREAM_IS_WRITER && evidence.origin != STREAM_IS_FENCED);
+            assert_true(evidence.mirror != STREAM_IS_WRITER && evidence.mirror != STREAM_IS_FENCED);
+        }
     }
 }
 
@@ -186,8 +199,7 @@ static void put_page(struct strbuf *out)
                "run goes on where it stopped. [Operations](OPERATIONS.md) describes the\n"
                "verbs.\n\n| state | meaning | writes work |\n|---|---|---|\n");
     for (enum life_state life = 0; life < LIFE_STATES; life++) {
-        bool is_unsure = life == LIFE_UNKNOWN || life == LIFE_CONFLICT ||
-                         life_is(life, LIFE_HALFWAY | LIFE_UNEXPECTED);
+        bool is_unsure = life == LIFE_UNKNOWN || life_is(life, LIFE_HALFWAY | LIFE_UNEXPECTED);
         const char *otherwise = is_unsure ? "not reliably" : "no";
         strbuf_printf(out, "| %s | %s | %s |\n", life_info(life)->name, life_info(life)->meaning,
                       life_is(life, LIFE_WRITABLE) ? "yes" : otherwise);
@@ -228,7 +240,8 @@ static void the_page_of_states_is_up_to_date(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_the_listed_states_have_no_way_to_writes),
+        cmocka_unit_test(only_a_lost_or_deleted_stream_has_no_way_to_writes),
+        cmocka_unit_test(no_dead_end_has_a_stream_that_accepted_writes),
         cmocka_unit_test(every_row_is_of_a_verb_and_of_states_that_its_strategy_has),
         cmocka_unit_test(every_state_follows_from_some_evidence_and_silence_is_unknown),
         cmocka_unit_test(a_failover_ends_as_its_strategy_says),

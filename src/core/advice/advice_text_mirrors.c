@@ -1,0 +1,76 @@
+/*
+ * advice_text_mirrors.c - advice about mirrors and tail mirrors that are missing or broken.
+ *
+ * Rules: as in advice_text.c.
+ */
+#include "advice_text.h"
+#include "core/util/shell_word.h"
+
+void step_text_bare(const struct step_region *region, struct step_view *out)
+{
+    const struct situation *now = region->now;
+    out->setup = "--mirrors";
+    step_say(out, "create a mirror of ");
+    step_say_names(out, now->coverage.stream, now->coverage.bare);
+    LINE_ADD(
+        out->text, ADVICE_BYTES, " in ", now->coverage.standby, ": a failover from ", region->name,
+        now->coverage.bare > 1 ? " would lose all their messages" : " would lose all its messages");
+    step_cost(out, "run `farshore setup --mirrors`, or list streams that may be lost under "
+                   "objectives.accept_loss");
+}
+
+void step_text_tailless(const struct step_region *region, struct step_view *out)
+{
+    out->setup = "--tail-mirrors";
+    step_say(out, "run `farshore setup --tail-mirrors`: there is no tail mirror of ");
+    step_say_names(out, region->tailless.first, region->tailless.count);
+    step_cost(out, "until then a failover may lose the unreplicated messages for good");
+}
+
+static void cost_recreating(const char *mirror, struct step_view *out)
+{
+    LINE_ADD(out->cost, ADVICE_BYTES, "run `nats stream rm ",
+             shell_word_is_plain(mirror) ? mirror : "MIRROR", "`, then `farshore setup --mirrors`");
+}
+
+/* A restart replays the entry that stopped the replica, so it helps only if the disk was at fault. */
+void step_text_broken(const struct step_region *region, struct step_view *out)
+{
+    bool has_origin = region->verdict == VERDICT_OK && region->is_broken_origin_up;
+    out->region = region->target;
+    step_say(out, has_origin ? "delete mirror " : "check the server log for mirror ");
+    step_say_names(out, region->broken.first, region->broken.count);
+    LINE_ADD(out->text, ADVICE_BYTES, has_origin ? " and create it again" : "",
+             ": it has no quorum, and its replica on ", region->broken_server, " has stopped");
+    if (has_origin) {
+        cost_recreating(region->broken.first, out);
+        LINE_ADD(out->cost, ADVICE_BYTES, "; until then ", region->broken_origin.stream,
+                 " cannot be failed over with its messages");
+    } else {
+        LINE_ADD(out->cost, ADVICE_BYTES,
+                 "a restart helps only after a disk fault; otherwise wait for ", region->name,
+                 ", or give up the messages with `farshore plan failover --create-empty STREAM`");
+    }
+}
+
+void step_text_leaderless(const struct step_region *region, struct step_view *out)
+{
+    out->region = region->target;
+    step_say(out, "check the server logs for mirror ");
+    step_say_names(out, region->leaderless.first, region->leaderless.count);
+    step_say(out, ": it has no leader");
+    step_cost(out, "until then it copies nothing; if this lasts, ");
+    cost_recreating(region->leaderless.first, out);
+}
+
+void step_text_empty_broken(const struct step_region *region, struct step_view *out)
+{
+    out->plan = "failover";
+    out->creates_empty = true;
+    out->account = region->broken_origin.account;
+    out->stream = region->broken_origin.stream;
+    step_say(out, "run `farshore plan failover --create-empty ");
+    step_say_names(out, out->stream, 1);
+    step_say(out, "`: its mirror has no quorum, and holds no message");
+    step_cost(out, "the stream starts empty, without the messages that only its origin has");
+}

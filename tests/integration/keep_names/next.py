@@ -1,0 +1,130 @@
+"""NEXT leads to protected streams from states that no plain outage leaves.
+
+usage: next.py FARSHORE STOP_AT
+"""
+import sys
+
+import parts
+from deployment import ACCOUNT, ORIGINS, check, server_version
+from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from on_call import DONE, FAILED_OVER, HOME, KILLED, SWITCHED, TAIL, Incident, skip_old_servers
+from operator_mode import retry
+
+
+def streams(*names):
+    """Without metadata, which `setup` would copy to a new mirror."""
+    return {name: {key: value for key, value in ORIGINS[name].items() if key != "metadata"} for name in names}
+
+
+def await_next(machine, part):
+    return retry(f"NEXT with {part}", lambda: part in (step := machine.status()["next"])["text"] and step, 90)
+
+
+def deleted_copies(farshore, stop_at):
+    """After a switchover, the mirrors belong in the configured primary."""
+    with Incident(farshore, stop_at, servers=1, origins=streams("ORDERS", "KV_PREFS")) as site:
+        machine = site.machine()
+        site.publish("orders.new", ["first"], "east")
+        site.wait_until_observed()
+        site.finish("switchover", "--to", "west", retry_on=BEFORE_MOVE)
+        site.check_goal(SWITCHED)
+        for name in (TAIL + "KV_PREFS", "ORDERS_MIRROR"):
+            site.ask("STREAM.DELETE." + name)
+            machine.follow_next(SWITCHED)
+        for name in site.origins:
+            site.ask(f"STREAM.DELETE.{name}_MIRROR")
+        check("setup needs no mirror to see the direction", machine.farshore("setup", "--mirrors", "--yes").code == 0)
+        site.check_goal(SWITCHED)
+        check("the new mirror has the message", site.payloads("ORDERS_MIRROR") == ['"first"'])
+
+
+def in_a_snapshot(farshore, stop_at):
+    """The run's machine is lost with the only snapshot of the mirror, and the origin returns fenced."""
+    with Incident(farshore, stop_at, servers=1, origins=streams("ORDERS")) as site:
+        site.publish("orders.new", ["first"], "east")
+        site.wait_until_mirrored()
+        site.wait_until_observed()
+        site.lose("east")
+        first = site.machine()
+        run = first.begin("failover", "--recipe", "restore", waive=["G4"], retry_on=AFTER_LOSS, stop=site.killed_at("delete.ORDERS"))
+        check("the run dies without a mirror", run.code == KILLED and "ORDERS_MIRROR" not in site.names(), run.text)
+        first.lose()
+        site.start("east")
+        machine = site.machine()
+        await_next(machine, "unfence ORDERS")
+        machine.follow_next(HOME)
+        site.publish("orders.new", ["second"], "east")
+        site.wait_until_mirrored()
+        check("the stream has both messages", site.payloads("ORDERS_MIRROR") == ['"first"', '"second"'])
+
+
+def closed(farshore, stop_at):
+    """The run dies with the former mirror fenced, and another client takes the origin's name."""
+    skip_old_servers()
+    with Incident(farshore, stop_at, servers=1, origins=streams("ORDERS")) as site:
+        site.publish("orders.new", ["first"], "east")
+        site.wait_until_mirrored()
+        site.wait_until_observed()
+        site.lose("east")
+        machine = site.machine()
+        run = machine.begin("failover", waive=["G4"], retry_on=AFTER_LOSS, stop=site.killed_at("fence.ORDERS_MIRROR"))
+        check("the run dies", run.code == KILLED, run.text)
+        site.ask("STREAM.DELETE.ORDERS")
+        site.add_stream(ACCOUNT, "west", "ORDERS", mirror={"name": "OTHER"})
+        hint = "`farshore plan unfence --from west --streams ORDERS_MIRROR`"
+        retry("the plan's hint", lambda: hint in str(machine.plan("failover")))
+        site.finish("unfence", "--from", "west", "--streams", "ORDERS_MIRROR", waive=["G13"], retry_on=AFTER_KILLED_RUN)
+        site.publish("orders.new", ["second"])
+        check("the former mirror has both messages", site.payloads("ORDERS_MIRROR") == ['"first"', '"second"'])
+
+
+def stalled_copy(farshore, stop_at):
+    """The run dies while the new stream copies nothing. The resume starts it again, and loses no message."""
+    skip_old_servers()
+    with Incident(farshore, stop_at, servers=1, origins=streams("ORDERS")) as site:
+        site.publish("orders.new", ["first"], "east")
+        site.wait_until_mirrored()
+        site.wait_until_observed()
+        site.lose("east")
+        machine = site.machine()
+        run = machine.begin("failover", waive=["G4"], retry_on=AFTER_LOSS, stop=site.killed_at("mirror.ORDERS"))
+        check("the run dies", run.code == KILLED, run.text)
+        site.ask("STREAM.UPDATE.ORDERS", {**site.info("ORDERS")["config"], "max_msgs": 1, "discard": "new"})
+        site.publish("orders.new", ["second"])
+        declared = {"stream_name": "ORDERS", "config": {"durable_name": "worker", "ack_policy": "explicit"}}
+        site.ask("CONSUMER.DURABLE.CREATE.ORDERS.worker", declared)
+        site.pause(31)  # until then, a copy may still be connecting
+        check("the copy has stalled", site.payloads("ORDERS") == ['"first"'])
+        resumed = machine.resume(machine.last_run(), retry_on=AFTER_KILLED_RUN)
+        check("the resume is done", resumed.code == DONE, resumed.text)
+        check("the stream has both messages", site.payloads("ORDERS") == ['"first"', '"second"'])
+        check("the run warns of the deleted consumer", "restart applications" in resumed.text, resumed.text)
+        check("the consumer is back", "worker" in site.consumers_of("ORDERS"))
+
+
+def refused_failback(farshore, stop_at):
+    """A second mirror keeps a work queue from moving, so NEXT names the demote."""
+    skip_old_servers()
+    with Incident(farshore, stop_at, servers=1, origins=streams("JOBS"), has_tails=False) as site:
+        machine = site.machine()
+        site.wait_until_observed()
+        site.lose("east")
+        machine.follow_next(FAILED_OVER)
+        site.add_stream(ACCOUNT, "west", "JOBS_AUDIT", mirror={"name": "JOBS"})
+        site.start("east")
+        step = await_next(machine, "failback cannot run")
+        check("NEXT names the obstacle and the demote", "JOBS_AUDIT" in step["cost"] and " plan demote" in step["command"], step)
+        check("the plan of the failback is refused too", machine.plan("failback")["exit_code"] == 2)
+        site.finish("demote", retry_on=AFTER_RESTART + BEFORE_MOVE)
+
+
+def main():
+    if server_version() < (2, 10):
+        print("keeping names needs nats-server 2.10: skipped")
+        sys.exit(77)
+    for part in parts.select([deleted_copies, in_a_snapshot, closed, stalled_copy, refused_failback]):
+        part(*sys.argv[1:3])
+
+
+if __name__ == "__main__":
+    main()
