@@ -41,6 +41,18 @@ static bool has_rescue(const struct plan *plan)
     return verb_has(plan->verb, VERB_ONLY_RESCUES) || plan_find_step(plan, "rescue") != SIZE_MAX;
 }
 
+static bool has_state_bucket(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (text_equal(row->stream, STATE_BUCKET) && row->gone_mono_ns == NEVER &&
+            row->region != ROW_NONE && judge_answers(model, row->region)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void plan_find_pending(const struct model *model, const struct plan *plan, struct plan_pending *out)
 {
     struct observer_view observer;
@@ -66,7 +78,8 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     view_verdict(model, region, &verdict);
     view_meta(model, &meta);
     /* An observer whose bucket died with the region still runs, but can report nothing. */
-    bool is_alone = observer.state != OBSERVER_ALIVE || observer.age_ns > MISSED_HEARTBEAT_NS;
+    bool is_alone = observer.state != OBSERVER_ALIVE ||
+                    (observer.age_ns > MISSED_HEARTBEAT_NS && !has_state_bucket(model));
     out->has_quorum =
         meta.has_quorum == TRI_YES && (meta.leader != NULL || !model_has_system_account(model));
     out->needs_verdict = is_alone && verb_has(plan->verb, VERB_NEEDS_DEATH) &&
