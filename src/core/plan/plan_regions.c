@@ -11,6 +11,8 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/health/stream_life.h"
+#include "core/health/stream_quorum.h"
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_topology.h"
@@ -59,6 +61,20 @@ static bool has_gone_to(const struct plan_ctx *ctx, uint32_t from, uint32_t to)
     return plan_has_displaced(ctx, from, to);
 }
 
+/* True if the silent region has a mirrored origin, or one was moving there. */
+static bool has_origins_in(const struct model *model, uint32_t silent)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->first_mirror != ROW_NONE && stream_last_role(model, row) == STREAM_IS_WRITER &&
+            row->successor == NULL && !coverage_is_own(row->stream) &&
+            (stream_fails_with(model, row) == silent || stream_sent_to(model, row) == silent)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void choose_default_regions(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
@@ -74,6 +90,13 @@ static void choose_default_regions(struct plan_ctx *ctx)
     }
     if (ctx->request->verb == VERB_SWITCHOVER && /* an unfinished move is finished first */
         plan_has_displaced(ctx, roles.standby, roles.primary)) {
+        roles = (struct role_pair){.primary = roles.standby, .standby = roles.primary};
+    }
+    /* Halfway through a switchover, the standby has origins too. */
+    if (verb_has(ctx->request->verb, VERB_NEEDS_DEATH) && roles.standby != ROW_NONE &&
+        roles.primary != ROW_NONE && !verb_has(ctx->request->verb, VERB_RECLAIMS | VERB_RETIRES) &&
+        judge_answers(model, roles.primary) && !judge_answers(model, roles.standby) &&
+        has_origins_in(model, roles.standby)) {
         roles = (struct role_pair){.primary = roles.standby, .standby = roles.primary};
     }
     /* point DNS to the region that accepts writes now */

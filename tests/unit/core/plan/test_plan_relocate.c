@@ -648,6 +648,22 @@ static void a_failover_restores_the_retention_and_placement_that_the_move_change
     assert_non_null(strstr(body_of("mirror." IN_RG1_COPY), "\\\"tail_bytes\\\":77"));
 }
 
+static void a_failover_leaves_a_dead_standby_that_has_origins(void **state)
+{
+    (void)state;
+    put_stream("OTHER_COPY", RG2, "OTHER", "{\"mirror\":{\"name\":\"OTHER\"}}");
+    put_stream("OTHER", RG1, NULL, "{\"subjects\":[\"other\"]}");
+    put_pair(RG2, JOBS(IN_RG2), RG1, COPY(IN_RG1));
+    make(VERB_FAILOVER, true, NULL);
+    assert_string_equal(plan->to, "rg2");
+    for (unsigned server = RG2; server < RG2 + 3; server++) {
+        world.is_alive[server] = false;
+    }
+    world_seconds(&world, 20);
+    make(VERB_FAILOVER, true, NULL);
+    assert_string_equal(plan->to, "rg1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -683,6 +699,8 @@ int main(void)
         cmocka_unit_test(only_the_planned_member_of_a_config_changes),
         cmocka_unit_test_setup_teardown(
             a_failover_restores_the_retention_and_placement_that_the_move_changed, begin, end),
+        cmocka_unit_test_setup_teardown(a_failover_leaves_a_dead_standby_that_has_origins, begin,
+                                        end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
