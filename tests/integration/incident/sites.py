@@ -13,7 +13,7 @@ import subprocess
 import sys
 import time
 
-from deployment import ACCOUNT
+from deployment import ACCOUNT, is_regional
 from leaf_deployment import Domains, other_of
 from on_call import FAILED_OVER, OWN_STREAMS, TAIL, Incident
 from operator_mode import ApiError, retry, write_private
@@ -175,7 +175,8 @@ class GatewaySite(Site):
         """What keeps the streams from the goal, by the JetStream API alone."""
         found = []
         try:
-            if changed := set(self.read("STREAM.NAMES")["streams"]) ^ self.all_names:
+            changed = set(self.read("STREAM.NAMES")["streams"]) ^ (self.all_names | self.all_regional)
+            if changed := {name for name in changed if goal != FAILED_OVER or not is_regional(name)}:
                 found.append(f"these streams are missing or left over: {sorted(changed)}")
             for name in self.origins:
                 found += self.role_problems(name, goal.origins)
