@@ -60,7 +60,8 @@ class Responder:
         paragraphs = re.findall(r"^\s*(?:STOP|REFUSED) .*(?:\n {4,}\S.*)*", command.text, re.MULTILINE)
         reasons = set(re.findall(r"\bG\d+", " ".join(paragraphs))) or {NO_LIST if NO_LIST in command.text else guards.NO_GUARD}
         self.site.note(f"refused for {sorted(reasons)}: {command.title}: {' '.join(' '.join(paragraphs or [command.text]).split())}")
-        if unlisted := reasons - {*REFUSALS, *self.waivers, *(REFUSALS_AFTER_FAULT if self.struck else ())}:
+        unknown = ("G7",) if re.search(r"\w+ is UNKNOWN", command.text) else ()  # a region that is too busy has not reported its configs
+        if unlisted := reasons - {*REFUSALS, *unknown, *self.waivers, *(REFUSALS_AFTER_FAULT if self.struck else ())}:
             sys.exit(f"a refusal for reasons that are not listed, {sorted(unlisted)}: {command.title}\n{command.text}")
         self.refusals.update(reasons)
 
