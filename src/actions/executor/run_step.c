@@ -453,8 +453,8 @@ static bool renew_fence(const struct attempt *attempt)
     }
     struct step_ctx ctx = executor_step_ctx(exec, fence);
     bool is_lifted = step_query_listed(&ctx, SUBJECT_PARKING ">") == STEP_CHECK_NO;
- ctx.query_wait_ns = QUERY_FIRST_NS; /* only now: a busy meta leader may list slowly */
- if (is_lifted && step_query_stream(&ctx, ctx.step->stream, &info) == STEP_CHECK_NO_RESPONSE) {
+    ctx.query_wait_ns = QUERY_FIRST_NS; /* only now: a busy meta leader may list slowly */
+    if (is_lifted && step_query_stream(&ctx, ctx.step->stream, &info) == STEP_CHECK_NO_RESPONSE) {
         run_step(exec, fence, &result);
     }
     api_reply_end(&info);

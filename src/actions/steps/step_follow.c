@@ -75,13 +75,13 @@ static enum step_check evaluate_placement(struct step_ctx *ctx, struct json_span
 static void extend_wait(struct step_ctx *ctx)
 {
     struct follow *follow = ctx->state;
-    const struct run_hooks *hooks = &ctx->options->hooks;
     int64_t now_ns = clock_mono_ns();
     bool is_of_stream = false;
     if (follow->sent_ns == 0 || now_ns - follow->sent_ns > MOVE_NS ||
         now_ns - follow->judged_ns < GUARDS_NS) {
         return;
     }
+    const struct run_hooks *hooks = &ctx->options->hooks;
     follow->judged_ns = now_ns;
     if (hooks->judge == NULL ||
         hooks->judge(hooks->context, (size_t)(ctx->step - ctx->options->steps), &is_of_stream,

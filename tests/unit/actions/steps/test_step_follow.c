@@ -39,7 +39,10 @@ static enum step_check look(const char *info)
                                    .value_count = 1};
     struct step_ctx ctx = {.step = &step};
     answer = info;
-    return step_ops_follow.check(&ctx);
+    assert_int_equal(step_begin(&ctx, NULL), ST_OK);
+    enum step_check checked = step_ops_follow.check(&ctx);
+    step_end(&ctx);
+    return checked;
 }
 
 #define CONFIG "{\"config\":{\"num_replicas\":3,\"placement\":{\"cluster\":\"rg1\"}},\"cluster\":"
