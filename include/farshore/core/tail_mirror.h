@@ -22,6 +22,7 @@
 #include "farshore/core/json_decode.h"
 #include "farshore/core/stream_ref.h"
 
+#define TAIL_MIRROR_HELD "_HELD." /* begins the subject of one that is held */
 #define TAIL_MIRROR_PREFIX "FARSHORE_TAIL_"
 #define TAIL_MIRROR_BYTES (INT64_C(64) << 20) /* its max_bytes, unless the user chose another */
 

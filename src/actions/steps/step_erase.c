@@ -19,6 +19,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_limits.h"
+#include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_subjects.h"
 #include "step_state.h"
 
@@ -30,7 +31,7 @@
 
 static enum step_check check_held(struct step_ctx *ctx)
 {
-    enum step_check checked = step_check_parked(ctx, "_HELD.>", ctx->state);
+    enum step_check checked = step_check_parked(ctx, TAIL_MIRROR_HELD ">", ctx->state);
     if (checked == STEP_CHECK_YES) {
         text_copy(ctx->text, sizeof(ctx->text),
                   "the tail mirror keeps its messages until they are reconciled");

@@ -22,16 +22,32 @@ static bool is_renewed(const struct step_ctx *ctx, struct json_span info)
 {
     char region[STREAM_NAME_BYTES];
     return json_get_text(json_span_text(ctx->body), "placement.cluster", region, sizeof(region)) &&
-           json_is_text(info, "cluster.name", region) && json_has(info, "config.sources") &&
-           !tail_mirror_is_held(json_get(info, "config"), NULL);
+           json_is_text(info, "cluster.name", region) && json_has(info, "config.sources");
+}
+
+/* Restarted servers report a stream's old config for a while, so the meta leader is asked too. */
+static enum step_check query_held(struct step_ctx *ctx, struct json_span info)
+{
+    if (tail_mirror_origin(ctx->step->stream) == NULL) {
+        return STEP_CHECK_NO;
+    }
+    return tail_mirror_is_held(json_get(info, "config"), NULL)
+               ? STEP_CHECK_YES
+               : step_query_listed(ctx, TAIL_MIRROR_HELD ">");
 }
 
 static enum step_check check_renewed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
-    if (checked == STEP_CHECK_YES) {
-        checked = is_renewed(ctx, json_span_buf(&reply.body)) ? STEP_CHECK_YES : STEP_CHECK_NO;
+    enum step_check held =
+        checked == STEP_CHECK_YES ? query_held(ctx, json_span_buf(&reply.body)) : STEP_CHECK_NO;
+    if (held == STEP_CHECK_NO_RESPONSE) {
+        checked = held;
+    } else if (checked == STEP_CHECK_YES) {
+        checked = held == STEP_CHECK_NO && is_renewed(ctx, json_span_buf(&reply.body))
+                      ? STEP_CHECK_YES
+                      : STEP_CHECK_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s %s", ctx->step->stream,
                        checked == STEP_CHECK_YES ? "mirrors its origin in the same region"
                                                  : "was not replaced");
@@ -52,8 +68,11 @@ static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, 
     if (checked != STEP_CHECK_YES) {
         return err_set(err, checked == STEP_CHECK_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
     }
-    if (tail_mirror_is_held(json_get(json_span_buf(&reply->body), "config"), NULL) &&
-        step_value(ctx, "drained") == NULL) {
+    enum step_check held = query_held(ctx, json_span_buf(&reply->body));
+    if (held == STEP_CHECK_NO_RESPONSE) {
+        return err_set(err, ST_TIMEOUT, "%s", ctx->text);
+    }
+    if (held == STEP_CHECK_YES && step_value(ctx, "drained") == NULL) {
         return err_set(err, ST_REFUSED,
                        "%.100s holds messages from before a failover, and this run has not "
                        "reconciled them: plan a new failback or demote",

@@ -21,7 +21,6 @@
 #include "farshore/core/queue_mirror.h"
 
 #define PREFIX_LENGTH (sizeof(TAIL_MIRROR_PREFIX) - 1)
-#define HELD "_HELD."
 #define SHORTEST_WINDOW_NS (100 * NS_PER_MS) /* it must keep every id that its origin stored */
 
 bool tail_mirror_name(const char *origin, char out[STREAM_NAME_BYTES])
@@ -100,7 +99,7 @@ void tail_mirror_put_held_subjects(const char *name, uint64_t after_seq, struct 
 {
     struct strbuf subject;
     strbuf_init(&subject, out->alloc);
-    strbuf_put_parts(&subject, (const char *const[]){HELD, name, ".", NULL});
+    strbuf_put_parts(&subject, (const char *const[]){TAIL_MIRROR_HELD, name, ".", NULL});
     strbuf_put_u64(&subject, after_seq);
     strbuf_put_char(out, '[');
     strbuf_put_json(out, subject.text);
@@ -122,7 +121,7 @@ bool tail_mirror_is_held(struct json_span config, uint64_t *after_seq)
     struct json_list subjects = json_list(config, "subjects");
     if (!json_list_string(&subjects) ||
         !json_get_text(subjects.item, "", subject, sizeof(subject)) ||
-        strncmp(subject, HELD, sizeof(HELD) - 1) != 0) {
+        strncmp(subject, TAIL_MIRROR_HELD, sizeof(TAIL_MIRROR_HELD) - 1) != 0) {
         return false;
     }
     const char *number = strrchr(subject, '.') + 1;

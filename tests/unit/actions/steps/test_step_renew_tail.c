@@ -16,6 +16,7 @@
 
 static const char *tail; /* its STREAM.INFO; NULL: there is none */
 static char sent[2048];
+static bool is_listed_as_held;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
@@ -33,6 +34,10 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
         strstr(request->subject, TAIL) != NULL
             ? tail
             : "{\"state\":{\"messages\":9,\"bytes\":1,\"first_seq\":1,\"last_seq\":9}}";
+    if (strcmp(request->subject, "$JS.API.STREAM.NAMES") == 0) {
+        info = is_listed_as_held ? "{\"total\":1,\"limit\":1024,\"streams\":[\"" TAIL "\"]}"
+                                 : "{\"total\":0,\"limit\":1024,\"streams\":null}";
+    }
     api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
     strbuf_put(&reply->body, info != NULL ? info : "");
@@ -107,6 +112,18 @@ static void a_held_one_is_deleted_only_after_this_run_reconciled_it(void **state
     assert_non_null(strstr(sent, "DELETE"));
 }
 
+static void a_hold_counts_before_the_restarted_servers_have_applied_it(void **state)
+{
+    (void)state;
+    is_listed_as_held = true;
+    enum fs_status in_place = run(FOLLOWING("west"), false),
+                   elsewhere = run(FOLLOWING("east"), false);
+    is_listed_as_held = false;
+    assert_int_equal(in_place, ST_REFUSED);
+    assert_int_equal(elsewhere, ST_REFUSED);
+    assert_string_equal(sent, "");
+}
+
 static void only_a_mirror_is_deleted_for_a_move(void **state)
 {
     (void)state;
@@ -126,6 +143,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_new_one_starts_after_the_mirror),
         cmocka_unit_test(an_interrupted_step_does_only_what_is_left),
+        cmocka_unit_test(a_hold_counts_before_the_restarted_servers_have_applied_it),
         cmocka_unit_test(only_a_mirror_is_deleted_for_a_move),
         cmocka_unit_test(a_held_one_is_deleted_only_after_this_run_reconciled_it),
     };
