@@ -156,6 +156,9 @@ class Drill(unittest.TestCase):
                     second = int(file.read().split()[0])
                 os.kill(second if is_second else drill.pid, signal.SIGKILL)
                 drill.communicate(timeout=120 * labs.SLOWER)  # until nobody holds its output any more
+                until = time.monotonic() + 10  # a process that was killed ends only when it gets the processor
+                while processes_of(self.place) and time.monotonic() < until:
+                    time.sleep(0.05)
                 self.assertEqual(processes_of(self.place), [])
 
     def test_wrong_words_begin_nothing(self):

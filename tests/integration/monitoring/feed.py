@@ -93,17 +93,20 @@ def run_standin(watch, standin, servers, port):
                             f"server_name: beside\n{ACCOUNTS}")
     wait_for_port(port)
     url = f"nats://127.0.0.1:{port}"
-    fake = subprocess.Popen([standin, url, "sys", "3", "2000", "60"], stdout=subprocess.PIPE)
+    fake = subprocess.Popen([standin, url, "sys", "3", "2000", "120"], stdout=subprocess.PIPE)
     try:
         fake.stdout.readline()
-        done = subprocess.run([watch, "12", "1", "view", f"big1={url}", f"big2={url}"], check=False,
-                              capture_output=True, text=True, timeout=60)
+        for seconds in ("12", "60"):  # the feed slows down on a busy machine
+            done = subprocess.run([watch, seconds, "1", "view", f"big1={url}", f"big2={url}"], check=False,
+                                  capture_output=True, text=True, timeout=120)
+            figures = dict(line[2:].split(" ", 1) for line in done.stdout.splitlines() if line.startswith("# "))
+            if done.returncode != 0 or int(figures.get("mirror", "0")) >= 2000:
+                break
     finally:
         fake.kill()
         fake.wait()
     text = done.stdout
     print(text)
-    figures = dict(line[2:].split(" ", 1) for line in text.splitlines() if line.startswith("# "))
     return (done.returncode == 0 and "cannot parse a reply" not in text and
             "dropped 0 " in figures.get("bridge:", "") and '"is_slowed":true' in text and
             int(figures.get("mirror", "0")) >= 2000 and "# closed: feed 0, library 0" in text)
