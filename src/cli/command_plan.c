@@ -281,8 +281,8 @@ static const struct option_spec plan_table[] = {
      SHARED(from)},
     {"--to", "REGION", "the region that takes over (default: the one with their mirrors)",
      SHARED(to)},
-    {"--region", "REGION", "return: the region that comes back (default: the configured primary)",
-     SHARED(region)},
+    {"--region", "REGION",
+     "return: the region that comes back (default: the one that was failed over)", SHARED(region)},
     {"--streams", "A,B",
      "only these streams of --from, as STREAM or ACCOUNT/STREAM; \\, is a comma in a name; may be "
      "repeated (default: all that have a mirror)",

@@ -35,6 +35,7 @@
 
 struct return_ctx {
     const struct options *options;
+    const struct config *config;
     const char *region;
     struct live_session live;
     ev_timer poll;
@@ -43,22 +44,52 @@ struct return_ctx {
 
 /* ---- observing ---- */
 
-static size_t find_region(const struct return_ctx *return_ctx)
+static size_t find_named(const struct return_ctx *return_ctx, const char *name)
 {
     const struct model *model = session_model(return_ctx->live.session);
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
         view_region(model, i, &region);
-        if (strcmp(region.name, return_ctx->region) == 0) {
+        if (strcmp(region.name, name) == 0) {
             return i;
         }
     }
     return SIZE_MAX;
 }
 
+static size_t find_region(const struct return_ctx *return_ctx)
+{
+    return find_named(return_ctx, return_ctx->region);
+}
+
+/* Higher for a region that needs the procedure more: streams were failed over from it, and it is down. */
+static int rank_region(const struct return_ctx *return_ctx, const char *name)
+{
+    struct return_view view = {0};
+    size_t region = find_named(return_ctx, name);
+    if (region != SIZE_MAX) {
+        view_return(session_model(return_ctx->live.session), region, &view);
+    }
+    return view.streams == 0 ? 0 : 1 + (view.alive == 0);
+}
+
+/* Unless one was named. The configured standby can be failed over too. */
+static void choose_region(struct return_ctx *return_ctx)
+{
+    const struct config_region *regions = return_ctx->config->regions.rows;
+    bool is_named = return_ctx->options->region != NULL || return_ctx->options->from != NULL;
+    for (size_t i = 0; i < return_ctx->config->regions.count && !is_named; i++) {
+        if (rank_region(return_ctx, regions[i].name) >
+            rank_region(return_ctx, return_ctx->region)) {
+            return_ctx->region = regions[i].name;
+        }
+    }
+}
+
 static void on_poll(struct ev_loop *loop, ev_timer *timer, int events)
 {
-    const struct return_ctx *return_ctx = timer->data;
+    struct return_ctx *return_ctx = timer->data;
+    choose_region(return_ctx);
     int64_t least_ns =
         return_ctx->options->for_ns > 0 ? return_ctx->options->for_ns : OBSERVE_MIN_NS;
     int64_t most_ns = return_ctx->options->for_ns > 0 ? least_ns : OBSERVE_MAX_NS;
@@ -260,7 +291,7 @@ int command_return(const struct options *options, bool is_run)
 {
     struct config config = {0};
     char lab_dir[4096];
-    struct return_ctx return_ctx = {.options = options};
+    struct return_ctx return_ctx = {.options = options, .config = &config};
     int code = check_options(options);
     code = code == 0 ? load_config(options, &config) : code;
     if (code == 0) {

@@ -65,7 +65,8 @@ enum observer_state {
 };
 extern const struct name_table names_observer_state;
 
-#define OBSERVER_OLD_NS (30 * INT64_C(1000000000)) /* it writes each 10 s */
+#define OBSERVER_LATE_NS (11 * INT64_C(1000000000)) /* it has missed a heartbeat */
+#define OBSERVER_OLD_NS (30 * INT64_C(1000000000))  /* it writes each 10 s */
 
 #define OBSERVER_TEXT_BYTES 224
 

@@ -215,12 +215,11 @@ void step_text_suspect(const struct step_region *region, struct step_view *out)
         step_say(out, " does not respond, but too few signals confirm an outage");
         return;
     }
-    if (region->now->dead_observer != NULL &&
-        region->is_unseen) { /* each `status` starts the hold again */
+    if (region->now->is_unobserved && region->is_unseen) { /* each `status` starts the hold again */
         out->plan = "failover";
         step_say(out, "run `farshore plan failover`, which waits for the hold: ");
         step_say(out, region->name);
-        step_say(out, " does not respond, and the observer has stopped");
+        step_say(out, " does not respond, and no observer reports");
         out->left_ns = region->hold_left_ns;
         return;
     }

@@ -108,6 +108,7 @@ struct situation {
     bool is_link_blind;              /* our own link fails */
     bool is_blind;                   /* the same, or all data is stale */
     bool has_jetstream;
+    bool is_unobserved;        /* no observer reports now, for whatever reason */
     const char *dead_observer; /* the host of an observer that has stopped saving; NULL none */
     enum tri has_quorum, has_rescue;
     bool is_account_only; /* no system account: no servers are known, and nothing can reopen them */

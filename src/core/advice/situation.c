@@ -826,6 +826,7 @@ void situation_read(const struct model *model, struct situation *out)
     view_session(model, &session);
     struct observer_view observer;
     view_observer(model, &observer);
+    out->is_unobserved = observer.state != OBSERVER_ALIVE || observer.age_ns > OBSERVER_LATE_NS;
     out->dead_observer = observer.state == OBSERVER_OLD ? observer.host : NULL;
     out->is_refilling = witness_is_refilling(model);
     out->is_link_blind = session.own_link == VERDICT_BLIND;

@@ -12,6 +12,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/own_names.h"
 #include "farshore/core/view_kept.h"
+#include "farshore/core/wide.h"
 #include "readiness_impl.h"
 
 #define BEHIND_NS (60 * NS_PER_S)
@@ -185,7 +186,7 @@ static void judge_regional(struct ready_ctx *ctx, const char *region, const char
             ITEM(ctx, READY_WARN, name, "has no leader, so it accepts no writes");
             ADD_REMEDY(ctx, "restore servers until a majority of the replicas of ", name, " is up");
         } else if (origin != NULL && origin->msgs > 0 &&
-                   row->last_ns < origin->last_ns - BEHIND_NS) {
+                   wide_later(row->last_ns, row->created_ns) < origin->last_ns - BEHIND_NS) {
             ITEM(ctx, READY_WARN, name, "is more than a minute behind ", buckets[i].name);
             ADD_REMEDY(ctx, "if it does not catch up, delete the stream ", name,
                        " and run `farshore setup`");

@@ -64,6 +64,9 @@ static void check_lock_holder(struct guard_ctx *ctx)
              "the lock is free; the run first restores farshore's state and journal in ",
              ctx->plan->to, " from their copies, without the lines that only ", ctx->plan->from,
              " has");
+        guard_set_note(ctx);
+        SET_REMEDY(ctx, "Expect the first step only after the hold and the restore. The estimate "
+                        "includes neither.");
         return;
     }
     FIND(ctx, GUARD_GO, lock->age_ns,
@@ -150,6 +153,8 @@ const struct guard guard_lock = {
               "meta group. `farshore setup` creates a missing bucket.",
     .go = "The lock is free, or this run holds it with an unchanged epoch; or its bucket does not "
           "exist and the run creates it first.",
+    .note =
+        "farshore's state and journal have died with the region, and the run restores them first.",
     .warn = "The lock was not queried yet. A run acquires it first.",
     .stop = "Another run holds the lock, this run lost it, its bucket does not respond, or the "
             "bucket is missing and cannot be created.",
@@ -348,6 +353,8 @@ static void check_cooldown(struct guard_ctx *ctx)
         FIND(ctx, GUARD_GO, last->age_ns, last->run, " cannot continue without ", ctx->plan->from,
              ", so this run supersedes it");
         guard_set_note(ctx);
+        SET_REMEDY(ctx, "Do not resume that run. If it is still running, stop it with Ctrl-C, so "
+                        "that it releases the lock.");
         return;
     }
     if (last->is_unfinished) {

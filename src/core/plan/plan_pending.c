@@ -11,7 +11,6 @@
 #include "farshore/base/text.h"
 #include "plan_unseen.h"
 
-#define MISSED_HEARTBEAT_NS (11 * NS_PER_S)
 #define SKEW_NS (60 * NS_PER_S) /* between the journal's clock and the servers' */
 
 static bool is_silent(enum verdict verdict)
@@ -79,7 +78,7 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     view_meta(model, &meta);
     /* An observer whose bucket died with the region still runs, but can report nothing. */
     bool is_alone = observer.state != OBSERVER_ALIVE ||
-                    (observer.age_ns > MISSED_HEARTBEAT_NS && !has_state_bucket(model));
+                    (observer.age_ns > OBSERVER_LATE_NS && !has_state_bucket(model));
     out->has_quorum =
         meta.has_quorum == TRI_YES && (meta.leader != NULL || !model_has_system_account(model));
     out->needs_verdict = is_alone && verb_has(plan->verb, VERB_NEEDS_DEATH) &&

@@ -51,6 +51,8 @@ def check_failed_over(site, region):
 
 
 def check_recovery(site, machine, dead):
+    plan = site.json("plan", "return")
+    check("`plan return` is about the dead region", plan["region"] == dead, plan)
     site.start(dead)
     machine.follow_next(SWITCHED, HOME)
     for name in site.origins:
