@@ -107,6 +107,10 @@ static void the_death_of_the_one_that_took_over_comes_before_housekeeping(void *
     RG2.verdict = VERDICT_SUSPECT;
     RG2.hold_left_ns = 5 * NS_PER_S;
     assert_string_equal(step_of(now).text, "wait 5s: rg2 will be declared DOWN unless it responds");
+    RG2.is_unseen = now->is_unobserved = true; /* then each `status` would start the hold again */
+    assert_non_null(
+        strstr(step_of(now).text, "run `farshore plan failover`, which waits for the hold"));
+    RG2.is_unseen = now->is_unobserved = false;
     RG2.verdict = VERDICT_DOWN;
     assert_int_equal(step_of(now).severity, SEV_CRIT);
     assert_string_equal(step_of(now).region, "rg2");

@@ -283,7 +283,8 @@ static void clients_that_wait_through_a_switchover_are_no_alarm(void **state)
 
 static void post_move(const char *verb, const char *stream)
 {
-    struct event move = {.type = EVT_MOVE, .u.move = {0, verb, "rg1", "rg2", "APP", "APP", stream}};
+    struct event move = {.type = EVT_MOVE,
+                         .u.move = {0, verb, "rg1", "rg2", "APP", "APP", stream, NULL}};
     world_post(&world, &move);
 }
 
