@@ -385,6 +385,7 @@ static void an_origin_that_left_its_move_copy_is_in_the_silent_region(void **sta
         second_with(second < 5 ? "ORIGIN" : NULL, NULL, false);
     }
     assert_true(world_has_change(&world, "stream ORIGIN has moved to rg2"));
+    world_end(&world);
 }
 
 static void a_deleted_move_copy_is_removed_at_once(void **state)
@@ -396,6 +397,7 @@ static void a_deleted_move_copy_is_removed_at_once(void **state)
     seconds_with("ORIGIN", NULL, 5);
     assert_false(is_shown("FARSHORE_COPY_rg2_ORIGIN"));
     assert_false(world_has_change(&world, "is gone"));
+    world_end(&world);
 }
 
 int main(void)
