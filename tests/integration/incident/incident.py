@@ -39,7 +39,7 @@ class Story:
 
     def __init__(self, site, schedule):
         self.site, self.schedule, self.workload, self.outage, self.handovers = site, schedule, site.workload, None, []
-        self.responder = Responder(site, self.note_plan, ["G25"] * schedule.dead_observer)
+        self.responder = Responder(site, self.note_plan, ["G25"] * (schedule.dead_observer or schedule.partial != "none"))
         if schedule.fault != "none":
             self.responder.trap = (schedule.verb, self.pick_step, self.strike)
 

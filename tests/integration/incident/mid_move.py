@@ -39,19 +39,19 @@ def check_complete(site, written, region):
     site.note("every stream has all of its messages")
 
 
-def away_from(site, region):
-    """The streams that have no leader in the region, or still are mirrors."""
+def first_away(site, region):
+    """A stream that has no leader in the region, or still is a mirror. Each dead one costs a timeout."""
     def is_there(name):
         info = site.request("$JS.API.STREAM.INFO." + name, region=region) or {}
         cluster = info.get("cluster", {})
         return cluster.get("name") == region and cluster.get("leader") and "mirror" not in info["config"]
-    return [name for name in MANY if not is_there(name)]
+    return next((name for name in MANY if not is_there(name)), None)
 
 
 def fail_over_the_rest(site, machine, region):
     """Follows NEXT until the region has every stream."""
     until = time.monotonic() + 150
-    while away := away_from(site, region):
+    while away := first_away(site, region):
         step = machine.status()["next"]
         if time.monotonic() > until:
             sys.exit(f"NEXT does not bring {away} to {region}: {step}")

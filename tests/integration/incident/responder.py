@@ -76,6 +76,9 @@ class Responder:
                     return self.paste(f"farshore --config {self.site.config} plan offline")
                 self.refuse(text)
                 return False
+            if not plan.get("steps"):
+                self.site.note("the same plan as JSON has no steps, and both are made again")
+                return False
         words = shlex.split(line)
         asked = {guard.partition(":")[0] for at, word in enumerate(words) if word == "--waive" for guard in words[at + 1].split(",")}
         if unlisted := asked - self.waivers - {*PASSING}:
