@@ -6,7 +6,7 @@
  * How:   the holder has the key of every lock stream that STREAM.NAMES lists. Only a holder adds or deletes
  *        one, so the list is read at the start, after a silence, and while a stream is being added.
  * Rules: a stream is deleted only while another listed one is held. If two sides delete each other's,
- *        nobody holds the lock; one side therefore pauses first. Call these functions with the mutex of
+ *        no run holds the lock; one side therefore pauses first. Call these functions with the mutex of
  *        the whole lock held, except for lock_regions_take() and those of lock.h.
  * See:   include/farshore/actions/lock.h; tests/integration/keep_names/either_region.py
  */
@@ -20,8 +20,8 @@
 #include "farshore/base/text.h"
 #include "lock_impl.h"
 
-#define PATIENCE_NS (10 * NS_PER_S) /* a silence this long is more than an election */
-#define TAKE_NS (LOCK_SILENCE_NS + PATIENCE_NS)
+#define ELECTION_NS (10 * NS_PER_S) /* a silence this long is more than an election */
+#define TAKE_NS (LOCK_SILENCE_NS + ELECTION_NS)
 #define DELETE_NS (5 * NS_PER_S)
 #define BRIEF_NS (100 * NS_PER_MS)
 
@@ -35,7 +35,7 @@ struct member {
     struct lock *lock;
     enum hold hold;
     bool was_taken;
-    int64_t heard_ns; /* when it last responded, or was listed first */
+    int64_t seen_ns; /* when it last responded, or was listed first */
 };
 
 struct lock_regions {
@@ -93,7 +93,7 @@ static enum fs_status add_member(struct lock *whole, const char *stream, struct 
     lock->epoch = whole->epoch;
     lock->retries = 1;
     memcpy(lock->holding, whole->holding, sizeof(lock->holding));
-    set->members[set->count++] = (struct member){.lock = lock, .heard_ns = clock_boot_ns()};
+    set->members[set->count++] = (struct member){.lock = lock, .seen_ns = clock_boot_ns()};
     qsort(set->members, set->count, sizeof(set->members[0]), compare_members);
     return ST_OK;
 }
@@ -190,7 +190,7 @@ static enum fs_status write_members(struct lock_regions *set, struct err *err)
         if (status == ST_OK || status == ST_AGAIN) {
             member->hold = status == ST_OK ? HOLD_OURS : HOLD_AWAITED;
             member->was_taken = status == ST_OK;
-            member->heard_ns = clock_boot_ns();
+            member->seen_ns = clock_boot_ns();
         }
         if (status != ST_OK) {
             err_reset(&last);
@@ -233,7 +233,7 @@ static const struct member *find_due(const struct lock_regions *set)
         const struct member *member = &set->members[i];
         if (member->hold == HOLD_SILENT &&
             (strcmp(member->lock->key.stream, set->dead_stream) == 0 ||
-             clock_boot_ns() - member->heard_ns >= PATIENCE_NS)) {
+             clock_boot_ns() - member->seen_ns >= ELECTION_NS)) {
             return member;
         }
     }

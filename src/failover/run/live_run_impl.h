@@ -167,7 +167,7 @@ void live_run_own_restore(struct live_run *live);
 /* Add what happened to the run's result. */
 void live_run_own_end(struct live_run *live);
 
-/* Tell the operator why nothing seems to happen. */
+/* Print why the run is waiting. */
 void live_run_say_waiting(struct live_run *live, const char *text);
 
 /* ---- live_run_setup.c: the step `setup`, on the run's thread ---- */

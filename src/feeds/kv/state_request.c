@@ -275,7 +275,7 @@ static void on_reply(void *context, const struct nats_reply *reply)
 
 /* ---- on the loop ---- */
 
-/* Repeat a get that nobody has answered, for the bucket and each region's copy. False once all were tried. */
+/* Repeat an unanswered get, for the bucket and each region's copy. False once all were tried. */
 static bool try_elsewhere(struct state_store *store, struct state_answer *answer)
 {
     struct state_request next = answer->request;
