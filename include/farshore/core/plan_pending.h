@@ -6,11 +6,11 @@
 
 #include "farshore/core/plan.h"
 
-/* Only needs_streams and needs_returned are pending while the old region is alive. */
+/* Only needs_streams and `unreported` are pending while the old region is alive. */
 struct plan_pending {
-    bool needs_streams;   /* the servers of the new region have not reported their streams yet */
-    bool needs_returned;  /* a returned origin, known from a journal alone, has no config yet */
-    bool needs_verdict;   /* no observer runs, and the old region is silent but not DOWN yet */
+    bool needs_streams;     /* the servers of the new region have not reported their streams yet */
+    const char *unreported; /* a region that responds, and whose reports are incomplete; or NULL */
+    bool needs_verdict;     /* no observer runs, and the old region is silent but not DOWN yet */
     bool needs_leader;    /* no observer runs, and the plan needs a meta leader that is not known */
     bool has_quorum;      /* of the meta group */
     uint32_t unlisted;    /* unseen origins whose configs or consumers the meta leader will list */

@@ -45,8 +45,7 @@ static bool is_pending(const struct model *model, const struct plan *plan)
 {
     struct plan_pending pending;
     plan_find_pending(model, plan, &pending);
-    return pending.needs_streams || pending.needs_returned || pending.needs_verdict ||
-           pending.needs_leader;
+    return pending.needs_streams || pending.needs_verdict || pending.needs_leader;
 }
 
 /* DNS records, Kubernetes and custom steps are left out here, and may be all that remains. */

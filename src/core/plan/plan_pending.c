@@ -52,6 +52,38 @@ static bool has_state_bucket(const struct model *model)
     return false;
 }
 
+/* An origin's config is kept only once its mirror is known. */
+static bool awaits_report(const struct model *model, const struct plan_stream *stream)
+{
+    uint32_t origin = plan_origin_row(model, stream);
+    bool exists = origin != ROW_NONE && model->streams[origin].seen_mono_ns != NEVER &&
+                  model->streams[origin].gone_mono_ns == NEVER;
+    return text_equal(stream->lack, PLAN_NEVER_SEEN) && (exists || stream->is_promoted);
+}
+
+/* A plan from a part of the reports would leave streams out, or stop for a lack that is none. */
+static const char *find_unreported(const struct model *model, const struct plan *plan,
+                                   uint32_t from)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        const struct region_row *row = &model->regions[i];
+        bool is_dying = i == from && verb_has(plan->verb, VERB_NEEDS_DEATH);
+        bool is_needed =
+            from != ROW_NONE ? i == from || text_equal(row->name, plan->to) : row->is_configured;
+        bool is_connected = row->last_mono_ns == NEVER && row->conn == CONN_UP;
+        if (is_needed && !is_dying && (is_connected || judge_answers(model, i)) &&
+            !judge_has_reported(model, i)) {
+            return row->name;
+        }
+    }
+    for (uint32_t i = 0; i < plan->stream_count && from != ROW_NONE; i++) {
+        if (judge_answers(model, from) && awaits_report(model, &plan->streams[i])) {
+            return plan->from;
+        }
+    }
+    return NULL;
+}
+
 void plan_find_pending(const struct model *model, const struct plan *plan, struct plan_pending *out)
 {
     struct observer_view observer;
@@ -59,12 +91,7 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     struct meta_view meta;
     uint32_t region = plan->from != NULL ? model_find_region(model, plan->from) : ROW_NONE;
     *out = (struct plan_pending){.hold_left_ns = -1, .silent_ns = -1};
-    for (uint32_t i = 0; i < plan->stream_count && region != ROW_NONE; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        out->needs_returned = out->needs_returned ||
-                              (stream->is_promoted && text_equal(stream->lack, PLAN_NEVER_SEEN) &&
-                               judge_answers(model, region));
-    }
+    out->unreported = find_unreported(model, plan, region);
     if (region == ROW_NONE || !verb_has(plan->verb, VERB_NEEDS_DEATH | VERB_RECREATES_CONSUMERS)) {
         return;
     }

@@ -36,7 +36,7 @@ enum reason {
     FOR_LEADER = 4,
     FOR_CONFIGS = 8,
     FOR_STREAMS = 16,
-    FOR_RETURNED = 32,
+    FOR_REPORTS = 32,
     FOR_KUBERNETES = 64,
     FOR_LOCK = 128,
     FOR_OFFLINE = 256 /* with FOR_CONFIGS: a meta leader is there to flag the servers */
@@ -64,8 +64,8 @@ static unsigned reasons_of(const struct plan_wait *wait, const struct plan_pendi
 {
     unsigned reasons = 0;
     bool is_asserted = wait->options->assert_death != NULL;
-    if ((pending->needs_streams || pending->needs_returned) && waited_ns < SETTLE_NS) {
-        return pending->needs_streams ? FOR_STREAMS : FOR_RETURNED;
+    if ((pending->needs_streams || pending->unreported != NULL) && waited_ns < SETTLE_NS) {
+        return pending->needs_streams ? FOR_STREAMS : FOR_REPORTS;
     }
     if (pending->needs_verdict && !is_asserted) {
         bool is_holding = pending->hold_left_ns >= 0;
@@ -168,10 +168,10 @@ static void write_news(struct plan_wait *wait, const struct model *model,
     } else if ((reasons & FOR_VERDICT) != 0) {
         print_seconds(time, SETTLE_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for a verdict on %s", time, from);
-    } else if ((reasons & (FOR_STREAMS | FOR_RETURNED)) != 0) {
+    } else if ((reasons & (FOR_STREAMS | FOR_REPORTS)) != 0) {
         print_seconds(time, SETTLE_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for the servers of %s to report their streams",
-                      time, reasons == FOR_STREAMS ? wait->plan->to : from);
+                      time, reasons == FOR_STREAMS ? wait->plan->to : pending->unreported);
     } else if ((reasons & FOR_LEADER) != 0) {
         print_seconds(time, ELECTION_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for the meta group to elect a leader", time);

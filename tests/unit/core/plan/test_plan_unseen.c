@@ -161,6 +161,38 @@ static void the_hold_and_the_configs_are_waited_for(void **state)
     assert_int_equal(pending().unlisted, 1);
 }
 
+static void every_verb_waits_for_the_reports_of_a_region_that_responds(void **state)
+{
+    const struct plan_request request = {.verb = VERB_SWITCHOVER, .from = "rg1", .to = "rg2"};
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    make(&plan_world_told, &request);
+    for (unsigned server = 3; server < 6; server++) {
+        assert_string_equal(pending().unreported, "rg2");
+        world_post(&world, &(struct event){.type = EVT_STREAMS,
+                                           .u.streams = {.server = world_server_name(server),
+                                                         .cluster = "rg2",
+                                                         .is_leaders_only = true,
+                                                         .is_complete = true}});
+        make(&plan_world_told, &request);
+    }
+    assert_null(pending().unreported);
+    /* The origin was listed before its mirror, so its config was not kept. */
+    struct event event = world_stream("APP", "LATE", 0, 1);
+    world_post(&world, &event);
+    unseen_world_mirror("APP", "LATE_MIRROR", "LATE");
+    make(&plan_world_told, &request);
+    assert_string_equal(pending().unreported, "rg1");
+    plan_world_config("LATE", "rg1-n1", NULL, "late",
+                      "{\"name\":\"LATE\",\"subjects\":[\"late\"]}");
+    make(&plan_world_told, &request);
+    assert_null(pending().unreported);
+    /* The origin of this mirror does not exist, so waiting would not help. */
+    unseen_world_mirror("APP", "ORPHAN_MIRROR", "ORPHAN");
+    make(&plan_world_told, &request);
+    assert_null(pending().unreported);
+}
+
 static void observe(unsigned seconds, int64_t unheard_s)
 {
     for (unsigned i = 0; i < seconds; i++) {
@@ -327,6 +359,7 @@ int main(void)
         cmocka_unit_test_teardown(a_lock_bucket_in_another_account_is_not_created_twice, end),
         cmocka_unit_test_teardown(unknown_floors_are_a_stated_choice, end),
         cmocka_unit_test_teardown(the_hold_and_the_configs_are_waited_for, end),
+        cmocka_unit_test_teardown(every_verb_waits_for_the_reports_of_a_region_that_responds, end),
         cmocka_unit_test_teardown(the_meta_leader_serves_the_hold_only_of_a_region_without_urls,
                                   end),
         cmocka_unit_test_teardown(a_healthy_region_is_not_waited_for, end),
