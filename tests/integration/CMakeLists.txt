@@ -123,6 +123,7 @@ fs_lab_test(old_evidence failover/old_evidence.py 70 RUNS farshore PARTS DEFAULT
 fs_lab_test(rescues failover/rescues.py 70 RUNS farshore PARTS EXTENDED asan TIMEOUT 3600)
 fs_lab_test(returns failover/returns.py 110 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(watchdog_stop failover/watchdog_stop.py 40 RUNS farshore stop_at)
+fs_lab_test(final_state failover/final_state.py 60 RUNS farshore stop_at PARTS)
 fs_lab_test(second failover/second.py 150 RUNS farshore PARTS FULL_ONLY)
 
 fs_lab_test(custom_steps custom_steps/steps.py 240 RUNS farshore stop_at PARTS TIMEOUT 1800)

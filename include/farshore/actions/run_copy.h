@@ -16,6 +16,7 @@
 #include <stddef.h>
 
 #include "farshore/actions/api.h"
+#include "farshore/actions/lock.h"
 
 struct run_copy;
 
@@ -23,6 +24,7 @@ struct run_copy;
 struct run_copy_options {
     struct api *api;
     const struct permit *permit;
+    struct lock *lock;  /* nothing is published once another run may have it */
     const char *region; /* the lock region; NULL for any */
     const char *run;
     const char *path; /* of the journal */

@@ -26,7 +26,7 @@ struct run_postponed {
 
 /* The result of rolling back a stream that stopped between its fence and its promotion. */
 enum run_rollback {
-    ROLLBACK_NONE,   /* it did not stop there, or its region is dead */
+    ROLLBACK_NONE,   /* it did not stop there, its region is dead, or the lock is lost */
     ROLLBACK_DONE,   /* the origin or the promoted stream accepts writes */
     ROLLBACK_FAILED, /* neither stream accepts writes */
 };

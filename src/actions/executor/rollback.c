@@ -368,6 +368,13 @@ enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_
     if (fence == SIZE_MAX || !exec->has_sent || (fence == stopped && !was_sent)) {
         return ROLLBACK_NONE;
     }
+    if (options->lock != NULL && lock_check(options->lock, NULL) == ST_REFUSED) {
+        (void)snprintf(note, ERR_TEXT_BYTES,
+                       "; another process has taken over: `farshore status` shows whether %.100s "
+                       "accepts writes",
+                       options->steps[fence].stream);
+        return ROLLBACK_NONE;
+    }
     if (was_promoted(exec, fence, stopped)) {
         (void)snprintf(note, ERR_TEXT_BYTES,
                        "; %.100s already accepts writes for %.100s: continue with --resume",

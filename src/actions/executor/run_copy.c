@@ -55,6 +55,7 @@ struct run_copy {
     bool was_ending, has_stored_state;
     char *unsent; /* a state that is not acknowledged yet; NULL if none */
     int64_t state_again_ns;
+    int64_t locked_ns; /* boot clock, when the lock was last confirmed */
     int fd;
     char subject[SUBJECT_BYTES];
     char piece[PIECE_BYTES + 1];
@@ -66,6 +67,19 @@ struct run_copy {
     int64_t again_ns;   /* no piece is sent before this time */
 };
 
+/* A process that was frozen or cut off must not overwrite what its successor has published. */
+static bool has_lock(struct run_copy *copy, struct err *err)
+{
+    int64_t now_ns = clock_boot_ns();
+    if (now_ns - copy->locked_ns < LOCK_BEAT_NS) {
+        return true;
+    }
+    enum fs_status status = lock_check(copy->options.lock, err);
+    copy->locked_ns = status == ST_OK ? now_ns : copy->locked_ns;
+    return status == ST_OK ||
+           (status == ST_TIMEOUT && clock_boot_ns() - copy->locked_ns < LOCK_SILENCE_NS);
+}
+
 static bool publish(struct run_copy *copy, const char *subject, const char *body,
                     const struct nats_header *header, struct err *err)
 {
@@ -74,6 +88,9 @@ static bool publish(struct run_copy *copy, const char *subject, const char *body
     if (own_regions_are_many(copy->options.api) &&
         !own_region_is_connected(copy->options.api, region)) {
         (void)err_set(err, ST_TIMEOUT, "not connected to %s", region != NULL ? region : "a region");
+        return false;
+    }
+    if (!has_lock(copy, err)) {
         return false;
     }
     const struct api_request request = {.region = region,
@@ -309,6 +326,7 @@ static enum fs_status begin_one(struct run_copy **out, const struct run_copy_opt
     copy->options = *options;
     copy->line = 1;
     copy->begun_ns = clock_wall_ns();
+    copy->locked_ns = clock_boot_ns();
     (void)snprintf(copy->subject, sizeof(copy->subject), JOURNAL_SUBJECT_PREFIX "%s", options->run);
     copy->fd = open(options->path, O_RDONLY | O_CLOEXEC);
     enum fs_status status = copy->fd < 0

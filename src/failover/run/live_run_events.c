@@ -257,11 +257,12 @@ static void share(struct live_run *live, const struct evt_run *end)
     strbuf_destroy(&text);
 }
 
-void live_run_share_begin(struct live_run *live, const struct permit *permit,
+void live_run_share_begin(struct live_run *live, const struct permit *permit, struct lock *lock,
                           const struct journal *journal)
 {
     const struct run_copy_options options = {.api = live->api,
                                              .permit = permit,
+                                             .lock = lock,
                                              .region = live->lock_region,
                                              .run = live->run,
                                              .path = journal_path(journal),
@@ -319,4 +320,30 @@ void live_run_share_end(struct live_run *live)
                        "; the journal is only on this machine: %.200s", err.text);
     }
     live->copy = NULL;
+}
+
+struct ended_run {
+    const struct journal_state *logged;
+    struct strbuf state;
+};
+
+static void print_ended(struct live_run *live, void *context)
+{
+    struct ended_run *ended = context;
+    live_run_emit_ended(live->order.session, ended->logged);
+    run_value_print(session_model(live->order.session), live->host, NULL, &ended->state);
+}
+
+void live_run_share_ended(struct live_run *live, const struct permit *permit,
+                          const struct journal_state *logged)
+{
+    const struct run_copy_options options = {
+        .api = live->api, .permit = permit, .region = live->lock_region, .run = live->run};
+    struct ended_run ended = {.logged = logged};
+    strbuf_init(&ended.state, alloc_heap());
+    live_run_on_loop(live, print_ended, &ended);
+    if (!ended.state.has_failed && ended.state.length > 0) {
+        (void)run_copy_last_state(&options, ended.state.text, NULL);
+    }
+    strbuf_destroy(&ended.state);
 }

@@ -120,7 +120,8 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err);
 
 /* Before opening the journal, merge the entries that another machine added to its copy on the
  * servers. Returns ST_END if that machine has ended the run. */
-enum fs_status live_run_update_journal(const struct live_run *live, struct err *err);
+enum fs_status live_run_update_journal(struct live_run *live, const struct permit *permit,
+                                       struct err *err);
 /* With the lock held, correct the journal's step states to match the servers' actual state. */
 enum fs_status live_run_settle(const struct live_run *live, struct journal *journal,
                                struct err *err);
@@ -198,11 +199,14 @@ enum act_state live_run_state_of(const struct live_run *live);
 /* ---- live_run_events.c: publishing the run to other machines ---- */
 
 /* Start publishing. Call it on the run's thread, after taking the lock. */
-void live_run_share_begin(struct live_run *live, const struct permit *permit,
+void live_run_share_begin(struct live_run *live, const struct permit *permit, struct lock *lock,
                           const struct journal *journal);
 /* Publish the run's changed state. Call it on the loop's thread. */
 void live_run_share(struct live_run *live);
 /* Publish the result. Call it on the run's thread, after `report` is set. */
 void live_run_share_end(struct live_run *live);
+/* Publish the result in a journal that has ended, in case its process died before it could. */
+void live_run_share_ended(struct live_run *live, const struct permit *permit,
+                          const struct journal_state *logged);
 
 #endif

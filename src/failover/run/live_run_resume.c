@@ -120,15 +120,21 @@ enum fs_status live_run_fetch(const struct config *config, const char *run, stru
                          run, why.text);
 }
 
-enum fs_status live_run_update_journal(const struct live_run *live, struct err *err)
+enum fs_status live_run_update_journal(struct live_run *live, const struct permit *permit,
+                                       struct err *err)
 {
     char path[PATH_BYTES];
     const struct run_source source = {live->api, live->lock_region, live->run, path};
-    enum fs_status status =
-        path_of(live->run, path, sizeof(path)) ? run_fetch_journal(&source, err) : ST_OK;
     struct journal_state *logged = NULL;
-    if (status == ST_OK && live->order.logged->state == RUN_UNFINISHED &&
-        journal_read(path, &logged, NULL) == ST_OK && logged->state != RUN_UNFINISHED) {
+    if (!path_of(live->run, path, sizeof(path))) {
+        return ST_OK;
+    }
+    enum fs_status status = run_fetch_journal(&source, err);
+    bool has_ended = journal_read(path, &logged, NULL) == ST_OK && logged->state != RUN_UNFINISHED;
+    if (has_ended && !live->order.options->reread) {
+        live_run_share_ended(live, permit, logged);
+    }
+    if (has_ended && live->order.logged->state == RUN_UNFINISHED) {
         bool is_done = logged->state == RUN_DONE;
         journal_state_free(logged);
         return err_set(err, ST_END, "the run was %s on another machine",

@@ -367,7 +367,7 @@ static void lock_and_execute(struct live_run *live, struct permit *permit, struc
     live->had_lock = true;
     live_run_note_lock_gaps(live, lock, journal);
     live_run_own_begin(live, permit, lock, journal);
-    live_run_share_begin(live, permit, journal);
+    live_run_share_begin(live, permit, lock, journal);
     live_run_emit_begin(live);
     execute(live, permit, lock, journal);
     warn_if_no_watchdog(live);
@@ -499,8 +499,9 @@ void live_run_work(struct live_run *live)
     status = status == ST_OK ? take_steps(live, &steps, &err) : status;
     status = status == ST_OK ? make_permit(live, &permit, &sentence, &err) : status;
     status = status == ST_OK ? live_run_open_clusters(live, &err) : status;
-    status = status == ST_OK && live->order.logged != NULL ? live_run_update_journal(live, &err)
-                                                           : status;
+    status = status == ST_OK && live->order.logged != NULL
+                 ? live_run_update_journal(live, permit, &err)
+                 : status;
     status = status == ST_OK ? open_journal(live, sentence.text, &journal, &err) : status;
     if (status == ST_OK) {
         live->logged = journal_taken_up(journal);
