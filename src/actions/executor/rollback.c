@@ -19,6 +19,7 @@
 #include "actions/client/api_impl.h"
 #include "actions/steps/step_snapshot.h"
 #include "executor.h"
+#include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
