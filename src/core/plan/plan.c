@@ -17,6 +17,7 @@
 #include "core/health/sourcing.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
+#include "farshore/core/move_copy.h"
 #include "farshore/core/view_return.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
@@ -167,7 +168,9 @@ bool plan_is_about(const struct plan_step *step, const struct plan_stream *strea
     if (!text_equal(step->account, stream->account) || step->stream == NULL) {
         return false;
     }
+    const char *copied = move_copy_origin(step->stream);
     return text_equal(step->stream, stream->origin) || text_equal(step->stream, stream->mirror) ||
+           (copied != NULL && text_equal(copied, stream->origin)) ||
            (length > 0 && strncmp(step->stream, stream->mirror, length) == 0 &&
             strcmp(step->stream + length, SOURCED) == 0);
 }

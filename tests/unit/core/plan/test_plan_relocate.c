@@ -520,6 +520,24 @@ static void the_move_copies_of_a_queue_read_its_mirror(void **state)
     assert_string_equal(body_of("move-copy-to.JOBS"), MOVE_COPY(IN_RG2_COPY, "COPY", IN_RG2));
 }
 
+/* A run weighs a step of an unknown stream as a large copy, and would move only two streams at a time. */
+static void every_step_that_copies_data_is_about_its_stream(void **state)
+{
+    (void)state;
+    put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
+    make(VERB_SWITCHOVER, true, NULL);
+    struct plan_stream other = plan->streams[0];
+    other.origin = "OTHER";
+    other.mirror = "OTHER_COPY";
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        const struct plan_step *step = &plan->steps[i];
+        if (step_kind_has(step->kind, STEP_COPIES_DATA) || step->kind == DO_END_COPY) {
+            assert_true(plan_is_about(step, &plan->streams[0]));
+            assert_false(plan_is_about(step, &other));
+        }
+    }
+}
+
 static void a_failback_copies_only_a_queue(void **state)
 {
     (void)state;
@@ -670,6 +688,7 @@ int main(void)
         TEST(a_work_queue_does_not_move_while_another_stream_sources_it),
         TEST(a_move_copy_has_the_config_of_the_mirror_and_republishes_nothing),
         TEST(the_move_copies_of_a_queue_read_its_mirror),
+        TEST(every_step_that_copies_data_is_about_its_stream),
         TEST(a_failback_copies_only_a_queue),
         TEST(a_new_plan_deletes_the_copy_of_an_interrupted_run),
         TEST(a_switchover_says_why_a_stream_gets_no_copy),
