@@ -139,6 +139,50 @@ static uint32_t judge_local_mirrors(struct ready_ctx *ctx)
     return ctx->check->item_count - before;
 }
 
+/* judge_outside_primary() reports a stream whose mirror is beside it. */
+static bool is_bare_in_standby(const struct ready_ctx *ctx, const struct stream_fate *fate)
+{
+    return fate->action == FATE_LOSE && fate->level == FATE_LOSS &&
+           !text_equal(fate->other_region, ctx->standby);
+}
+
+/* A standby with a mirrored origin may be failed over too, so its other origins need mirrors as well.
+ * Without one, its streams are taken for local. */
+static void judge_standby(struct ready_ctx *ctx)
+{
+    struct fate_options back = ctx->failover;
+    struct stream_fate fate;
+    struct ready_number number;
+    uint32_t mirrored = 0, bare = 0;
+    back.from = ctx->standby;
+    back.to = ctx->primary;
+    for (size_t at = 0; fate_next(ctx->model, &back, &at, &fate);) {
+        mirrored += fate.region != NULL && fate.mirror != NULL && fate.action != FATE_PROMOTED;
+        bare += is_bare_in_standby(ctx, &fate);
+    }
+    if (bare == 0) {
+        return;
+    }
+    if (mirrored == 0) {
+        EVIDENCE(ctx, "; ", ctx->standby, " has ", ready_print(&number, bare),
+                 bare == 1 ? " local stream" : " local streams", " without a mirror");
+        return;
+    }
+    for (size_t at = 0; fate_next(ctx->model, &back, &at, &fate);) {
+        char name[READY_NAME_BYTES], text[FATE_TEXT_BYTES];
+        if (is_bare_in_standby(ctx, &fate)) {
+            fate_explain(&fate, FATE_NO_MIRROR, text);
+            ITEM(ctx, READY_WARN,
+                 ready_name_item(ctx, name, ready_account_key(ctx, fate.account), fate.stream),
+                 text);
+        }
+    }
+    EVIDENCE(ctx, "; ", ctx->standby, " has mirrored origins too, and ", ready_print(&number, bare),
+             " without a mirror and not in accept_loss");
+    ADD_REMEDY(ctx, "mirror the streams of ", ctx->standby, " in ", ctx->primary,
+               " with `nats stream add`, or list them under objectives.accept_loss");
+}
+
 static void report_primary(struct ready_ctx *ctx, const struct coverage *all)
 {
     struct ready_number count, stops;
@@ -179,6 +223,7 @@ static void check_coverage(struct ready_ctx *ctx)
             ADD_REMEDY(ctx, "give ", ctx->standby,
                        " the mirrors that are left out, with the same names and configuration");
         }
+        judge_standby(ctx);
     }
     uint32_t count = ctx->primary != NULL ? judge_outside_primary(ctx) : 0;
     if (count > 0) {

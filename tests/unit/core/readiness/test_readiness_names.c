@@ -215,6 +215,21 @@ static void a_stream_beside_its_only_mirror_is_unprotected(void **state)
     expect_text("coverage", READY_STOP, "no mirror in rg2 (AGENTESE_MIRROR is in rg1)");
 }
 
+static void a_standby_that_has_mirrored_origins_needs_a_mirror_of_each(void **state)
+{
+    (void)state;
+    add_stream("LOCAL", "rg2", "local.>", NULL);
+    expect_text("coverage", READY_GO, "rg2 has 1 local stream without a mirror");
+    add_stream("WEST", "rg2", "west.>", NULL);
+    add_stream("WEST_MIRROR", "rg1", NULL, "WEST");
+    expect_text("coverage", READY_WARN, "LOCAL has no mirror in rg1");
+    accept_loss("APP/LOCAL");
+    expect("coverage", READY_GO);
+    accept_loss("APP/OTHER");
+    add_stream("LOCAL_MIRROR", "rg1", NULL, "LOCAL");
+    expect("coverage", READY_GO);
+}
+
 static void the_second_copy_must_fit_each_server_and_the_account(void **state)
 {
     (void)state;
@@ -312,6 +327,7 @@ int main(void)
         WITH(a_tail_mirror_that_does_not_follow_is_a_warning),
         WITH(a_held_tail_mirror_waits_for_reconcile_with_any_setting),
         WITH(a_stream_beside_its_only_mirror_is_unprotected),
+        WITH(a_standby_that_has_mirrored_origins_needs_a_mirror_of_each),
         WITH(the_second_copy_must_fit_each_server_and_the_account),
         WITH(one_replica_without_gates_is_a_warning_where_the_name_is_kept),
         WITH(a_consumer_with_one_replica_is_named),
