@@ -47,6 +47,18 @@ static bool may_leave_out(const struct plan *plan, const struct plan_stream *str
            !plan_lacks_current_config(stream) && !verb_has(plan->verb, VERB_AFTER_FAILOVER);
 }
 
+static bool has_broken_mirror(const struct plan *plan, const struct plan_stream *stream)
+{
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        const struct stream_fate *fate = &plan->fates[i];
+        if (fate_has(fate, FATE_NO_QUORUM) && text_equal(fate->account, stream->account) &&
+            text_equal(fate->stream, stream->origin)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, bool has_others)
 {
     bool may_continue = may_leave_out(ctx->plan, stream, has_others);
@@ -70,7 +82,13 @@ static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, b
         SET_REMEDY(ctx, "Continue without the stream with --waive G7. It stays in ",
                    ctx->plan->from, ".");
     }
-    if (!stream->is_left_out) {
+    if (stream->is_left_out && has_broken_mirror(ctx->plan, stream)) {
+        SET_REMEDY(
+            ctx, "After a disk fault, repair the disks and restart those servers. ",
+            "Otherwise wait for ", ctx->plan->from,
+            may_continue ? ", and continue without the stream with --waive G7" : "",
+            ". Or give up its messages with `farshore plan failover --create-empty STREAM`.");
+    } else if (!stream->is_left_out) {
         remedy_config(ctx, stream, may_continue ? " Or continue without it: --waive G7." : "");
     }
 }

@@ -116,6 +116,21 @@ static void a_process_that_has_just_started_names_a_mirror_without_a_leader(void
     assert_has(step().text, "mirror ORDERS_MIRROR: it has no leader");
 }
 
+static const char *remedy_of(const char *id)
+{
+    static char remedy[GUARD_REMEDY_BYTES];
+    struct guard_report report;
+    remedy[0] = '\0';
+    guard_evaluate(world.model, &(struct plan_facts){0}, plan, GUARD_ALL, alloc_heap(), &report);
+    for (uint32_t i = 0; i < report.count; i++) {
+        if (text_equal(report.rows[i].id, id)) {
+            text_copy(remedy, sizeof(remedy), report.rows[i].remedy);
+        }
+    }
+    guard_report_end(&report);
+    return remedy;
+}
+
 static void break_mirror(void)
 {
     streams[MIRROR].stopped = 0x30;
@@ -142,6 +157,7 @@ static void a_mirror_without_a_quorum_is_left_out_until_it_has_one(void **state)
     kill_rg1();
     plan_failover();
     assert_has(plan->streams[0].lack, "has no quorum, and has stopped on rg2-n3");
+    assert_has(remedy_of("G7"), "--create-empty STREAM`");
     assert_has(step().text, "check the server log for mirror ORDERS_MIRROR");
     assert_has(step().cost, "--create-empty STREAM`");
     assert_int_equal(step().severity, SEV_CRIT);
