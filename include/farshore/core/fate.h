@@ -109,6 +109,7 @@ struct fate_options {
     const char *from, *to; /* regions; if either is NULL, no stream has a fate */
     bool keeps_names;
     bool creates_empty;         /* where that was chosen; only a failover that keeps names does */
+    bool promotes_orphans;      /* also the mirrors of deleted origins */
     bool skips_move_copies;     /* they only serve a failover: core/move_copy.h */
     const char *const *mirrors; /* --mirror overrides: "NAME" or "ACCOUNT/NAME" */
     size_t mirror_count;

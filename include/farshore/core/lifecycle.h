@@ -67,6 +67,7 @@ enum life_state {
     LIFE_TWO_WRITERS,
     LIFE_NAME_TAKEN,
     LIFE_CLOSED,
+    LIFE_ORPHANED,
     LIFE_DELETED,
     LIFE_STATES,
 };

@@ -202,6 +202,9 @@ bool plan_has_other_names(const struct plan *plan);
 bool plan_continues(const struct plan_stream *stream);
 /* True if the stream has no steps because its only known config is outdated. */
 bool plan_lacks_current_config(const struct plan_stream *stream);
+/* True if another client deleted the origin, and the plan promotes the mirror that remains. */
+bool plan_promotes_orphan(const struct plan_stream *stream);
+bool plan_promotes_only_orphans(const struct plan *plan);
 /* True if an earlier run deleted the origin, so that no remaining step needs the old region. */
 bool plan_is_past_origin(const struct plan_stream *stream);
 /* True if the plan has streams, and plan_is_past_origin() holds for all of them. */

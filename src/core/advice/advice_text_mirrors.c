@@ -53,6 +53,25 @@ void step_text_broken(const struct step_region *region, struct step_view *out)
     }
 }
 
+/* The deletion may have been meant, so the step has no command to paste. */
+void step_text_orphaned(const struct step_region *region, struct step_view *out)
+{
+    const struct strategy *strategy = region->now->strategy;
+    const char *origin = region->now->orphaned;
+    step_say(out, "find out why ");
+    step_say_names(out, origin, 1);
+    step_say(out, " was deleted: only its mirror remains");
+    if (life_next(strategy, VERB_PROMOTE, LIFE_ORPHANED) == NULL) {
+        step_cost(out,
+                  "save the mirror with `nats stream backup` before you create the stream again");
+        return;
+    }
+    LINE_ADD(out->cost, ADVICE_BYTES, "to restore it, run `farshore plan ",
+             life_next(strategy, VERB_RECLAIM, LIFE_ORPHANED) != NULL ? "reclaim" : "promote",
+             " --streams ", shell_word_is_plain(origin) ? origin : "STREAM",
+             "`; otherwise delete the mirror");
+}
+
 void step_text_leaderless(const struct step_region *region, struct step_view *out)
 {
     out->region = region->target;

@@ -432,6 +432,11 @@ static bool fits_asleep(const struct step_region *region)
     return region->asleep > 0 && !region->is_way_quiet;
 }
 
+static bool fits_orphaned(const struct step_region *region)
+{
+    return region->now->orphaned != NULL;
+}
+
 static bool fits_sick(const struct step_region *region)
 {
     return region->now->sick != NULL;
@@ -603,6 +608,7 @@ static const struct rule rules[] = {
     {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_text_waiting},
     {STEP_FAILBACK, SEV_WARN, fits_waiting, step_text_waiting},
     {STEP_WATCH, SEV_WARN, fits_missing_server, step_text_trouble},
+    {STEP_WATCH, SEV_WARN, fits_orphaned, step_text_orphaned},
     {STEP_NUDGE, SEV_WARN, fits_asleep, step_text_asleep},
     {STEP_WATCH, SEV_WARN, fits_sick, step_text_sick},
     {STEP_WATCH, SEV_WARN, fits_stalled, step_text_stalled},
@@ -640,7 +646,8 @@ static bool is_about_region(const struct rule *rule)
            rule->fits != fits_no_quorum && rule->fits != fits_sick && rule->fits != fits_nowhere &&
            rule->fits != fits_spreading && rule->fits != fits_foreign &&
            rule->fits != fits_blocked_foreign && rule->fits != fits_open &&
-           rule->fits != fits_obstacle && rule->fits != fits_dead_observer;
+           rule->fits != fits_obstacle && rule->fits != fits_orphaned &&
+           rule->fits != fits_dead_observer;
 }
 
 /* True if the advice would start a run, or describes a state that runs cause temporarily. During a
@@ -676,7 +683,8 @@ static bool is_for_run(const struct rule *rule)
            rule->fits == fits_blocked_of_dead || rule->fits == fits_blocked_foreign ||
            rule->fits == fits_diverted || rule->fits == fits_paused ||
            rule->fits == fits_leaderless || rule->fits == fits_empty_broken ||
-           rule->fits == fits_misplaced || rule->fits == fits_tailless || rule->fits == fits_bare;
+           rule->fits == fits_orphaned || rule->fits == fits_misplaced ||
+           rule->fits == fits_tailless || rule->fits == fits_bare;
 }
 
 /* The default verb for a step of this kind. The rule's text function may override it. */

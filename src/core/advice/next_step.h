@@ -115,6 +115,7 @@ struct situation {
     int64_t alive, size, quorum;
     const char *leader_region;          /* NULL: no leader is known */
     enum tri survives_primary;          /* the quorum, without the primary */
+    const char *orphaned;               /* a deleted origin whose mirror remains; NULL none */
     const char *sick, *sickness;        /* a mirror that needs a person, and why; NULL none */
     enum tri has_lock;                  /* whether the lock's bucket is in a region that responds */
     const char *dns_empty;              /* a name that its zone does not have; NULL none */

@@ -261,6 +261,10 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     if (is_late(model, mirror)) {
         region->late_name = region->late++ == 0 ? stream->stream : region->late_name;
     }
+    if (origin->gone_mono_ns != NEVER && out->orphaned == NULL &&
+        stream_life(model, origin) == LIFE_ORPHANED) {
+        out->orphaned = origin->stream;
+    }
     /* The advice for a stream without a mirror says more than that one was deleted. */
     bool is_missing = stream->gone_mono_ns != NEVER && out->coverage.bare > 0;
     const char *sickness =

@@ -43,8 +43,12 @@ static bool ends_split_brain(const struct guard_ctx *ctx)
     return is_all;
 }
 
-static bool report_already_failed_over(struct guard_ctx *ctx)
+static bool report_needless_death(struct guard_ctx *ctx)
 {
+    if (plan_promotes_only_orphans(ctx->plan)) {
+        FIND(ctx, GUARD_GO, 0, "the origins were deleted, so ", from_name(ctx), " may be up");
+        return true;
+    }
     if (guard_is_returned(ctx)) {
         FIND(ctx, GUARD_GO, 0, from_name(ctx), " is back, and its streams are already failed over");
         return true;
@@ -57,10 +61,10 @@ static bool report_already_failed_over(struct guard_ctx *ctx)
     return true;
 }
 
-/* G2 and G3 require a dead region. They do not apply if its streams are already failed over. */
+/* G2 and G3 require a dead region. They do not apply if its streams are failed over or deleted. */
 static bool skip_for_split(struct guard_ctx *ctx)
 {
-    bool is_split = report_already_failed_over(ctx);
+    bool is_split = report_needless_death(ctx);
     if (is_split) {
         guard_set_check(ctx, GUARD_NOT_APPLICABLE);
     }
@@ -179,7 +183,7 @@ static void check_death(struct guard_ctx *ctx)
     const char *verdict_name = name_of(&names_verdict, verdict);
     struct ready_number agree;
     struct ready_number of;
-    if (report_already_failed_over(ctx)) {
+    if (report_needless_death(ctx)) {
         return;
     }
     if (is_asserted(ctx)) {
@@ -217,7 +221,7 @@ const struct guard guard_death = {
               "BLIND or UNKNOWN, add --assert-death REASON.",
     .go = "The verdict is DOWN; or it is SUSPECT and the meta leader has had no contact for the "
           "hold (G2); or death is asserted; or the region is fenced again after its streams were "
-          "failed over.",
+          "failed over; or `--streams` names only deleted origins.",
     .stop = "Any other verdict. `--assert-death REASON` overrides SUSPECT, FLAPPING, BLIND and "
             "UNKNOWN. Nothing overrides PARTITION and UNREACHABLE-FROM-HERE.",
 };
@@ -344,7 +348,8 @@ static bool find_obsolete_run(struct guard_ctx *ctx, const struct plan_stream *s
     uint32_t copy = plan_mirror_row(model, stream);
     bool is_copy = copy != ROW_NONE && model->streams[copy].mirror != ROW_NONE;
     if (ctx->step == GUARD_ALL || !guard_is_about(ctx, stream) || !is_copy ||
-        !has_fresh_config(ctx, origin) || config_is_parked(origin->raw_config)) {
+        plan_promotes_orphan(stream) || !has_fresh_config(ctx, origin) ||
+        config_is_parked(origin->raw_config)) {
         return false;
     }
     FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is back, and ", stream->origin,

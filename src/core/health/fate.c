@@ -67,7 +67,7 @@ static bool has_same_name(const struct stream_row *one, const struct stream_row 
 }
 
 static void evaluate_mirrored(const struct model *model, const struct mirror_choice *choice,
-                              bool keeps_names, const struct loss_writes *writes,
+                              const struct fate_options *options, const struct loss_writes *writes,
                               struct stream_fate *out)
 {
     const struct mirror_row *row = &model->mirrors[model->streams[choice->best].mirror];
@@ -75,15 +75,16 @@ static void evaluate_mirrored(const struct model *model, const struct mirror_cho
     out->mirror = model->streams[choice->best].stream;
     out->choice = choice->why;
     out->runner_up = choice->why != CHOICE_ONLY ? model->streams[choice->runner_up].stream : NULL;
-    if (origin->gone_mono_ns != NEVER) {
+    if (origin->gone_mono_ns != NEVER && !options->promotes_orphans) {
         out->action = FATE_LEAVE_OUT;
         out->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1, .rpo_ns = -1};
         add_if(out, true, FATE_ORIGIN_DELETED);
         return;
     }
     /* In another domain, a mirror may have its origin's name from the start. */
-    bool may_have_name = keeps_names || (!mirror_is_foreign(model, row) &&
-                                         has_same_name(&model->streams[choice->best], origin));
+    bool may_have_name =
+        options->keeps_names ||
+        (!mirror_is_foreign(model, row) && has_same_name(&model->streams[choice->best], origin));
     bool is_renamed = !may_have_name || row->is_partial || row->renames;
     /* Only a stream that gets its name back is sealed again. */
     add_if(out, origin->traits.is_sealed && is_renamed, FATE_SEALED);
@@ -199,7 +200,7 @@ static bool evaluate_fate(const struct model *model, const struct stream_row *ro
     }
     const struct mirror_choice choice = fate_choose_mirror(model, row, to, options);
     if (choice.best != ROW_NONE && model->streams[choice.best].gone_mono_ns == NEVER) {
-        evaluate_mirrored(model, &choice, options->keeps_names, writes, out);
+        evaluate_mirrored(model, &choice, options, writes, out);
         return true;
     }
     if (row->gone_mono_ns != NEVER || row->mirror != ROW_NONE ||

@@ -32,7 +32,8 @@ static const struct life_state_info states[LIFE_STATES] = {
     [LIFE_TWO_WRITERS] = {"two writers", "The origin and the former mirror both accept writes.", LIFE_UNEXPECTED},
     [LIFE_NAME_TAKEN] = {"name taken", "Another client has created a stream with the origin's name, and the former mirror accepts the writes.", LIFE_UNEXPECTED | LIFE_WRITABLE},
     [LIFE_CLOSED] = {"closed", "The former mirror is fenced, and the stream with the origin's name is dead or another client's.", LIFE_UNEXPECTED},
-    [LIFE_DELETED] = {"deleted", "Another client has deleted the stream that had the writes. farshore does not undo that, and leaves a remaining mirror alone.", LIFE_UNEXPECTED},
+    [LIFE_ORPHANED] = {"orphaned", "Another client has deleted the origin, and its mirror is alive. A plan takes it only if `--streams` names it.", LIFE_UNEXPECTED},
+    [LIFE_DELETED] = {"deleted", "Another client has deleted the stream that had the writes, and no mirror of it is alive.", LIFE_UNEXPECTED},
 };
 
 #define IS(role) (1u << STREAM_IS_##role)
@@ -58,6 +59,7 @@ static const struct {
     {FACT_MOVING,                 RESPONDS,      ANY,                       LIFE_MOVING},
     {FACT_MOVING,                 IS(DEAD),      ANY,                       LIFE_MISPLACED},
     {FACT_MOVING,                 IS(FENCED),    ANY,                       LIFE_FENCED},
+    {FACT_MOVING,                 ANY,           IS(MIRROR),                LIFE_ORPHANED},
     {FACT_MOVING,                 ANY,           ANY,                       LIFE_DELETED},
     {0,                           IS(DEAD),      IS(MIRROR),                LIFE_DOWN},
     {0,                           IS(DEAD),      IS(WRITER),                LIFE_PROMOTED},
@@ -76,6 +78,7 @@ static const struct {
     {0,                           IS(WRITER),    ANY,                       LIFE_UNMIRRORED},
     {0,                           ANY,           IS(WRITER),                LIFE_NAME_TAKEN},
     {0,                           ANY,           IS(FENCED),                LIFE_CLOSED},
+    {0,                           ANY,           IS(MIRROR),                LIFE_ORPHANED},
 };
 
 #define BY(verb) (1u << VERB_##verb)
@@ -96,6 +99,8 @@ static const struct life_transition transitions[] = {
     {LIFE_DOWN,        LIFE_UNOPENED,    STEPS_PROMOTE,   BY(FAILOVER) | BY(PROMOTE), ROWS_DOMAINS},
     {LIFE_UNOPENED,    LIFE_PROMOTED,    STEPS_OPEN,      BY(FAILOVER) | BY(PROMOTE), ROWS_DOMAINS},
     {LIFE_PROMOTED,    LIFE_PROMOTED,    STEPS_OPEN,      BY(FAILOVER),               ROWS_DOMAINS},
+    {LIFE_ORPHANED,    LIFE_ERASED,      STEPS_PROMOTE,   BY(PROMOTE),                SUPER_CLUSTER},
+    {LIFE_ORPHANED,    LIFE_PROMOTED,    STEPS_PROMOTE,   BY(RECLAIM),                ROWS_NAMES_KEPT},
     {LIFE_FENCED,      LIFE_PROTECTED,   STEPS_UNFENCE,   BY(UNFENCE),                ALL},
     {LIFE_IN_SNAPSHOT, LIFE_UNMIRRORED,  STEPS_UNFENCE,   BY(UNFENCE),                SUPER_CLUSTER},
     {LIFE_CLOSED,      LIFE_NAME_TAKEN,  STEPS_UNFENCE,   BY(UNFENCE),                ALL},

@@ -357,7 +357,7 @@ static void add_watchdog(struct plan_ctx *ctx)
 /* In a `reclaim` or a continued run, a promoted stream's origin is already fenced. */
 bool plan_needs_fence(const struct plan *plan, const struct plan_stream *stream)
 {
-    return plan_takes_over(stream) &&
+    return plan_takes_over(stream) && !plan_promotes_orphan(stream) &&
            !(stream->is_promoted &&
              (verb_has(plan->verb, VERB_RECLAIMS) || plan_continues(stream)));
 }

@@ -23,6 +23,8 @@ struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *st
         .from = ctx->plan->from,
         .to = ctx->plan->to,
         .keeps_names = ctx->plan->keeps_names || is_named_bucket,
+        .promotes_orphans = ctx->request->stream_count > 0 &&
+                            life_next(ctx->plan->strategy, ctx->plan->verb, LIFE_ORPHANED) != NULL,
         .skips_move_copies = verb_has(ctx->plan->verb, VERB_MOVES_LIVE | VERB_AFTER_FAILOVER),
         .mirrors = ctx->request->mirrors,
         .mirror_count = ctx->request->mirror_count,
@@ -45,6 +47,9 @@ static void apply_plan_config(const struct plan_ctx *ctx, const struct plan_stre
     }
     if (stream == NULL || fate->action != FATE_PROMOTE) {
         return;
+    }
+    if (plan_promotes_orphan(stream)) {
+        fate->loss = stream->loss;
     }
     const char *config = plan_raws_of(ctx, stream).now;
     struct json_span source = json_get(json_span_text(config), "mirror.name");

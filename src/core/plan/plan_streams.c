@@ -188,12 +188,34 @@ bool plan_has_steps(const struct plan_stream *stream, unsigned steps)
     return stream->lack == NULL && (stream->steps & steps) != 0;
 }
 
-/* A verb that follows a failover selects an origin with a mirror only if the two were left together. */
-static enum life_state assume_state(const struct plan *plan, const struct plan_stream *stream)
+/* A deletion may have been meant, so only --streams selects the mirror of a deleted origin. */
+static bool may_be_orphan(const struct plan_ctx *ctx, const struct stream_row *origin)
 {
+    bool is_unlisted = judge_has_reported(ctx->model, ctx->from) &&
+                       (origin->region == ROW_NONE || origin->is_past);
+    return (origin->gone_mono_ns != NEVER || is_unlisted) &&
+           plan_fate_options(ctx, origin->stream).promotes_orphans;
+}
+
+/* The region's lists may lack a stream without a leader, so the meta leader is asked. If it does not
+ * respond, G5 objects. */
+static bool is_named_orphan(const struct plan_ctx *ctx, const struct stream_row *origin)
+{
+    const struct plan_origin *listed =
+        plan_find_listed(ctx->facts, origin->account, origin->stream);
+    return may_be_orphan(ctx, origin) && (listed == NULL || !listed->is_assigned);
+}
+
+/* A verb that follows a failover selects an origin with a mirror only if the two were left together. */
+static enum life_state assume_state(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                    const struct stream_row *origin)
+{
+    const struct plan *plan = ctx->plan;
     bool is_dead = stream->is_promoted || verb_has(plan->verb, VERB_NEEDS_DEATH);
+    bool is_orphan = !stream->is_promoted && is_named_orphan(ctx, origin);
+    enum stream_role role = is_dead ? STREAM_IS_DEAD : STREAM_IS_WRITER;
     return life_state_of(
-        &(struct life_evidence){is_dead ? STREAM_IS_DEAD : STREAM_IS_WRITER,
+        &(struct life_evidence){is_orphan ? STREAM_IS_ABSENT : role,
                                 stream->is_promoted ? STREAM_IS_WRITER : STREAM_IS_MIRROR,
                                 verb_has(plan->verb, VERB_AFTER_FAILOVER) ? FACT_ONE_REGION : 0});
 }
@@ -224,7 +246,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->origin = plan_keep(plan, row->stream);
     stream->mirror = plan_keep(plan, other->stream);
     stream->is_promoted = other->mirror == ROW_NONE && home_marker_origin(other->stream) == NULL;
-    plan_set_state(plan, stream, assume_state(plan, stream));
+    plan_set_state(plan, stream, assume_state(ctx, stream, row));
     stream->recipe = plan_recipe_of(ctx);
     stream->loss = (struct loss_view){.sample_age_ns = -1, .high = -1, .rpo_ns = -1};
     stream->holes = -1;
@@ -235,8 +257,9 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
         return;
     }
     bool is_after_failover = verb_has(plan->verb, VERB_AFTER_FAILOVER);
-    /* a live move drains first, so nothing is lost */
-    if (verb_has(plan->verb, VERB_MOVES_LIVE) && !is_after_failover) {
+    /* A live move drains first, and a deleted origin has nothing left to lose. */
+    if ((verb_has(plan->verb, VERB_MOVES_LIVE) && !is_after_failover) ||
+        plan_promotes_orphan(stream)) {
         stream->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1};
     } else if (!stream->is_promoted) {
         const struct mirror_row *mirror = &ctx->model->mirrors[other->mirror];
@@ -252,6 +275,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     }
     stream->retention = read_text(plan, raws.own, "retention");
     plan_take_unseen(ctx, stream, &raws);
+    stream->unseen.is_asked |= !stream->is_promoted && may_be_orphan(ctx, row);
     stream->again = other->msgs > row->msgs ? other->msgs - row->msgs : 0;
     const struct mirror_scope scope = mirror_scope_of(raws.copy, raws.own);
     stream->is_partial = scope.skips || scope.renames;
@@ -450,8 +474,9 @@ static bool verb_applies(const struct plan_ctx *ctx, const struct stream_row *ro
     bool is_promoted = ctx->model->streams[copy].mirror == ROW_NONE;
     enum plan_verb verb = ctx->request->verb;
     if (verb_has(verb, VERB_RECLAIMS)) { /* also buckets, which a plain failover skips */
-        return row->mirror == ROW_NONE && (is_promoted || (stream_is_bucket(row->stream) &&
-                                                           !judge_answers(ctx->model, ctx->from)));
+        return row->mirror == ROW_NONE &&
+               (is_promoted || may_be_orphan(ctx, row) ||
+                (stream_is_bucket(row->stream) && !judge_answers(ctx->model, ctx->from)));
     }
     if (filter != TRI_UNKNOWN) {
         return is_promoted == (filter == TRI_YES);

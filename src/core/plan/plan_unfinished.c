@@ -91,9 +91,23 @@ bool plan_continues(const struct plan_stream *stream)
     return stream->earlier.is_continued;
 }
 
+bool plan_promotes_orphan(const struct plan_stream *stream)
+{
+    return stream->state == LIFE_ORPHANED && (stream->steps & STEPS_PROMOTE) != 0;
+}
+
+bool plan_promotes_only_orphans(const struct plan *plan)
+{
+    bool is_all = plan->stream_count > 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        is_all = is_all && plan_promotes_orphan(&plan->streams[i]);
+    }
+    return is_all;
+}
+
 bool plan_is_past_origin(const struct plan_stream *stream)
 {
-    return life_is(stream->state, LIFE_HALFWAY | LIFE_UNEXPECTED);
+    return life_is(stream->state, LIFE_HALFWAY | LIFE_UNEXPECTED) && !plan_promotes_orphan(stream);
 }
 
 bool plan_is_past_origins(const struct plan *plan)
@@ -189,6 +203,9 @@ static bool continues_failover(const struct plan_ctx *ctx, const struct plan_mov
     bool needs_record = (steps & (STEPS_MIRROR | STEPS_OPEN)) != 0;
     if (state == LIFE_UNKNOWN) {
         return is_new_stream_silent(ctx, move);
+    }
+    if (state == LIFE_ORPHANED) { /* nothing has changed yet */
+        return false;
     }
     if (life_is(state, LIFE_UNEXPECTED)) { /* in `from`, it is just the returned origin */
         return move->head.kind == MOVE_RECLAIM && !text_equal(move->stream.region, move->head.from);

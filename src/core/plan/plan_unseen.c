@@ -212,7 +212,7 @@ void plan_read_origin(const struct plan_ctx *ctx, const struct plan_stream *stre
 const char *plan_obstacle_of_unseen(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct plan_origin *row = plan_find_listed(ctx->facts, stream->account, stream->origin);
-    if (!stream->unseen.is_from_file || row == NULL) {
+    if (!stream->unseen.is_from_file || row == NULL || plan_promotes_orphan(stream)) {
         return NULL;
     }
     if (!row->is_assigned) {

@@ -118,11 +118,29 @@ def refused_failback(farshore, stop_at):
         site.finish("demote", retry_on=AFTER_RESTART + BEFORE_MOVE)
 
 
+def deleted_origin(farshore, stop_at):
+    """Another client deletes an origin. Only a plan that names the stream brings it back, and the other stream stays."""
+    with Incident(farshore, stop_at, servers=1, origins=streams("ORDERS", "KV_PREFS")) as site:
+        machine = site.machine()
+        site.publish("orders.new", ["first"], "east")
+        site.wait_until_mirrored()
+        site.wait_until_observed()
+        check("a living origin's mirror is not promoted", machine.plan("promote", "--streams", "ORDERS")["exit_code"] == 2)
+        site.ask("STREAM.DELETE.ORDERS")
+        step = await_next(machine, "ORDERS was deleted")
+        check("NEXT names the reclaim, but has no command to paste", "plan reclaim --streams ORDERS" in step["cost"] and not step.get("command"), step)
+        check("a plan without the name leaves it alone", not machine.plan("reclaim").get("steps"))
+        site.finish("reclaim", "--streams", "ORDERS", waive=["G33:ORDERS"])  # nothing shows what the tail mirror got last
+        site.publish("orders.new", ["second"], "east")
+        machine.follow_next(HOME)
+        check("the stream has both messages", site.payloads("ORDERS") == ['"first"', '"second"'])
+
+
 def main():
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    for part in parts.select([deleted_copies, in_a_snapshot, closed, stalled_copy, refused_failback]):
+    for part in parts.select([deleted_copies, in_a_snapshot, closed, stalled_copy, refused_failback, deleted_origin]):
         part(*sys.argv[1:3])
 
 

@@ -193,7 +193,7 @@ static void the_two_streams_show_the_stage_of_a_swap(void **state)
                  {&open, &open, LIFE_TWO_WRITERS},   {&absent, &open, LIFE_ERASED},
                  {&mirror, &fenced, LIFE_COPYING},   {&unopened, &fenced, LIFE_SWAPPED},
                  {&open, &fenced, LIFE_SWAPPED},     {&open, &absent, LIFE_REMIRRORING},
-                 {&open, &mirror, LIFE_REMIRRORING}, {&mirror, &mirror, LIFE_DELETED},
+                 {&open, &mirror, LIFE_REMIRRORING}, {&mirror, &mirror, LIFE_ORPHANED},
                  {&absent, &absent, LIFE_DELETED}};
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {

@@ -47,12 +47,15 @@ static void only_a_lost_or_deleted_stream_has_no_way_to_writes(void **state)
                 STRBUF_PUT(&list, life_info(life)->name, ", ");
             }
         }
-        assert_string_equal(list.text, "lost, deleted, ");
+        /* Across domains, no meta leader would refuse a second writer if the origin came back. */
+        assert_string_equal(list.text, strategy_is_across_domains(strategies[i])
+                                           ? "lost, orphaned, deleted, "
+                                           : "lost, deleted, ");
         strbuf_destroy(&list);
     }
 }
 
-static void no_dead_end_has_a_stream_that_accepted_writes(void **state)
+static void no_dead_end_has_a_living_copy(void **state)
 {
     (void)state;
     for (unsigned at = 0; at < STREAM_ROLES * STREAM_ROLES * 2; at++) {
@@ -63,6 +66,7 @@ static void no_dead_end_has_a_stream_that_accepted_writes(void **state)
         if ((life == LIFE_LOST || life == LIFE_DELETED) && evidence.mirror != STREAM_IS_STRANGER) {
             assert_true(evidence.origin != STREAM_IS_WRITER && evidence.origin != STREAM_IS_FENCED);
             assert_true(evidence.mirror != STREAM_IS_WRITER && evidence.mirror != STREAM_IS_FENCED);
+            assert_int_not_equal(evidence.mirror, STREAM_IS_MIRROR);
         }
     }
 }
@@ -241,7 +245,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_lost_or_deleted_stream_has_no_way_to_writes),
-        cmocka_unit_test(no_dead_end_has_a_stream_that_accepted_writes),
+        cmocka_unit_test(no_dead_end_has_a_living_copy),
         cmocka_unit_test(every_row_is_of_a_verb_and_of_states_that_its_strategy_has),
         cmocka_unit_test(every_state_follows_from_some_evidence_and_silence_is_unknown),
         cmocka_unit_test(a_failover_ends_as_its_strategy_says),
