@@ -225,7 +225,12 @@ static void print_end(struct run_command *cmd, const struct live_run_end *end)
         put_end_text(end, gap, verb_of(cmd->asked->request.verb), &text);
         command_put_advice(cmd->options->config, text.text, &line);
         strbuf_destroy(&text);
-        strbuf_printf(&line, "%s%s", resume.length > 0 ? "\nTo resume: " : "", resume.text);
+        if (resume.length > 0 && end->dead_region != NULL) {
+            strbuf_printf(&line, "\nTo resume if %s returns before a failover: %s",
+                          end->dead_region, resume.text);
+        } else if (resume.length > 0) {
+            strbuf_printf(&line, "\nTo resume: %s", resume.text);
+        }
     }
     strbuf_destroy(&resume);
     print(cmd, &line);

@@ -202,11 +202,12 @@ enum fs_status run_store_moves(void *executor, struct err *err)
                          "cannot store the stream's config on the servers first: %.350s", why.text);
 }
 
+/* A run that is stopped leaves this to its resume, because a failover may be waiting for the lock. */
 void run_close_moves(const struct executor *exec)
 {
     int64_t until_ns = clock_mono_ns() + (exec->has_records ? LAST_NS : 0);
     while (exec->options->moves.run != NULL && update(exec, true, NULL) == ST_TIMEOUT &&
-           clock_mono_ns() < until_ns) {
+           clock_mono_ns() < until_ns && !run_is_stopping(exec)) {
         clock_sleep_ns(AGAIN_NS);
     }
 }

@@ -88,7 +88,8 @@ static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
                                          live->plan != NULL && live->plan->has_gates,
                                          config_strategy(live->order.config),
                                          live->unfinished,
-                                         live->unfinished_count};
+                                         live->unfinished_count,
+                                         live->outage.region};
         ev_async_stop(loop, mail);
         live_run_emit_end(live);
         hooks.ended(hooks.context, &end);

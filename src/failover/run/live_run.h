@@ -41,6 +41,7 @@ struct live_run_end {
     const struct strategy *strategy;
     const struct live_run_stream *unfinished;
     size_t unfinished_count;
+    const char *dead_region; /* its outage has stopped the run, and prevents a resume; or NULL */
 };
 
 /* What follows the end's text on a screen: "; nothing was sent" where that is true, else "". */

@@ -138,6 +138,7 @@ static void emit_step(struct live_run *live, void *context)
         news->step < logged->step_count && logged->steps[news->step].failures > 0) {
         live->has_failed_again = true;
     }
+    live_run_outage_note(live, news);
     put_step(live->order.session, live->run, news->step, news->plan,
              &(struct evt_step){.state = news->is_undone   ? ACT_STEP_NOT_STARTED
                                          : news->has_ended ? states[news->outcome]

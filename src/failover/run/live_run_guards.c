@@ -36,17 +36,11 @@ struct guard_ctx {
 };
 
 /* True if the region's verdict shows that it is alive. An unknown state gives false. */
-static bool is_alive(const struct model *model, const char *name)
+static bool is_alive(const struct live_run *live, const char *name)
 {
-    struct region_view region;
-    for (size_t i = 0; i < view_regions(model); i++) {
-        view_region(model, i, &region);
-        if (strcmp(region.name, name) == 0) {
-            return region.verdict == VERDICT_OK || region.verdict == VERDICT_DEGRADED ||
-                   region.verdict == VERDICT_PARTITION || region.verdict == VERDICT_UNREACHABLE;
-        }
-    }
-    return false;
+    enum verdict verdict = live_run_verdict_of(live, name);
+    return verdict == VERDICT_OK || verdict == VERDICT_DEGRADED || verdict == VERDICT_PARTITION ||
+           verdict == VERDICT_UNREACHABLE;
 }
 
 /* True if a guard failure may clear by itself, as after a process stall or a lost reply. */
@@ -59,7 +53,7 @@ static bool may_clear_by_itself(const struct live_run *live, const struct plan_l
     case GUARD_RETRY_ALWAYS:
         return true;
     case GUARD_RETRY_WHILE_REGION_SILENT:
-        return !is_alive(session_model(live->order.session), live->plan->from);
+        return !is_alive(live, live->plan->from);
     case GUARD_RETRY_WHILE_LOCK_SILENT:
         return received->lock.state == LOCK_SILENT;
     case GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN:
@@ -251,7 +245,7 @@ static void fetch_plan_facts(struct live_run *live)
     for (uint32_t i = 0; i < plan->step_count; i++) {
         is_fencing = is_fencing || step_kind_has(plan->steps[i].kind, STEP_FENCES);
     }
-    if (is_fencing) {
+    if (is_fencing && !plan_promotes_only_orphans(plan)) { /* that fences only the former mirror */
         plan_fetch_configs(live->api, plan, &live->received);
         plan_fetch_consumers(live->api, plan, &live->received);
         plan_fetch_origins(live->api, plan, &live->received);

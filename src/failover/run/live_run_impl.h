@@ -33,6 +33,14 @@ struct live_run_own {
     char note[ERR_TEXT_BYTES]; /* for the run's result; "" none */
 };
 
+/* The loop changes it while steps run. */
+struct live_run_outage {
+    ev_timer timer;
+    bool *is_done;      /* of each step; NULL while the regions are not watched */
+    bool was_up[2];     /* the plan's `to` and `from`, at some time during the run */
+    const char *region; /* whose outage has stopped the run; NULL if none */
+};
+
 struct live_run {
     struct live_run_order order;
     pthread_t thread;
@@ -88,6 +96,7 @@ struct live_run {
     struct run_report report; /* set when the run ends */
     bool had_lock;
     struct live_run_own own;
+    struct live_run_outage outage;
     bool has_created;      /* the step `setup` created one of farshore's own streams */
     bool lacks_keeper;     /* the fence watchdog failed to start */
     bool has_failed_again; /* as in evt_run */
@@ -170,6 +179,16 @@ void live_run_own_end(struct live_run *live);
 
 /* Print why the run is waiting. */
 void live_run_say_waiting(struct live_run *live, const char *text);
+
+/* ---- live_run_outage.c: a region that dies during a planned move ---- */
+
+/* On the run's thread, around the steps. The end puts the outage into the report and the remedy. */
+void live_run_outage_begin(struct live_run *live);
+void live_run_outage_end(struct live_run *live);
+
+/* On the loop's thread. */
+void live_run_outage_note(struct live_run *live, const struct run_news *news);
+enum verdict live_run_verdict_of(const struct live_run *live, const char *name);
 
 /* ---- live_run_setup.c: the step `setup`, on the run's thread ---- */
 

@@ -308,8 +308,10 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
                   .unfinished = note_unfinished,
                   .await_copy = await_copy,
                   .keep = start_watchdog}};
+    live_run_outage_begin(live);
     run_steps(&options, &live->report);
     live_run_take_remedy(live);
+    live_run_outage_end(live);
 }
 
 static void print_waiting(struct live_run *live, void *text)

@@ -5,7 +5,6 @@ These parts of incident.py run without applications, and only compare each strea
 import collections
 import json
 import random
-import signal
 import sys
 import time
 
@@ -19,6 +18,7 @@ MANY = {**{f"S{number}": {"subjects": [f"s{number}.>"]} for number in range(10)}
 if server_version() >= (2, 15):  # older servers allow an interest stream no tail mirror
     MANY["NEWS"] = {"subjects": ["news.>"], "retention": "interest"}
 IDLE_CONSUMERS = {(name, "idle"): {} for name, config in MANY.items() if "retention" in config}  # they keep the messages
+STOP_S = 40  # the hold-down time, and the timeouts of the requests in flight
 
 
 def write_to_all(site, written, region):
@@ -85,13 +85,16 @@ def begin_move(site, machine, verb, position):
     return run
 
 
-def end_run(site, run):
-    until = time.monotonic() + 45  # a stream that keeps its leader keeps the run waiting
-    while run.code is None and time.monotonic() < until:
+def end_run(site, run, region):
+    """The run must not keep the lock from a failover, even if its streams have kept their leaders."""
+    began = time.monotonic()
+    while run.code is None and time.monotonic() < began + STOP_S:
         site.pause(0.5)
-    if run.code is None:
-        run.process.send_signal(signal.SIGINT)
+    check(f"the run ends within {STOP_S} s of the outage", run.code is not None, run.text)
+    site.note(f"the run has ended after {time.monotonic() - began:.0f} s")
     check_resume_hint(run.wait())
+    if f"{region} is DOWN;" in run.text:
+        check("it advises a failover before a resume", "plan failover" in run.text and "To resume: " not in run.text, run.text)
 
 
 def play_mid_move(farshore, stop_at, seed):
@@ -109,7 +112,7 @@ def play_mid_move(farshore, stop_at, seed):
             run.process.kill()
         site.note(f"{region} is killed")
         site.lose(region)
-        end_run(site, run)
+        end_run(site, run, region)
         if region == "east" or verb == "switchover":
             survivor = "west" if region == "east" else "east"
             fail_over_the_rest(site, machine, survivor)

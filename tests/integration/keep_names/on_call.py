@@ -218,7 +218,7 @@ def confirm_setup(line):
 
 
 def check_resume_hint(run):
-    if run.code == STOPPED and not re.search(r"^\s*To resume: farshore ", run.text, re.MULTILINE):
+    if run.code == STOPPED and not re.search(r"^\s*To resume[^:\n]*: farshore ", run.text, re.MULTILINE):
         sys.exit(f"a stopped run does not say how to resume it: {run.text}")
 
 
