@@ -206,6 +206,26 @@ static void count_broken(const struct stream_row *mirror, const struct stream_ro
     }
 }
 
+/* Keep the first deleted origin, and the first mirror that needs an operator. */
+static void note_problem(const struct model *model, const struct mirror_row *mirror,
+                         const struct step_region *region, struct situation *out)
+{
+    const struct stream_row *stream = &model->streams[mirror->stream];
+    const struct stream_row *origin = &model->streams[mirror->origin];
+    if (origin->gone_mono_ns != NEVER && out->orphaned == NULL &&
+        stream_life(model, origin) == LIFE_ORPHANED) {
+        out->orphaned = origin->stream;
+    }
+    /* The advice for a stream without a mirror says more than that one was deleted. */
+    bool is_missing = stream->gone_mono_ns != NEVER && out->coverage.bare > 0;
+    const char *sickness =
+        out->sick == NULL && !is_missing ? mirror_problem(model, mirror, region->asleep > 0) : NULL;
+    if (sickness != NULL) {
+        out->sick = stream->stream;
+        out->sickness = sickness;
+    }
+}
+
 /* Count a mirror for its origin's region. The configured standby is preferred as the target. */
 static void count_mirror(const struct model *model, const struct mirror_row *mirror, uint32_t home,
                          uint32_t standby, uint32_t targets[SITUATION_REGIONS],
@@ -261,18 +281,7 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     if (is_late(model, mirror)) {
         region->late_name = region->late++ == 0 ? stream->stream : region->late_name;
     }
-    if (origin->gone_mono_ns != NEVER && out->orphaned == NULL &&
-        stream_life(model, origin) == LIFE_ORPHANED) {
-        out->orphaned = origin->stream;
-    }
-    /* The advice for a stream without a mirror says more than that one was deleted. */
-    bool is_missing = stream->gone_mono_ns != NEVER && out->coverage.bare > 0;
-    const char *sickness =
-        out->sick == NULL && !is_missing ? mirror_problem(model, mirror, region->asleep > 0) : NULL;
-    if (sickness != NULL) {
-        out->sick = stream->stream;
-        out->sickness = sickness;
-    }
+    note_problem(model, mirror, region, out);
 }
 
 static void read_mirrors(const struct model *model, uint32_t standby, struct situation *out)
