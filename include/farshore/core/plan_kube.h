@@ -54,6 +54,9 @@
 /* A named value of KUBE_HOLD in a move that sends the users over: kubernetes.autoscaler_hold in milliseconds. */
 #define KUBE_STEP_HOLD "hold_ms"
 
+/* A named value of KUBE_UNFREEZE: the Application was Synced at the plan, and stays paused if it is not now. */
+#define KUBE_STEP_IF_SYNCED "if_synced"
+
 #define KUBE_STEP_NAME_BYTES 256
 #define KEDA_DEFAULT_MOST 100 /* a ScaledObject's maxReplicaCount */
 
@@ -81,6 +84,7 @@ struct kube_step {
     char deployer[KUBE_DEPLOYER_BYTES]; /* KUBE_READY: it could not be paused; "" none */
     int64_t wave;       /* KUBE_FREEZE: an owner is paused in an earlier wave than what it owns */
     bool is_optional;   /* a failure does not block the DNS flip */
+    bool needs_synced;  /* KUBE_STEP_IF_SYNCED */
     int64_t timeout_ns; /* to reach the goal after the request is accepted */
 };
 

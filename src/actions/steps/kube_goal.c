@@ -158,6 +158,10 @@ static void read_unfreeze(const struct kube_step *step, struct json_span object,
     if (find_annotation(object, KUBE_PAUSED_POLICY).text == NULL) {
         conclude(goal, KUBE_GOAL_REACHED, "%s%s", state_text(step, !is_running && !is_scaler),
                  is_running || is_scaler ? "" : ", and farshore did not pause it");
+    } else if (step->needs_synced && !is_running &&
+               json_is_text(object, "status.sync.status", "OutOfSync")) {
+        conclude(goal, KUBE_GOAL_REACHED,
+                 "the Application STAYS PAUSED: it is OutOfSync now, so a sync may undo the scale");
     } else if (is_running || has_policy || /* what was set since is not overwritten */
                read_saved(object, goal->policy)) {
         conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "the object is marked as paused");

@@ -257,6 +257,12 @@ bool kube_resumes_earlier(const struct kube_ctx *ctx)
     return ctx->is_move && verb_has(ctx->plan->verb, VERB_RETURNS_HOME);
 }
 
+bool kube_trusts_sync(const struct kube_ctx *ctx, const struct evt_kube_app *app)
+{
+    return kube_resumes_earlier(ctx) && app->ref.kind == KUBE_APPLICATION &&
+           text_equal(app->sync, "Synced");
+}
+
 /* Suspended Flux compares nothing, so only its workloads show what it would do. */
 static bool would_change_nothing(const struct kube_ctx *ctx, const struct kube_deployer *deployer)
 {
@@ -324,7 +330,11 @@ static void take_unfreezes_of(struct kube_ctx *ctx, const struct kube_side *side
             continue;
         }
         if (is_resumed_here(ctx, each) && !each->is_held) {
-            const struct kube_action *action = add_pause(ctx, DO_KUBE_UNFREEZE, &app->ref, each);
+            struct kube_action *action = add_pause(ctx, DO_KUBE_UNFREEZE, &app->ref, each);
+            if (side == &kube->target && (kube->steps & KUBE_DO_SYNC) != 0 &&
+                kube_trusts_sync(ctx, app)) {
+                plan_add_value(&action->step, KUBE_STEP_IF_SYNCED, "true");
+            }
             if (!ctx->is_move) {
                 note_if_shrinking(ctx, action, app);
             }

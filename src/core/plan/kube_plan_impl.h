@@ -92,6 +92,10 @@ bool kube_restarts_nack(const struct kube_ctx *ctx, const struct kube_side *side
 /* Does the move also resume what was paused before it? A failback ends the incident. */
 bool kube_resumes_earlier(const struct kube_ctx *ctx);
 
+/* In a failback, Git has the present replicas of an Application that is Synced, so its sync step
+ * changes none. The unfreeze step checks that again, as Argo CD may not have seen the last commit. */
+bool kube_trusts_sync(const struct kube_ctx *ctx, const struct evt_kube_app *app);
+
 void kube_take_freezes(struct kube_ctx *ctx);
 void kube_take_syncs(struct kube_ctx *ctx);
 void kube_take_unfreezes(struct kube_ctx *ctx);

@@ -103,6 +103,7 @@ bool kube_step_read(const struct plan_step *step, struct kube_step *out)
     }
     *out =
         (struct kube_step){.kind = step->kind,
+                           .needs_synced = plan_step_value(step, KUBE_STEP_IF_SYNCED) != NULL,
                            .timeout_ns = (ms < MOST_TIMEOUT_MS ? ms : MOST_TIMEOUT_MS) * NS_PER_MS};
     return step_kind_has(step->kind, STEP_IN_KUBERNETES) &&
            json_decode_strict(json_span_text(step->body), fields, out) && is_api(out->api) &&

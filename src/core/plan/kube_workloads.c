@@ -70,11 +70,15 @@ static bool is_planned(const struct kube_ctx *ctx, const struct kube_workload_vi
            kube_is_named(ctx, workload->ref) && (workload->standby != NULL || is_redeployed(ctx));
 }
 
+static bool is_too_small(const struct kube_workload_view *workload)
+{
+    return workload->standby == NULL || workload->standby->replicas < workload->planned;
+}
+
 static bool is_scaled(const struct kube_ctx *ctx, const struct kube_workload_view *workload)
 {
     return is_planned(ctx, workload) &&
-           (workload->standby == NULL || workload->standby->replicas < workload->planned ||
-            (ctx->kube->steps & KUBE_DO_SYNC) != 0);
+           (is_too_small(workload) || (ctx->kube->steps & KUBE_DO_SYNC) != 0);
 }
 
 /* The target's workload, or else the one that a restore or sync will copy. */
@@ -111,7 +115,9 @@ const struct evt_kube_app *kube_undoer_of(const struct kube_ctx *ctx,
         is_planned(ctx, workload) ? kube_deployer_of_workload(ctx, workload) : NULL;
     return app != NULL && (app->is_automated || (app->is_paused && kube_resumes_earlier(ctx))) &&
                    kube_sync_resets(app, known_side(workload)) &&
-                   (is_scaled(ctx, workload) || text_equal(app->sync, "OutOfSync"))
+                   (kube_trusts_sync(ctx, app)
+                        ? is_too_small(workload)
+                        : is_scaled(ctx, workload) || text_equal(app->sync, "OutOfSync"))
                ? app
                : NULL;
 }

@@ -2,6 +2,8 @@
 
 usage: next.py FARSHORE STOP_AT
 """
+import json
+import pathlib
 import sys
 
 import parts
@@ -136,11 +138,26 @@ def deleted_origin(farshore, stop_at):
         check("the stream has both messages", site.payloads("ORDERS") == ['"first"', '"second"'])
 
 
+def deleted_unobserved(farshore, stop_at):
+    """Only a file has the deleted origin's config, and the mirror keeps its own name."""
+    with Incident(farshore, stop_at, servers=1, origins=streams("ORDERS"), has_tails=False) as site:
+        site.publish("orders.new", ["first"], "east")
+        site.wait_until_mirrored()
+        site.kill_observer()
+        site.ask("STREAM.PURGE.KV_FARSHORE_STATE")
+        file = pathlib.Path(site.dir, "orders.json")
+        file.write_text(json.dumps(site.info("ORDERS")))
+        site.ask("STREAM.DELETE.ORDERS")
+        site.finish("promote", "--streams", "ORDERS", "--stream-config", str(file))
+        site.publish("orders.new", ["second"], "east")
+        check("the former mirror has both messages", site.payloads("ORDERS_MIRROR") == ['"first"', '"second"'])
+
+
 def main():
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    for part in parts.select([deleted_copies, in_a_snapshot, closed, stalled_copy, refused_failback, deleted_origin]):
+    for part in parts.select([deleted_copies, in_a_snapshot, closed, stalled_copy, refused_failback, deleted_origin, deleted_unobserved]):
         part(*sys.argv[1:3])
 
 

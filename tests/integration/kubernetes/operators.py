@@ -48,8 +48,8 @@ def patch(scene: Scene, region: str, namespace: str, what: str, change: Json) ->
     kubectl(scene, region, "patch", "-n", namespace, what, "--type=merge", "-p", json.dumps(change))
 
 
-def ready_replicas(scene: Scene) -> dict[str, int]:
-    workloads = get(scene, STANDBY, "shop", "deployments,statefulsets")["items"]
+def ready_replicas(scene: Scene, region: str = STANDBY) -> dict[str, int]:
+    workloads = get(scene, region, "shop", "deployments,statefulsets")["items"]
     return {item["metadata"]["name"]: item["status"].get("readyReplicas", 0) for item in workloads}
 
 
@@ -64,7 +64,8 @@ def versions(scene: Scene, *words: str) -> list[tuple[int | None, int | None]]:
 
 def run(scene: Scene, *words: str) -> Json:
     """Plan and run a verb; the last line of the run."""
-    plan = scene.wait_plan(*words, waive=["G13", "G39", "G42", "G43"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
+    plan = scene.wait_plan(*words, waive=["G13", "G23:*", "G37:*", "G39", "G42", "G43", "G48"],
+                           retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
     attempt = Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan))
     code, last = attempt.end(300)
     scene.say.check(code == 0 and last["result"] == "DONE", f"run {' '.join(words)}: {last} {attempt.steps()}")
@@ -256,6 +257,30 @@ def failover(scene: Scene) -> None:
     scene.say.check(ready_replicas(scene) == PLANNED, "the standby's pods are Ready")
 
 
+def is_automated(scene: Scene, region: str) -> bool:
+    return "automated" in application(scene, region)["spec"].get("syncPolicy", {})
+
+
+def failback(scene: Scene) -> None:
+    """A whole incident that keeps the names. Afterwards the primary deploys again, and NEXT names what stays paused."""
+    failover(scene)
+    scene.lab.fault("start", PRIMARY)
+    with Watch(scene.farshore, scene.config, scene.say) as watch:
+        watch.wait("NEXT names the reconcile", lambda line: line["next"]["step"] == "reconcile", 180)
+    run(scene, "reconcile")
+    run(scene, "failback")
+    scene.say.check(is_automated(scene, PRIMARY), "the primary's Argo CD is resumed")
+    commit_image(scene)
+    patch(scene, PRIMARY, "argocd", "application/shop", {"metadata": {"annotations": {"argocd.argoproj.io/refresh": "normal"}}})
+    scene.say.wait("the primary deploys a commit", lambda: bool(get(scene, PRIMARY, "shop", "configmap/late")), 90)
+    scene.say.check(ready_replicas(scene, PRIMARY) == PLANNED, "and keeps its replicas")
+    is_paused = not is_automated(scene, STANDBY)
+    with Watch(scene.farshore, scene.config, scene.say) as watch:
+        watch.wait("NEXT names the standby's pause" if is_paused else "NEXT has nothing to do",
+                   lambda line: f"unfreeze --to {STANDBY}" in (line["next"]["command"] or "") if is_paused
+                   else line["next"]["step"] == "nothing", 90)
+
+
 def check_missing_operators(server: str) -> None:
     """A folder in FARSHORE_OPERATORS rules out the stand-in."""
     with tempfile.TemporaryDirectory() as empty:
@@ -268,7 +293,8 @@ def check_missing_operators(server: str) -> None:
 
 
 OPTIONS = {velero: ["--velero"], secrets: ["--secrets"], cluster_secrets: ["--secrets"], other_backups: ["--velero"],
-           argocd: ["--argocd"], failover: ["--velero", "--secrets", "--argocd"]}
+           argocd: ["--argocd"], failover: ["--velero", "--secrets", "--argocd"],
+           failback: ["--keep-names", "--velero", "--secrets", "--argocd"]}
 
 
 def main() -> None:
@@ -283,7 +309,7 @@ def main() -> None:
         sys.exit(77)
     for part in chosen:
         say = Say(part.__name__)
-        with Lab(FARSHORE, server, say, "--rate", "10", *OPTIONS[part], has_observer=part is failover) as lab, \
+        with Lab(FARSHORE, server, say, "--rate", "10", *OPTIONS[part], has_observer=part in (failover, failback)) as lab, \
                 Scene(FARSHORE, None, version_of(server), lab, say) as scene:
             check_loopback(scene)
             lab.known_pids |= operator_pids(scene)

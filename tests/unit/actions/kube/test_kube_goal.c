@@ -17,6 +17,7 @@ static struct kube_history history;
 static struct kube_goal goal;
 static enum kube_kind kind_of_object;
 static int64_t planned;
+static bool needs_synced;
 
 static struct json_span json(const char *text)
 {
@@ -32,6 +33,7 @@ static struct kube_step step_of(enum plan_kind kind)
 {
     struct kube_step step = {
         .kind = kind, .namespace = "shop", .name = "web", .replicas = planned, .backup = "daily"};
+    step.needs_synced = needs_synced;
     text_copy(step.resource, sizeof(step.resource), kube_api_of(kind_of_object).resource);
     return step;
 }
@@ -56,6 +58,7 @@ static int reset(void **state)
     history = (struct kube_history){.token = "run-1"};
     kind_of_object = KUBE_APPLICATION;
     planned = 3;
+    needs_synced = false;
     return 0;
 }
 
@@ -108,6 +111,12 @@ static void a_freeze_saves_the_policy_that_an_unfreeze_restores(void **state)
     assert_string_equal(goal.policy, "");
     expect(DO_KUBE_UNFREEZE, SAVED("{},1"), "'spec':{}", KUBE_GOAL_FAILED, "holds no settings");
     expect(DO_KUBE_UNFREEZE, "", "'spec':{}", KUBE_GOAL_REACHED, "did not pause it");
+    const char *drifted = "'status':{'sync':{'status':'OutOfSync'}}";
+    expect(DO_KUBE_UNFREEZE, SAVED("{}"), drifted, KUBE_GOAL_NEEDS_REQUEST, "");
+    needs_synced = true;
+    expect(DO_KUBE_UNFREEZE, SAVED("{}"), drifted, KUBE_GOAL_REACHED, "STAYS PAUSED");
+    expect(DO_KUBE_UNFREEZE, SAVED("{}"), "'status':{'sync':{'status':'Synced'}}",
+           KUBE_GOAL_NEEDS_REQUEST, "");
 }
 
 #define OPERATION(run) "'operation':{'info':[{'name':'" KUBE_SYNC_INFO "','value':'" run "'}]}"

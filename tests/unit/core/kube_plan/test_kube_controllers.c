@@ -800,6 +800,11 @@ static void a_failback_resumes_what_was_paused_earlier_if_a_sync_changes_nothing
     APP("rg1", "shop", .is_paused = true, .sync = "Synced");
     make(VERB_FAILBACK);
     assert_has(steps_of(DO_KUBE_UNFREEZE), "rg1/argocd/shop");
+    request.kube.steps |= KUBE_DO_SYNC; /* it applies the replicas that are there already */
+    make(VERB_FAILBACK);
+    assert_has(steps_of(DO_KUBE_UNFREEZE), "rg1/argocd/shop");
+    size_t at = plan_find_step(plan, "kube-unfreeze.rg1/argocd/shop");
+    assert_string_equal(plan_step_value(&plan->steps[at], KUBE_STEP_IF_SYNCED), "true");
     API("rg2", 5, .application = "shop"); /* a sync would undo the scale */
     make(VERB_FAILBACK);
     assert_null(strstr(steps_of(DO_KUBE_UNFREEZE), "rg1/argocd/shop"));
