@@ -9,6 +9,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
+#include "farshore/core/view.h"
 #include "farshore/core/view_kube.h"
 
 #define CHECK_S 0.005
@@ -36,10 +37,23 @@ static bool awaits_recording(const struct first_look *look)
            clock_mono_ns() - look->begun_ns < look->options.most_ns + EXTENDED_NS;
 }
 
+static bool awaits_streams(const struct model *model)
+{
+    for (size_t i = 0; i < view_servers(model); i++) {
+        struct server_view server;
+        view_server(model, i, &server);
+        if (server.has_jetstream && server.state == SERVER_UP && !server.has_listed_streams) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool awaits_feeds(const struct first_look *look)
 {
     return !look->options.is_fixed && look->options.use == AGREE_FOR_STATUS &&
-           session_needs_time(look->options.session) &&
+           (session_needs_time(look->options.session) ||
+            awaits_streams(session_model(look->options.session))) &&
            clock_mono_ns() - look->begun_ns < EXTENDED_NS;
 }
 

@@ -511,6 +511,15 @@ void step_text_trouble(const struct step_region *region, struct step_view *out)
               region->is_target ? "until then a failover to this region may not be possible" : "");
 }
 
+void step_text_silent_peers(const struct step_region *region, struct step_view *out)
+{
+    step_say(out, "repair the servers that do not respond to the meta leader: ");
+    line_count(out->text, sizeof(out->text), region->now->silent_peers);
+    step_say(out, " of ");
+    line_count(out->text, sizeof(out->text), region->now->size);
+    step_cost(out, "until then the quorum may not survive the loss of a region");
+}
+
 void step_text_move(const struct step_region *region, struct step_view *out)
 {
     step_say(out, "move the meta leader out of ");

@@ -48,6 +48,7 @@ void step_text_no_lock(const struct step_region *region, struct step_view *out);
 void step_text_dead_observer(const struct step_region *region, struct step_view *out);
 void step_text_clearing(const struct step_region *region, struct step_view *out);
 void step_text_trouble(const struct step_region *region, struct step_view *out);
+void step_text_silent_peers(const struct step_region *region, struct step_view *out);
 void step_text_retired(const struct step_region *region, struct step_view *out);
 void step_text_move(const struct step_region *region, struct step_view *out);
 void step_text_healthy(const struct step_region *region, struct step_view *out);

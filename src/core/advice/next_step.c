@@ -508,6 +508,12 @@ static bool fits_trouble(const struct step_region *region)
            region->verdict != VERDICT_BLIND;
 }
 
+/* A new process may not know the missing server, so its region can still look OK. */
+static bool fits_silent_peers(const struct step_region *region)
+{
+    return region->now->silent_peers > 0;
+}
+
 static bool fits_login(const struct step_region *region)
 {
     return region->login_fault != NULL;
@@ -631,6 +637,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_unreported, step_text_unreported},
     {STEP_WATCH, SEV_WARN, fits_late, step_text_late},
     {STEP_WATCH, SEV_WARN, fits_bare, step_text_bare},
+    {STEP_WATCH, SEV_WARN, fits_silent_peers, step_text_silent_peers},
     {STEP_WAIT, SEV_UNKNOWN, fits_unjudged, step_text_unjudged},
     {STEP_WATCH, SEV_WARN, fits_dead_observer, step_text_dead_observer},
     {STEP_WATCH, SEV_WARN, fits_paused, step_text_paused},
@@ -647,7 +654,7 @@ static bool is_about_region(const struct rule *rule)
            rule->fits != fits_spreading && rule->fits != fits_foreign &&
            rule->fits != fits_blocked_foreign && rule->fits != fits_open &&
            rule->fits != fits_obstacle && rule->fits != fits_orphaned &&
-           rule->fits != fits_dead_observer;
+           rule->fits != fits_dead_observer && rule->fits != fits_silent_peers;
 }
 
 /* True if the advice would start a run, or describes a state that runs cause temporarily. During a

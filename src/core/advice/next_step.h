@@ -113,6 +113,7 @@ struct situation {
     enum tri has_quorum, has_rescue;
     bool is_account_only; /* no system account: no servers are known, and nothing can reopen them */
     int64_t alive, size, quorum;
+    int64_t silent_peers;               /* as the meta leader reports them */
     const char *leader_region;          /* NULL: no leader is known */
     enum tri survives_primary;          /* the quorum, without the primary */
     const char *orphaned;               /* a deleted origin whose mirror remains; NULL none */

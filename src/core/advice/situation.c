@@ -484,6 +484,7 @@ static void read_servers(const struct model *model, struct situation *out)
             continue;
         }
         region->servers_up++;
+
         able[row->region] += row->has_jetstream && !row->is_disabled ? 1 : 0;
         if (row->is_disabled) {
             region->disabled_name = region->disabled++ == 0 ? row->name : region->disabled_name;
@@ -821,6 +822,7 @@ static void read_quorum(const struct model *model, struct role_pair roles, struc
     out->alive = model->meta.alive;
     out->size = model->meta.size;
     out->quorum = model->meta.quorum;
+    out->silent_peers = model->meta.is_alive_counted ? 0 : out->size - out->alive;
     uint32_t leader = model->meta.leader;
     out->leader_region =
         leader != ROW_NONE ? model->regions[model->servers[leader].region].name : NULL;

@@ -91,7 +91,7 @@ def change_configs_unobserved(site):
 
 
 def minority_dies(site):
-    site.bounce(site.info("ORDERS")["cluster"]["leader"], 25)
+    site.bounce(site.info("ORDERS")["cluster"]["leader"], 45)
 
 
 def majority_dies(site):

@@ -136,10 +136,10 @@ class Story:
 
     def fail_over(self):
         site, schedule = self.site, self.schedule
-        if schedule.partial != "none":
-            self.fail_in_part()
         if schedule.dead_observer:
             change_configs_unobserved(site)
+        if schedule.partial != "none":
+            self.fail_in_part()
         if schedule.tail_s:
             site.cut_replication()
             site.pause(schedule.tail_s)

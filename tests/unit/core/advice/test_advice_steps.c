@@ -35,6 +35,12 @@ static void deaf(struct situation *now)
     now->is_blind = true;
 }
 
+static void peer_is_silent(struct situation *now)
+{
+    now->size = 7;
+    now->silent_peers = 1;
+}
+
 static void nothing_known(struct situation *now)
 {
     now->region_count = 0;
@@ -353,6 +359,10 @@ static const struct row rows[] = {
     {ROW(deaf), STEP_RECONNECT, SEV_UNKNOWN,
      "check this machine's route to NATS: no region responds, but a control probe does",
      "meanwhile, run farshore on another machine"},
+    {ROW(peer_is_silent), STEP_WATCH, SEV_WARN,
+     "repair the servers that do not respond to the meta leader: 1 of 7",
+     "until then the quorum may not survive the loss of a region"},
+
     {ROW(nothing_known), STEP_WAIT, SEV_UNKNOWN, "wait: no region is known yet", ""},
     {ROW(suspect), STEP_WAIT, SEV_WARN, "wait 43s: rg1 will be declared DOWN unless it responds",
      ""},
