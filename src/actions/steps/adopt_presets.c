@@ -4,6 +4,9 @@
  * Why:   an application that declared a consumer first would start it at the first message.
  * How:   the stream is restored from a snapshot that has those consumers and no messages. If the
  *        servers refuse that, it is created without them, and ADOPT adds them later.
+ * Facts: a server drops a restore after 5 s without a chunk, as when a run is killed or frozen, but
+ *        the name stays taken. With one replica, no stream remains. With more, the other replicas
+ *        elect a leader and copy the messages, without the consumers and without that server.
  * See:   step_adopt.c; actions/streams/empty_snapshot.h
  */
 #include "step_adopt.h"
@@ -20,6 +23,10 @@
 #include "step_snapshot.h"
 
 #define NAME_TAKEN 10130
+#define RESTORES_MOST 2
+#define SILENT_NS (3 * NS_PER_S) /* a replica responds to its leader every second */
+
+/* ---- the snapshot ---- */
 
 /* List the edits of a preset consumer's config. ADOPT undoes them, for which it needs the mark. */
 static size_t list_presetting(const struct adoption *adoption, char expires[NUMBER_TEXT_BYTES],
@@ -82,47 +89,98 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
     return status;
 }
 
-/* A restore that did not finish leaves the name taken, by no stream. Delete that leftover, once a
- * stream that another client may be creating would have appeared. */
+/* ---- the restore ---- */
+
+/* True if a running server takes no part in the stream, as the one that dropped its restore. */
+static bool has_lost_replica(struct json_span info)
+{
+    for (struct json_list peers = json_list(info, "cluster.replicas"); json_list_object(&peers);) {
+        uint64_t silent_ns = json_u64(peers.item, "active"); /* 0: it has never responded */
+        if (!json_is_true(peers.item, "current") && !json_is_true(peers.item, "offline") &&
+            (silent_ns == 0 || silent_ns > (uint64_t)SILENT_NS)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool step_is_left_by_restore(struct step_ctx *ctx, struct json_span info)
+{
+    char name[STREAM_NAME_BYTES], subject[STEP_SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    bool is_left = false;
+    if (!json_is_text(info, "config.mirror.name", ctx->step->expect) || !has_lost_replica(info)) {
+        return false;
+    }
+    for (struct json_list rows =
+             json_list(json_span_text(plan_step_value(ctx->step, PLAN_PRESETS)), "");
+         !is_left && json_list_object(&rows) &&
+         json_get_text(rows.item, "name", name, sizeof(name));) {
+        (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%.255s.%s",
+                       ctx->step->stream, name);
+        is_left =
+            step_query(ctx, subject, NULL, &reply) == STEP_CHECK_NO && reply.code == NO_CONSUMER;
+    }
+    api_reply_end(&reply);
+    return is_left;
+}
+
+/* A restore that did not finish leaves the name taken. Delete that leftover, once a stream that
+ * another client may be creating would have appeared. */
 static enum fs_status free_name(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     clock_sleep_ns(restore_dropped_ns(0));
-    bool is_leftover = step_query_stream(ctx, ctx->step->stream, reply) == STEP_CHECK_NO &&
-                       reply->code == API_NO_STREAM;
+    enum step_check checked = step_query_stream(ctx, ctx->step->stream, reply);
+    if (checked == STEP_CHECK_NO_RESPONSE) { /* its other replicas may be electing a leader */
+        return err_set(err, ST_TIMEOUT, "%.200s does not respond after a failed restore: %.200s",
+                       ctx->step->stream, ctx->text);
+    }
+    bool is_leftover = checked == STEP_CHECK_YES
+                           ? step_is_left_by_restore(ctx, json_span_buf(&reply->body))
+                           : reply->code == API_NO_STREAM;
     return is_leftover ? adopt_send_to_stream(ctx, "DELETE", NULL, reply, err) : ST_OK;
 }
 
-/* Returns ST_END if the servers do not restore the snapshot. */
-static enum fs_status restore(struct step_ctx *ctx, const struct strbuf *snapshot,
-                              struct api_reply *reply, struct err *err)
+/* One attempt. *is_taken is set if it, or an earlier one, may have left the name taken. */
+static enum fs_status send_restore(struct step_ctx *ctx, const char *body,
+                                   const struct strbuf *snapshot, struct api_reply *reply,
+                                   bool *is_taken, struct err *err)
 {
     char subject[NATS_SUBJECT_BYTES];
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    strbuf_printf(&body, "{\"config\":%s,\"state\":{}}", ctx->body);
-    enum fs_status status = body.has_failed || snapshot->has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : adopt_send_to_stream(ctx, "RESTORE", body.text, reply, err);
-    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code == NAME_TAKEN) {
-        status = free_name(ctx, reply, err);
-        status =
-            status == ST_OK ? adopt_send_to_stream(ctx, "RESTORE", body.text, reply, err) : status;
-    }
-    strbuf_destroy(&body);
+    enum fs_status status = adopt_send_to_stream(ctx, "RESTORE", body, reply, err);
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
-        return status == ST_OK && reply->outcome == OUTCOME_REFUSED ? ST_END : status;
+        *is_taken = status == ST_OK && reply->code == NAME_TAKEN;
+        return status;
     }
     ctx->was_sent = true;
     status = json_get_text(json_span_buf(&reply->body), "deliver_subject", subject, sizeof(subject))
                  ? empty_snapshot_send(ctx->api, &ctx->right, ctx->step->region, subject, snapshot,
                                        reply, err)
                  : ST_REFUSED;
-    if (status == ST_REFUSED || (status == ST_OK && reply->outcome == OUTCOME_REFUSED)) {
-        err_reset(err);
-        status = free_name(ctx, reply, err);
-        return status == ST_OK ? ST_END : status;
-    }
+    *is_taken = status == ST_REFUSED || (status == ST_OK && reply->outcome != OUTCOME_OK);
     return status;
+}
+
+/* Returns ST_END if the servers do not restore the snapshot. */
+static enum fs_status restore(struct step_ctx *ctx, const struct strbuf *snapshot,
+                              struct api_reply *reply, struct err *err)
+{
+    struct strbuf body;
+    bool is_taken = true;
+    strbuf_init(&body, alloc_heap());
+    strbuf_printf(&body, "{\"config\":%s,\"state\":{}}", ctx->body);
+    enum fs_status status = body.has_failed || snapshot->has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : ST_OK;
+    for (int i = 0; status == ST_OK && is_taken && i < RESTORES_MOST; i++) {
+        status = send_restore(ctx, body.text, snapshot, reply, &is_taken, err);
+        if (is_taken) {
+            err_reset(err);
+            status = free_name(ctx, reply, err);
+        }
+    }
+    strbuf_destroy(&body);
+    return status == ST_OK && (is_taken || reply->outcome == OUTCOME_REFUSED) ? ST_END : status;
 }
 
 enum fs_status step_send_with_presets(struct step_ctx *ctx, struct api_reply *reply,

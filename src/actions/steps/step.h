@@ -193,6 +193,8 @@ enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct j
 /* As step_send() of a STREAM.CREATE, but the stream also gets the consumers in PLAN_PRESETS. */
 enum fs_status step_send_with_presets(struct step_ctx *ctx, struct api_reply *reply,
                                       struct err *err);
+/* True if this STREAM.INFO shows a copy that a failed restore of those consumers has left. */
+bool step_is_left_by_restore(struct step_ctx *ctx, struct json_span info);
 
 /* ---- step_promote.c ---- */
 

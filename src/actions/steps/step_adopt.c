@@ -34,7 +34,6 @@
 #include "farshore/core/stream_ref.h"
 #include "step_snapshot.h"
 
-#define NO_CONSUMER 10014
 #define MARK "farshore: being moved to its ack floor" /* description while it is closed */
 #define SETTLE_NS (5 * NS_PER_S)
 #define POLL_NS (20 * NS_PER_MS)

@@ -6,7 +6,8 @@
  *        check.
  * Facts: a replicated mirror that does not begin at sequence 1 is slow to skip there, and on 2.15.3
  *        its replicas may stall permanently. It therefore starts with one replica, if the account's
- *        limits allow that.
+ *        limits allow that. So does a clone that is restored with its consumers, because a failed
+ *        restore then leaves no stream that applications could use (adopt_presets.c).
  * See:   core/plan_step.h; step_mirror.c; docs/OPERATIONS.md "Keeping stream names"
  */
 #include <inttypes.h>
@@ -40,6 +41,7 @@ struct step_clone {
     uint64_t first_bytes;          /* held at the first check */
     double first_missing;          /* bytes missing at the first check */
     int64_t max_bytes;             /* overrides the planned limit unless 0 */
+    bool is_created;               /* by this process, and so not by a failed restore */
     bool is_unconnected;           /* the wait for its link to the origin timed out */
 };
 
@@ -259,6 +261,11 @@ static enum step_check check_cloned(struct step_ctx *ctx)
                        "which keeps the messages. Stop that client, delete %.120s, and resume",
                        step->stream, step->expect, step->stream);
         checked = STEP_CHECK_NO;
+    } else if (checked == STEP_CHECK_YES && !state_of(ctx)->is_created &&
+               step_is_left_by_restore(ctx, info)) {
+        text_copy(ctx->text, sizeof(ctx->text),
+                  "a failed restore has left the mirror without a replica and its consumers");
+        checked = STEP_CHECK_NO;
     } else if (checked == STEP_CHECK_YES && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
         checked = check_catch_up(ctx, info, &clone);
     } else if (checked == STEP_CHECK_YES &&
@@ -349,6 +356,7 @@ static enum fs_status send_create(struct step_ctx *ctx, uint64_t first_seq, bool
     enum fs_status status = put_config(ctx, first_seq, is_single, &body, err);
     ctx->body = body.text;
     status = status == ST_OK ? step_create_mirror(ctx, reply, err) : status;
+    state_of(ctx)->is_created = status == ST_OK && reply->outcome == OUTCOME_OK;
     ctx->body = planned;
     strbuf_destroy(&body);
     return status;
@@ -391,7 +399,8 @@ static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *i
     }
     state_of(ctx)->max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
                                               *first_seq <= origin.first_seq ? origin.bytes : 0);
-    *is_single = (*first_seq > 1 || origin.first_seq > 1) &&
+    *is_single = (*first_seq > 1 || origin.first_seq > 1 ||
+                  plan_step_value(ctx->step, PLAN_PRESETS) != NULL) &&
                  json_u64(json_span_text(ctx->step->body), "num_replicas") > 1;
     return ST_OK;
 }
@@ -507,6 +516,7 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
         status = create(ctx, reply, err);
     } else if (plan_step_value(step, PLAN_CATCH_UP) != NULL &&
                (move_is_half_restored(config) ||
+                step_is_left_by_restore(ctx, json_span_buf(&found.body)) ||
                 (json_is_text(config, "mirror.name", step->expect) &&
                  (is_full(ctx, json_span_buf(&found.body)) ||
                   has_stalled(ctx, json_span_buf(&found.body)))))) {

@@ -5,7 +5,8 @@
  * How:   each of the two directly follows an acknowledged no-op write of the meta group. A server
  *        drops a restore after 5 s without a chunk, but in a cluster the name stays taken
  *        permanently: by no stream, or by an empty one that its replicas create seconds later (seen
- *        on 2.9.10 and 2.11.17). That leftover is deleted.
+ *        on 2.9.10 and 2.11.17). 2.15 keeps a stream that has got all chunks but not the end of
+ *        its restore, and never starts it. Each such leftover is deleted.
  * Rules: a stream is deleted only after its snapshot was read back intact. A restore is completed
  *        only if the bytes sent match the journal's hash. A leftover is deleted only if no client
  *        can have written to it, because it has a restored stream's placeholder subject.
@@ -35,6 +36,9 @@
 #define BEGIN_WAIT_NS (10 * NS_PER_S) /* the stream's Raft group has to form first */
 #define END_WAIT_NS (60 * NS_PER_S)   /* plus the size divided by BYTES_PER_S */
 #define BYTES_PER_S 5000000
+#define CONFIRMED "restored" /* the step's value once the server has confirmed the end */
+#define STAGING_LEVEL                                                                              \
+    3 /* up to this API level (2.12), a server creates the stream only at the end */
 
 /* ---- the quorum proof ---- */
 
@@ -213,9 +217,30 @@ static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *
     *is_again = status == ST_IO || status == ST_TIMEOUT || status == ST_REFUSED;
     if (status == ST_OK) {
         status = api_change(ctx->api, &ctx->right, &end, reply, err);
+        *is_again =
+            status == ST_OK && reply->status == NATS_STATUS_NO_RESPONDERS; /* it was dropped */
     }
     bulk_close(bulk);
-    return status;
+    return status == ST_OK && reply->outcome == OUTCOME_OK ? step_keep(ctx, CONFIRMED, "true", err)
+                                                           : status;
+}
+
+/* STREAM.INFO does not show whether a stream was started, so only a confirmed restore counts where
+ * the server may have created it early. */
+static enum step_check check_restored(struct step_ctx *ctx)
+{
+    char level[NUMBER_TEXT_BYTES] = "";
+    enum step_check checked = step_check_stream(ctx);
+    struct json_span info = json_span_buf(&ctx->info.body);
+    checked = checked == STEP_CHECK_YES ? step_evaluate_info(ctx, info) : checked;
+    (void)json_get_text(json_member(json_get(info, "config.metadata"), "_nats.level"), "", level,
+                        sizeof(level));
+    if (checked == STEP_CHECK_YES && json_u64(json_span_text(level), "") > STAGING_LEVEL &&
+        step_is_restored_apart(ctx) && step_own_value(ctx, CONFIRMED) == NULL) {
+        text_copy(ctx->text, sizeof(ctx->text), "the server has not confirmed the restore");
+        checked = STEP_CHECK_NO;
+    }
+    return checked;
 }
 
 /* True if the name is held only by the leftover of an aborted restore. */
@@ -274,7 +299,7 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
         bool is_taken = reply->code == NAME_TAKEN || reply->code == API_NAME_IN_USE;
         free_ns = is_taken ? free_ns : clock_mono_ns() + dropped_ns;
         clock_sleep_ns(RETRY_NS);
-        if (step_check_promoted(ctx) == STEP_CHECK_YES) { /* restored by an earlier process */
+        if (check_restored(ctx) == STEP_CHECK_YES) { /* restored by an earlier process */
             reply->outcome = OUTCOME_OK;
             return ST_OK;
         }
@@ -323,7 +348,7 @@ const struct step_ops step_ops_delete = {
 };
 
 const struct step_ops step_ops_restore = {
-    .check = step_check_promoted,
+    .check = check_restored,
     .execute = execute_restore,
     .render = fill_restore,
     .timeout_ns = 60 * NS_PER_S,

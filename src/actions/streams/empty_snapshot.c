@@ -110,7 +110,6 @@ void empty_snapshot_add_consumer(struct strbuf *snapshot, const char *name, stru
 
 void empty_snapshot_finish(struct strbuf *snapshot, const char *stream)
 {
-    static const char end[2 * BLOCK];
     struct strbuf config;
     strbuf_init(&config, alloc_heap());
     strbuf_put(&config, "{\"name\":");
@@ -119,7 +118,6 @@ void empty_snapshot_finish(struct strbuf *snapshot, const char *stream)
     put_entry(snapshot, '0', "meta.inf", config.text, config.length);
     snapshot->has_failed = snapshot->has_failed || config.has_failed;
     strbuf_destroy(&config);
-    put_blocks(snapshot, end, sizeof(end));
 }
 
 /* ---- sending ---- */

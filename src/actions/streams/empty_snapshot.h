@@ -5,6 +5,8 @@
  *         restore does, because a snapshot carries each consumer's state.
  * Facts:  nats-server 2.10 to 2.15 restore this format, a tar archive in an S2 stream. They ignore
  *         the state of a consumer in memory, which starts at the first message instead.
+ *         The archive has no end blocks, which are optional. At those, 2.15 creates the stream without
+ *         waiting for the end of the restore, and keeps it, never started, if that end does not come.
  * Source: nats-server server/stream.go RestoreStream(), server/store.go encodeConsumerState()
  */
 #ifndef FARSHORE_ACTIONS_EMPTY_SNAPSHOT_H

@@ -145,7 +145,8 @@ DECLARE(trial,
 DECLARE(clone,
         LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), FETCHES("{expect}"),
              STREAM(SOMETIMES, "DELETE.{stream}"), STREAM(SOMETIMES, "RESTORE.{stream}"),
-             APP(SOMETIMES, "$JS.SNAPSHOT.RESTORE.{stream}.*")),
+             APP(SOMETIMES, "$JS.SNAPSHOT.RESTORE.{stream}.*"),
+             CONSUMER(SOMETIMES, "INFO.{stream}.*")),
         .reclaim = ORIGIN);
 DECLARE(prune, LIST(READS_BOTH, FETCHES("{stream}"), STREAM(SOMETIMES, "PURGE.{stream}")));
 DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),

@@ -203,7 +203,6 @@ def parse_field(word):
 PLAIN = {"dead_observer": False, "delay_s": 0}
 PARTS = {
     "quick": pick_schedule(1, fault="none", tail_s=1, tail_mirrors=False, meta_leader="west", **PLAIN),
-    # This fails if the kill lets a pod create a queue's consumer first, which delivers finished jobs again (docs/CLIENTS.md).
     "lost_machine": pick_schedule(1, fault="lost_machine", verb="failover", step="fence.KV_PREFS_MIRROR", tail_s=1, tail_mirrors=False,
                                   meta_leader="west", **PLAIN),
     "switchover": pick_schedule(1, story="switchover", fault="none", tail_mirrors=True),

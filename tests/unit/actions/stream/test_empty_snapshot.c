@@ -26,16 +26,17 @@ static void build(const char *name)
     empty_snapshot_finish(&snapshot, "S");
 }
 
-static void it_is_a_whole_archive_with_the_floor(void **state)
+static void it_has_the_floor_and_no_end_blocks(void **state)
 {
     (void)state;
     struct snapshot_content *content = snapshot_content_new();
     build("c");
     assert_int_equal(snapshot_content_put(content, snapshot.text, snapshot.length, NULL), ST_OK);
-    assert_int_equal(snapshot_content_end(content, NULL), ST_OK);
+    assert_int_equal(snapshot_content_end(content, NULL), ST_CORRUPT);
     assert_string_equal(block(3), "obs/c/o.dat");
     assert_memory_equal(block(4), "\x16\x02\0\xac\x02\0\xac\x02\0\0", 10);
     assert_string_equal(block(6), "{\"name\":\"S\"}");
+    assert_int_equal(snapshot.length, 10 + 7 * 520);
     snapshot_content_free(content);
     strbuf_destroy(&snapshot);
 }
@@ -157,7 +158,7 @@ static void only_a_chunk_that_reached_nobody_is_sent_again(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_is_a_whole_archive_with_the_floor),
+        cmocka_unit_test(it_has_the_floor_and_no_end_blocks),
         cmocka_unit_test(a_long_name_is_not_cut),
         cmocka_unit_test(only_a_chunk_that_reached_nobody_is_sent_again)};
     return cmocka_run_group_tests(tests, NULL, NULL);
