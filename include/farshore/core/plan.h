@@ -210,6 +210,9 @@ bool plan_is_past_origin(const struct plan_stream *stream);
 /* True if the plan has streams, and plan_is_past_origin() holds for all of them. */
 bool plan_is_past_origins(const struct plan *plan);
 
+/* True if the plan only gives promoted streams their names, and the region `from` is running again. */
+bool plan_is_returned(const struct plan *plan, const struct model *model, uint32_t from);
+
 /* The number of streams that the servers move, as an origin, a mirror or both. */
 uint32_t plan_count_relocated(const struct plan *plan);
 

@@ -50,6 +50,10 @@ struct plan_naming {
     bool has_tail_mirror;
     /* Upper bounds for the messages that only the origin has; -1 if unknown. */
     int64_t recoverable, unrecoverable;
+    /* The origin responds, so the run copies them before its delete. The bounds above then apply
+     * only if its region dies again. Not set if the mirror has skipped messages. */
+    bool is_reconciled;
+    bool has_skipped;   /* the mirror lacks messages before its last one */
     const char *copies; /* the origin's other copies, as JSON for the move record; NULL if none */
     const char *ahead;  /* how one of them is harmed although the run repairs them, or NULL */
     int64_t older; /* upper bound for messages that the mirror has and the origin had dropped */
@@ -62,6 +66,12 @@ struct plan_naming {
 static inline bool plan_naming_recreates(const struct plan_naming *naming)
 {
     return naming->is_reclaimed || naming->is_copied;
+}
+
+/* The upper bound for the messages that the run deletes for good; -1 if unknown. */
+static inline int64_t plan_naming_lost(const struct plan_naming *naming)
+{
+    return naming->is_reconciled ? 0 : naming->unrecoverable;
 }
 
 #endif

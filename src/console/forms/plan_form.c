@@ -123,7 +123,7 @@ static void add_naming(const struct plan_stream *stream, struct ui_form *out)
     strbuf_init(&words, alloc_heap());
     plan_naming_words(stream, &words);
     if (words.length > 0) {
-        bool is_harmless = naming->unrecoverable == 0 && naming->stays_down == NULL;
+        bool is_harmless = plan_naming_lost(naming) == 0 && naming->stays_down == NULL;
         ui_form_add(out, is_harmless ? SEV_INFO : SEV_WARN, "", "", -1, words.text);
     }
     strbuf_destroy(&words);

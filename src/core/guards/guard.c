@@ -254,16 +254,7 @@ bool guard_will(const struct guard_ctx *ctx, unsigned traits)
 
 bool guard_is_returned(const struct guard_ctx *ctx)
 {
-    const struct plan *plan = ctx->plan;
-    enum verdict verdict = ctx->model->regions[ctx->from].verdict;
-    bool is_back = !ctx->needs_death && !plan->assumes_death &&
-                   (verdict == VERDICT_OK || verdict == VERDICT_DEGRADED);
-    bool only_reclaims = verb_has(plan->verb, VERB_RECLAIMS);
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        is_back = is_back && plan->streams[i].is_promoted;
-        only_reclaims = only_reclaims || plan_continues(&plan->streams[i]);
-    }
-    return is_back && only_reclaims;
+    return !ctx->needs_death && plan_is_returned(ctx->plan, ctx->model, ctx->from);
 }
 
 bool guard_is_about(const struct guard_ctx *ctx, const struct plan_stream *stream)

@@ -273,6 +273,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
             verb->select(&ctx);
         }
         plan_order_streams(&ctx);
+        plan_mark_reconciled(&ctx);
         plan_take_leads(&ctx);
         plan_take_kube(&ctx);
         plan_take_custom(&ctx);

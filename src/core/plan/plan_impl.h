@@ -447,6 +447,8 @@ const struct plan_record *plan_find_record(const struct plan_facts *facts,
 /* Will gates set aside all messages of the origin? A stream in memory leaves no files, and one that was
  * moving may have its newest messages only on servers that are running. */
 bool plan_is_saved_by_gates(const struct plan_ctx *ctx, const struct plan_stream *stream);
+/* Set naming.is_reconciled, once the plan has all its streams. */
+void plan_mark_reconciled(struct plan_ctx *ctx);
 
 /* ---- plan_cancel.c ---- */
 

@@ -331,6 +331,7 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
                             : all < 0 || naming->recoverable < 0 ? all
                                                                  : all - naming->recoverable;
     int64_t skipped = count_skipped(ctx, stream, origin);
+    naming->has_skipped = skipped != 0;
     if (skipped != 0 && origin != NULL) {
         naming->tail = is_covered ? PLAN_TAIL_GAPS : naming->tail;
         naming->unrecoverable = skipped < 0 ? origin->msgs
@@ -338,6 +339,32 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
                                     ? -1
                                     : wide_add(naming->unrecoverable, skipped);
         naming->recoverable = skipped < 0 ? 0 : naming->recoverable;
+    }
+}
+
+bool plan_is_returned(const struct plan *plan, const struct model *model, uint32_t from)
+{
+    enum verdict verdict = model->regions[from].verdict;
+    bool is_back = !plan->assumes_death && (verdict == VERDICT_OK || verdict == VERDICT_DEGRADED);
+    bool only_reclaims = verb_has(plan->verb, VERB_RECLAIMS);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        is_back = is_back && plan->streams[i].is_promoted;
+        only_reclaims = only_reclaims || plan_continues(&plan->streams[i]);
+    }
+    return is_back && only_reclaims;
+}
+
+void plan_mark_reconciled(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    if (ctx->from == ROW_NONE || !plan_is_returned(plan, ctx->model, ctx->from)) {
+        return;
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        struct plan_stream *stream = &plan->streams[i];
+        stream->naming.is_reconciled = plan_reclaims(stream) &&
+                                       plan_has_steps(stream, STEPS_ERASE) &&
+                                       !stream->naming.has_skipped;
     }
 }
 

@@ -121,6 +121,9 @@ void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
     }
     json_int(&out, "recoverable", naming->recoverable);
     json_int(&out, "unrecoverable", naming->unrecoverable);
+    if (naming->has_skipped) {
+        json_bool(&out, "has_skipped", true);
+    }
     if (naming->copies != NULL) {
         json_raw(&out, PLAN_COPIES, naming->copies);
     }
@@ -144,6 +147,7 @@ void plan_recall_naming(struct plan_stream *stream)
         .has_name = true,
         .tail = (enum plan_tail_state)state,
         .has_tail_mirror = has_tail_mirror,
+        .has_skipped = state == PLAN_TAIL_GAPS || json_is_true(record, "has_skipped"),
         .recoverable = -1,
         .unrecoverable = -1,
         .is_in_memory = json_is_text(record, "config.storage", "memory"),

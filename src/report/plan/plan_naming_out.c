@@ -5,6 +5,7 @@
  */
 #include "farshore/base/number.h"
 #include "farshore/core/plan_phase.h"
+#include "farshore/core/wide.h"
 #include "plan_out.h"
 
 static void put_count(struct strbuf *out, int64_t count)
@@ -20,6 +21,11 @@ static void put_recovery(const struct plan_naming *naming, struct strbuf *out)
 {
     bool is_emptied = naming->emptied != EMPTY_NOT_CHOSEN,
          has_gates = naming->tail == PLAN_TAIL_GATE;
+    if (naming->is_reconciled) {
+        strbuf_put(out,
+                   "keeps its name; its unreplicated messages are copied from the origin first");
+        return;
+    }
     if ((has_gates && !is_emptied) || naming->tail == PLAN_TAIL_FOLLOWING) {
         strbuf_put(out, has_gates
                             ? "keeps its name; the gates will set its unreplicated messages aside ("
@@ -132,8 +138,12 @@ void plan_naming_json(const struct plan_stream *stream, struct json_out *out)
     bool is_deleted = naming->is_reclaimed;
     json_text(out, "tail_mirror",
               is_deleted ? name_of(&names_plan_tail_state, naming->tail) : NULL);
-    json_int_or_null(out, "recoverable", is_deleted && naming->recoverable >= 0,
-                     naming->recoverable);
-    json_int_or_null(out, "unrecoverable", is_deleted && naming->unrecoverable >= 0,
-                     naming->unrecoverable);
+    int64_t recoverable = naming->recoverable, lost = plan_naming_lost(naming);
+    if (naming->is_reconciled) {
+        recoverable = recoverable < 0 || naming->unrecoverable < 0
+                          ? -1
+                          : wide_add(recoverable, naming->unrecoverable);
+    }
+    json_int_or_null(out, "recoverable", is_deleted && recoverable >= 0, recoverable);
+    json_int_or_null(out, "unrecoverable", is_deleted && lost >= 0, lost);
 }

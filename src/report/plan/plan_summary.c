@@ -201,7 +201,7 @@ static void add_effects(struct summary *summary)
 
 /* The origins that the plan deletes. */
 struct deleted {
-    uint32_t count, gated;
+    uint32_t count, gated, reconciled;
     int64_t unrecoverable; /* what no gate and no tail mirror saves; -1 unknown */
 };
 
@@ -215,8 +215,10 @@ static struct deleted count_deleted(const struct plan *plan)
         }
         all.count++;
         all.gated += naming->tail == PLAN_TAIL_GATE ? 1 : 0;
-        if (all.unrecoverable < 0 || naming->unrecoverable < 0 ||
-            __builtin_add_overflow(all.unrecoverable, naming->unrecoverable, &all.unrecoverable)) {
+        all.reconciled += naming->is_reconciled ? 1 : 0;
+        if (all.unrecoverable < 0 || plan_naming_lost(naming) < 0 ||
+            __builtin_add_overflow(all.unrecoverable, plan_naming_lost(naming),
+                                   &all.unrecoverable)) {
             all.unrecoverable = -1;
         }
     }
@@ -291,6 +293,7 @@ static void add_loss(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
     const struct total_loss_view *loss = &plan->loss;
+    const struct deleted deleted = count_deleted(plan);
     struct strbuf *out = &summary->text;
     bool has_loss = verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
                     (loss->low > 0 || loss->high > 0 || loss->unknown > 0 || loss->is_unbounded ||
@@ -303,10 +306,13 @@ static void add_loss(struct summary *summary)
         strbuf_put(out, "the last copies of ");
         phase_put_count(plan->repair.erased, "removed message", out);
         strbuf_put(out, ", PERMANENTLY");
+    } else if (deleted.count > 0 && deleted.reconciled == deleted.count) {
+        has_loss = false;
+        strbuf_put(out, "no messages: each origin is reconciled before it is deleted");
     } else if (has_loss && !verb_has(plan->verb, VERB_RECLAIMS)) {
         put_failover_loss(plan, out);
-    } else if (count_deleted(plan).count > 0) {
-        has_loss = count_deleted(plan).unrecoverable != 0;
+    } else if (deleted.count > 0) {
+        has_loss = deleted.unrecoverable != 0;
         strbuf_put(out, "the unreplicated messages");
         put_duration(plan, out);
     } else if (put_unrecovered(plan, out)) {

@@ -173,6 +173,9 @@ def returned(farshore):
                     retry_on=AFTER_LOSS + AFTER_RESTART)
         site.publish("$KV.PREFS.both", ["newer"])
         wait_for_return(site)
+        lost = [stream["unrecoverable"] for stream in site.plan("reclaim", retry_on=AFTER_RESTART)["streams"]]
+        text = site.farshore("plan", "reclaim").stdout
+        check("the plan announces no loss", set(lost) == {0} and "permanently" not in text.lower(), (lost, text))
         site.finish("reclaim", waive=["G23:JOBS"], retry_on=AFTER_RESTART)
         check_recovered(site, 50)
         check("the streams have their names in west", all(site.region_of(name) == "west" for name in ("ORDERS", "JOBS", "KV_PREFS")))

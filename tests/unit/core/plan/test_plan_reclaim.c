@@ -703,6 +703,7 @@ static void reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again(vo
     assert_string_equal(plan->steps[0].id, "verify.X");
     expect("G1", GUARD_GO, "is back");
     expect("G33", GUARD_GO, "reconciled before");
+    assert_int_equal(plan_naming_lost(&plan->streams[0].naming), 0);
 
     size_t erase = plan_find_step(plan, "erase.X");
     guard_report_end(&report);
@@ -713,6 +714,8 @@ static void reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again(vo
     guard_evaluate_death(world.model, &facts, plan, erase, alloc_heap(), &report);
     expect("G1", GUARD_GO, "DOWN");
     expect("G33:X", GUARD_WARN, "no tail mirror");
+    make(VERB_RECLAIM, false);
+    assert_int_not_equal(plan_naming_lost(&plan->streams[0].naming), 0);
 }
 
 static void the_swap_goes_on_when_the_region_returns(void **state)

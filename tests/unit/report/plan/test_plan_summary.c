@@ -155,6 +155,25 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
     assert_non_null(strstr(row_of(&plan, NULL, "You must"), "frozen or cut-off servers of rg1"));
 }
 
+static void an_origin_that_is_reconciled_first_loses_nothing(void **state)
+{
+    struct plan_stream streams[] = {
+        {.naming = {.is_reclaimed = true, .is_reconciled = true, .unrecoverable = 312}},
+        {.naming = {.is_reclaimed = true, .is_reconciled = true, .unrecoverable = 7}}};
+    const struct plan plan = {.strategy = &strategy_names_kept,
+                              .verb = VERB_RECLAIM,
+                              .from = "rg1",
+                              .to = "rg2",
+                              .streams = streams,
+                              .stream_count = 2};
+    (void)state;
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "no messages: each origin is reconciled before it is deleted");
+    streams[1].naming.is_reconciled = false;
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "the unreplicated messages, up to 7 of them PERMANENTLY");
+}
+
 static void a_guard_passes_only_if_all_of_its_findings_do(void **state)
 {
     struct guard_finding rows[] = {{.id = "G1"},
@@ -180,6 +199,7 @@ int main(void)
         cmocka_unit_test(every_step_of_every_verb_has_a_phase),
         cmocka_unit_test(an_unknown_loss_is_never_a_number),
         cmocka_unit_test(what_a_deleted_origin_takes_with_it_is_permanent),
+        cmocka_unit_test(an_origin_that_is_reconciled_first_loses_nothing),
         cmocka_unit_test(a_guard_passes_only_if_all_of_its_findings_do),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
