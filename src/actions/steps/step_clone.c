@@ -6,8 +6,9 @@
  *        check.
  * Facts: a replicated mirror that does not begin at sequence 1 is slow to skip there, and on 2.15.3
  *        its replicas may stall permanently. It therefore starts with one replica, if the account's
- *        limits allow that. So does a clone that is restored with its consumers, because a failed
- *        restore then leaves no stream that applications could use (adopt_presets.c).
+ *        limits allow that. So does a clone that is restored with open consumers, because a failed
+ *        restore then leaves no stream that applications could use (adopt_presets.c). That excludes
+ *        servers before 2.12: 2.10.27 can lose a restored consumer's position when it is scaled up.
  * See:   core/plan_step.h; step_mirror.c; docs/OPERATIONS.md "Keeping stream names"
  */
 #include <inttypes.h>
@@ -400,7 +401,7 @@ static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *i
     state_of(ctx)->max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
                                               *first_seq <= origin.first_seq ? origin.bytes : 0);
     *is_single = (*first_seq > 1 || origin.first_seq > 1 ||
-                  plan_step_value(ctx->step, PLAN_PRESETS) != NULL) &&
+                  json_is_true(json_span_text(plan_step_value(ctx->step, PLAN_SERVES)), "")) &&
                  json_u64(json_span_text(ctx->step->body), "num_replicas") > 1;
     return ST_OK;
 }

@@ -93,7 +93,7 @@ class Connection:
                 if is_pinned:  # instead of sending the pin's id
                     self.api(f"CONSUMER.UNPIN.{info['stream_name']}.{info['name']}", {"group": pull["group"]})
                 self.publish(f"$JS.API.CONSUMER.MSG.NEXT.{info['stream_name']}.{info['name']}", json.dumps(pull), reply=subject)
-            if not (message := self.delivery(sid, time.monotonic() + 5)):
+            if not (message := self.delivery(sid, time.monotonic() + 5)) or not message.reply:  # a status without its header
                 break
             tokens = message.reply.split(".")
             found.append(int(tokens[5 if len(tokens) == 9 else 7]))

@@ -80,6 +80,11 @@ class Site(Incident):
         wanted = list(range(ACKED + 1, SENT + 1))
         retry(f"all replicas of {name}", lambda: all(peer["current"] for peer in self.info(name)["cluster"].get("replicas", ())), 15)
         check(f"{name} has its replicas", self.info(name)["config"]["num_replicas"] == self.origins[name].get("num_replicas", 3))
+        if self.origins[name].get("num_replicas") != 1:  # the added replicas must have the position too
+            retry("the worker's replicas", lambda: [True, True] == [
+                peer["current"] for peer in self.ask(f"CONSUMER.INFO.{name}.worker")["cluster"].get("replicas", ())])
+            self.ask(f"CONSUMER.LEADER.STEPDOWN.{name}.worker")
+            self.pause(1)
         check(f"the worker of {name} goes on at its ack floor", self.declare_worker(name) == len(wanted)
               and self.take(name, len(wanted)) == wanted)
 
