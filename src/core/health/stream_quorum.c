@@ -17,6 +17,7 @@
 
 struct members {
     uint32_t count, silent; /* silent: by the leader's report */
+    uint32_t foreign;       /* outside the region of the row */
     uint32_t present;       /* on servers of regions that respond */
     uint32_t absent_region; /* a silent region that has one of them; ROW_NONE */
 };
@@ -29,6 +30,7 @@ static void count_member(const struct model *model, const struct stream_row *row
     const char *name = strchr(member, ':');
     uint32_t server = name != NULL ? server_find_in(model, row->domain, name + 1) : ROW_NONE;
     out->count++;
+    out->foreign += server != ROW_NONE && model->servers[server].region != row->region;
     out->silent += strncmp(member, "silent:", 7) == 0 || strncmp(member, "offline:", 8) == 0;
     if (server != ROW_NONE && judge_answers(model, model->servers[server].region)) {
         out->present++;
@@ -108,6 +110,11 @@ bool stream_is_settled(const struct model *model, const struct stream_row *row)
     const struct members members = members_of(model, row);
     uint64_t replicas = json_u64(json_span_text(row->raw_config), "num_replicas");
     return row->is_from_leader && !is_moving(replicas, &members);
+}
+
+bool stream_has_foreign_member(const struct model *model, const struct stream_row *row)
+{
+    return members_of(model, row).foreign > 0 && !wiring_is_stretched(model);
 }
 
 uint32_t stream_stranded_by(const struct model *model, const struct stream_row *row)

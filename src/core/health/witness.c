@@ -13,7 +13,11 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/wide.h"
+#include "judge.h"
+#include "stream_quorum.h"
 #include "subject_drift.h"
 #include "witness_impl.h"
 
@@ -220,6 +224,22 @@ void witness_set_probe(const struct model *model, const struct probe_row *row, s
     }
 }
 
+/* A moving stream has replicas in two regions, and either may have responded. */
+static bool is_of_moving_stream(const struct model *model, const struct write_row *write)
+{
+    const char *account = view_account_name(model, write->account_key);
+    for (uint32_t i = 0; account == NULL && i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        bool is_meant =
+            row->region == write->owner_region && text_equal(row->stream, write->stream);
+        account = is_meant ? row->account : NULL;
+    }
+    uint32_t at = account != NULL
+                      ? model_find_stream_in(model, write->owner_region, account, write->stream)
+                      : ROW_NONE;
+    return at != ROW_NONE && stream_has_foreign_member(model, &model->streams[at]);
+}
+
 /*
  * Write probes through one region's connection, for the streams in `region`. A leader answers a
  * probe alone, even before it notices a lost quorum, so with most servers silent that is only a
@@ -238,6 +258,10 @@ static void set_writes(const struct model *model, uint32_t region, uint32_t via,
         if (row->via != via || row->owner_region != region ||
             !witness_is_within(model, at, fresh_ns) || row->result == WRITE_DENIED ||
             row->result == WRITE_STORED) {
+            continue;
+        }
+        if (via != region && row->result == WRITE_TAKEN && !judge_answers(model, region) &&
+            is_of_moving_stream(model, row)) {
             continue;
         }
         bool is_answer = row->result != WRITE_TIMEOUT;

@@ -107,6 +107,41 @@ static void only_a_stream_without_a_majority_in_the_live_region_is_replaced(void
     assert_int_equal(alarms().counts[ALARM_MISPLACED], 0);
 }
 
+/* rg1 falls silent, and probes of its stream are still accepted through rg2. */
+static enum verdict verdict_while_writes_are_taken(const char *raft)
+{
+    const struct evt_write write = {.via = "rg2",
+                                    .subject = "orders.farshore-probe",
+                                    .result = WRITE_TAKEN,
+                                    .stream = "ORDERS"};
+    struct region_view region;
+    streams[ORIGIN].raft = raft;
+    pass(12);
+    memset(world.is_alive, 0, 3 * sizeof(world.is_alive[0]));
+    world_conn(&world, "rg1", CONN_LOST);
+    for (int second = 0; second < 90; second++) {
+        world_post(&world, &(struct event){.type = EVT_WRITE, .u.write = write});
+        pass(1);
+    }
+    view_region(world.model, 0, &region);
+    return region.verdict;
+}
+
+static void a_write_to_a_settled_stream_shows_that_its_region_is_alive(void **state)
+{
+    (void)state;
+    assert_int_equal(verdict_while_writes_are_taken("leader:rg1-n1 current:rg1-n2 current:rg1-n3"),
+                     VERDICT_UNREACHABLE);
+}
+
+static void a_write_to_a_moving_stream_may_be_taken_in_the_other_region(void **state)
+{
+    (void)state;
+    assert_int_equal(verdict_while_writes_are_taken(
+                         "leader:rg1-n1 current:rg1-n2 current:rg2-n1 current:rg2-n2"),
+                     VERDICT_DOWN);
+}
+
 static void a_process_that_has_just_started_names_a_mirror_without_a_leader(void **state)
 {
     (void)state;
@@ -333,6 +368,8 @@ int main(void)
         TEST(from_2_15_a_moving_stream_without_a_leader_is_replaced_by_its_mirror),
         TEST(only_a_stream_without_a_majority_in_the_live_region_is_replaced),
         TEST(a_process_that_has_just_started_names_a_mirror_without_a_leader),
+        TEST(a_write_to_a_settled_stream_shows_that_its_region_is_alive),
+        TEST(a_write_to_a_moving_stream_may_be_taken_in_the_other_region),
         TEST(one_stopped_replica_leaves_a_mirror_its_quorum),
         TEST(a_mirror_without_a_quorum_is_left_out_until_it_has_one),
         TEST(an_empty_mirror_without_a_quorum_is_worked_around),
