@@ -16,6 +16,7 @@
 #include "core/health/origin_break.h"
 #include "core/health/sourcing_rows.h"
 #include "core/health/stream_alarms.h"
+#include "core/health/stream_quorum.h"
 #include "core/health/subject_drift.h"
 #include "core/model/wiring.h"
 #include "farshore/base/array.h"
@@ -357,14 +358,16 @@ static bool is_origin_ambiguous(const struct model *model, const struct mirror_r
 /*
  * The contact of a region's mirrors is a health signal of their origins' region. A mirror that
  * never had contact is ignored, as it may be misconfigured. One that had contact under an earlier
- * leader counts, although its new leader reports active -1.
+ * leader counts, although its new leader reports active -1. A moving origin may serve its mirror
+ * from either region.
  */
 static void note_contact(struct model *model, const struct mirror_row *row)
 {
     uint32_t in = model->streams[row->stream].region;
     uint32_t of = model->streams[row->origin].region;
     if (in >= CONTACT_REGIONS || of >= CONTACT_REGIONS || in == of ||
-        (row->active_ns < 0 && row->contact_mono_ns == NEVER) || is_origin_ambiguous(model, row)) {
+        (row->active_ns < 0 && row->contact_mono_ns == NEVER) || is_origin_ambiguous(model, row) ||
+        stream_has_foreign_member(model, &model->streams[row->origin])) {
         return;
     }
     struct contact *contact = &model->contacts[in][of];

@@ -107,7 +107,7 @@ static void only_a_stream_without_a_majority_in_the_live_region_is_replaced(void
     assert_int_equal(alarms().counts[ALARM_MISPLACED], 0);
 }
 
-/* rg1 falls silent, and probes of its stream are still accepted through rg2. */
+/* rg1 falls silent, and probes of its stream are still accepted through rg2, whose mirror is still in contact. */
 static enum verdict verdict_while_writes_are_taken(const char *raft)
 {
     const struct evt_write write = {.via = "rg2",
@@ -121,6 +121,8 @@ static enum verdict verdict_while_writes_are_taken(const char *raft)
     world_conn(&world, "rg1", CONN_LOST);
     for (int second = 0; second < 90; second++) {
         world_post(&world, &(struct event){.type = EVT_WRITE, .u.write = write});
+        struct event contact = world_mirror("APP", "ORDERS_MIRROR", "ORDERS", 0);
+        world_post(&world, &contact);
         pass(1);
     }
     view_region(world.model, 0, &region);
