@@ -130,7 +130,8 @@ def deleted_origin(farshore, stop_at):
         check("a living origin's mirror is not promoted", machine.plan("promote", "--streams", "ORDERS")["exit_code"] == 2)
         site.ask("STREAM.DELETE.ORDERS")
         step = await_next(machine, "ORDERS was deleted")
-        check("NEXT names the reclaim, but has no command to paste", "plan reclaim --streams ORDERS" in step["cost"] and not step.get("command"), step)
+        check("NEXT names the reclaim, but has no command to paste",
+              "plan reclaim --streams ORDERS" in step["cost"] and not step.get("command"), step)
         check("a plan without the name leaves it alone", not machine.plan("reclaim").get("steps"))
         site.finish("reclaim", "--streams", "ORDERS", waive=["G33:ORDERS"])  # nothing shows what the tail mirror got last
         site.publish("orders.new", ["second"], "east")
