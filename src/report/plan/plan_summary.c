@@ -336,7 +336,8 @@ static void add_loss(struct summary *summary)
 static void add_frozen(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
-    if (plan->is_virtual || plan->from == NULL || !verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+    if (plan->is_virtual || plan->from == NULL || !verb_has(plan->verb, VERB_LOSES_MESSAGES) ||
+        plan_promotes_only_orphans(plan)) {
         return;
     }
     if (plan->strategy->fence == FENCE_ON_RETURN) {
@@ -389,7 +390,7 @@ static void add_names(struct summary *summary)
     }
     bool is_ok = down == 0 && (is_off || renamed == 0);
     end_row(summary, SUMMARY_NAMES, is_ok ? SEV_INFO : SEV_WARN, "Names");
-    if (count_deleted(plan).count > 0) {
+    if (count_deleted(plan).count > 0 && !plan_promotes_only_orphans(plan)) {
         strbuf_printf(out, "the origins in %s are DELETED", plan->from);
         end_row(summary, SUMMARY_IN_PHRASE, SEV_INFO, "");
     }
