@@ -362,7 +362,7 @@ void plan_mark_reconciled(struct plan_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct plan_stream *stream = &plan->streams[i];
-        stream->naming.is_reconciled = plan_reclaims(stream) &&
+        stream->naming.is_reconciled = stream->lack == NULL &&
                                        plan_has_steps(stream, STEPS_ERASE) &&
                                        !stream->naming.has_skipped;
     }

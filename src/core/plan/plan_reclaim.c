@@ -142,12 +142,13 @@ void plan_recall_naming(struct plan_stream *stream)
     (void)json_get_text(record, "tail", tail, sizeof(tail));
     (void)name_value(&names_plan_tail_state, tail, &state);
     bool has_tail_mirror = state != PLAN_TAIL_MISSING && !json_is_true(record, "lacks_tail_mirror");
+    bool has_skipped = state == PLAN_TAIL_GAPS || json_is_true(record, "has_skipped");
     *naming = (struct plan_naming){
         .is_reclaimed = true,
         .has_name = true,
         .tail = (enum plan_tail_state)state,
         .has_tail_mirror = has_tail_mirror,
-        .has_skipped = state == PLAN_TAIL_GAPS || json_is_true(record, "has_skipped"),
+        .has_skipped = has_skipped,
         .recoverable = -1,
         .unrecoverable = -1,
         .is_in_memory = json_is_text(record, "config.storage", "memory"),
