@@ -37,8 +37,9 @@
 #define END_WAIT_NS (60 * NS_PER_S)   /* plus the size divided by BYTES_PER_S */
 #define BYTES_PER_S 5000000
 #define CONFIRMED "restored" /* the step's value once the server has confirmed the end */
-#define STAGING_LEVEL                                                                              \
-    3 /* up to this API level (2.12), a server creates the stream only at the end */
+#define LEFTOVER "leftover_config"
+/* Up to this API level (2.12), a server creates the stream only at the end of its restore. */
+#define STAGING_LEVEL 3
 
 /* ---- the quorum proof ---- */
 
@@ -132,6 +133,35 @@ static enum fs_status execute_delete(struct step_ctx *ctx, struct api_reply *rep
 
 /* ---- RESTORE ---- */
 
+/* Render the restore with the config that the mirror had right before it was deleted, or its leftover. */
+static enum fs_status fill_restore(struct step_ctx *ctx, struct strbuf *out, struct err *err)
+{
+    const char *fresh = step_own_value(ctx, LEFTOVER);
+    fresh = fresh != NULL ? fresh : step_value(ctx, STEP_CONFIG);
+    struct strbuf body, config;
+    /* Use the plan's config if the mirror is not deleted yet, or for a reclaimed stream. */
+    if (fresh == NULL || plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
+        return step_fill(ctx, out, err);
+    }
+    strbuf_init(&body, alloc_heap());
+    strbuf_init(&config, alloc_heap());
+    enum fs_status status = step_fill(ctx, &body, err);
+    struct json_span planned = json_get(json_span_buf(&body), "config");
+    if (status == ST_OK && planned.length == 0) {
+        status = err_set(err, ST_INVALID, "the restore has no config");
+    }
+    if (status == ST_OK) {
+        status = plan_renew(fresh, strlen(fresh), planned.text, planned.length, &config, err);
+    }
+    if (status == ST_OK) {
+        const struct edit edit = {"config", config.text};
+        status = edit_object(body.text, body.length, &edit, 1, out, err);
+    }
+    strbuf_destroy(&config);
+    strbuf_destroy(&body);
+    return status;
+}
+
 /* Wait for one chunk's ack. A non-empty ack is an error, as text or JSON. */
 static enum fs_status take_answer(struct bulk *bulk, struct err *err)
 {
@@ -193,16 +223,20 @@ static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *
     const struct plan_step *step = ctx->step;
     char chunk_subject[NATS_SUBJECT_BYTES];
     struct bulk *bulk = NULL;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status = fill_restore(ctx, &body, err);
     const struct api_request begin = {.region = step->region,
                                       .subject = step->subject,
-                                      .body = ctx->body,
+                                      .body = body.text,
                                       .wait_ns = BEGIN_WAIT_NS};
     const struct api_request end = {.region = step->region,
                                     .subject = chunk_subject,
                                     .wait_ns = END_WAIT_NS + note->bytes / BYTES_PER_S * NS_PER_S};
     *is_again = false;
-    enum fs_status status = bulk_open_writer(ctx->api, step->region, 1, &bulk, err);
+    status = status == ST_OK ? bulk_open_writer(ctx->api, step->region, 1, &bulk, err) : status;
     status = status == ST_OK ? api_change(ctx->api, &ctx->right, &begin, reply, err) : status;
+    strbuf_destroy(&body);
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
         *is_again =
             status == ST_OK && (reply->code == NAME_TAKEN || reply->code == API_NAME_IN_USE);
@@ -256,6 +290,24 @@ static bool is_leftover(struct step_ctx *ctx)
     return is_it;
 }
 
+/* An operator may have raised the leftover's limits, taking it for the restored stream. */
+static enum fs_status keep_leftover_config(struct step_ctx *ctx, struct err *err)
+{
+    struct api_reply reply = {0};
+    struct strbuf config;
+    strbuf_init(&config, alloc_heap());
+    if (step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_YES) {
+        struct json_span found = json_get(json_span_buf(&reply.body), "config");
+        strbuf_put_bytes(&config, found.text, found.length);
+    }
+    enum fs_status status = config.length > 0 && !config.has_failed
+                                ? step_keep(ctx, LEFTOVER, config.text, err)
+                                : ST_OK;
+    strbuf_destroy(&config);
+    api_reply_end(&reply);
+    return status;
+}
+
 /* Delete the leftover to free the name. Anything in it is also in the snapshot. */
 static enum fs_status delete_leftover(struct step_ctx *ctx, const struct snapshot_note *note,
                                       struct api_reply *reply, struct err *err)
@@ -264,6 +316,7 @@ static enum fs_status delete_leftover(struct step_ctx *ctx, const struct snapsho
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", ctx->step->stream);
     const struct api_request request = {.region = ctx->step->region, .subject = subject};
     enum fs_status status = snapshot_verify(note, err);
+    status = status == ST_OK ? keep_leftover_config(ctx, err) : status;
     status = status == ST_OK ? step_prove(ctx, reply, err) : status;
     return status == ST_OK && reply->outcome == OUTCOME_OK
                ? api_change(ctx->api, &ctx->right, &request, reply, err)
@@ -307,34 +360,6 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
             (void)delete_leftover(ctx, &note, reply, NULL);
         }
     }
-    return status;
-}
-
-/* Render the restore with the config that the mirror had right before it was deleted. */
-static enum fs_status fill_restore(struct step_ctx *ctx, struct strbuf *out, struct err *err)
-{
-    const char *fresh = step_value(ctx, STEP_CONFIG);
-    struct strbuf body, config;
-    /* Use the plan's config if the mirror is not deleted yet, or for a reclaimed stream. */
-    if (fresh == NULL || plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
-        return step_fill(ctx, out, err);
-    }
-    strbuf_init(&body, alloc_heap());
-    strbuf_init(&config, alloc_heap());
-    enum fs_status status = step_fill(ctx, &body, err);
-    struct json_span planned = json_get(json_span_buf(&body), "config");
-    if (status == ST_OK && planned.length == 0) {
-        status = err_set(err, ST_INVALID, "the restore has no config");
-    }
-    if (status == ST_OK) {
-        status = plan_renew(fresh, strlen(fresh), planned.text, planned.length, &config, err);
-    }
-    if (status == ST_OK) {
-        const struct edit edit = {"config", config.text};
-        status = edit_object(body.text, body.length, &edit, 1, out, err);
-    }
-    strbuf_destroy(&config);
-    strbuf_destroy(&body);
     return status;
 }
 
