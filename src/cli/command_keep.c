@@ -26,6 +26,7 @@
 #include "config/disk_check.h"
 #include "config/state_folder.h"
 #include "connect/operator.h"
+#include "failover/run/keep.h"
 #include "failover/run/kube_watchdog.h"
 #include "failover/run/watchdogs.h"
 #include "farshore/actions/domain_keeper.h"
@@ -134,55 +135,6 @@ static enum fs_status read_run_journal(struct keep *keep, struct journal_state *
     return journal_read(path, out, err);
 }
 
-/* True if a step in state `least` or later deletes the fence's stream (any stream if NULL). */
-static bool is_deleted(const struct journal_state *logged, const struct plan_step *fence,
-                       enum step_state least)
-{
-    for (size_t i = 0; i < logged->step_count; i++) {
-        const struct journal_step *step = &logged->steps[i];
-        if (step_kind_has(step->plan.kind, STEP_DELETES_ORIGIN) && step->state >= least &&
-            (fence == NULL || (text_equal(step->plan.stream, fence->stream) &&
-                               text_equal(step->plan.account, fence->account)))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_origin_fence(const struct journal_step *step, enum step_state least)
-{
-    return step_kind_has(step->plan.kind, STEP_FENCES) && step->state >= least &&
-           plan_step_value(&step->plan, PLAN_INTERIM) == NULL;
-}
-
-/* Counts the fences of deleted origins too, so the number never falls. */
-static size_t count_fences(const struct journal_state *logged, enum step_state least)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < logged->step_count; i++) {
-        count += is_origin_fence(&logged->steps[i], least) ? 1 : 0;
-    }
-    return count;
-}
-
-/* Copy the fences whose steps are in state `least` or later; the meta group does not have the
- * others yet. `out` may be NULL. Returns their number. */
-static size_t copy_fences(const struct journal_state *logged, enum step_state least,
-                          struct plan_step *out)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < logged->step_count; i++) {
-        const struct journal_step *step = &logged->steps[i];
-        if (is_origin_fence(step, least) && !is_deleted(logged, &step->plan, STEP_DONE)) {
-            if (out != NULL) {
-                out[count] = step->plan;
-            }
-            count++;
-        }
-    }
-    return count;
-}
-
 /* Across domains, the operand may be the old region. Naming it is the confirmation. */
 static bool take_region(struct keep *keep)
 {
@@ -275,7 +227,7 @@ static enum fs_status read_run(struct keep *keep, struct err *err)
     }
     keep->fences = calloc(keep->logged->step_count + 1, sizeof(*keep->fences));
     keep->fence_count =
-        keep->fences != NULL ? copy_fences(keep->logged, STEP_UNSURE, keep->fences) : 0;
+        keep->fences != NULL ? keep_copy_fences(keep->logged, STEP_UNSURE, keep->fences) : 0;
     return keep->fence_count > 0 && keep->logged->head.from != NULL
                ? ST_OK
                : err_set(err, ST_NOT_FOUND, "run %s has no fence to watch",
@@ -287,15 +239,15 @@ static void check_for_new_fences(struct keep *keep)
 {
     const struct journal_state *known = keep->later != NULL ? keep->later : keep->logged;
     struct journal_state *logged = NULL;
-    size_t count = count_fences(known, STEP_DONE);
+    size_t count = keep_count_fences(known, STEP_DONE);
     int64_t begun_ns = clock_mono_ns();
-    if (count == count_fences(known, STEP_NOT_STARTED)) {
+    if (count == keep_count_fences(known, STEP_NOT_STARTED)) {
         return;
     }
     bool is_read = read_run_journal(keep, &logged, NULL) == ST_OK && logged != NULL;
     keep->reread_ns = begun_ns + REREAD_FACTOR * (clock_mono_ns() - begun_ns);
-    if (is_read && count_fences(logged, STEP_DONE) > count &&
-        copy_fences(logged, STEP_DONE, NULL) > 0) {
+    if (is_read && keep_count_fences(logged, STEP_DONE) > count &&
+        keep_copy_fences(logged, STEP_DONE, NULL) > 0) {
         keep->next = logged;
     } else {
         journal_state_free(logged);
@@ -311,7 +263,7 @@ static bool take_new_fences(struct keep *keep)
     }
     free(keep->fences);
     keep->fences = fences;
-    keep->fence_count = copy_fences(keep->next, STEP_DONE, fences);
+    keep->fence_count = keep_copy_fences(keep->next, STEP_DONE, fences);
     journal_state_free(keep->later);
     keep->later = keep->next;
     keep->next = NULL;
@@ -369,7 +321,8 @@ static enum fs_status open_servers(struct keep *keep, struct err *err)
     }
     /* A run that deletes origins also removes their fences. Its watchdog therefore treats that run
      * as a foreign lock holder, and waits for it. */
-    bool is_retiring = keep->logged == NULL || is_deleted(keep->logged, NULL, STEP_NOT_STARTED);
+    bool is_retiring =
+        keep->logged == NULL || keep_is_deleted(keep->logged, NULL, STEP_NOT_STARTED);
     const char *one_region = region != NULL ? region->name : NULL;
     const struct lock_options lock = {
         .api = operator_api(keep->link),

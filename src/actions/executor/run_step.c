@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "executor.h"
+#include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -477,8 +478,14 @@ static void try_with_retries(struct attempt *attempt)
         } else if (may_wait(attempt) && renew_fence(attempt)) {
             ctx->was_sent = false; /* it was refused, so the next attempt need not wait for it */
         } else {
-            return;
+            break;
         }
+    }
+    /* What a step finds after another process has taken over is that one's work, and no fault. */
+    struct err err = {0};
+    if (attempt->outcome.outcome != OUTCOME_OK && ctx->right.lock != NULL &&
+        lock_check(ctx->right.lock, &err) == ST_REFUSED) {
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
     }
 }
 

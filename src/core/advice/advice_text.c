@@ -287,9 +287,10 @@ void step_text_no_leader(const struct step_region *region, struct step_view *out
 void step_text_fence(const struct step_region *region, struct step_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);
-    /* If there is no loss estimate at all, recommend only the fence, which can be undone. */
+    /* If there is no loss estimate at all, recommend only the fence, which can be undone. But only a failover takes over an unfinished move. */
     bool is_loss_known = loss.unknown - loss.partial < loss.mirrors;
-    if (is_loss_known && region->target != NULL) {
+    if ((is_loss_known || region->now->alarms.counts[ALARM_UNFINISHED] > 0) &&
+        region->target != NULL) {
         step_say(out, "fail over to ");
         step_say(out, region->target);
         step_say(out, ", or fence only (");

@@ -253,6 +253,12 @@ static bool fits_leaderless(const struct step_region *region)
     return region->leaderless.count > 0 && region->verdict == VERDICT_OK;
 }
 
+/* A new plan would stop at the same mirror as the resume did. */
+static bool fits_leaderless_obstacle(const struct step_region *region)
+{
+    return fits_obstacle(region) && fits_leaderless(region);
+}
+
 static bool fits_only_broken(const struct step_region *region)
 {
     return is_down(region) && region->is_only_broken;
@@ -283,7 +289,8 @@ static bool fits_fence(const struct step_region *region)
 
 static bool fits_unknown_loss(const struct step_region *region)
 {
-    return is_down(region) && region->loss.unknown - region->loss.partial == region->loss.mirrors;
+    return is_down(region) && region->loss.unknown - region->loss.partial == region->loss.mirrors &&
+           region->now->alarms.counts[ALARM_UNFINISHED] == 0;
 }
 
 static bool fits_unknown_fence(const struct step_region *region)
@@ -565,6 +572,7 @@ static const struct rule rules[] = {
     {STEP_FENCE, SEV_CRIT, fits_split_domain, step_text_fence_returned},
     {STEP_FENCE, SEV_CRIT, fits_split, step_text_split},
     {STEP_UNFENCE, SEV_CRIT, fits_in_snapshot, step_text_in_snapshot},
+    {STEP_WATCH, SEV_CRIT, fits_leaderless_obstacle, step_text_leaderless},
     {STEP_FINISH, SEV_CRIT, fits_unfinished, step_text_unfinished},
     {STEP_WAIT, SEV_CRIT, fits_stale, step_text_stale},
     {STEP_WAIT, SEV_CRIT, fits_back, step_text_back},

@@ -19,6 +19,8 @@
 
 #include "config/disk_check.h"
 #include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/step_kind.h"
 
 /* Returns the child's process id, or 0 if it did not start. */
 static pid_t spawn_self(char *const arguments[], int out_fd)
@@ -80,4 +82,51 @@ long keep_leave(const struct config *config, const char *run, char *text, size_t
                        run);
     }
     return (long)number;
+}
+
+/* ---- the fences in a journal ---- */
+
+bool keep_is_deleted(const struct journal_state *logged, const struct plan_step *fence,
+                     enum step_state least)
+{
+    for (size_t i = 0; i < logged->step_count; i++) {
+        const struct journal_step *step = &logged->steps[i];
+        if (step_kind_has(step->plan.kind, STEP_DELETES_ORIGIN) && step->state >= least &&
+            (fence == NULL || (text_equal(step->plan.stream, fence->stream) &&
+                               text_equal(step->plan.account, fence->account)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_origin_fence(const struct journal_step *step, enum step_state least)
+{
+    return step_kind_has(step->plan.kind, STEP_FENCES) && step->state >= least &&
+           plan_step_value(&step->plan, PLAN_INTERIM) == NULL;
+}
+
+size_t keep_count_fences(const struct journal_state *logged, enum step_state least)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < logged->step_count; i++) {
+        count += is_origin_fence(&logged->steps[i], least) ? 1 : 0;
+    }
+    return count;
+}
+
+size_t keep_copy_fences(const struct journal_state *logged, enum step_state least,
+                        struct plan_step *out)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < logged->step_count; i++) {
+        const struct journal_step *step = &logged->steps[i];
+        if (is_origin_fence(step, least) && !keep_is_deleted(logged, &step->plan, STEP_DONE)) {
+            if (out != NULL) {
+                out[count] = step->plan;
+            }
+            count++;
+        }
+    }
+    return count;
 }

@@ -143,6 +143,11 @@ static enum fs_status open_journal(const struct live_run *live, const char *sent
 static void start_watchdog(void *context, char *text, size_t text_bytes)
 {
     struct live_run *live = context;
+    if (live->logged != NULL && keep_count_fences(live->logged, STEP_NOT_STARTED) > 0 &&
+        keep_copy_fences(live->logged, STEP_NOT_STARTED, NULL) == 0) {
+        text_copy(text, text_bytes, "no fence watchdog is needed, because the origins are deleted");
+        return;
+    }
     live->keeper = keep_leave(live->order.config, live->run, text, text_bytes);
     live->lacks_keeper = live->keeper == 0;
 }

@@ -53,6 +53,8 @@ def frozen(scene):
     release()
     code, last = first.end()
     scene.say.check(code != 0 and "ARE FAILING" not in last["text"], f"the first process stops without an alarm: {last}")
+    reasons = [line["text"] for line in first.lines if line.get("outcome") in ("REFUSED", "UNKNOWN")]
+    scene.say.check(all("the lock was taken" in text for text in reasons), f"its steps blame nothing else: {reasons}")
     check_finished(scene)
 
 

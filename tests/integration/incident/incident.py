@@ -136,9 +136,12 @@ class Story:
 
     def fail_over(self):
         site, schedule = self.site, self.schedule
+        is_repaired = schedule.partial == "minority_dies"  # which needs the observer, whereas a config cannot change after the others
+        if is_repaired:
+            self.fail_in_part()
         if schedule.dead_observer:
             change_configs_unobserved(site)
-        if schedule.partial != "none":
+        if schedule.partial != "none" and not is_repaired:
             self.fail_in_part()
         if schedule.tail_s:
             site.cut_replication()

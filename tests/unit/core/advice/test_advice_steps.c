@@ -86,6 +86,23 @@ static void down_and_open(struct situation *now)
     RG1.loss.growing_per_s = 320;
 }
 
+static void down_in_mid_move(struct situation *now)
+{
+    rg1_is_down(now);
+    RG1.loss = (struct total_loss_view){.mirrors = 2, .unknown = 2, .high = -1};
+    now->alarms.counts[ALARM_UNFINISHED] = 1;
+}
+
+static void resume_stopped_at_leaderless_mirror(struct situation *now)
+{
+    now->open_run = "20261123T031244Z-switchover-9f3a";
+    now->obstacle.step = "move-mirror.A";
+    now->obstacle.text = "A_MIRROR has no leader";
+    now->unfinished.region = &now->regions[1];
+    now->unfinished.verb = "switchover";
+    RG1.leaderless = (struct stream_count){.count = 1, .first = "A_MIRROR"};
+}
+
 static void down_and_uncertain(struct situation *now)
 {
     rg1_is_down(now);
@@ -391,6 +408,14 @@ static const struct row rows[] = {
     {ROW(down_and_closed), STEP_PROMOTE, SEV_CRIT,
      "fail over to rg2: the failover fences rg1, then promotes 2 mirrors",
      "a failover would lose 1,204-1,814 messages"},
+    {ROW(down_in_mid_move), STEP_FENCE, SEV_CRIT,
+     "fail over to rg2, or fence only (1:43 left to fence)",
+     "a failover would lose an unknown number of messages on 2 of 2 mirrors; a fence only blocks "
+     "writes to rg1, and can be undone"},
+    {ROW(resume_stopped_at_leaderless_mirror), STEP_WATCH, SEV_CRIT,
+     "check the server logs for mirror A_MIRROR: it has no leader",
+     "until then it copies nothing; if this lasts, run `nats stream rm A_MIRROR`, then `farshore "
+     "setup --mirrors`"},
     {ROW(down_and_old), STEP_PROMOTE, SEV_CRIT,
      "fail over to rg2, or fence only: the failover fences rg1, then promotes 2 mirrors",
      "a failover would lose 1,204-1,814 messages (+320/s)"},
