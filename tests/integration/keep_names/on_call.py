@@ -29,6 +29,7 @@ from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment, check, is_regional
 from operator_mode import ApiError, retry
 from servers import KILL, Client, die_with_parent, wait_for_port
 
+RECREATE_MIRROR = r"if this lasts, run `nats stream rm (\w+)`, then `(farshore setup [^`]*)`"
 STREAMS = {name: ORIGINS[name] for name in ("ORDERS", "JOBS", "KV_PREFS")}
 OWN_STREAMS = ("KV_FARSHORE_LOCK", "KV_FARSHORE_STATE", "FARSHORE_JOURNAL")
 TAIL = "FARSHORE_TAIL_"
@@ -203,6 +204,12 @@ class Machine:
             if line:
                 self.take_step(line)
                 tries[line] += not is_disturbed
+                progressed = time.monotonic()
+            elif (advice := re.search(RECREATE_MIRROR, status["next"]["cost"] or "")) and time.monotonic() > restarted + 20:
+                site.note(f"{advice[1]} is deleted, as NEXT says")
+                site.request("$JS.API.STREAM.DELETE." + advice[1], region=status["next"]["region"])
+                self.take_step(advice[2])
+                tries.clear()
                 progressed = time.monotonic()
             elif time.monotonic() > restarted + (20 if step == "restart" else 75):  # "restart east-n1 if this lasts over a minute"
                 advice = f"{status['next']['text']} {status['next']['cost']}"
