@@ -708,5 +708,10 @@ void config_cross_check(const struct config *config, struct config_problems *pro
         config_problem_add(problems, CONFIG_WARNING, config->verdict.place,
                            "verdict.hold is longer than a day");
     }
+    if (config->gate.self_fence_ns >= config->verdict.hold_ns) {
+        config_problem_add(problems, CONFIG_ERROR, config->gate.place,
+                           "gate.self_fence must be shorter than verdict.hold, so that a region "
+                           "has stopped before it can be failed over");
+    }
     add_notes(config, problems);
 }

@@ -272,6 +272,16 @@ static const struct config_key verdict_keys[] = {
 static const struct config_map verdict_map = {"verdict", verdict_keys, ARRAY_COUNT(verdict_keys),
                                               sizeof(struct config_verdict)};
 
+static const struct config_key gate_keys[] = {
+    {.name = "self_fence",
+     .kind = KIND_DURATION,
+     .offset = AT(config_gate, self_fence_ns),
+     .least = 2 * NS_PER_S,
+     .help = "a watcher stops its server once it has been cut off for this long (never)"},
+};
+static const struct config_map gate_map = {"gate", gate_keys, ARRAY_COUNT(gate_keys),
+                                           sizeof(struct config_gate)};
+
 #define OBJECTIVE(key, member, text)                                                               \
     {                                                                                              \
         .name = key, .kind = KIND_DURATION, .offset = AT(config_objectives, member),               \
@@ -968,6 +978,7 @@ static const struct config_key top_keys[] = {
      .map = &control_map,
      .help = "checks of this machine's own network, at most 16"},
     SECTION("verdict", verdict, verdict_map, "waiting times before a verdict changes"),
+    SECTION("gate", gate, gate_map, "what the watcher beside each server does"),
     SECTION("objectives", objectives, objectives_map, "the recovery objectives"),
     SECTION("failover", failover, failover_map, "how streams change region"),
     SECTION("switchover", switchover, switchover_map,

@@ -92,6 +92,11 @@ struct config_verdict {
     int64_t hold_ns, clear_ns;
 };
 
+struct config_gate {
+    struct config_place place;
+    int64_t self_fence_ns; /* 0: watchers do not fence their servers */
+};
+
 struct config_objectives {
     struct config_place place;
     int64_t api_rto_ns, stream_rto_ns, rpo_ns, lag_warn_ns;
@@ -339,6 +344,7 @@ struct config {
     struct config_list regions;  /* struct config_region */
     struct config_list controls; /* struct config_control */
     struct config_verdict verdict;
+    struct config_gate gate;
     struct config_objectives objectives;
     struct config_failover failover;
     struct config_move switchover, failback;

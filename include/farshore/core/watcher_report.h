@@ -1,0 +1,41 @@
+/*
+ * watcher_report.h - what a watcher (`farshore gate watch`) reports about itself.
+ *
+ * Every watcher replies to one request in the system account. A report holds no message and no secret.
+ *
+ * Source  docs/FORMATS.md "The watchers' subjects"
+ */
+#ifndef FARSHORE_CORE_WATCHER_REPORT_H
+#define FARSHORE_CORE_WATCHER_REPORT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "farshore/base/strbuf.h"
+#include "farshore/core/json_decode.h"
+
+#define WATCHER_SUBJECTS "farshore.gate.>"
+#define WATCHER_STATUS_SUBJECT "farshore.gate.status"
+#define WATCHER_NAME_BYTES 256
+#define WATCHER_PROBLEM_BYTES 400
+
+/* Each problem is a sentence without a full stop, and "" if there is none. */
+struct watcher_report {
+    char server[WATCHER_NAME_BYTES], region[WATCHER_NAME_BYTES];
+    int64_t self_fence_ns;          /* the lease; 0: it does not fence its server */
+    uint64_t streams;               /* stream folders that it keeps links to */
+    uint64_t held_bytes;            /* of files that only its links keep */
+    uint64_t held_bytes_most;       /* the bound for those */
+    uint64_t released_early_bytes;  /* given up to keep that bound, since it started */
+    char store_problem[WATCHER_PROBLEM_BYTES];  /* it cannot link, read or set aside the store */
+    char login_problem[WATCHER_PROBLEM_BYTES];  /* it cannot query another region directly */
+    char server_problem[WATCHER_PROBLEM_BYTES]; /* it cannot find or signal its server's process */
+};
+
+/* Append the report as a JSON object. */
+void watcher_report_put(const struct watcher_report *report, struct strbuf *out);
+
+/* Accepts any bytes, and cleans the texts. False, with out zeroed, if they are no report. */
+bool watcher_report_parse(struct json_span object, struct watcher_report *out);
+
+#endif
