@@ -1,0 +1,236 @@
+/*
+ * gate_service.c - a watcher's connection, and its replies about itself.
+ *
+ * Rules: a login is fetched on a thread of its own, because a secret's command may take seconds.
+ *        A reply never goes to a subject of the servers: a requester could otherwise have the
+ *        watcher publish where the requester itself may not.
+ * See:   gate_service.h
+ */
+#include "gate_service.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+
+#include "config/config.h"
+#include "connect/login.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/file.h"
+#include "farshore/base/text.h"
+#include "farshore/base/thread.h"
+#include "farshore/net/nats_lib.h"
+
+#define CLOSE_MS 100
+#define MAX_MSGS 256
+#define MAX_BYTES (512 * 1024)
+#define LOGIN_RETRY_NS (10 * NS_PER_S)
+
+struct gate_service {
+    struct gate_service_options options;
+    const struct config_region *region;
+    int cancel_fd;
+    struct login login; /* of the login thread, and then of the connection */
+    pthread_t login_thread;
+    bool has_login_thread;
+    int64_t login_due_ns; /* monotonic */
+    char shown[ERR_TEXT_BYTES];
+
+    pthread_mutex_t mutex; /* guards the rest */
+    struct nats_conn *conn;
+    struct watcher_report report;
+    bool has_report;
+    char problem[ERR_TEXT_BYTES];
+    char denial[ERR_TEXT_BYTES]; /* on the present connection */
+};
+
+static void set_text(struct gate_service *service, char out[ERR_TEXT_BYTES], const char *text)
+{
+    pthread_mutex_lock(&service->mutex);
+    (void)text_clean(out, ERR_TEXT_BYTES, text, strlen(text));
+    pthread_mutex_unlock(&service->mutex);
+}
+
+/* ---- on the threads of nats.c ---- */
+
+static void on_state(void *context, const struct nats_conn_report *report)
+{
+    struct gate_service *service = context;
+    set_text(service, service->problem, report->reason != NULL ? report->reason : "");
+    if (report->state != CONN_UP) {
+        set_text(service, service->denial, "");
+    }
+}
+
+static void on_trouble(void *context, enum nats_fault kind, const char *text, int64_t count)
+{
+    struct gate_service *service = context;
+    char denial[ERR_TEXT_BYTES];
+    (void)count;
+    if (kind == NATS_FAULT_PERMISSION) {
+        (void)snprintf(denial, sizeof(denial),
+                       "%.300s; use the gate's user of \"farshore setup users\" as the view login",
+                       text);
+        set_text(service, service->denial, denial);
+    }
+}
+
+static void reply_status(struct gate_service *service, const char *subject)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    pthread_mutex_lock(&service->mutex);
+    if (service->has_report) {
+        watcher_report_put(&service->report, &body);
+    }
+    struct nats_conn *conn = service->conn;
+    pthread_mutex_unlock(&service->mutex);
+    if (body.length > 0 && !body.has_failed) {
+        (void)nats_conn_publish(conn,
+                                &(struct nats_outgoing){.subject = subject, .body = body.text});
+    }
+    strbuf_destroy(&body);
+}
+
+static void on_message(void *context, size_t subscription, const struct nats_message *message)
+{
+    struct gate_service *service = context;
+    (void)subscription;
+    if (message->reply == NULL || message->reply[0] == '$') {
+        return;
+    }
+    if (strcmp(message->subject, WATCHER_STATUS_SUBJECT) == 0) {
+        reply_status(service, message->reply);
+    }
+}
+
+/* ---- the login ---- */
+
+static enum fs_status fetch_login(void *context, struct nats_login *out, struct err *err)
+{
+    struct gate_service *service = context;
+    service->login = (struct login){.region = service->region, .cancel_fd = service->cancel_fd};
+    login_resolve(&service->login, service->options.config->path);
+    *out = service->login.login;
+    enum fs_status status = service->login.status;
+    if (status != ST_OK) {
+        (void)err_set(err, status, "%s", service->login.err.text);
+        login_forget(&service->login);
+    }
+    return status;
+}
+
+static void forget_login(void *context)
+{
+    login_forget(&((struct gate_service *)context)->login);
+}
+
+static void *open_connection(void *context)
+{
+    static const struct nats_subscription requests = {WATCHER_SUBJECTS, MAX_MSGS, MAX_BYTES};
+    struct gate_service *service = context;
+    struct err err = {0};
+    struct login login;
+    struct nats_conn_options options = {.name = "farshore watcher",
+                                        .source = {service, fetch_login, forget_login},
+                                        .subscriptions = &requests,
+                                        .subscription_count = 1,
+                                        .handler = {.context = service,
+                                                    .on_state = on_state,
+                                                    .on_message = on_message,
+                                                    .on_trouble = on_trouble}};
+    enum fs_status status = fetch_login(service, &options.login, &err);
+    if (status == ST_OK) {
+        login_take(&login, &service->login); /* the connection may fetch the next one at once */
+        options.urls = login.urls;
+        options.url_count = login.url_count;
+        pthread_mutex_lock(&service->mutex);
+        status = nats_conn_open(&service->conn, &options, &err);
+        pthread_mutex_unlock(&service->mutex);
+        login_forget(&login);
+    }
+    if (status != ST_OK) {
+        set_text(service, service->problem, err.text);
+    }
+    return NULL;
+}
+
+static void tend_login(struct gate_service *service)
+{
+    struct err err = {0};
+    if (service->has_login_thread && thread_join_until(service->login_thread, clock_mono_ns())) {
+        service->has_login_thread = false;
+    }
+    if (service->has_login_thread || service->conn != NULL || service->region == NULL ||
+        clock_mono_ns() < service->login_due_ns) {
+        return;
+    }
+    service->login_due_ns = clock_mono_ns() + LOGIN_RETRY_NS;
+    service->has_login_thread =
+        nats_lib_open(&err) == ST_OK &&
+        thread_start(&service->login_thread, open_connection, service, &err) == ST_OK;
+    if (!service->has_login_thread) {
+        set_text(service, service->problem, err.text);
+    }
+}
+
+/* ---- on the main thread ---- */
+
+struct gate_service *gate_service_open(const struct gate_service_options *options)
+{
+    const struct config_region *regions = options->config->regions.rows;
+    struct gate_service *service = calloc(1, sizeof(*service));
+    if (service == NULL) {
+        return NULL;
+    }
+    service->options = *options;
+    service->cancel_fd = eventfd(0, EFD_CLOEXEC);
+    pthread_mutex_init(&service->mutex, NULL);
+    for (size_t i = 0; i < options->config->regions.count; i++) {
+        if (strcmp(regions[i].name, options->region) == 0 && config_region_has_urls(&regions[i])) {
+            service->region = &regions[i];
+        }
+    }
+    if (service->region == NULL) {
+        set_text(service, service->problem,
+                 "the configuration has no URL for the watcher's region");
+    }
+    tend_login(service);
+    return service;
+}
+
+void gate_service_tend(struct gate_service *service, const struct watcher_report *report)
+{
+    pthread_mutex_lock(&service->mutex);
+    service->report = *report;
+    service->has_report = true;
+    pthread_mutex_unlock(&service->mutex);
+    tend_login(service);
+}
+
+const char *gate_service_problem(struct gate_service *service)
+{
+    pthread_mutex_lock(&service->mutex);
+    text_copy(service->shown, sizeof(service->shown),
+              service->problem[0] != '\0' ? service->problem : service->denial);
+    pthread_mutex_unlock(&service->mutex);
+    return service->shown;
+}
+
+void gate_service_close(struct gate_service *service)
+{
+    if (service == NULL) {
+        return;
+    }
+    (void)eventfd_write(service->cancel_fd, 1);
+    if (service->has_login_thread) {
+        pthread_join(service->login_thread, NULL);
+    }
+    /* An abandoned connection may still fetch its login. */
+    if (nats_conn_close(service->conn, CLOSE_MS) == ST_OK) {
+        file_close(service->cancel_fd);
+        pthread_mutex_destroy(&service->mutex);
+        free(service);
+    }
+}
