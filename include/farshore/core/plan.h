@@ -154,6 +154,7 @@ struct plan {
     struct stream_fate *fates;
     uint32_t stream_count, step_count, lead_count, fate_count;
     int64_t standby_servers;       /* number of JetStream servers in `to` */
+    int64_t responding_servers;    /* JetStream servers of `from` and `to` that are up */
     struct total_loss_view loss;   /* summed over `fates`, or over `streams` if there are none */
     const char *lack;              /* why nothing can be planned, e.g. an unknown region; or NULL */
     const struct plan_tail *tails; /* one for each COPY step, in step order; borrowed */

@@ -114,6 +114,13 @@ struct plan_waiver {
     const char *id; /* e.g. "G4", or "G23:JOBS" for one stream */
 };
 
+/* The set-aside folders that the watchers have listed. */
+struct plan_watched {
+    const struct plan_import *folders; /* sorted by server */
+    size_t count;
+    const char *notes; /* about what could not be listed, one on each line; or NULL */
+};
+
 struct plan_facts {
     /* What the operator supplied. */
     bool is_dry; /* a dry run: the operator's authorisation is checked only in a real run */
@@ -148,6 +155,7 @@ struct plan_facts {
     struct plan_logins logins;
     struct plan_room room;
     struct plan_moves moves;
+    struct plan_watched watched;
     const char *link_result;              /* the stored test of the link (leaf_link.h), or NULL */
     struct plan_copies copies;            /* queried only for `repair` */
     struct plan_membership membership;    /* queried only for `retire` */

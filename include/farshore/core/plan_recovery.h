@@ -10,21 +10,32 @@
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_out.h"
 
 /* Named values of COPY steps. */
 #define PLAN_RECORDED_IN "recorded_in" /* the mirror whose metadata has the record of the tail */
-#define PLAN_IMPORTS "imports" /* [{path, offset, last_seq, replicas}]: read these, not `stream` */
+#define PLAN_IMPORTS "imports" /* [{its source, last_seq, replicas}]: read these, not `stream` */
 #define PLAN_CONTINUED "continued" /* the next step reads the tail mirror, and reports the loss */
 
-/* One replica's folder in a file of `farshore gate export`. */
+/* One replica's folder in a file of `farshore gate export`, or with a watcher. */
 struct plan_import {
-    const char *path; /* absolute */
+    const char *path; /* absolute; NULL with a watcher */
     const char *account_key, *stream;
     int64_t offset;     /* of its head line */
     int64_t created_ns; /* UTC, of the stream on that server */
     int64_t newest_ns;  /* UTC, of its newest message; 0 if it has none */
     uint64_t after_seq, last_seq, replicas;
+    const char *server, *stamp; /* the watcher's server, and the folder's name; NULL in a file */
+    uint64_t id;                /* the same wherever this folder appears; 0 in an older export */
+    uint64_t messages;          /* that its export has */
+    bool is_incomplete;         /* the watcher cannot read all of it, so it proves nothing */
 };
+
+/* Write the members that say where an element of PLAN_IMPORTS is. */
+void plan_import_put_source(const struct plan_import *folder, struct json_out *out);
+
+/* How many different replicas the complete folders of PLAN_IMPORTS are known to be from. */
+uint64_t plan_import_replicas(struct json_span folders);
 
 /* What will still be missing after a plan or a step. */
 struct plan_recovery {

@@ -30,6 +30,7 @@ struct plan_tail {
     struct plan_tail_subject *subjects; /* sorted by message count, descending */
     size_t subject_count;
     bool is_import;    /* the messages come from files */
+    bool is_unfetched; /* watchers have them: `messages` is their number, and none was compared */
     bool is_continued; /* the next tail is of the same stream, and has the final `recovery` */
     struct plan_recovery recovery;
 };

@@ -61,7 +61,8 @@ struct stream_state copying_imported(const struct copying *copying, bool *is_who
         replicas = own > replicas ? own : replicas;
     }
     state.messages = folders; /* only a hint for the index, which grows */
-    *is_whole = folders > 0 && folders >= replicas;
+    uint64_t read = plan_import_replicas(json_span_text(copying->options.imports));
+    *is_whole = read > 0 && read >= replicas;
     return state;
 }
 

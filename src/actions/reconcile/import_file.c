@@ -216,6 +216,7 @@ static enum fs_status add_row(struct tail_imports *imports, const struct cursor 
     imports->rows = rows;
     struct plan_import *row = &rows[imports->count++];
     *row = cursor->head;
+    row->messages = cursor->messages;
     row->newest_ns = cursor->message.at_ns;
     row->last_seq = cursor->message.seq > row->last_seq ? cursor->message.seq : row->last_seq;
     row->path = strdup(path);

@@ -266,6 +266,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     loss_begin(&plan->loss);
     if (plan_take_regions(&ctx)) {
         plan->standby_servers = plan_count_servers(model, ctx.to);
+        plan->responding_servers = plan_count_responding(&ctx);
         plan->has_gates = view_has_gates(model, ctx.from);
         if (request->verb == VERB_FAILOVER && sourcing_is_virtual(model)) {
             plan_take_virtual(&ctx);

@@ -318,6 +318,10 @@ void plan_recall_naming(struct plan_stream *stream);
 /* Add the steps that reconcile a stream from its held tail mirror and from imported folders. */
 void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream);
 
+/* The folders of --import, and then the watchers'. NULL after the last. */
+const struct plan_import *plan_import_at(const struct plan_ctx *ctx, size_t index);
+int64_t plan_count_responding(const struct plan_ctx *ctx);
+
 /* Note the imported folders that belong to no stream of the plan. */
 void plan_note_other_imports(struct plan_ctx *ctx);
 

@@ -52,6 +52,9 @@ static const struct stream_row *row_of(const struct plan_ctx *ctx, const char *a
 
 static void add_note(struct plan *plan, const struct plan_import *folder, const char *why)
 {
+    if (folder->server != NULL) { /* the operator did not name it */
+        return;
+    }
     plan->import_notes =
         JOIN(plan, plan->import_notes != NULL ? plan->import_notes : "", folder->path,
              ": a folder of ", folder->stream, " is ignored: ", why, "\n");
@@ -98,10 +101,12 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
     strbuf_init(&text, ctx->plan->alloc);
     struct json_out out = json_out(&text);
     struct tail_record *record = &tail->record;
+    /* Watchers keep folders for ever, so theirs count only while the record awaits them. */
+    bool asks_watchers = tail->has_record && !record->is_imported;
+    const struct plan_import *folder = NULL;
     json_open(&out, NULL, '[');
-    for (size_t i = 0; i < ctx->request->import_count; i++) {
-        const struct plan_import *folder = &ctx->request->imports[i];
-        if (!is_of(folder, stream)) {
+    for (size_t i = 0; (folder = plan_import_at(ctx, i)) != NULL; i++) {
+        if (!is_of(folder, stream) || (folder->server != NULL && !asks_watchers)) {
             continue;
         }
         const char *mismatch = find_mismatch(ctx, stream, tail, folder);
@@ -110,8 +115,7 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
             continue;
         }
         json_open(&out, NULL, '{');
-        json_text(&out, "path", folder->path);
-        json_int(&out, "offset", folder->offset);
+        plan_import_put_source(folder, &out);
         json_uint(&out, "last_seq", folder->last_seq);
         json_uint(&out, "replicas", folder->replicas);
         json_close(&out, '}');
@@ -119,10 +123,12 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
             record->after_seq = folder->after_seq;
         }
         *replicas = folder->replicas > *replicas ? folder->replicas : *replicas;
-        (*count)++;
-        tail_record_add_import(record, folder->last_seq, *count >= *replicas);
+        tail->has_folders = true;
+        tail_record_add_import(record, folder->last_seq, false);
     }
     json_close(&out, ']');
+    *count = plan_import_replicas(json_span_buf(&text));
+    record->is_imported = record->is_imported || (*count > 0 && *count >= *replicas);
     return plan_keep_end(ctx->plan, &text);
 }
 
@@ -143,20 +149,20 @@ static void add_import(struct plan_ctx *ctx, const struct plan_stream *stream, s
     char given[NUMBER_TEXT_BYTES], all[NUMBER_TEXT_BYTES];
     uint64_t count = 0, replicas = 0;
     const char *folders = take_folders(ctx, stream, tail, &count, &replicas);
-    tail->has_folders = count > 0;
     bool is_reported = tail_record_missing(&tail->record) > 0 ||
                        (plan->verb == VERB_RECONCILE && tail_record_awaits_import(&tail->record));
-    if (count == 0 && (tail->mirror != NULL || !is_reported)) {
+    if (!tail->has_folders && (tail->mirror != NULL || !is_reported)) {
         return;
     }
     number_print_u64(given, count);
     number_print_u64(all, replicas);
-    struct plan_step *step = add_copy(
-        ctx, stream, count > 0 ? "import" : "copy", tail->record.after_seq,
-        count > 0 ? JOIN(plan, "copy to ", stream->origin, " the messages in the folders of ",
-                         given, " of its ", all, " old replicas")
-                  : JOIN(plan, "report the unreplicated messages of ", stream->origin,
-                         ", which no tail mirror or imported file has"));
+    struct plan_step *step =
+        add_copy(ctx, stream, tail->has_folders ? "import" : "copy", tail->record.after_seq,
+                 tail->has_folders
+                     ? JOIN(plan, "copy to ", stream->origin, " the messages in the folders of ",
+                            given, " of its ", all, " old replicas")
+                     : JOIN(plan, "report the unreplicated messages of ", stream->origin,
+                            ", which no tail mirror or imported file has"));
     plan_add_value(step, PLAN_IMPORTS, folders);
     if (tail->mirror != NULL) {
         plan_add_value(step, PLAN_CONTINUED, "true");

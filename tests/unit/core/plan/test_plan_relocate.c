@@ -465,6 +465,47 @@ static void a_demote_warns_until_the_folders_of_all_replicas_are_imported(void *
     assert_non_null(strstr(plan_world_ids(plan), "import.JOBS copy.JOBS move.JOBS"));
 }
 
+#define FOLDER .account_key = "APP", .stream = "JOBS", .after_seq = 7, .last_seq = 10, .replicas = 2
+#define WATCHED(name, ...)                                                                         \
+    ((struct plan_import){FOLDER, .server = (name), .stamp = "T-1", __VA_ARGS__})
+#define EXPORTED(...) ((struct plan_import){FOLDER, .path = "/a", __VA_ARGS__})
+
+/* The first folder may be a file's. */
+static bool awaits_more_than(struct plan_import first, struct plan_import second)
+{
+    const struct plan_import folders[] = {first, second};
+    size_t files = first.path != NULL ? 1 : 0;
+    const struct plan_request request = {
+        .verb = VERB_RECONCILE, .imports = folders, .import_count = files};
+    struct plan_facts facts = plan_world_told;
+    facts.watched = (struct plan_watched){.folders = folders + files, .count = 2 - files};
+    plan_destroy(plan);
+    plan = plan_make(world.model, &facts, &request, alloc_heap());
+    return plan->streams[0].recovery.awaits_import;
+}
+
+static void a_replica_counts_once_whether_a_watcher_or_a_file_has_it(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECORDED("true"));
+    assert_false(awaits_more_than(WATCHED("n1", .id = 1), WATCHED("n2", .id = 2)));
+    assert_string_equal(plan_world_ids(plan), "import.JOBS");
+    assert_false(awaits_more_than(EXPORTED(.id = 1), WATCHED("n2", .id = 2)));
+    assert_true(awaits_more_than(WATCHED("n1", .id = 1), WATCHED("n1", .id = 2)));
+    assert_true(awaits_more_than(EXPORTED(.id = 2), WATCHED("n2", .id = 2)));
+    assert_true(awaits_more_than(EXPORTED(.id = 0), WATCHED("n2", .id = 2)));
+    assert_true(awaits_more_than(WATCHED("n1", .id = 1), WATCHED("n2", .is_incomplete = true)));
+}
+
+static void the_watchers_folders_are_not_imported_a_second_time(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2,
+             RECORDED("true,\\\"imported\\\":true,\\\"imported_seq\\\":10"));
+    assert_false(awaits_more_than(WATCHED("n1", .id = 1), WATCHED("n2", .id = 2)));
+    assert_int_equal(plan->step_count, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 static void put_sourcer(const char *name, const char *raw)
@@ -696,6 +737,8 @@ int main(void)
         TEST(a_failover_prefers_the_permanent_mirror_unless_that_is_still_moving),
         TEST(a_tail_without_a_source_is_reported_as_lost),
         TEST(a_demote_warns_until_the_folders_of_all_replicas_are_imported),
+        TEST(a_replica_counts_once_whether_a_watcher_or_a_file_has_it),
+        TEST(the_watchers_folders_are_not_imported_a_second_time),
         TEST(a_switchover_swaps_the_placements_origin_first),
         TEST(an_interest_stream_moves_under_the_retention_limits),
         TEST(an_origin_without_a_placement_gets_none_and_the_mirror_keeps_its_tags),

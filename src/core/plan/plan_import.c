@@ -1,0 +1,90 @@
+/*
+ * plan_import.c - set-aside folders from files and from watchers, as one list.
+ *
+ * Rules: a replica must not count twice, because the count proves that nothing is left. A watcher
+ *        lists all its folders, so an exported folder with another id is another server's. An
+ *        export without ids may be any watcher's.
+ * See:   include/farshore/core/plan_recovery.h; tests/unit/core/plan/test_plan_relocate.c
+ */
+#include <string.h>
+
+#include "farshore/core/json_out.h"
+#include "farshore/core/plan_recovery.h"
+#include "plan_impl.h"
+
+const struct plan_import *plan_import_at(const struct plan_ctx *ctx, size_t index)
+{
+    size_t files = ctx->request->import_count;
+    return index < files                               ? &ctx->request->imports[index]
+           : index - files < ctx->facts->watched.count ? &ctx->facts->watched.folders[index - files]
+                                                       : NULL;
+}
+
+int64_t plan_count_responding(const struct plan_ctx *ctx)
+{
+    int64_t count = 0;
+    for (uint32_t i = 0; i < ctx->model->server_count; i++) {
+        const struct server_row *row = &ctx->model->servers[i];
+        count += row->name != NULL && row->has_jetstream && row->state == SERVER_UP &&
+                 (row->region == ctx->from || row->region == ctx->to);
+    }
+    return count;
+}
+
+void plan_import_put_source(const struct plan_import *folder, struct json_out *out)
+{
+    if (folder->server != NULL) {
+        json_text(out, "server", folder->server);
+        json_text(out, "account_key", folder->account_key);
+        json_text(out, "stamp", folder->stamp);
+        json_uint(out, "messages", folder->messages);
+    } else {
+        json_text(out, "path", folder->path);
+        json_int(out, "offset", folder->offset);
+    }
+    if (folder->id != 0) {
+        json_uint(out, "id", folder->id);
+    }
+    if (folder->is_incomplete) {
+        json_bool(out, "incomplete", true);
+    }
+}
+
+static bool is_same_member(struct json_span a, struct json_span b, const char *key)
+{
+    struct json_span first = json_get(a, key), second = json_get(b, key);
+    return first.length > 0 && first.length == second.length &&
+           memcmp(first.text, second.text, first.length) == 0;
+}
+
+/* True if a watcher's complete folder has the same value, and comes before `end` unless that is NULL. */
+static bool is_watched(struct json_span folders, struct json_span folder, const char *key,
+                       const char *end)
+{
+    for (struct json_list list = json_list(folders, "");
+         json_list_object(&list) && list.item.text != end;) {
+        if (json_has(list.item, "server") && !json_is_true(list.item, "incomplete") &&
+            is_same_member(list.item, folder, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t plan_import_replicas(struct json_span folders)
+{
+    uint64_t exported = 0, distinct = 0;
+    for (struct json_list list = json_list(folders, ""); json_list_object(&list);) {
+        struct json_span folder = list.item;
+        if (json_is_true(folder, "incomplete")) {
+            continue;
+        }
+        if (json_has(folder, "server")) {
+            distinct += !is_watched(folders, folder, "server", folder.text);
+        } else {
+            exported++;
+            distinct += json_has(folder, "id") && !is_watched(folders, folder, "id", NULL);
+        }
+    }
+    return exported > distinct ? exported : distinct;
+}
