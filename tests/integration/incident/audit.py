@@ -12,6 +12,7 @@ It sends nothing, so that audit_test.py can give it any ledger. Each event of a 
 """
 import collections
 import dataclasses
+import itertools
 import math
 
 IN_FLIGHT_S = 1  # a delivery and an acknowledgement may cross
@@ -32,6 +33,15 @@ class Outage:
     floors: dict = dataclasses.field(default_factory=dict)  # by stream and consumer: it continues after this sequence
     redelivery: dict = dataclasses.field(default_factory=dict)  # for a queue, also a number of messages
     copied: dict = dataclasses.field(default_factory=dict)  # the reconcile appends so many, which consumers get as new ones
+
+
+@dataclasses.dataclass
+class Isolation(Outage):
+    """The primary was cut off or frozen, and not dead. `replicated` and `loss` are from the time of the plan."""
+    inside: tuple = ()  # the names of the applications there start like this
+    is_fenced: bool = False  # self-fencing has promised that no loop ends, and that no lock has two holders
+    planned_at: float = -math.inf
+    rejoined_at: float = math.inf  # by then, no server has an old stream
 
 
 @dataclasses.dataclass
@@ -62,18 +72,27 @@ class Books:
         self.is_lock = entry.get("is_lock", False)
         self.stored = [] if self.is_lock else evidence.stored.get(self.name, [])
         self.written = {event["id"]: event for event in self.events["written"] if event["at"] < evidence.read_at}
-        is_queue = entry.get("config", {}).get("retention", "limits") != "limits"  # it deletes what was delivered
+        self.retention = entry.get("config", {}).get("retention", "limits")
+        self.isolation = self.outage if isinstance(self.outage, Isolation) else None
+        is_queue = self.retention != "limits"  # it deletes what was delivered
         self.present = {*self.stored, *(event["id"] for event in self.events["delivered"] if is_queue)}
         self.replicated = set(self.outage.replicated.get(self.name, ())) if self.outage and not self.is_lock else set()
         self.missing = set(self.written) - self.present
         # A promotion forgets the message ids (docs/OPERATIONS.md), so it cannot detect the repeat of an unanswered publish.
         promotions = [*evidence.handovers, *([(self.outage.at, self.outage.failed_over_at)] if self.outage else [])]
+        promotions += [(self.outage.at, self.outage.rejoined_at)] if self.isolation else []
         answered = {event["id"]: event["at"] for event in self.events["written"]}
         self.resent = {event["id"] for event in self.events["unanswered"]
                        if any(event["sent"] < end and answered.get(event["id"], math.inf) > start for start, end in promotions)}
 
     def is_unreplicated(self, name):
-        return bool(self.outage) and name not in self.replicated and self.written[name]["sent"] < self.outage.at
+        event = self.written[name]
+        is_inside = self.isolation and event["by"].startswith(self.isolation.inside) and event["sent"] < self.isolation.rejoined_at
+        return bool(self.outage) and name not in self.replicated and (event["sent"] < self.outage.at or is_inside)
+
+    def lacked(self):
+        """What was acknowledged when the failover of an isolated region was planned, and not in the mirror."""
+        return {name for name, event in self.written.items() if event["at"] < self.isolation.planned_at} - self.replicated
 
 
 def check_used(books):
@@ -90,10 +109,20 @@ def check_loss(books):
     tail = set(filter(books.is_unreplicated, books.missing))
     if lost := books.missing - tail - books.replicated:
         yield f"messages that no outage explains are lost: {sample(lost)}"
-    if tail:
+    if tail and books.isolation:
+        if books.outage.is_reconciled:
+            yield f"unreplicated messages are lost: {sample(tail)}"
+    elif tail:
         stated = (books.outage.unrecoverable if books.outage.is_reconciled else books.outage.loss).get(books.name) or 0
         if len(tail) > stated:
             yield f"unreplicated messages are lost: {sample(tail)}; the plan stated at most {stated}"
+
+
+def check_bound(books):
+    """An isolated region goes on writing, so the stated loss holds only for the time of the plan. None stands for no bound."""
+    stated = books.outage.loss.get(books.name, 0) if books.isolation else None
+    if stated is not None and len(books.lacked()) > stated:
+        yield f"the mirror lacked {sample(books.lacked())}; the plan stated at most {stated}"
 
 
 def check_twice(books):
@@ -120,7 +149,7 @@ def find_repeats(books, consumer):
 
 def check_redelivery(books):
     outage, name = books.outage, books.name
-    for consumer in books.consumers:
+    for consumer in () if books.isolation else books.consumers:  # both regions have consumed, which count_harm() reports
         replayed, copied, unstated = set(), set(), set()
         for delivery, ack in find_repeats(books, consumer):
             is_from_old_region = outage and ack["at"] < outage.at + IN_FLIGHT_S
@@ -142,18 +171,28 @@ def check_redelivery(books):
             yield f"{consumer} got unreplicated messages again: {sample(copied)}; the reconcile stated {outage.copied.get(name, 0)}"
 
 
+def is_race(books):
+    """Without self-fencing, an isolated region serves its old streams until its watchers have proof of the failover."""
+    return books.isolation and not books.isolation.is_fenced
+
+
 def check_ended(books):
-    for event in books.events["ended"]:
+    for event in () if is_race(books) else books.events["ended"]:
         yield f"{event['loop']} in {event['by']} has ended"
 
 
-def check_lock(books):
+def find_second_holders(books):
+    """Each grant of the lock while a rival held it, with that rival."""
     until = {}
     for event in books.events["locked"]:
         if rivals := [name for name, end in until.items() if name != event["by"] and end > event["at"] and event["until"] > event["at"]]:
-            yield f"{event['by']} got the lock while {rivals[0]} held it"
-            return
+            yield event, rivals[0]
         until[event["by"]] = event["until"]
+
+
+def check_lock(books):
+    for event, rival in () if is_race(books) else itertools.islice(find_second_holders(books), 1):
+        yield f"{event['by']} got the lock while {rival} held it"
 
 
 def check_config(books):
@@ -161,8 +200,8 @@ def check_config(books):
         yield f"the owner's plain create fails in {event['by']}: {event['error']}"
 
 
-CHECKS = {"used": check_used, "replicated": check_replicated, "loss": check_loss, "twice": check_twice, "skipped": check_skipped,
-          "redelivery": check_redelivery, "ended": check_ended, "lock": check_lock, "config": check_config}
+CHECKS = {"used": check_used, "replicated": check_replicated, "loss": check_loss, "bound": check_bound, "twice": check_twice,
+          "skipped": check_skipped, "redelivery": check_redelivery, "ended": check_ended, "lock": check_lock, "config": check_config}
 
 
 def audit(evidence):
@@ -171,11 +210,26 @@ def audit(evidence):
     return [Finding(name, books.name, text) for books in all_books for name, check in CHECKS.items() for text in check(books)]
 
 
+def count_harm(evidence):
+    """What an isolation may cost without failing the audit."""
+    harm = dict.fromkeys(("Consume loops ended", "KV watchers ended", "grants of a held lock", "jobs run again"), 0)
+    for books in (Books(evidence, entry) for entry in evidence.streams):
+        harm["Consume loops ended" if books.consumers else "KV watchers ended"] += len(books.events["ended"])
+        harm["grants of a held lock"] += len(list(find_second_holders(books)))
+        for consumer in books.consumers if books.retention != "limits" else ():
+            harm["jobs run again"] += len({delivery["id"] for delivery, _ in find_repeats(books, consumer)})
+    return harm
+
+
 def summarize(evidence):
-    """A line of figures for each stream."""
+    """A line of figures for each stream, and one for the harm of an isolation."""
+    if isinstance(evidence.outage, Isolation):
+        yield ", ".join(f"{count} {what}" for what, count in count_harm(evidence).items())
     for entry in evidence.streams:
         books = Books(evidence, entry)
         repeats = sum(1 for consumer in books.consumers for _ in find_repeats(books, consumer))
         yield (f"{books.name} ({entry['declare']}): {len(books.written) or len(books.events['locked'])} written, "
                f"{len(books.missing)} missing, {len(books.stored) - len(set(books.stored))} stored twice, {repeats} delivered again, "
-               f"{len(books.events['declared'])} pod starts")
+               f"{len(books.events['declared'])} pod starts"
+               + (f"; the mirror lacked {len(books.lacked())}, and the plan stated {books.outage.loss.get(books.name)}"
+                  if books.isolation and not books.is_lock else ""))

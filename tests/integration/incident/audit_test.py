@@ -2,7 +2,7 @@
 """The auditor passes the ledger of a good incident, and each of its checks fails on a doctored one."""
 import unittest
 
-from audit import CHECKS, Evidence, Outage, audit
+from audit import CHECKS, Evidence, Isolation, Outage, audit, count_harm
 from workload import bucket, stream
 
 CRASH, FAILED_OVER = 100, 120
@@ -133,6 +133,45 @@ class Doctored(unittest.TestCase):
         self.expect()
         self.add(127, "locked", "KV_LOCKS", until=130, by="east")
         self.expect("lock KV_LOCKS")
+
+    def isolate(self, **fields):
+        """East was only cut off. The plan was made at 110, and an application inside wrote m5 before that and m6 after it."""
+        self.outage = self.evidence.outage = Isolation(**vars(self.outage), inside=("east",), planned_at=110, **fields)
+        self.outage.loss["ORDERS"] = 2
+        for seq, at in ((5, 105), (6, 125)):
+            self.add(at, "written", "ORDERS", id=f"m{seq}", seq=seq, sent=at, by="east")
+
+    def test_bound_covers_what_an_isolated_region_wrote_until_the_plan(self):
+        self.isolate()
+        self.expect()
+        self.outage.loss["ORDERS"] = 1
+        self.expect("bound ORDERS")
+        self.outage.loss["ORDERS"] = None
+        self.expect()
+
+    def test_loss_outside_of_an_isolated_region_fails_at_once(self):
+        self.isolate()
+        self.evidence.stored["ORDERS"].remove("m4")
+        self.expect("loss ORDERS")
+
+    def test_loss_after_the_reconcile_of_an_isolated_region_fails_whatever_was_stated(self):
+        self.isolate()
+        self.outage.is_reconciled, self.outage.unrecoverable, self.evidence.is_drained = True, {"ORDERS": 99}, False
+        self.evidence.stored["ORDERS"] += ["m3", "m5"]
+        self.deliver(160, "NEWS", "a", 5, "m3")
+        self.expect("loss ORDERS")
+        self.evidence.stored["ORDERS"].append("m6")
+        self.expect()
+
+    def test_ended_loops_and_second_holders_of_an_isolation_are_counted_and_fail_only_with_self_fencing(self):
+        self.isolate()
+        self.add(140, "ended", "ORDERS", loop="the Consume of a")
+        self.add(127, "locked", "KV_LOCKS", until=130, by="east")
+        self.expect()
+        self.assertEqual(count_harm(self.evidence),
+                         {"Consume loops ended": 1, "KV watchers ended": 0, "grants of a held lock": 1, "jobs run again": 2})
+        self.outage.is_fenced = True
+        self.expect("ended ORDERS", "lock KV_LOCKS")
 
     def test_config_that_refuses_the_owners_create_fails(self):
         self.add(190, "refused", "NEWS", error="stream name already in use with a different configuration")

@@ -131,9 +131,31 @@ class Schedule:
     early_clients: bool  # across domains, the applications reach the standby while it is failed over, and not by the run's step
     partial: str = "none"  # one of PARTIAL_FAULTS, which comes before the crash
     pods: bool = True  # without the restarting pods, the incident is a control
+    outage: str = "crash"  # or one of OUTAGES, in which east stays alive and each server has a watcher; any lets the seed choose
+    # The other fields are for those outages.
+    self_fence: bool = False
+    encrypted: bool = False  # the stores, with AES if the seed is odd and else with ChaCha
+    watchers: bool = True  # without them, the incident is a control, which must fail
+    fails_back: bool = True  # otherwise the incident ends when NEXT offers the failback, which saves a minute
+    blocked: str = "outbound"  # in a one_way outage, what east sends; or inbound
+    wake: str = "servers_first"  # frozen processes wake in this order; or watchers_first, or mixed
+    resets: bool = False  # the connections that were stalled are reset when the network heals, and otherwise deliver their data
 
 
-def pick_schedule(seed, topology="gateways", story="outage", **given):
+OUTAGES = ("both_ways", "one_way", "flapping", "frozen")
+
+
+def pick_outage(picked, outage):
+    """It has dice of its own, so that a seed's crash stays the same."""
+    dice = random.Random(f"outage {picked.seed}")
+    any_outage = dice.choice(OUTAGES)
+    return dataclasses.replace(
+        picked, outage=any_outage if outage == "any" else outage, blocked=dice.choice(("outbound", "inbound")),
+        wake=dice.choice(("servers_first", "watchers_first", "mixed")), resets=dice.random() < 0.5,
+        tail_mirrors=False, tail_s=2, dead_observer=False, fault="none")  # a tail mirror would hide what the watchers lose
+
+
+def pick_schedule(seed, topology="gateways", story="outage", outage="crash", **given):
     dice, is_gateways = random.Random(f"schedule {seed}"), topology == "gateways"
     picked = Schedule(
         seed, topology, story, meta_leader=dice.choice(("east", "west", "arbiter")), tail_mirrors=dice.random() < 0.3,
@@ -142,4 +164,6 @@ def pick_schedule(seed, topology="gateways", story="outage", **given):
         delay_s=dice.choice((0, 0, 0.1, 0.5)), early_clients=dice.random() < 0.5 and not is_gateways)
     if story == "switchover":
         picked = dataclasses.replace(picked, verb="switchover", tail_s=0, dead_observer=False, early_clients=False)
+    if outage != "crash":
+        picked = pick_outage(picked, outage)
     return dataclasses.replace(picked, **given)

@@ -5,11 +5,13 @@ Usage: incident.py FARSHORE STOP_AT [SEED [FIELD=VALUE]... | SEED mid_move]
 
 A seed picks the faults, the applications' pauses, and how each stream is declared. It does not fix the timing of the servers.
 FIELD is one of faults.Schedule, such as topology=domains, story=switchover or fault=none. Without a seed, the parts run.
+East crashes, unless outage=both_ways, one_way, flapping, frozen or any isolates it; self_fence=yes and encrypted=yes go with those.
 FS_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
 
     workload.py, app/  the applications and their ledger     responder.py  the operator
     sites.py           the topologies                        audit.py      the auditor, which audit_test.py tests
     faults.py          the faults, and the seed's choice     this file     the stories
+    isolation.py       the border, watchers and supervisor
 """
 import dataclasses
 import os
@@ -22,9 +24,10 @@ import time
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("keep_names", "domains")]
 
 import parts  # noqa: E402
-from audit import Evidence, Outage, audit, summarize  # noqa: E402
+from audit import Books, Evidence, Isolation, Outage, audit, summarize  # noqa: E402
 from deployment import server_version  # noqa: E402
-from faults import OLD_LIMIT, PARTIAL_FAULTS, RUN_FAULTS, Schedule, change_configs_unobserved, pick_schedule  # noqa: E402
+from faults import OLD_LIMIT, OUTAGES, PARTIAL_FAULTS, RUN_FAULTS, Schedule, change_configs_unobserved, pick_schedule  # noqa: E402
+from isolation import BOTH_WAYS, INSIDE, WatchedSite  # noqa: E402
 from mid_move import play_mid_move  # noqa: E402
 from on_call import FAILED_OVER, HOME, SWITCHED, skip_old_servers  # noqa: E402
 from responder import Responder  # noqa: E402
@@ -96,8 +99,8 @@ class Story:
         return Evidence(self.workload.streams, self.workload.events() + refusals, stored, read_at, is_drained, self.outage,
                         self.site.kills, self.handovers)
 
-    def check(self, stage, place, is_last=False):
-        """The applications must work, and the audit must pass."""
+    def check(self, stage, place, is_last=False, deferred=()):
+        """The applications must work, and the audit must pass. The deferred checks are left to a later audit."""
         problems = self.wait_until_working()
         if is_last:
             self.workload.end_writes()
@@ -106,10 +109,11 @@ class Story:
         while (findings := audit(evidence)) and {finding.check for finding in findings} == {"skipped"} and time.time() < until:
             self.site.pause(0.5)  # the consumers may still be working off their backlog
             evidence.events = self.workload.events()
-        problems += [f"{finding.check}: {finding.stream}: {finding.text}" for finding in findings]
+        problems += [f"{finding.check}: {finding.stream}: {finding.text}" for finding in findings if finding.check not in deferred]
         self.site.note("\n".join([f"the audit {stage}:", *summarize(evidence)]).replace("\n", "\n" + " " * 16))
         if problems:
             sys.exit("\n".join([f"AUDIT FAILED {stage}:", *problems]))
+        return evidence
 
     def begin(self):
         site = self.site
@@ -182,15 +186,105 @@ class Story:
             sys.exit(f"the fault never fired, because no plan of {self.schedule.verb} was run")
 
 
+class IsolationStory(Story):
+    """East is cut off or frozen, and comes back by itself. The harness restarts none of its servers."""
+
+    def __init__(self, site, schedule):
+        super().__init__(site, schedule)
+        self.dice = random.Random(f"isolation {schedule.seed}")
+        self.responder.chores.append(lambda _responder, _step, line: self.restart_ended() or line)
+
+    def restart_ended(self):
+        """The ledger keeps the ended loops for the audit."""
+        for name in self.workload.restart_ended():
+            self.site.note(f"a loop has ended in {name}, which is restarted")
+
+    def wait_until_working(self):
+        since = time.time()
+        while (idle := self.workload.idle(since, "west" * self.site.is_isolated)) and time.time() < since + PATIENCE_S:
+            self.restart_ended()
+            self.site.pause(0.5)
+        return idle
+
+    def note_plan(self, plan):
+        if plan["verb"].startswith("failover") and not self.outage.loss:
+            self.outage.planned_at = plan["printed_at"]
+            self.outage.replicated = self.workload.read("west", self.site.suffix)  # in a one-way outage they may have grown until now
+        super().note_plan(plan)
+
+    def flap(self):
+        """The network is cut before and after this."""
+        for _ in range(2):
+            self.site.pause(self.dice.uniform(1, 6))
+            self.site.heal()
+            self.site.pause(self.dice.uniform(0.2, 3))
+            self.site.cut(BOTH_WAYS)
+
+    def fail_over(self):
+        site, schedule = self.site, self.schedule
+        self.outage = Isolation(time.time(), inside=INSIDE, is_fenced=schedule.self_fence and schedule.outage != "frozen")
+        site.cut([schedule.blocked] if schedule.outage == "one_way" else BOTH_WAYS)
+        if schedule.outage == "flapping":
+            self.flap()
+        elif schedule.outage == "frozen":
+            site.pause(schedule.tail_s)
+            site.freeze()
+        self.responder.follow(FAILED_OVER)
+        self.outage.failed_over_at = time.time()
+        evidence = self.check("after the failover", "west", deferred=("bound", "lock"))  # so that the loss is known too
+        if not any(Books(evidence, entry).lacked() for entry in site.streams):
+            sys.exit("the mirrors lacked nothing, so the incident proves nothing")
+
+    def check_supervisor(self):
+        """A watcher may stop only a server of east after its failover was planned, or any server by self-fencing."""
+        problems = self.site.supervisor.problems()
+        if not self.schedule.self_fence:
+            problems += [f"{name} has ended without a failover of its region" for at, name in self.site.supervisor.ends
+                         if at < self.outage.planned_at or name not in self.site.regions["east"]]
+        if problems:
+            sys.exit("\n".join(["SUPERVISOR:", *problems]))
+
+    def play(self):
+        site, schedule = self.site, self.schedule
+        self.begin()
+        self.fail_over()
+        if schedule.outage == "flapping":
+            self.flap()
+        site.heal()
+        if schedule.outage == "frozen":
+            site.thaw(schedule.wake, self.dice)
+        site.wait_until_rejoined()
+        self.outage.rejoined_at = time.time()
+        self.responder.follow(HOME, last=None if schedule.fails_back else "failback")
+        self.outage.is_reconciled = True
+        self.check("at the end", "east" if schedule.fails_back else "west", is_last=True)
+        self.check_supervisor()
+        site.wait_until_mirrored()
+
+
+def pick_site(schedule):
+    """The class of the site, its options, and the class of the story."""
+    if schedule.outage == "crash":
+        if schedule.self_fence or schedule.encrypted:
+            sys.exit(f"self_fence and encrypted need one of the outages {', '.join(OUTAGES)}")
+        return (DomainSite, {}, Story) if schedule.topology == "domains" else (GatewaySite, {"has_tails": schedule.tail_mirrors}, Story)
+    others = (schedule.topology, schedule.story, schedule.fault, schedule.partial, schedule.dead_observer)
+    if schedule.outage not in OUTAGES or others != ("gateways", "outage", "none", "none", False):
+        sys.exit(f"outage is crash, any, or one of {', '.join(OUTAGES)}; only a crash goes with another topology, story or fault")
+    cipher = ("chacha", "aes")[schedule.seed % 2] if schedule.encrypted else None
+    return WatchedSite, {"has_tails": schedule.tail_mirrors, "has_watchers": schedule.watchers, "self_fence": schedule.self_fence,
+                         "cipher": cipher, "resets": schedule.resets}, IsolationStory
+
+
 def play(farshore, stop_at, schedule):
     print(" ".join(f"{key}={value}" for key, value in dataclasses.asdict(schedule).items()), flush=True)
     began, streams = time.monotonic(), pick_streams(random.Random(f"streams {schedule.seed}"), server_version())
     if schedule.dead_observer:
         streams[0]["config"]["max_msgs"] = OLD_LIMIT
     options = {"has_pods": schedule.pods, "keep": os.environ.get("FARSHORE_TEST_KEEP")}
-    kind, more = (DomainSite, {}) if schedule.topology == "domains" else (GatewaySite, {"has_tails": schedule.tail_mirrors})
+    kind, more, story_kind = pick_site(schedule)
     with kind(farshore, stop_at, streams, schedule.seed, **options, **more) as site:
-        story = Story(site, schedule)
+        story = story_kind(site, schedule)
         story.play()
     print(f"seed {schedule.seed} passed in {time.monotonic() - began:.0f} s; refusals: {dict(story.responder.refusals)}")
 
@@ -212,6 +306,10 @@ PARTS = {
     **{f"seed-{seed}": pick_schedule(seed) for seed in range(1, 9)},
     **{f"domains-{seed}": pick_schedule(seed, "domains") for seed in range(1, 4)},
     "domains-switchover": pick_schedule(1, "domains", "switchover", fault="none"),
+    "both_ways": pick_schedule(1, outage="both_ways"),
+    "one_way-self_fence": pick_schedule(2, outage="one_way", blocked="outbound", self_fence=True, fails_back=False),
+    "flapping": pick_schedule(3, outage="flapping", fails_back=False),
+    "frozen-encrypted": pick_schedule(4, outage="frozen", wake="servers_first", encrypted=True, fails_back=False),
     **{f"switchover-{fault}": pick_schedule(seed, story="switchover", fault=fault)
        for seed, fault in enumerate(("lost_machine", "frozen_run", "standby_server"))},
     **{fault: pick_schedule(seed, fault=fault, verb="failover", dead_observer=False)

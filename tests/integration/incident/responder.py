@@ -5,6 +5,7 @@ after a fault, or if it asks to stop the pods.
 To teach the responder something that NEXT asks for in words, add a function to CHORES.
 """
 import collections
+import os
 import re
 import shlex
 import sys
@@ -26,7 +27,8 @@ STOP_PODS = "Stop that application, and resume the run"  # before 2.15, a stream
 
 
 def import_exports(responder, step, line):
-    if "gate export" in f"{step['text']} {step['cost']}" and line:
+    """With watchers, the operator has no shell on the servers."""
+    if "gate export" in f"{step['text']} {step['cost']}" and line and not responder.site.has_watchers:
         line += "".join(" --import " + shlex.quote(path) for path in responder.site.export(step["region"]))
     return line
 
@@ -45,11 +47,12 @@ CHORES = (import_exports, restart_server)  # each gets NEXT and its command, and
 
 
 class Responder:
-    """on_plan(plan) gets the JSON of each plan that is run. waivers adds to WAIVERS."""
+    """on_plan(plan) gets the JSON of each plan that is run, with the time "printed_at". waivers adds to WAIVERS."""
 
     def __init__(self, site, on_plan, waivers=()):
         self.site, self.on_plan, self.waivers = site, on_plan, {*WAIVERS, *waivers}
         self.machine, self.progressed, self.refusals = site.machine(), time.monotonic(), collections.Counter()
+        self.chores = list(CHORES)
         self.stopped_pods = []  # their names, until the goal is reached
         self.trap = None  # (verb, a function that picks a step from their ids, the fault)
         self.trap_step = None  # the one that was picked; a run that stops before it reaches it in its resume
@@ -79,6 +82,7 @@ class Responder:
             if not plan.get("steps"):
                 self.site.note("the same plan as JSON has no steps, and both are made again")
                 return False
+            plan["printed_at"] = os.path.getmtime(data.path)
         words = shlex.split(line)
         asked = {guard.partition(":")[0] for at, word in enumerate(words) if word == "--waive" for guard in words[at + 1].split(",")}
         if unlisted := asked - self.waivers - {*PASSING}:
@@ -130,8 +134,11 @@ class Responder:
             self.site.pause(2)
         self.site.note(f"{status['summary']}; NEXT: {status['next']['text']}")
 
-    def follow(self, *goals, first=None, seconds=420):
-        """Does what NEXT says until one of the goals is reached. first is a command that NEXT never names, such as a switchover's."""
+    def follow(self, *goals, first=None, last=None, seconds=420):
+        """Does what NEXT says until one of the goals is reached. first is a command that NEXT never names, such as a switchover's.
+
+        last is a verb: the responder also stops when NEXT offers its plan.
+        """
         site, until, tries = self.site, time.monotonic() + seconds, collections.Counter()
         self.progressed = time.monotonic()
         while True:
@@ -139,7 +146,8 @@ class Responder:
             status = self.machine.status()
             step = status["next"]
             found = min((site.problems(goal) + status_problems(status, goal) for goal in goals), key=len)
-            if not found and not is_disturbed and not first:
+            is_offered = last and f" plan {last}" in (step.get("command") or "")
+            if (is_offered or not found) and not is_disturbed and not first:
                 self.struck = None
                 while self.stopped_pods:
                     site.workload.spawn(self.stopped_pods.pop().split("-")[1], "pod")
@@ -147,7 +155,7 @@ class Responder:
             line = first or confirm_setup(step.get("command"))
             if line and " plan return" in line:  # the harness plays the region's return
                 line = None
-            for chore in CHORES:
+            for chore in self.chores:
                 line = chore(self, step, line)
             if is_disturbed or step["step"] == "wait":
                 self.progressed = time.monotonic()

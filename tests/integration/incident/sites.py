@@ -25,6 +25,8 @@ from workload import Workload
 class Site(Incident):
     """keep is a folder that gets the logs and ledgers of a failed incident."""
 
+    has_watchers, key_options = False, ()  # the options give the gate an encrypted store's key
+
     def __init__(self, farshore, stop_at, streams, seed, has_pods=True, keep=None, **options):
         self.modes = ("service", "pod") if has_pods else ("service",)
         self.streams, self.seed, self.keep, self.workload, self.kills = streams, seed, keep, None, []
@@ -34,7 +36,7 @@ class Site(Incident):
     def __exit__(self, kind, value, trace):
         self.workload.kill()
         if kind and self.keep:
-            shutil.copytree(self.dir, self.keep, ignore=shutil.ignore_patterns("jetstream", "set-aside", "app", "bin", "hold-*", "*.frec"),
+            shutil.copytree(self.dir, self.keep, ignore=shutil.ignore_patterns("jetstream", "links", "app", "bin", "hold-*", "*.frec"),
                             dirs_exist_ok=True)
         super().__exit__(kind, value, trace)
 
@@ -54,8 +56,8 @@ class Site(Incident):
         paths = []
         for store in self.stores(region):
             with open(f"{store}-export-{next(self.numbers)}.jsonl", "w", encoding="utf-8") as file:
-                done = subprocess.run([self.program, "gate", "export", "--store", store], env=self.env, stdout=file, stderr=subprocess.PIPE,
-                                      text=True, check=False)
+                done = subprocess.run([self.program, "gate", "export", "--store", store, *self.key_options], env=self.env, stdout=file,
+                                      stderr=subprocess.PIPE, text=True, check=False)
             self.note(f"gate export on {os.path.basename(store)} exits with {done.returncode} {done.stderr.strip()}")
             if done.returncode == 0:
                 paths.append(file.name)
@@ -88,45 +90,13 @@ class Site(Incident):
             yield f"{name} in {region} has the subjects {config.get('subjects')}, and copies {copied}"
 
 
-class GatewayRelay(Relay):
-    """Discards what the clusters in the set `muted` send."""
-
-    def __init__(self, port, muted):
-        self.muted = muted
-        super().__init__(lambda: port)
-
-    def forward(self, source, target):
-        cluster = None
-        with contextlib.suppress(OSError):
-            while data := source.recv(1 << 16):
-                cluster = cluster or (match := re.search(rb'"gateway":"(\w+)"', data)) and match[1].decode()
-                if cluster not in self.muted:
-                    target.sendall(data)
-        with contextlib.suppress(OSError):
-            target.shutdown(socket.SHUT_RDWR)
-        source.close()
-
-
-class GatewaySite(Site):
+class SuperClusterSite(Site):
     """A super-cluster with an arbiter, gates, and names kept. Each region has applications, which know only its servers."""
 
     places = ("east", "west")
 
-    def __init__(self, *arguments, has_tails, **options):
-        self.relays, self.muted, self.has_tails = {}, set(), has_tails
-        super().__init__(*arguments, has_tails=has_tails, **options)
-
-    def urls(self, region, kind="client"):
-        if (region, kind) != ("west", "gateway"):
-            return super().urls(region, kind)
-        for name in set(self.regions[region]) - set(self.relays):
-            self.relays[name] = GatewayRelay(self.ports[name]["gateway"], self.muted)
-        return [f"nats://127.0.0.1:{self.relays[name].port}" for name in self.regions[region]]
-
     def server_config(self, region, name):
         config = super().server_config(region, name)
-        if region == "west":
-            config = config.replace("gateway {\n", f'gateway {{\n  advertise: "127.0.0.1:{self.relays[name].port}"\n')
         return config if region == "arbiter" else config.replace("server_tags: [", 'server_tags: ["farshore:gate", ')
 
     def start_applications(self, *places):
@@ -147,6 +117,64 @@ class GatewaySite(Site):
             time.sleep(1)
             return False
         retry(f"a meta leader in {region}", is_there)
+
+    def problems(self, goal, _names=None):
+        """What keeps the streams from the goal, by the JetStream API alone."""
+        found = []
+        try:
+            changed = set(self.read("STREAM.NAMES")["streams"]) ^ (self.all_names | self.all_regional)
+            if changed := {name for name in changed if goal != FAILED_OVER or not is_regional(name)}:
+                found.append(f"these streams are missing or left over: {sorted(changed)}")
+            for name in self.origins:
+                found += self.role_problems(name, goal.origins)
+                found += self.role_problems(name + self.suffix, goal.mirrors, name)
+                if goal != FAILED_OVER and TAIL + name in self.all_names:
+                    found += self.role_problems(TAIL + name, goal.origins, name)
+            found += [f"{name} is not in {goal.mirrors}" for name in OWN_STREAMS
+                      if self.read("STREAM.INFO." + name)["cluster"].get("name") != goal.mirrors]
+        except ApiError as error:
+            found.append(str(error))
+        return found
+
+
+class GatewayRelay(Relay):
+    """Discards what the clusters in the set `muted` send."""
+
+    def __init__(self, port, muted):
+        self.muted = muted
+        super().__init__(lambda: port)
+
+    def forward(self, source, target):
+        cluster = None
+        with contextlib.suppress(OSError):
+            while data := source.recv(1 << 16):
+                cluster = cluster or (match := re.search(rb'"gateway":"(\w+)"', data)) and match[1].decode()
+                if cluster not in self.muted:
+                    target.sendall(data)
+        with contextlib.suppress(OSError):
+            target.shutdown(socket.SHUT_RDWR)
+        source.close()
+
+
+class GatewaySite(SuperClusterSite):
+    """East crashes, and returns through its gates. There are no watchers."""
+
+    def __init__(self, *arguments, **options):
+        self.relays, self.muted = {}, set()
+        super().__init__(*arguments, **options)
+
+    def urls(self, region, kind="client"):
+        if (region, kind) != ("west", "gateway"):
+            return super().urls(region, kind)
+        for name in set(self.regions[region]) - set(self.relays):
+            self.relays[name] = GatewayRelay(self.ports[name]["gateway"], self.muted)
+        return [f"nats://127.0.0.1:{self.relays[name].port}" for name in self.regions[region]]
+
+    def server_config(self, region, name):
+        config = super().server_config(region, name)
+        if region == "west":
+            config = config.replace("gateway {\n", f'gateway {{\n  advertise: "127.0.0.1:{self.relays[name].port}"\n')
+        return config
 
     def cut_replication(self):
         self.muted.add("east")
@@ -170,24 +198,6 @@ class GatewaySite(Site):
         if gates:
             self.note("east has started through its gates")
             self.start_applications("east")
-
-    def problems(self, goal, _names=None):
-        """What keeps the streams from the goal, by the JetStream API alone."""
-        found = []
-        try:
-            changed = set(self.read("STREAM.NAMES")["streams"]) ^ (self.all_names | self.all_regional)
-            if changed := {name for name in changed if goal != FAILED_OVER or not is_regional(name)}:
-                found.append(f"these streams are missing or left over: {sorted(changed)}")
-            for name in self.origins:
-                found += self.role_problems(name, goal.origins)
-                found += self.role_problems(name + self.suffix, goal.mirrors, name)
-                if goal != FAILED_OVER and TAIL + name in self.all_names:
-                    found += self.role_problems(TAIL + name, goal.origins, name)
-            found += [f"{name} is not in {goal.mirrors}" for name in OWN_STREAMS
-                      if self.read("STREAM.INFO." + name)["cluster"].get("name") != goal.mirrors]
-        except ApiError as error:
-            found.append(str(error))
-        return found
 
 
 class DomainSite(Site, Domains):

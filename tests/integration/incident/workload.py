@@ -104,6 +104,18 @@ class Workload:
             process.kill()
             process.wait()
 
+    def restart_ended(self):
+        """Replaces each service in which a loop has ended. Returns their names."""
+        def has_ended(name):
+            with open(os.path.join(self.folder, name + ".jsonl"), encoding="utf-8") as ledger:
+                return '"event":"ended"' in ledger.read()
+        for name in (names := list(filter(has_ended, self.names("service")))):
+            process = self.running.pop(name)
+            process.kill()
+            process.wait()
+            self.spawn(name.split("-")[1], "service")
+        return names
+
     def end_writes(self):
         self.kill("pod")
         for process in self.running.values():
@@ -119,18 +131,21 @@ class Workload:
             stored[event["stream"].removesuffix(suffix)].append(event["id"])
         return stored
 
-    def idle(self, since):
-        """What has not worked since that time: each service's writes and watchers, each consumer, the lock, and the pods."""
+    def idle(self, since, place=""):
+        """What has not worked since that time: each service's writes and watchers, each consumer, the lock, and the pods.
+
+        With a place, only its processes count.
+        """
         seen = set()
         for event in self.events():
-            if event.get("sent", event["at"]) > since:
+            if event.get("sent", event["at"]) > since and f"-{place}" in event["by"]:
                 seen.update((event["event"], event["stream"], who) for who in (event["by"], event.get("consumer"), None))
         wanted = []
         for entry in self.streams:
             name = entry["name"]
             kinds = () if entry.get("is_lock") else ("written", "watched") if "bucket" in entry else ("written",)
-            wanted += [(kind, name, service) for kind in kinds for service in self.names("service")]
+            wanted += [(kind, name, service) for kind in kinds for service in self.names(f"service-{place}")]
             wanted += [("acked", name, consumer) for consumer in entry["consumers"] if consumer not in entry["offline"]]
             wanted += [("locked", name, None)] if entry.get("is_lock") else []
-            wanted += [("declared", name, pod) for pod in self.names("pod")]
+            wanted += [("declared", name, pod) for pod in self.names(f"pod-{place}")]
         return [f"{name}: nothing was {kind} by {who or 'any service'}" for kind, name, who in wanted if (kind, name, who) not in seen]

@@ -116,14 +116,18 @@ class Deployment(SuperCluster):
         self.apps_path, self.children = os.path.join(self.dir, "apps"), []
         system, app = ({"creds_file": self.accounts[account].creds} for account in ("SYS", ACCOUNT))
         roles = {"east": "primary", "west": "standby", "arbiter": "arbiter"}
-        self.config = write_private(os.path.join(self.dir, "farshore.yaml"), json.dumps({
+        self.config = write_private(os.path.join(self.dir, "farshore.yaml"), json.dumps(self.adapt_settings({
             "version": 1, "verdict": {"hold": "4s", "clear": "4s"}, "failover": {"keep_names": keeps_names},
             "nats": {"tls": {"ca": self.ca}, "view": system, "observe": app, "operator": {"sys": system, "app": app}},
-            "regions": [{"name": region, "role": role, "nats": {"urls": self.urls(region)}} for region, role in roles.items()]}))
+            "regions": [{"name": region, "role": role, "nats": {"urls": self.urls(region)}} for region, role in roles.items()]})))
         for name, config in self.origins.items():
             self.add_pair(name, config, consumers or {})
         retry("setup", lambda: self.farshore("setup", "--yes", *(["--tail-mirrors"] if has_tails else [])).returncode == 0)
         self.start_observer()
+
+    def adapt_settings(self, settings):
+        """A subclass may change farshore's configuration before its first use."""
+        return settings
 
     def start_observer(self):
         with open(os.path.join(self.dir, "observer.log"), "a", encoding="utf-8") as log:

@@ -1,0 +1,233 @@
+"""A site whose primary can be cut off or frozen, with a watcher beside each server and a supervisor.
+
+A border of relays surrounds east. Its servers, watchers, gates and applications are inside; everything else is outside.
+"""
+import contextlib
+import glob
+import json
+import os
+import select
+import signal
+import socket
+import subprocess
+import threading
+import time
+
+from operator_mode import retry, write_private
+from relay import Relay
+from servers import die_with_parent
+from sites import SuperClusterSite
+
+BOTH_WAYS = ("inbound", "outbound")  # as east sees them
+INSIDE = ("service-east", "pod-east")
+SELF_FENCING = {"gate": {"self_fence": "10s"}, "verdict": {"hold": "15s", "clear": "4s"}}  # the lease outlasts an election
+LATE_S = 8  # a server that wakes so long before its watcher has erased its old streams, even if its gateways had to reconnect
+
+
+def is_caller(connection, pids):
+    """Whether one of these processes has the other end of a connection on loopback."""
+    ends = [f"0100007F:{port:04X}" for _, port in (connection.getpeername(), connection.getsockname())]
+    with open("/proc/net/tcp", encoding="ascii") as table:
+        sockets = {f"socket:[{row[9]}]" for row in map(str.split, table) if row[1:3] == ends}
+    for path in (path for pid in pids for path in glob.glob(f"/proc/{pid}/fd/*")):
+        with contextlib.suppress(OSError):
+            if os.readlink(path) in sockets:
+                return True
+    return False
+
+
+class BorderRelay(Relay):
+    """find_events(connection) gives an event for each direction. While one is cleared, it holds data, FINs and resets alike."""
+
+    def __init__(self, port, find_events, resets):
+        self.find_events, self.resets = find_events, resets
+        super().__init__(lambda: port)
+
+    def accept(self):
+        while True:
+            threading.Thread(target=self.connect, args=(self.listener.accept()[0],), daemon=True).start()
+
+    def connect(self, near):
+        """A handshake needs both directions, so until then the caller does not even learn whether the port is open."""
+        with near, contextlib.suppress(OSError):
+            forth, back = self.find_events(near)
+            while not (forth.wait(1) and back.wait(1)):
+                if select.select([near], [], [], 0)[0] and not near.recv(1, socket.MSG_PEEK):
+                    return
+            with socket.create_connection(("127.0.0.1", self.find_target())) as far:
+                replies = threading.Thread(target=self.carry, args=(far, near, back), daemon=True)
+                replies.start()
+                self.carry(near, far, forth)
+                replies.join()
+
+    def carry(self, source, target, is_open):
+        with contextlib.suppress(OSError):
+            target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            while (data := source.recv(1 << 16)) and (is_open.is_set() or not self.resets):
+                is_open.wait()
+                target.sendall(data)
+        is_open.wait()
+        for end in (source, target):
+            with contextlib.suppress(OSError):
+                end.shutdown(socket.SHUT_RDWR)
+
+
+class Supervisor(threading.Thread):
+    """Starts each server that has ended again, through its gate, as systemd does. It never restarts a watcher."""
+
+    def __init__(self, site):
+        super().__init__(daemon=True)
+        self.site, self.is_done, self.gates = site, threading.Event(), {}
+        self.regions = {name: region for region in site.places for name in site.regions[region]}
+        self.ends = []  # (when, which server)
+        self.watchers = {name: self.spawn(name, "watch", "--pid-file", site.pid_file(name)) for name in self.regions if site.has_watchers}
+
+    def spawn(self, name, *words):
+        site, region = self.site, self.regions[name]
+        with open(os.path.join(site.dir, f"{name}.{'watcher' if words else 'gate'}.log"), "a", encoding="utf-8") as log:
+            process = subprocess.Popen(
+                [site.program, "--config", site.gate_configs[region], "gate", *words, "--store", os.path.join(site.dir, name),
+                 "--region", region, "--name", name, *site.key_options],
+                env=site.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=die_with_parent)
+        site.children.append(process)
+        return process
+
+    def run(self):
+        """The servers that it starts die with this thread."""
+        while not self.is_done.wait(0.1):
+            for name in self.regions:
+                self.tend(name)
+
+    def tend(self, name):
+        site, gate, server = self.site, self.gates.get(name), self.site.servers.running.get(name)
+        if not gate and server and server.poll() is not None:
+            site.note(f"{name} has ended with {server.returncode}, and its gate starts")
+            self.ends.append((time.time(), name))
+            self.gates[name] = self.spawn(name)
+        elif gate and gate.poll() == 0:
+            site.note(f"{name} has passed its gate, and starts")
+            del self.gates[name]
+            site.servers.start(name)
+
+    def problems(self):
+        """A gate that has failed keeps its server down."""
+        return [f"the {kind} of {name} has exited with {process.returncode}"
+                for kind, processes, good in (("watcher", self.watchers, (None,)), ("gate", dict(self.gates), (None, 0)))
+                for name, process in processes.items() if process.poll() not in good]
+
+
+class WatchedSite(SuperClusterSite):
+    """cipher encrypts the stores. With resets, a connection that has met the cut ends when the network heals."""
+
+    def __init__(self, *arguments, has_watchers, self_fence, cipher, resets, **options):
+        self.has_watchers, self.self_fence, self.resets, self.is_isolated = has_watchers, self_fence, resets, False
+        self.relays, self.gate_configs, self.frozen, key = {}, {}, {}, os.urandom(16).hex()
+        self.is_open = {direction: threading.Event() for direction in (*BOTH_WAYS, "outside")}
+        for event in self.is_open.values():
+            event.set()
+        super().__init__(*arguments, jetstream=f'cipher: {cipher}, key: "{key}"' if cipher else "", **options)
+        if cipher:
+            self.key_options = ("--key-file", write_private(os.path.join(self.dir, "store.key"), key))
+        self.supervisor = Supervisor(self)
+        self.supervisor.start()
+        for name in self.supervisor.watchers:
+            retry(f"the links of {name}", lambda name=name: self.pause(0) or glob.glob(f"{self.dir}/{name}/set-aside/links/*"))
+
+    def __exit__(self, kind, value, trace):
+        self.supervisor.is_done.set()
+        self.supervisor.join()
+        super().__exit__(kind, value, trace)
+
+    def pause(self, seconds):
+        super().pause(seconds)
+        if problems := self.supervisor.problems():
+            raise SystemExit("; ".join(problems))
+
+    def pid_file(self, name):
+        return os.path.join(self.dir, name + ".pid")
+
+    def relayed(self, name, kind):
+        """The port of the relay to a server. Gateways pass their URLs on, so all of them use the relays, even if both are outside."""
+        def find_events(connection):
+            if name in self.regions["east"]:
+                return self.is_open["inbound"], self.is_open["outbound"]
+            east = (server.pid for server in map(self.servers.running.get, self.regions["east"]) if server)
+            if kind == "client" or is_caller(connection, east):
+                return self.is_open["outbound"], self.is_open["inbound"]
+            return self.is_open["outside"], self.is_open["outside"]
+        if (name, kind) not in self.relays:
+            self.relays[name, kind] = BorderRelay(self.ports[name][kind], find_events, self.resets)
+        return self.relays[name, kind].port
+
+    def urls(self, region, kind="client"):
+        if kind != "gateway":
+            return super().urls(region, kind)
+        return [f"nats://127.0.0.1:{self.relayed(name, kind)}" for name in self.regions[region]]
+
+    def server_config(self, region, name):
+        """No server may advertise a way around the border."""
+        config = super().server_config(region, name).replace("cluster {", "cluster {no_advertise: true, ")
+        config = config.replace("gateway {\n", f'gateway {{\n  advertise: "127.0.0.1:{self.relayed(name, "gateway")}"\n')
+        return config + f'pid_file: "{self.pid_file(name)}"\n'
+
+    def seen_from(self, region, settings):
+        """farshore's configuration, with relays to the servers on the other side of the border."""
+        def urls(other):
+            if (other == "east") == (region == "east"):
+                return self.urls(other)
+            return [f"tls://127.0.0.1:{self.relayed(name, 'client')}" for name in self.regions[other]]
+        return {**settings, "regions": [{**row, "nats": {"urls": urls(row["name"])}} for row in settings["regions"]]}
+
+    def adapt_settings(self, settings):
+        settings = {**settings, **(SELF_FENCING if self.self_fence else {})}
+        view_only = {**settings, "nats": {key: settings["nats"][key] for key in ("tls", "view")}}
+        for region in self.places:
+            self.gate_configs[region] = write_private(f"{self.dir}/gate-{region}.yaml", json.dumps(self.seen_from(region, view_only)))
+        return self.seen_from("west", settings)
+
+    def declaring(self, _region):
+        return ["west"] if self.is_isolated else self.places
+
+    def cut(self, directions):
+        self.note(f"east's network is cut: {' and '.join(directions)}")
+        self.is_isolated = True
+        for direction in directions:
+            self.is_open[direction].clear()
+
+    def heal(self):
+        self.note("east's network heals")
+        self.is_isolated = False
+        for event in self.is_open.values():
+            event.set()
+
+    def freeze(self):
+        """The network is cut as well, because the kernel of a frozen machine does not respond either."""
+        names = self.regions["east"]
+        self.frozen = {"watchers": {f"the watcher of {name}": self.supervisor.watchers[name] for name in names if self.has_watchers},
+                       "servers": {name: self.servers.running[name] for name in names},
+                       "applications": {name: self.workload.running[name] for name in self.workload.names(INSIDE)}}
+        for processes in self.frozen.values():
+            for process in processes.values():
+                process.send_signal(signal.SIGSTOP)
+        self.note("east is frozen")
+
+    def thaw(self, order, dice):
+        watchers, others = self.frozen["watchers"], {**self.frozen["servers"], **self.frozen["applications"]}
+        everything = [{name: process} for name, process in {**watchers, **others}.items()]
+        waves = {"servers_first": [(0, others), (LATE_S, watchers)], "watchers_first": [(0, watchers), (dice.uniform(0, 3), others)],
+                 "mixed": [(dice.uniform(0, 2), wave) for wave in dice.sample(everything, len(everything))]}
+        for seconds, wave in waves[order]:
+            self.pause(seconds)
+            self.note("waking: " + ", ".join(wave))
+            for process in wave.values():
+                process.send_signal(signal.SIGCONT)
+
+    def wait_until_rejoined(self):
+        """Until each server of east follows the meta leader, and none of them has a stream that was failed over."""
+        def has_rejoined(name):
+            report = self.monitor(name, "jsz?accounts=true&streams=true")
+            streams = {stream["name"] for account in report.get("account_details", ()) for stream in account.get("stream_detail", ())}
+            return report.get("meta_cluster", {}).get("leader") and not streams & set(self.origins)
+        for name in self.regions["east"]:
+            retry(f"the return of {name}", lambda name=name: self.pause(0.3) or has_rejoined(name))
+        self.note("east has rejoined")
