@@ -25,11 +25,22 @@ struct domain_keeper_options {
     const struct journal_state *run;
     bool (*is_over)(void *context); /* polled several times a second; true stops the watchdog */
     void (*report)(void *context, const char *line);
+    /* Called before each fence, for a journal in the place of the right's. May be NULL. */
+    enum fs_status (*open_journal)(void *context, struct journal **out, struct err *err);
     void *context;
 };
 
 /* Run until no origin is left to watch, or is_over() returns true. text (ERR_TEXT_BYTES) receives the
  * reason. */
 enum keeper_end domain_keeper_work(const struct domain_keeper_options *options, char *text);
+
+/*
+ * Run until is_over() returns true, for every failover from `from` to `to`, past or future. `run` is not
+ * used. While there is no origin to watch, it only reads the lock of `to`, once a second. Several
+ * processes may do this at once, because they all send the same fence.
+ *
+ * Returns  ST_OK; ST_NO_MEMORY.
+ */
+enum fs_status domain_keeper_stay(const struct domain_keeper_options *options, struct err *err);
 
 #endif

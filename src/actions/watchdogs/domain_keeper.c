@@ -5,7 +5,8 @@
  *        is its successor; only these fresh replies decide.
  * Rules: an origin is fenced only while its successor accepts writes, and never while a run that may
  *        move the writes holds the lock. A pair is forgotten once its roles have changed.
- * See:   include/farshore/actions/domain_keeper.h; tests/integration/domains/failover.py
+ *        Every promotion needs its region's lock, so the pairs can change only when that lock does.
+ * See:   include/farshore/actions/domain_keeper.h; tests/integration/domains/failover.py and watcher.py
  */
 #include "farshore/actions/domain_keeper.h"
 
@@ -13,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/client/lock_impl.h"
 #include "actions/steps/step.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/pair_store.h"
@@ -26,6 +28,8 @@
 
 #define QUICK_NS (100 * NS_PER_MS) /* between polls, until every origin is fenced */
 #define QUIET_NS (500 * NS_PER_MS)
+#define IDLE_NS NS_PER_S
+#define BACKOFF_DIVISOR 10 /* a fence waits for a tenth of the time that it has been failing */
 #define ANSWER_NS NS_PER_S
 #define LIST_NS (10 * NS_PER_S)
 #define SKEW_NS (10 * NS_PER_S) /* between this machine's clock and that of a promotion's record */
@@ -36,7 +40,9 @@ struct pair {
     /* UTC: a stream that was created after this is not the origin. It advances while the origin is seen
      * fenced, because servers before 2.15 may report an earlier restart as the creation time. */
     int64_t known_ns;
+    int64_t failing_ns, retry_ns; /* monotonic; 0 unless the last fence failed */
     bool is_forgotten, was_fenced;
+    bool is_gone;                      /* forgotten for good: the origin no longer exists */
     char reported[ERR_TEXT_BYTES / 2]; /* the last obstacle, so that it is logged once */
 };
 
@@ -165,11 +171,12 @@ static void report_obstacle(const struct watch *watch, struct pair *pair, const 
     }
 }
 
-static void forget(const struct watch *watch, struct pair *pair, const char *why)
+static void forget(const struct watch *watch, struct pair *pair, bool is_gone, const char *why)
 {
     char text[ERR_TEXT_BYTES];
     (void)snprintf(text, sizeof(text), "is no longer watched: %s", why);
     pair->is_forgotten = true;
+    pair->is_gone = is_gone;
     report(watch, pair, text);
 }
 
@@ -184,15 +191,21 @@ static bool query_stream(const struct watch *watch, const struct pair *pair, boo
                  is_origin ? options->from : options->to, subject, NULL, ANSWER_NS, reply);
 }
 
-/* True if this stream is not the origin that was replaced, but a later one of its name. */
-static bool is_newer(const struct watch *watch, const struct pair *pair, struct json_span info,
-                     int64_t asked_ns)
+/* ST_OK: this stream is the origin that was replaced. ST_END: it is a later one of its name. */
+static enum fs_status check_identity(const struct watch *watch, const struct pair *pair,
+                                     struct json_span info, int64_t asked_ns)
 {
     struct promoted record;
-    return api_is_younger(info, asked_ns, pair->known_ns) ||
-           (pair_store_find_promotion(api_in_account(watch->options->api, pair->account_key),
-                                      watch->options->from, info, &record, NULL) == ST_OK &&
-            record.at_ns > pair->replaced_ns);
+    if (api_is_younger(info, asked_ns, pair->known_ns)) {
+        return ST_END;
+    }
+    enum fs_status status =
+        pair_store_find_promotion(api_in_account(watch->options->api, pair->account_key),
+                                  watch->options->from, info, &record, NULL);
+    if (status == ST_OK) {
+        return record.at_ns > pair->replaced_ns ? ST_END : ST_OK;
+    }
+    return status == ST_END ? ST_OK : status;
 }
 
 static enum fs_status check_lock(struct lock *lock, struct err *err)
@@ -251,6 +264,9 @@ static void fence(const struct watch *watch, struct pair *pair, struct json_span
     enum fs_status status = put_fenced(pair, config, &body, &err);
     const struct api_request request = {
         .region = options->from, .subject = subject, .body = body.text};
+    if (status == ST_OK && options->open_journal != NULL) {
+        status = options->open_journal(options->context, &right.journal, &err);
+    }
     if (status == ST_OK) {
         status = api_change(api_in_account(options->api, pair->account_key), &right, &request,
                             &reply, &err);
@@ -258,8 +274,12 @@ static void fence(const struct watch *watch, struct pair *pair, struct json_span
     if (status == ST_OK && reply.outcome == OUTCOME_OK) {
         reserve_if_undone(watch, pair, &right, config);
         pair->reported[0] = '\0';
+        pair->failing_ns = 0;
         report(watch, pair, "had its subjects, and is fenced now");
-    } else {
+    } else { /* every attempt is journaled, so a lasting refusal must not fill the disk */
+        int64_t now_ns = clock_mono_ns();
+        pair->failing_ns = pair->failing_ns != 0 ? pair->failing_ns : now_ns;
+        pair->retry_ns = now_ns + (now_ns - pair->failing_ns) / BACKOFF_DIVISOR;
         report_obstacle(watch, pair, status != ST_OK ? err.text : reply.text);
     }
     api_reply_end(&reply);
@@ -289,7 +309,7 @@ static void fence_if_replaced(const struct watch *watch, struct pair *pair, stru
     } else if (role == STREAM_IS_UNOPENED) {
         report_obstacle(watch, pair, "its failover is unfinished");
     } else {
-        forget(watch, pair, "the other region accepts none of its writes");
+        forget(watch, pair, false, "the other region accepts none of its writes");
     }
     api_reply_end(&reply);
 }
@@ -302,11 +322,12 @@ static bool watch_pair(const struct watch *watch, struct pair *pair)
     bool is_read = query_stream(watch, pair, true, &reply);
     struct json_span info = json_span_buf(&reply.body), config = json_get(info, "config");
     bool is_fenced = is_read && config_is_fenced(config.text, config.length);
+    enum fs_status identity = is_read ? check_identity(watch, pair, info, asked_ns) : ST_TIMEOUT;
     if (is_read && json_has(config, "mirror")) {
-        forget(watch, pair, "it is a mirror");
-    } else if (is_read && is_newer(watch, pair, info, asked_ns)) {
-        forget(watch, pair, "it was created or promoted after it had been replaced");
-    } else if (is_read && !is_fenced && config.length > 0) {
+        forget(watch, pair, true, "it is a mirror");
+    } else if (identity == ST_END) {
+        forget(watch, pair, true, "it was created or promoted after it had been replaced");
+    } else if (identity == ST_OK && !is_fenced && config.length > 0) {
         fence_if_replaced(watch, pair, config);
     }
     /* A server that is starting may not know the stream yet, so a missing one stays watched. */
@@ -339,7 +360,10 @@ static bool watch_all(const struct watch *watch)
         bool is_listed = has_leader &&
                          step_lists(json_get(json_span_buf(&fenced.body), "streams"), pair->origin);
         pair->known_ns = is_listed && asked_ns > pair->known_ns ? asked_ns : pair->known_ns;
-        is_quiet = has_leader && (is_listed || watch_pair(watch, pair)) && is_quiet;
+        pair->was_fenced = pair->was_fenced || is_listed; /* perhaps by another process */
+        pair->failing_ns = has_leader && !is_listed ? pair->failing_ns : 0;
+        bool is_waiting = pair->failing_ns != 0 && clock_mono_ns() < pair->retry_ns;
+        is_quiet = has_leader && (is_listed || is_waiting || watch_pair(watch, pair)) && is_quiet;
     }
     api_reply_end(&fenced);
     return is_quiet;
@@ -392,4 +416,97 @@ enum keeper_end domain_keeper_work(const struct domain_keeper_options *options, 
     }
     free(watch.pairs);
     return error != NULL ? KEEPER_ENDED : watch.count == 0 ? KEEPER_TAKEN : KEEPER_DONE;
+}
+
+/* ---- beside a server ---- */
+
+/* What is known of the runs in `to`. Times are monotonic. */
+struct runs {
+    uint64_t revision; /* of the lock */
+    int64_t changed_ns, read_ns, listed_ns;
+    bool is_listed; /* the pairs are those of this revision */
+};
+
+/* Copy what the earlier list knew of the same promotion. Both are in the same order, so the search
+ * begins at `at`, the last match. */
+static void inherit(struct pair *pair, const struct watch *earlier, size_t *at)
+{
+    for (size_t i = 0; i < earlier->count; i++) {
+        const struct pair *old = &earlier->pairs[(*at + i) % earlier->count];
+        if (old->replaced_ns == pair->replaced_ns && text_equal(old->origin, pair->origin) &&
+            text_equal(old->successor, pair->successor) &&
+            text_equal(old->account_key, pair->account_key)) {
+            *pair = *old;
+            pair->is_forgotten = pair->is_gone;
+            *at = (*at + i) % earlier->count;
+            return;
+        }
+    }
+}
+
+static bool renew_pairs(struct watch *watch)
+{
+    struct watch fresh = {.options = watch->options};
+    bool is_whole = list_promoted(&fresh) && !fresh.has_failed;
+    for (size_t i = 0, at = 0; i < fresh.count; i++) {
+        inherit(&fresh.pairs[i], watch, &at);
+    }
+    watch->has_failed = fresh.has_failed;
+    free(is_whole ? watch->pairs : fresh.pairs);
+    *watch = is_whole ? fresh : *watch;
+    return is_whole;
+}
+
+/* Returns why the pairs may be out of date, or NULL. */
+static const char *follow_runs(struct watch *watch, struct runs *runs, struct lock_view *view)
+{
+    const struct domain_keeper_options *options = watch->options;
+    const struct lock_key key = lock_key_of(LOCK_STREAM);
+    if (lock_read_key(options->api, &key, options->to, NULL, view, NULL) != ST_OK ||
+        view->state == LOCK_SILENT || view->state == LOCK_MISSING) {
+        runs->is_listed = false;
+        return view->why;
+    }
+    int64_t now_ns = clock_mono_ns();
+    if (view->revision != runs->revision) {
+        *runs = (struct runs){view->revision, now_ns, runs->read_ns, runs->listed_ns, false};
+    }
+    /* A run that may move the writes allows no fence, so its streams are spared the listing. */
+    if (runs->is_listed || (view->is_held && now_ns - runs->listed_ns < LOCK_BEAT_NS) ||
+        (view->is_held && check_lock(options->right->lock, NULL) != ST_OK)) {
+        return NULL;
+    }
+    runs->listed_ns = now_ns;
+    if (!renew_pairs(watch)) {
+        return "an account does not list all of its streams";
+    }
+    /* A run that dies may have promoted a stream after its last heartbeat. */
+    runs->is_listed = !view->is_held || now_ns - runs->changed_ns > LOCK_SILENCE_NS;
+    return NULL;
+}
+
+enum fs_status domain_keeper_stay(const struct domain_keeper_options *options, struct err *err)
+{
+    struct watch watch = {.options = options};
+    struct runs runs = {0};
+    int was_current = -1;
+    while (!watch.has_failed && !options->is_over(options->context)) {
+        if (clock_mono_ns() - runs.read_ns >= IDLE_NS) {
+            struct lock_view view;
+            char line[2 * ERR_TEXT_BYTES];
+            const char *why = follow_runs(&watch, &runs, &view);
+            runs.read_ns = clock_mono_ns();
+            if (was_current != (why == NULL)) {
+                was_current = why == NULL;
+                (void)snprintf(line, sizeof(line), "%s for a failover to %.64s%s%.400s",
+                               was_current ? "watching" : "cannot check", options->to,
+                               was_current ? "" : ": ", was_current ? "" : why);
+                options->report(options->context, line);
+            }
+        }
+        bool is_idle = !is_any_left(&watch);
+        clock_sleep_ns(is_idle ? IDLE_NS : watch_all(&watch) ? QUIET_NS : QUICK_NS);
+    }
+    free(watch.pairs);
+    return watch.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
 }

@@ -1,0 +1,149 @@
+/*
+ * domain_watcher.c - see domain_watcher.h.
+ *
+ * Rules: installing the watcher with a login that may update streams is the operator's confirmation.
+ *        An idle watcher writes nothing: a journal begins with its first fence, and another one after
+ *        a write error.
+ * See:   tests/integration/domains/watcher.py
+ */
+#include "domain_watcher.h"
+
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "connect/operator.h"
+#include "farshore/actions/domain_keeper.h"
+#include "farshore/actions/lock.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/file.h"
+
+#define OPERATOR "watcher"
+#define REASON "the server's watcher fences the origins that a failover has replaced"
+
+static volatile sig_atomic_t is_ended;
+
+struct watcher {
+    const struct domain_watcher_options *options;
+    const char *to;
+    char host[LOCK_WORD_BYTES];
+    struct journal *journal;
+};
+
+static void on_signal(int number)
+{
+    (void)number;
+    is_ended = 1;
+}
+
+static bool is_over(void *context)
+{
+    (void)context;
+    return is_ended != 0;
+}
+
+static void print_line(void *context, const char *line)
+{
+    const struct watcher *watcher = context;
+    (void)fprintf(watcher->options->out, "farshore gate: %s\n", line);
+    (void)fflush(watcher->options->out);
+}
+
+static enum fs_status open_journal(void *context, struct journal **out, struct err *err)
+{
+    struct watcher *watcher = context;
+    char run[JOURNAL_RUN_BYTES], folder[FILE_PATH_BYTES];
+    const struct plan_step step = {
+        .kind = DO_KEEP, .id = DOMAIN_KEEPER_STEP, .title = "fence the replaced origins"};
+    const struct journal_head head = {.run = run,
+                                      .verb = "keep",
+                                      .from = watcher->options->region,
+                                      .to = watcher->to,
+                                      .sentence = watcher->options->region,
+                                      .reason = REASON,
+                                      .operator_ = OPERATOR,
+                                      .host = watcher->host};
+    enum fs_status status = ST_OK;
+    if (watcher->journal == NULL || journal_error(watcher->journal) != NULL) {
+        journal_close(watcher->journal);
+        watcher->journal = NULL;
+        journal_make_run(run, clock_wall_ns(), head.verb, (unsigned)getpid());
+        (void)snprintf(folder, sizeof(folder), "%s/keepers", watcher->options->folder);
+        status = journal_begin(&watcher->journal, folder, &head, &step, 1, err);
+    }
+    *out = watcher->journal;
+    return status;
+}
+
+/* The region of the other domain; NULL unless both have a domain and a login. */
+static const char *find_other(const struct domain_watcher_options *options)
+{
+    const struct config_region *regions = options->config->regions.rows;
+    const char *other = NULL;
+    bool has_own = false;
+    for (size_t i = 0; i < options->config->regions.count; i++) {
+        if (regions[i].domain != NULL && regions[i].nats.operator_login.app.count > 0) {
+            bool is_own = strcmp(regions[i].name, options->region) == 0;
+            has_own = has_own || is_own;
+            other = is_own ? other : regions[i].name;
+        }
+    }
+    return has_own ? other : NULL;
+}
+
+static enum fs_status watch(struct watcher *watcher, struct api *api, struct err *err)
+{
+    const char *region = watcher->options->region;
+    const struct permit_grounds grounds = {.sentence = region, .typed = region, .reason = REASON};
+    const struct lock_options followed = {.api = api,
+                                          .region = watcher->to,
+                                          .operator_ = OPERATOR,
+                                          .host = watcher->host,
+                                          .run = "keeper"};
+    struct permit *permit = NULL;
+    struct lock *lock = NULL;
+    enum fs_status status = permit_make(&permit, &grounds, err);
+    status = status == ST_OK ? lock_follow(&lock, &followed, 0, err) : status;
+    const struct api_right right = {.permit = permit, .lock = lock};
+    const struct domain_keeper_options keeper = {.api = api,
+                                                 .right = &right,
+                                                 .from = region,
+                                                 .to = watcher->to,
+                                                 .is_over = is_over,
+                                                 .report = print_line,
+                                                 .open_journal = open_journal,
+                                                 .context = watcher};
+    status = status == ST_OK ? domain_keeper_stay(&keeper, err) : status;
+    lock_give(lock);
+    permit_free(permit);
+    return status;
+}
+
+enum fs_status domain_watcher_run(const struct domain_watcher_options *options, struct err *err)
+{
+    struct watcher watcher = {.options = options, .to = find_other(options)};
+    struct config config = *options->config;
+    const struct operator_options servers = {
+        .config = &config, .name = OPERATOR, .run = options->region, .cancel_fd = -1};
+    const struct sigaction action = {.sa_handler = on_signal};
+    struct operator_link *link = NULL;
+    struct err why = {0};
+    if (watcher.to == NULL) {
+        return err_set(
+            err, ST_INVALID,
+            "%.200s needs `domain` and an operator.app login for %.64s and for the other "
+            "region; `farshore setup gate` prints such a configuration",
+            config.path, options->region);
+    }
+    config.has_no_system_account = true; /* these servers tell a login its account */
+    (void)gethostname(watcher.host, sizeof(watcher.host) - 1);
+    (void)sigaction(SIGTERM, &action, NULL);
+    (void)sigaction(SIGINT, &action, NULL);
+    enum fs_status status = operator_open(&link, &servers, &why) == ST_OK
+                                ? watch(&watcher, operator_api(link), err)
+                                : err_set(err, ST_INVALID, "%s", why.text);
+    operator_close(link);
+    journal_close(watcher.journal);
+    return status;
+}

@@ -1,0 +1,28 @@
+/*
+ * domain_watcher.h - `farshore gate watch` across JetStream domains.
+ *
+ * A domain erases nothing at its return, so the watcher needs no access to its server. It is the fence
+ * watchdog (actions/domain_keeper.h) of its own region, for every failover.
+ *
+ * Thread  the main thread, which blocks.
+ * Source  docs/TOPOLOGIES.md "When the old region returns"
+ */
+#ifndef FARSHORE_FAILOVER_DOMAIN_WATCHER_H
+#define FARSHORE_FAILOVER_DOMAIN_WATCHER_H
+
+#include <stdio.h>
+
+#include "config/config_types.h"
+#include "farshore/base/err.h"
+
+struct domain_watcher_options {
+    const struct config *config; /* with `operator.app` logins in both domains */
+    const char *region;          /* the server's */
+    const char *folder;          /* gets the folder `keepers`, at the first fence */
+    FILE *out;                   /* gets a line for each change */
+};
+
+/* Run until SIGTERM or SIGINT. ST_INVALID is an error of the configuration. */
+enum fs_status domain_watcher_run(const struct domain_watcher_options *options, struct err *err);
+
+#endif
