@@ -133,6 +133,7 @@ static int print_gate(const struct options *options, const struct config *config
 {
     static const char *const parts[] = {[SETUP_GATE_CONFIG] = "config",
                                         [SETUP_GATE_SYSTEMD] = "systemd",
+                                        [SETUP_GATE_WATCHER] = "watcher",
                                         [SETUP_GATE_HELM] = "helm"};
     const struct setup_args *args = options->own;
     const char *part = options->operand_count > 1 ? options->operands[1] : NULL;
@@ -684,8 +685,9 @@ const struct command cmd_setup = {
         "  unit     the observer's systemd unit\n"
         "  link     across JetStream domains: the leaf node user's permissions (config or nsc)\n"
         "  mapping  for applications that name the primary's domain (config or nsc)\n"
-        "  gate     what starts the servers through `farshore gate`: its configuration (config),\n"
-        "           and for each region a drop-in (systemd) and values (helm)\n"
+        "  gate     the configuration of `farshore gate` (config), and for each region the "
+        "server's\n"
+        "           drop-in (systemd), the watcher's unit (watcher), and values for both (helm)\n"
         "Name a PART, as in the parentheses, to get that file alone.\n"
         "docs/SETUP.md has the details. Exit codes:\n"
         "  0  nothing is missing, apart from the mirrors that are listed as skipped\n"

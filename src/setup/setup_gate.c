@@ -1,12 +1,14 @@
 /*
- * setup_gate.c - print the gate's configuration, its systemd drop-in and its Helm values.
+ * setup_gate.c - print the configuration, systemd units and Helm values of the gate and its watcher.
  *
  * Rules: the configuration names only files beside it, so one folder serves a host and a Secret.
  *        A region's name has only letters, digits and "-_.", and is quoted so that YAML reads text.
+ *        Neither systemd nor Kubernetes may hold up or stop a server because its watcher fails.
  * See:   docs/SETUP.md "Gates"; the chart `nats` of github.com/nats-io/k8s, version 2.14.2
  */
 #include "setup_gate.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,11 +16,19 @@
 #include "config/version.h"
 #include "connect/login.h"
 #include "farshore/base/array.h"
+#include "farshore/base/duration.h"
 #include "farshore/core/jsz.h"
+#include "farshore/core/pair_notes.h"
 
 #define FOLDER "/etc/farshore-gate"
 #define CONFIG_FILE FOLDER "/gate.yaml"
 #define WAIT "2m"
+
+/* Then a returning server erases nothing, so it needs no gate, and its watcher fences the origins. */
+static bool is_fenced_on_return(const struct config *config)
+{
+    return config_strategy(config)->fence == FENCE_ON_RETURN;
+}
 
 /* ---- the configuration ---- */
 
@@ -26,20 +36,20 @@
 struct login_file {
     const char *key, *name, *content;
     size_t path_at, text_at; /* in struct nats_login; the same if there is only one */
-    bool has_path, is_tls;
+    bool is_tls;             /* else its name follows that of a login */
 };
 
 #define AT(member) offsetof(struct nats_login, member)
 
 static const struct login_file files[] = {
-    {"creds_file", "view.creds", "the creds", AT(creds_file), AT(creds), true, false},
-    {"nkey_file", "view.nk", "the nkey seed", AT(nkey_file), AT(nkey), true, false},
-    {"user_file", "view.user", "the user name", AT(user), AT(user), false, false},
-    {"password_file", "view.password", "the password", AT(password), AT(password), false, false},
-    {"token_file", "view.token", "the token", AT(token), AT(token), false, false},
-    {"ca", "ca.pem", "the CA certificates", AT(ca_file), AT(ca_file), true, true},
-    {"cert", "cert.pem", "the client certificate", AT(cert_file), AT(cert_file), true, true},
-    {"key", "key.pem", "the certificate's key", AT(key_file), AT(key_file), true, true},
+    {"creds_file", ".creds", "the creds", AT(creds_file), AT(creds), false},
+    {"nkey_file", ".nk", "the nkey seed", AT(nkey_file), AT(nkey), false},
+    {"user_file", ".user", "the user name", AT(user), AT(user), false},
+    {"password_file", ".password", "the password", AT(password), AT(password), false},
+    {"token_file", ".token", "the token", AT(token), AT(token), false},
+    {"ca", "ca.pem", "the CA certificates", AT(ca_file), AT(ca_file), true},
+    {"cert", "cert.pem", "the client certificate", AT(cert_file), AT(cert_file), true},
+    {"key", "key.pem", "the certificate's key", AT(key_file), AT(key_file), true},
 };
 
 static const char *member_of(const struct login *login, size_t offset)
@@ -70,16 +80,17 @@ static size_t first_with(const struct login *logins, const struct login_file *fi
 
 /* Regions share a file where they can. One that differs from the first has its region's name. */
 static void put_file_name(const struct login *logins, size_t region, const struct login_file *file,
-                          struct strbuf *out)
+                          const char *login, struct strbuf *out)
 {
     size_t owner = first_with(logins, file, source_of(&logins[region], file));
     if (owner != first_with(logins, file, NULL)) {
         STRBUF_PUT(out, logins[owner].region->name, ".");
     }
-    strbuf_put(out, file->name);
+    STRBUF_PUT(out, file->is_tls ? "" : login, file->name);
 }
 
-static void put_file_list(const struct login *logins, size_t count, struct strbuf *out)
+static void put_file_list(const struct login *logins, size_t count, const char *login,
+                          struct strbuf *out)
 {
     for (size_t region = 0; region < count; region++) {
         for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
@@ -89,9 +100,9 @@ static void put_file_list(const struct login *logins, size_t count, struct strbu
             }
             const char *path = member_of(&logins[region], files[i].path_at);
             strbuf_put(out, "#   ");
-            put_file_name(logins, region, &files[i], out);
+            put_file_name(logins, region, &files[i], login, out);
             STRBUF_PUT(out, ": ", files[i].content);
-            if (files[i].has_path && path != NULL && text_is_clean(path, strlen(path))) {
+            if (files[i].is_tls && path != NULL && text_is_clean(path, strlen(path))) {
                 STRBUF_PUT(out, ", here in ", path);
             }
             strbuf_put(out, "\n");
@@ -99,14 +110,16 @@ static void put_file_list(const struct login *logins, size_t count, struct strbu
     }
 }
 
-/* Returns whether the login needs any of these files. */
-static bool put_files(const struct login *logins, size_t region, bool is_tls, struct strbuf *out)
+/* The files of a login, or with NULL those of TLS. Returns whether there are any. */
+static bool put_files(const struct login *logins, size_t region, const char *login,
+                      struct strbuf *out)
 {
+    bool is_tls = login == NULL;
     bool has_any = false;
     for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
         if (files[i].is_tls == is_tls && source_of(&logins[region], &files[i]) != NULL) {
             STRBUF_PUT(out, has_any ? ", " : "", files[i].key, ": \"");
-            put_file_name(logins, region, &files[i], out);
+            put_file_name(logins, region, &files[i], login, out);
             strbuf_put(out, "\"");
             has_any = true;
         }
@@ -130,6 +143,27 @@ static void put_url(const char *url, struct strbuf *out)
     strbuf_destroy(&bare);
 }
 
+static void put_login(const struct login *logins, size_t region, const char *name,
+                      struct strbuf *out)
+{
+    strbuf_put(out, "{");
+    bool has_files = put_files(logins, region, name, out);
+    strbuf_put(out, has_files ? "}\n" : "anonymous: true}\n");
+}
+
+/* A login for each of the operator's accounts, of the same kind as the view login. */
+static void put_account_logins(const struct login *logins, size_t region, struct strbuf *out)
+{
+    size_t count = logins[region].region->nats.operator_login.app.count;
+    strbuf_put(out, "      operator:\n        app:\n");
+    for (size_t i = 0; i == 0 || i < count; i++) {
+        char name[32];
+        (void)snprintf(name, sizeof(name), "account%zu", i + 1);
+        strbuf_put(out, "          - ");
+        put_login(logins, region, name, out);
+    }
+}
+
 static void put_region(const struct login *logins, size_t at, struct strbuf *out)
 {
     const struct login *login = &logins[at];
@@ -139,22 +173,71 @@ static void put_region(const struct login *logins, size_t at, struct strbuf *out
     if (login->url_count == 0) {
         return;
     }
+    if (login->region->domain != NULL) {
+        strbuf_put(out, "    domain: ");
+        strbuf_put_json(out, login->region->domain);
+        strbuf_put(out, "\n");
+    }
     strbuf_put(out, "    nats:\n      urls: [");
     for (size_t i = 0; i < login->url_count; i++) {
         strbuf_put(out, i > 0 ? ", " : "");
         put_url(login->urls[i], out);
     }
-    strbuf_put(out, "]\n      view: {");
-    bool has_login = put_files(logins, at, false, out);
-    strbuf_put(out, has_login ? "}\n" : "anonymous: true}\n");
+    strbuf_put(out, "]\n");
+    if (login->region->domain != NULL) {
+        put_account_logins(logins, at, out);
+    } else {
+        strbuf_put(out, "      view: ");
+        put_login(logins, at, "view", out);
+    }
     if (nats->use_tls || nats->tls_first || nats->ca_file != NULL || nats->cert_file != NULL) {
         strbuf_put(out, "      tls: {");
-        bool has_files = put_files(logins, at, true, out);
+        bool has_files = put_files(logins, at, NULL, out);
         STRBUF_PUT(out, nats->tls_first && has_files ? ", " : "",
                    nats->tls_first ? "handshake_first: true" : "", "}\n");
     }
     if (login->inbox_prefix != NULL) {
         strbuf_put(out, "      # The context's inbox prefix is not carried over: allow _INBOX.>\n");
+    }
+}
+
+static const char system_login[] =
+    "# Its login is farshore-gate from `farshore setup users`, never an operator's.\n";
+
+/* What actions/domain_keeper.h sends. */
+static const char account_logins[] =
+    "# Each account needs a user of its own in both regions. accountN is the account of your Nth\n"
+    "# operator.app login. The user subscribes to _INBOX.>, and publishes only to:\n"
+    "#   - $SYS.REQ.USER.INFO\n"
+    "#   - $JS.API.DIRECT.GET.KV_FARSHORE_LOCK.>\n"
+    "#   - $JS.API.STREAM.NAMES\n"
+    "#   - $JS.API.STREAM.LIST\n"
+    "#   - $JS.API.STREAM.INFO.*\n"
+    "#   - $JS.API.STREAM.UPDATE.*\n"
+    "#   - $JS.API.STREAM.CREATE." PAIR_NOTES "\n"
+    "#   - $JS.API.CONSUMER.DURABLE.CREATE." PAIR_NOTES ".unused\n";
+
+static void put_head(const struct config *config, const struct login *logins, struct strbuf *out)
+{
+    bool is_fencing = is_fenced_on_return(config);
+    STRBUF_PUT(out,
+               "# " CONFIG_FILE ": the configuration of `farshore gate`, for every server.\n"
+               "# The URLs must work from the servers' hosts.\n",
+               is_fencing ? account_logins : system_login,
+               "# Put these files beside it, readable only by the server's user:\n");
+    put_file_list(logins, config->regions.count, is_fencing ? "accountN" : "view", out);
+    strbuf_put(out, "version: 1\n");
+    if (is_fencing) {
+        return;
+    }
+    if (config->lock.region != NULL) {
+        STRBUF_PUT(out, "lock: {region: \"", config->lock.region, "\"}\n");
+    }
+    if (config->gate.self_fence_ns > 0) {
+        char lease[DURATION_TEXT_BYTES], hold[DURATION_TEXT_BYTES];
+        (void)duration_print_exact(lease, config->gate.self_fence_ns);
+        (void)duration_print_exact(hold, config->verdict.hold_ns);
+        STRBUF_PUT(out, "gate: {self_fence: ", lease, "}\nverdict: {hold: ", hold, "}\n");
     }
 }
 
@@ -169,7 +252,8 @@ static enum fs_status put_config(const struct config *config, struct strbuf *out
     enum fs_status status = ST_OK;
     for (size_t i = 0; status == ST_OK && i < count; i++) {
         logins[i] = (struct login){.region = &regions[i], .cancel_fd = -1};
-        if (config_region_has_urls(&regions[i])) {
+        if (config_region_has_urls(&regions[i]) &&
+            (regions[i].domain != NULL || !is_fenced_on_return(config))) {
             login_resolve(&logins[i], config->path);
         }
         if (logins[i].status != ST_OK) {
@@ -178,18 +262,7 @@ static enum fs_status put_config(const struct config *config, struct strbuf *out
         }
     }
     if (status == ST_OK) {
-        strbuf_put(
-            out,
-            "# " CONFIG_FILE ": the configuration of `farshore gate`, for every server.\n"
-            "# The URLs must work from the servers' hosts. Give it a read-only login of the "
-            "system\n"
-            "# account, such as farshore-view from `farshore setup users`, never an operator's.\n"
-            "# Put these files beside it, readable only by the server's user:\n");
-        put_file_list(logins, count, out);
-        strbuf_put(out, "version: 1\n");
-        if (config->lock.region != NULL) {
-            STRBUF_PUT(out, "lock: {region: \"", config->lock.region, "\"}\n");
-        }
+        put_head(config, logins, out);
         strbuf_put(out, "regions:\n");
         for (size_t i = 0; i < count; i++) {
             put_region(logins, i, out);
@@ -217,6 +290,16 @@ static void put_unit_word(const char *text, struct strbuf *out)
     strbuf_put_char(out, '"');
 }
 
+/* The start of an Exec line; `words` follow the program. */
+static void put_command(const struct setup_gate *gate, const char *words, const char *region,
+                        struct strbuf *out)
+{
+    STRBUF_PUT(out, gate->program, " ", words, " --config " CONFIG_FILE " --store ");
+    put_unit_word(gate->store, out);
+    strbuf_put(out, " --region ");
+    put_unit_word(region, out);
+}
+
 static void put_systemd(const struct setup_gate *gate, const char *region, struct strbuf *out)
 {
     STRBUF_PUT(
@@ -226,19 +309,52 @@ static void put_systemd(const struct setup_gate *gate, const char *region, struc
         "# Save `farshore setup gate config` as " CONFIG_FILE ", and run\n"
         "# `systemctl daemon-reload`. Then add this tag to those in the server's configuration:\n"
         "#   server_tags: [\"" GATE_SERVER_TAG "\"]\n"
+        "[Unit]\n"
+        "StartLimitIntervalSec=0\n"
+        "\n"
         "[Service]\n"
+        "# A server that its watcher has killed must start again, through the gate.\n"
+        "Restart=always\n"
+        "RestartSec=1\n"
         "# The gate runs as the unit's User=, who owns the store. --store is the server's "
         "store_dir.\n"
         "# For an encrypted store, add --key-env VARIABLE or --key-file FILE.\n"
-        "ExecStartPre=",
-        gate->program, " gate --config " CONFIG_FILE " --store ");
-    put_unit_word(gate->store, out);
-    strbuf_put(out, " --region ");
-    put_unit_word(region, out);
+        "ExecStartPre=");
+    put_command(gate, "gate", region, out);
     strbuf_put(out, " --wait " WAIT "\n"
                     "# This allows for --wait, and for the 65 s that servers before 2.12.4 need.\n"
                     "# With --strict in the place of --wait, use infinity.\n"
                     "TimeoutStartSec=5min\n");
+}
+
+static void put_watcher_unit(const struct setup_gate *gate, const char *region, struct strbuf *out)
+{
+    STRBUF_PUT(
+        out, "# /etc/systemd/system/farshore-watcher.service, on each server of ", region,
+        ".\n"
+        "# Save `farshore setup gate config` as " CONFIG_FILE ", and run\n"
+        "# `systemctl enable --now farshore-watcher`. It then starts with the server, but neither\n"
+        "# waits for the other or stops with it.\n"
+        "[Unit]\n"
+        "Description=farshore's watcher of nats-server\n"
+        "StartLimitIntervalSec=0\n"
+        "\n"
+        "[Service]\n"
+        "# The User= of nats-server.service, who owns the store. --store is the server's "
+        "store_dir.\n"
+        "User=nats\n",
+        is_fenced_on_return(gate->config)
+            ? ""
+            : "# For an encrypted store, add --key-env VARIABLE or --key-file FILE.\n",
+        "ExecStart=");
+    put_command(gate, "gate watch", region, out);
+    strbuf_put(out, "\n"
+                    "Restart=always\n"
+                    "RestartSec=5\n"
+                    "NoNewPrivileges=yes\n"
+                    "\n"
+                    "[Install]\n"
+                    "WantedBy=nats-server.service\n");
 }
 
 /* ---- Helm ---- */
@@ -252,65 +368,73 @@ static void put_systemd(const struct setup_gate *gate, const char *region, struc
     FROM_CHART("dig \"securityContext\" \"runAsUser\" (dig \"spec\" \"securityContext\" "          \
                "\"runAsUser\" 0 .Values.podTemplate.merge) .Values.container.merge | int")
 
-static const char helm_container[] =
+static const char helm_head[] =
     "# Add these values to those of the chart nats/nats. Helm replaces lists: if yours have\n"
     "# server_tags, initContainers or podTemplate.patch, join the entries.\n"
     "# Set the image to one that you built from packaging/Containerfile. Put gate.yaml, from\n"
     "# `farshore setup gate config`, and the files that it names into a folder, and run:\n"
     "#   kubectl -n NAMESPACE create secret generic farshore-gate --from-file=FOLDER\n"
-    "config:\n"
-    "  merge:\n"
-    "    server_tags: [\"" GATE_SERVER_TAG "\"]\n"
     "podTemplate:\n"
-    "  merge:\n"
-    "    spec:\n"
-    "      # The server's probes begin after this container has ended, so they allow for any "
-    "wait.\n"
-    "      initContainers:\n"
-    "        - name: farshore-gate\n"
-    "          image: &image \"farshore:" FARSHORE_VERSION "\"\n"
-    "          securityContext: &security\n"
-    "            runAsUser: " CHART_USER "\n"
-    "            allowPrivilegeEscalation: false\n"
-    "            readOnlyRootFilesystem: true\n"
-    "          env:\n"
-    "            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}\n"
-    "          volumeMounts:\n"
-    "            - &store\n"
-    "              name: " CHART_VOLUME "\n"
-    "              mountPath: " CHART_STORE "\n"
-    "            - {name: farshore-gate, mountPath: " FOLDER ", readOnly: true}\n"
-    "          # For an encrypted store, add --key-env VARIABLE, and that variable to both "
-    "containers.\n"
-    "          args:\n"
-    "            - gate\n"
-    "            - --config=" CONFIG_FILE "\n"
-    "            - --store\n"
-    "            - " CHART_STORE "\n"
-    "            - --name\n"
-    "            - " CHART_NAME "\n"
-    "            - --wait=" WAIT "\n";
-
-static const char helm_patch[] =
     "  patch:\n"
     "    - op: add\n"
     "      path: /spec/volumes/-\n"
-    "      value: {name: farshore-gate, secret: {secretName: farshore-gate}}\n"
-    "    # The server's image lacks farshore, so `kubectl exec` runs `gate export` in this idle "
-    "container.\n"
+    "      value: {name: farshore-gate, secret: {secretName: farshore-gate, optional: true}}\n"
+    "    # The watcher. A container that exits would make the pod unready, so a shell restarts "
+    "it.\n"
     "    - op: add\n"
     "      path: /spec/containers/-\n"
     "      value:\n"
     "        name: farshore\n"
-    "        image: *image\n"
-    "        securityContext: *security\n"
-    "        volumeMounts: [*store]\n"
-    "        command: [sh, -c, \"trap exit TERM; sleep infinity & wait\"]\n";
+    "        image: &image \"farshore:" FARSHORE_VERSION "\"\n"
+    "        securityContext: &security\n"
+    "          runAsUser: " CHART_USER "\n"
+    "          allowPrivilegeEscalation: false\n"
+    "          readOnlyRootFilesystem: true\n"
+    "        env: &env\n"
+    "          - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}\n"
+    "        volumeMounts: &mounts\n"
+    "          - name: " CHART_VOLUME "\n"
+    "            mountPath: " CHART_STORE "\n"
+    "          - {name: farshore-gate, mountPath: " FOLDER ", readOnly: true}\n"
+    "        command:\n"
+    "          - sh\n"
+    "          - -c\n"
+    "          - trap 'kill $!; exit 0' TERM; while :; do farshore gate watch \"$@\" & wait; "
+    "sleep 5 & wait; done\n"
+    "          - watcher\n"
+    "        args: &args\n"
+    "          - --config=" CONFIG_FILE "\n"
+    "          - --store\n"
+    "          - " CHART_STORE "\n"
+    "          - --name\n"
+    "          - " CHART_NAME "\n";
 
-static void put_helm(const char *region, struct strbuf *out)
+static const char helm_gate[] =
+    "          # For an encrypted store, add --key-env VARIABLE here, and that variable to env.\n"
+    "  merge:\n"
+    "    spec:\n"
+    "      # The watcher kills its server after a failover. The kubelet then restarts only the\n"
+    "      # server's container, so the watcher sets the store aside itself.\n"
+    "      shareProcessNamespace: true\n"
+    "      # The server's probes begin after this container has ended, so they allow for any "
+    "wait.\n"
+    "      initContainers:\n"
+    "        - name: farshore-gate\n"
+    "          image: *image\n"
+    "          securityContext: *security\n"
+    "          env: *env\n"
+    "          volumeMounts: *mounts\n"
+    "          command: [farshore, gate, --wait=" WAIT "]\n"
+    "          args: *args\n"
+    "config:\n"
+    "  merge:\n"
+    "    server_tags: [\"" GATE_SERVER_TAG "\"]\n";
+
+static void put_helm(const struct config *config, const char *region, struct strbuf *out)
 {
-    STRBUF_PUT(out, "# Helm values that start the servers of ", region, " through a gate.\n",
-               helm_container, "            - \"--region=", region, "\"\n", helm_patch);
+    STRBUF_PUT(out, "# Helm values for the servers of ", region, ".\n", helm_head,
+               "          - \"--region=", region, "\"\n",
+               is_fenced_on_return(config) ? "" : helm_gate);
 }
 
 /* ---- the whole ---- */
@@ -319,10 +443,10 @@ enum fs_status setup_gate_check(const struct setup_gate *gate, struct err *err)
 {
     const struct config_region *regions = gate->config->regions.rows;
     bool is_known = gate->region == NULL;
-    if (config_strategy(gate->config)->fence == FENCE_ON_RETURN) {
+    if (gate->part == SETUP_GATE_SYSTEMD && is_fenced_on_return(gate->config)) {
         return err_set(err, ST_INVALID,
-                       "JetStream domains need no gate: a region returns with its streams, and the "
-                       "watchdog fences them");
+                       "JetStream domains need no gate in the server's unit, only the unit that "
+                       "`farshore setup gate watcher` prints");
     }
     for (size_t i = 0; i < gate->config->regions.count; i++) {
         is_known = is_known || text_equal(regions[i].name, gate->region);
@@ -330,8 +454,7 @@ enum fs_status setup_gate_check(const struct setup_gate *gate, struct err *err)
     if (!is_known) {
         return err_set(err, ST_INVALID, "--region is none of the configuration's regions");
     }
-    if (gate->region == NULL &&
-        (gate->part == SETUP_GATE_SYSTEMD || gate->part == SETUP_GATE_HELM)) {
+    if (gate->region == NULL && gate->part != SETUP_GATE_CONFIG && gate->part != SETUP_GATE_ALL) {
         return err_set(err, ST_INVALID, "each region has its own file: choose one with --region");
     }
     if (gate->store[0] != '/' || !text_is_clean(gate->store, strlen(gate->store))) {
@@ -355,7 +478,8 @@ static bool begin_part(const struct setup_gate *gate, enum setup_gate_part part,
 enum fs_status setup_gate_put(const struct setup_gate *gate, struct strbuf *out, struct err *err)
 {
     const struct config_region *regions = gate->config->regions.rows;
-    if (gate->config->has_no_system_account) {
+    bool has_gate = !is_fenced_on_return(gate->config);
+    if (has_gate && gate->config->has_no_system_account) {
         return err_set(err, ST_UNSUPPORTED,
                        "a gate needs a login of the system account, and no_system_account is set");
     }
@@ -368,11 +492,14 @@ enum fs_status setup_gate_put(const struct setup_gate *gate, struct strbuf *out,
                                  : regions[i].role == ROLE_ARBITER) {
             continue;
         }
-        if (begin_part(gate, SETUP_GATE_SYSTEMD, "systemd --region ", name, out)) {
+        if (has_gate && begin_part(gate, SETUP_GATE_SYSTEMD, "systemd --region ", name, out)) {
             put_systemd(gate, name, out);
         }
+        if (begin_part(gate, SETUP_GATE_WATCHER, "watcher --region ", name, out)) {
+            put_watcher_unit(gate, name, out);
+        }
         if (begin_part(gate, SETUP_GATE_HELM, "helm --region ", name, out)) {
-            put_helm(name, out);
+            put_helm(gate->config, name, out);
         }
     }
     return status;

@@ -1,5 +1,5 @@
 /*
- * setup_gate.h - the files that start a region's servers through `farshore gate`.
+ * setup_gate.h - the files that start a region's servers through `farshore gate`, and run their watchers.
  *
  * Source  docs/SETUP.md "Gates"
  */
@@ -13,6 +13,7 @@
 enum setup_gate_part {
     SETUP_GATE_CONFIG,
     SETUP_GATE_SYSTEMD,
+    SETUP_GATE_WATCHER,
     SETUP_GATE_HELM,
     SETUP_GATE_ALL,
 };

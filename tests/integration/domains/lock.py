@@ -160,7 +160,7 @@ def gate(farshore, _stop_at, servers=1):
         done = site.farshore(*words, "--wait", "3s")
         check("the gate lets it start, and changes nothing",
               done.returncode == 0 and "changes nothing" in done.stdout and sorted(store.rglob("*")) == before, done)
-        done = site.farshore("setup", "gate")
+        done = site.farshore("setup", "gate", "systemd", "--region", "east")
         check("no gate is offered", done.returncode != 0 and "need no gate" in done.stderr, done)
         regions = [{key: value for key, value in region.items() if key != "domain"} for region in site.settings["regions"]]
         with configured(site, {**site.settings, "regions": regions}):

@@ -6,6 +6,8 @@ usage: gate_tags.py FARSHORE
 """
 import json
 import os
+import pathlib
+import re
 import shlex
 import shutil
 import subprocess
@@ -34,7 +36,7 @@ def check_setup(site):
     check("the gate's configuration reaches every region", verdicts == ["OK"] * 3, done)
 
     secret = write_private(os.path.join(folder, "secret.yaml"), json.dumps({
-        "version": 1, "nats": {"view": {"user": "viewer", "password": "hunter2"}, "operator": {"sys": {"token": "hunter3"}}},
+        "version": 1, "gate": {"self_fence": "90s"}, "verdict": {"hold": "2m"}, "nats": {"view": {"user": "viewer", "password": "hunter2"}, "operator": {"sys": {"token": "hunter3"}}},
         "regions": [{"name": "no", "role": "primary", "nats": {"urls": site.urls("east")}},
                     {"name": "1.0", "role": "standby",
                      "nats": {"urls": site.urls("west"), "view": {"user": "viewer", "password": "hunter4"}}}]}))
@@ -46,8 +48,47 @@ def check_setup(site):
     text = setup("--store", '/a b/"100%$x').stdout
     check("no secret is printed", "hunter" not in text and 'password_file: "1.0.view.password"' in text, text)
     check("the drop-in quotes its arguments", r'--store "/a b/\"100%%$$x" --region "no"' in text, text)
-    for words in (["helm"], ["systemd", "--region", "nowhere"], ["--store", "relative"], ["chart"]):
+    check("the gate's configuration has the lease", "gate: {self_fence: 90s}\nverdict: {hold: 2m}\n" in text, text)
+    for words in (["helm"], ["watcher"], ["systemd", "--region", "nowhere"], ["--store", "relative"], ["chart"]):
         check(f"setup gate {' '.join(words)} is refused", setup(*words).returncode == 64)
+
+
+def check_units(site):
+    if not shutil.which("systemd-analyze"):
+        print("SKIPPED: no systemd-analyze")
+        return
+    folder = os.path.join(site.dir, "units")
+    os.makedirs(os.path.join(folder, "nats-server.service.d"))
+    units = [write_private(os.path.join(folder, "nats-server.service"), "[Service]\nExecStart=/bin/true\n")]
+    for part, name in (("systemd", "nats-server.service.d/farshore-gate.conf"), ("watcher", "farshore-watcher.service")):
+        text = site.farshore("setup", "gate", part, "--region", "east").stdout
+        path = write_private(os.path.join(folder, name), re.sub(r"(?m)^(ExecStart\w*)=\S+", r"\1=/bin/true", text))
+        check(f"{part}: no unit requires or waits for another", not re.search(r"(?m)^(Requi|BindsTo|PartOf|Before|After)", text), text)
+    done = subprocess.run(["systemd-analyze", "verify", "--man=no", *units, path], capture_output=True, text=True, check=False)
+    check("systemd accepts every line of the units", done.returncode == 0 and not re.search(r"(service|conf):\d+:", done.stderr), done)
+
+
+def check_sidecar(site):
+    """Its command runs a farshore that fails at once."""
+    try:
+        import yaml
+    except ImportError:
+        print("SKIPPED: no PyYAML")
+        return
+    pod = yaml.safe_load(site.farshore("setup", "gate", "helm", "--region", "east").stdout)["podTemplate"]
+    sidecar, spec = pod["patch"][1]["value"], pod["merge"]["spec"]
+    check("gate and watcher have the same arguments, and see the server",
+          spec["shareProcessNamespace"] and spec["initContainers"][0]["args"] == sidecar["args"], pod)
+    folder = pathlib.Path(site.dir, "sidecar")
+    folder.mkdir()
+    (folder / "farshore").write_text(f'#!/bin/sh\necho "$*" >> {folder}/calls\nexit 78\n', encoding="utf-8")
+    (folder / "farshore").chmod(0o700)
+    with subprocess.Popen([*sidecar["command"], "--region=east"], env={"PATH": f"{folder}:/usr/bin:/bin"}) as shell:
+        try:
+            retry("two starts", lambda: (folder / "calls").exists() and (folder / "calls").read_text().count("gate watch --region=east") > 1)
+        finally:
+            shell.terminate()
+    check("the sidecar outlives a watcher that fails, and ends on SIGTERM", shell.returncode == 0, shell)
 
 
 def check_commands(site, commands):
@@ -71,6 +112,8 @@ def pass_gate(site):
 def main():
     with Tagged(sys.argv[1], origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False) as site:
         check_setup(site)
+        check_units(site)
+        check_sidecar(site)
         site.publish("orders.new", ["one"], "east")
         site.wait_until_mirrored()
         checks = {row["id"]: row for row in site.json("check")["checks"]}
