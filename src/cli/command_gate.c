@@ -1,17 +1,20 @@
 /*
- * command_gate.c - `farshore gate`, which runs before a nats-server starts, and `gate export`.
+ * command_gate.c - `farshore gate`, which runs before a nats-server starts, `gate watch` and `gate export`.
  *
  * See: gate/gate.h; docs/RETURN.md
  */
 #include <stdio.h>
 #include <string.h>
+#include <sys/fsuid.h>
+#include <unistd.h>
 
 #include "commands.h"
 #include "config/config.h"
 #include "config/secret.h"
 #include "farshore/base/duration.h"
 #include "gate/gate.h"
-#include "gate/gate_store.h"
+#include "gate/gate_print.h"
+#include "gate/gate_removed.h"
 #include "store/store_export.h"
 
 #define EXIT_NOTHING_TO_EXPORT 1
@@ -19,7 +22,7 @@
 #define WAIT_NS (2 * NS_PER_MINUTE)
 
 struct gate_args {
-    const char *store, *region, *name, *key_env, *key_file;
+    const char *store, *region, *name, *key_env, *key_file, *pid_file;
     int64_t wait_ns;
     bool strict;
 };
@@ -31,6 +34,8 @@ static const struct option_spec own_table[] = {
     {"--region", "REGION", "the server's region", OWN(region)},
     {"--name", "NAME", "the server's server_name, so that the gate does not wait for its reply",
      OWN(name)},
+    {"--pid-file", "FILE", "the server's pid_file, if `watch` does not find its process",
+     OWN(pid_file)},
     {"--wait", "TIME", "how long to wait for the other regions (2m)", OWN(wait_ns)},
     {"--strict", NULL, "wait for the other regions without a limit", OWN(strict)},
     {"--key-env", "VAR", "the variable that holds the key of an encrypted store", OWN(key_env)},
@@ -40,11 +45,41 @@ static const struct option_spec own_table[] = {
 static const struct option_group own_options = {.table = own_table,
                                                 .own_bytes = sizeof(struct gate_args)};
 
+static volatile sig_atomic_t is_ending;
+
+static void on_signal(int number)
+{
+    (void)number;
+    is_ending = 1;
+}
+
+/* After an unchecked start, the server may have erased streams of which the gate has links. */
+static void keep_erased_streams(const struct gate_store *store, const struct gate_args *args,
+                                const char *key)
+{
+    struct gate_judging judging = {.store = args->store, .key = key, .out = stderr};
+    struct err err = {0};
+    struct stat owner;
+    /* The server's user could not change what root had created there. */
+    if (geteuid() == 0 && stat(store->root, &owner) == 0) {
+        (void)setfsgid(owner.st_gid);
+        (void)setfsuid(owner.st_uid);
+    }
+    enum fs_status status = gate_tend_links(&judging, false, false, &err);
+    (void)setfsuid(geteuid());
+    if (status != ST_OK) {
+        gate_print(stderr, "WARNING: the links in %s are not exported: %s", store->aside, err.text);
+    }
+}
+
 static int export_folders(const struct gate_args *args, const char *key)
 {
     struct gate_store store;
     struct err err = {0};
     int code = gate_store_locate(&store, args->store, &err) == ST_OK ? 0 : EXIT_REFUSED;
+    if (code == 0) {
+        keep_erased_streams(&store, args, key);
+    }
     if (code == 0 && !dir_has(store.aside, "streams")) {
         (void)err_set(&err, ST_NOT_FOUND, "no stream was set aside in %.400s", store.aside);
         code = EXIT_NOTHING_TO_EXPORT;
@@ -80,7 +115,17 @@ static int check_regions(const struct config *config, const char *own)
     return 0;
 }
 
-static int pass_gate(const struct options *options, const char *key)
+static enum fs_status watch(const struct gate_options *gate, struct err *err)
+{
+    const struct sigaction action = {.sa_handler = on_signal};
+    (void)sigaction(SIGTERM, &action, NULL);
+    (void)sigaction(SIGINT, &action, NULL);
+    (void)signal(SIGHUP, SIG_IGN);
+    (void)signal(SIGPIPE, SIG_IGN);
+    return gate_watch(gate, &is_ending, err);
+}
+
+static int pass_gate(const struct options *options, const char *key, bool is_watcher)
 {
     const struct gate_args *args = options->own;
     struct config config = {0};
@@ -90,6 +135,7 @@ static int pass_gate(const struct options *options, const char *key)
                                       .region = args->region,
                                       .name = args->name,
                                       .key = key,
+                                      .pid_file = args->pid_file,
                                       .wait_ns = args->wait_ns > 0 ? args->wait_ns : WAIT_NS,
                                       .is_strict = args->strict,
                                       .out = stdout};
@@ -99,7 +145,7 @@ static int pass_gate(const struct options *options, const char *key)
     if (is_needless) {
         (void)puts("farshore gate: across JetStream domains the gate changes nothing, and the "
                    "watchdog fences the old origins; the server may start");
-    } else if (code == 0 && gate_run(&gate, &err) != ST_OK) {
+    } else if (code == 0 && (is_watcher ? watch(&gate, &err) : gate_run(&gate, &err)) != ST_OK) {
         code = command_fail(err.status == ST_INVALID ? EXIT_CONFIG : EXIT_REFUSED, "gate: %s",
                             err.text);
     }
@@ -107,21 +153,33 @@ static int pass_gate(const struct options *options, const char *key)
     return code;
 }
 
+static bool is_subcommand(const struct options *options, const char *word)
+{
+    return options->operand_count > 0 && strcmp(options->operands[0], word) == 0;
+}
+
 static int check_arguments(const struct options *options)
 {
-    static const char *const words[] = {"export"};
-    static const char *const not_for_export[] = {"--region", "--name", "--wait", "--strict", NULL};
+    static const char *const words[] = {"export", "watch"};
     const struct gate_args *args = options->own;
-    bool is_export = options->operand_count > 0;
-    const char *misplaced = is_export ? option_first_given(own_table, args, not_for_export) : NULL;
+    bool is_export = is_subcommand(options, "export"), is_watcher = is_subcommand(options, "watch");
+    const char *misplaced = option_first_given(
+        own_table, args,
+        is_export    ? TEXT_PARTS("--region", "--name", "--wait", "--strict", "--pid-file")
+        : is_watcher ? TEXT_PARTS("--wait", "--strict")
+                     : TEXT_PARTS("--pid-file"));
     if (options->operand_count > 1) {
         return usage_error("gate: unexpected argument '%s'", options->operands[1]);
     }
-    if (is_export && strcmp(options->operands[0], words[0]) != 0) {
-        return unknown_word("gate subcommand", options->operands[0], words, 1);
+    if (options->operand_count > 0 && !is_export && !is_watcher) {
+        return unknown_word("gate subcommand", options->operands[0], words, 2);
     }
     if (misplaced != NULL) {
-        return usage_error("gate export does not take %s", misplaced);
+        return usage_error("gate%s does not take %s",
+                           is_export    ? " export"
+                           : is_watcher ? " watch"
+                                        : "",
+                           misplaced);
     }
     if (args->store == NULL || (!is_export && args->region == NULL)) {
         return usage_error("gate needs --store DIR%s", is_export ? "" : " and --region REGION");
@@ -149,7 +207,9 @@ static int run_gate(const struct options *options)
         code = command_fail(EXIT_CONFIG, "gate: the store's key: %s", err.text);
     }
     if (code == 0) {
-        code = options->operand_count > 0 ? export_folders(args, key) : pass_gate(options, key);
+        code = is_subcommand(options, "export")
+                   ? export_folders(args, key)
+                   : pass_gate(options, key, is_subcommand(options, "watch"));
     }
     secret_forget(key);
     return code;
@@ -157,13 +217,16 @@ static int run_gate(const struct options *options)
 
 const struct command cmd_gate = {
     .name = "gate",
-    .arguments = "[export]",
+    .arguments = "[watch | export]",
     .summary = "make a nats-server safe to start after a failover",
     .details =
         "Run it before each start of a nats-server, as ExecStartPre or in an init container;\n"
         "`farshore setup gate` prints both. It asks the other regions whether a failover has\n"
         "superseded this server's streams. If so, it renames them and the meta state into\n"
-        "DIR/set-aside. Otherwise it changes nothing. It opens only the view login.\n"
+        "DIR/set-aside. If it cannot decide, it keeps hard links to the store there. It opens\n"
+        "only the view login.\n"
+        "  watch   stay beside the running server: keep such links all the time, restart the\n"
+        "          server on proof of a failover, and supply `reconcile` with the messages\n"
         "  export  print the unreplicated messages in DIR/set-aside, for `reconcile --import`\n"
         "docs/RETURN.md has the details. Exit codes:\n"
         "  0  the server may start, or the export is complete\n"

@@ -231,3 +231,31 @@ void login_forget(struct login *login)
     nats_context_destroy(&login->named);
     clear_members(login);
 }
+
+static enum fs_status fetch_again(void *context, struct nats_login *out, struct err *err)
+{
+    struct login_renewal *renewal = context;
+    renewal->login = (struct login){.region = renewal->region, .cancel_fd = renewal->cancel_fd};
+    login_resolve(&renewal->login, renewal->config_path);
+    *out = renewal->login.login;
+    enum fs_status status = renewal->login.status;
+    if (status != ST_OK) {
+        (void)err_set(err, status, "%s", renewal->login.err.text);
+        login_forget(&renewal->login);
+    }
+    return status;
+}
+
+static void forget_renewed(void *context)
+{
+    login_forget(&((struct login_renewal *)context)->login);
+}
+
+struct nats_login_source login_renewal_begin(struct login_renewal *renewal,
+                                             const struct config_region *region,
+                                             const char *config_path, int cancel_fd)
+{
+    *renewal = (struct login_renewal){
+        .region = region, .config_path = config_path, .cancel_fd = cancel_fd};
+    return (struct nats_login_source){renewal, fetch_again, forget_renewed};
+}

@@ -59,6 +59,18 @@ struct nats_endpoint login_region(const struct login *login,
 struct nats_endpoint login_shared_region(const struct login *login,
                                          const struct nats_login_source *source);
 
+/* Fetches a region's view login again after a server has refused it. It must outlive the connection. */
+struct login_renewal {
+    struct login login;
+    const struct config_region *region;
+    const char *config_path;
+    int cancel_fd;
+};
+
+struct nats_login_source login_renewal_begin(struct login_renewal *renewal,
+                                             const struct config_region *region,
+                                             const char *config_path, int cancel_fd);
+
 /* Move the contents of `from` to `out`. */
 void login_take(struct login *out, struct login *from);
 

@@ -9,7 +9,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <string.h>
 #include <sys/file.h>
 
@@ -17,18 +16,17 @@
 #include "farshore/base/duration.h"
 #include "gate_aside.h"
 #include "gate_compare.h"
+#include "gate_print.h"
 #include "gate_process.h"
 #include "gate_query.h"
+#include "gate_removed.h"
 
 #define FIRST_ROUND_NS NS_PER_S
 #define LONGEST_ROUND_NS (16 * NS_PER_S) /* for servers with very many streams */
 #define PAUSE_NS NS_PER_S
 #define REMINDER_NS (30 * NS_PER_S)
-/*
- * An older server that catches up applies the meta log entry by entry, and would start the old
- * streams once more. The meta leader replaces its log by a snapshot every minute.
- */
-#define STAGES_CATCH_UP "2.12.4"
+/* The meta leader replaces its log by a snapshot every minute. */
+
 #define SNAPSHOT_NS (65 * NS_PER_S)
 
 struct gate {
@@ -41,19 +39,6 @@ struct gate {
     int64_t stale_mono_ns; /* since when that is known */
 };
 
-__attribute__((format(printf, 2, 3))) static void report(const struct gate *gate,
-                                                         const char *format, ...)
-{
-    char raw[2 * FILE_PATH_BYTES], clean[sizeof(raw)];
-    va_list args;
-    va_start(args, format);
-    (void)vsnprintf(raw, sizeof(raw), format, args);
-    va_end(args);
-    (void)text_clean(clean, sizeof(clean), raw, strlen(raw));
-    fprintf(gate->options->out, "farshore gate: %s\n", clean);
-    (void)fflush(gate->options->out);
-}
-
 static bool awaits_snapshot(const struct gate *gate)
 {
     const struct gate_replies *replies = &gate->replies;
@@ -62,7 +47,7 @@ static bool awaits_snapshot(const struct gate *gate)
         is_recent =
             is_recent || replies->mirrors[i].created_ns > replies->leader_time_ns - SNAPSHOT_NS;
     }
-    return is_recent && strverscmp(replies->leader_version, STAGES_CATCH_UP) < 0 &&
+    return is_recent && gate_replies_replay_log(replies) &&
            clock_mono_ns() - gate->stale_mono_ns < SNAPSHOT_NS;
 }
 
@@ -92,7 +77,12 @@ static bool query_once(struct gate *gate, int64_t round_ns)
     gate_replies_begin(&replies, gate->region, gate->options->name);
     replies.own_peers = gate->store.are_peers_known ? &gate->store.peers : NULL;
     replies.own_leader = gate->replies.leader;
-    gate_query_round(gate->query, clock_mono_ns() + round_ns, &replies);
+    gate_query_connect(gate->query);
+    gate_query_begin(gate->query, round_ns);
+    if (!gate_query_lacks_login(gate->query)) {
+        gate_query_wait(gate->query, clock_mono_ns() + round_ns, &replies);
+    }
+    gate_replies_settle(&replies);
     replies.own_leader = NULL;
     bool has_news = gate_replies_count_others(&replies) > 0;
     if (!has_news && gate->is_stale) {
@@ -107,16 +97,37 @@ static bool query_once(struct gate *gate, int64_t round_ns)
     return has_news;
 }
 
+/* A server that fences itself when it is cut off must not start while it is. */
+static bool is_strict(const struct gate *gate)
+{
+    return gate->options->is_strict || gate->options->config->gate.self_fence_ns > 0;
+}
+
+/* Why waiting would only cost availability, as a clause; NULL if it may help. */
+static const char *find_reason_to_start(const struct gate *gate)
+{
+    if (gate->is_stale || gate->options->is_strict) {
+        return NULL;
+    }
+    if (!gate_store_may_be_failed_over(&gate->store, gate->region)) {
+        return "no stream of this region has a mirror in another";
+    }
+    return gate_replies_await_server(&gate->replies)
+               ? "its region runs, and the meta group needs it for a quorum"
+               : NULL;
+}
+
 static void report_wait(const struct gate *gate, const char *obstacle, int64_t left_ns)
 {
     char left[DURATION_TEXT_BYTES] = "";
     const char *problem = gate_query_problem(gate->query);
     bool has_problem = problem[0] != '\0' && gate_replies_count_others(&gate->replies) == 0;
-    if (!gate->options->is_strict) {
+    if (!is_strict(gate)) {
         (void)duration_print_clock(left, left_ns);
     }
-    report(gate, "waiting%s%s: %s%s%s%s", left[0] != '\0' ? " at most " : "", left, obstacle,
-           has_problem ? " (" : "", has_problem ? problem : "", has_problem ? ")" : "");
+    gate_print(gate->options->out, "waiting%s%s: %s%s%s%s", left[0] != '\0' ? " at most " : "",
+               left, obstacle, has_problem ? " (" : "", has_problem ? problem : "",
+               has_problem ? ")" : "");
 }
 
 static bool is_running(const struct gate *gate)
@@ -135,7 +146,7 @@ static const char *await_other_regions(struct gate *gate)
         const char *obstacle = find_obstacle(gate);
         int64_t now_ns = clock_mono_ns();
         if (obstacle == NULL || is_running(gate) || gate_query_lacks_login(gate->query) ||
-            (now_ns >= end_ns && !gate->options->is_strict)) {
+            find_reason_to_start(gate) != NULL || (now_ns >= end_ns && !is_strict(gate))) {
             return obstacle;
         }
         if (obstacle != reported || now_ns >= reminder_ns) {
@@ -151,39 +162,20 @@ static const char *await_other_regions(struct gate *gate)
     }
 }
 
-static void report_streams(const struct gate *gate)
-{
-    for (size_t i = 0; i < gate->store.stream_count; i++) {
-        const struct gate_stream *stream = &gate->store.streams[i];
-        const char *account = ready_find_account_name(&gate->replies.others, stream->account);
-        account = account != NULL ? account : stream->account;
-        if (stream->fate == GATE_REPLACED) {
-            report(gate, "%s/%s was replaced by a failover to %s", account, stream->name,
-                   stream->successor->region);
-        } else if (stream->may_be_deleted) {
-            report(gate,
-                   "%s/%s is being replaced by an unfinished failover; its messages are linked for "
-                   "an export",
-                   account, stream->name);
-        } else if (stream->fate == GATE_FENCED) {
-            report(gate, "%s/%s has lost its subjects to %s in %s; its messages stay in place",
-                   account, stream->name, stream->successor->name, stream->successor->region);
-        }
-    }
-}
-
 static enum fs_status set_aside(struct gate *gate, struct err *err)
 {
     bool are_groups_known = true;
     enum fs_status status =
         gate_set_aside(&gate->store, gate->options->key, &are_groups_known, err);
     if (status == ST_OK && !are_groups_known) {
-        report(gate, "WARNING: the meta state cannot be read, so the old Raft logs stay in place. "
-                     "They do no harm, but an export lacks the messages that only they have");
+        gate_print(gate->options->out,
+                   "WARNING: the meta state cannot be read, so the old Raft logs stay in place. "
+                   "They do no harm, but an export lacks the messages that only they have");
     }
     if (status == ST_OK) {
-        report(gate, "what the failover superseded is now in %s; the server may start",
-               gate->store.aside);
+        gate_print(gate->options->out,
+                   "what the failover superseded is now in %s; the server may start",
+                   gate->store.aside);
     }
     return status;
 }
@@ -197,59 +189,100 @@ static enum fs_status refuse_users(const struct gate *gate, bool is_any, struct 
                                gate->store.root, (long)user);
 }
 
+/* The links are an extra, so a failure does not keep the server from starting. */
+static void tend_links(const struct gate *gate, bool is_proven)
+{
+    struct err err = {0};
+    struct gate_judging judging = {.store = gate->options->store,
+                                   .region = gate->region,
+                                   .key = gate->options->key,
+                                   .out = gate->options->out};
+    if (gate_tend_links(&judging, is_proven, !is_proven, &err) != ST_OK) {
+        gate_print(gate->options->out, "WARNING: the store is not preserved: %s", err.text);
+    } else if (!is_proven) {
+        gate_print(gate->options->out,
+                   "the store is preserved as hard links in %s/" GATE_LINKS
+                   ", until a watcher or the next checked start releases them",
+                   gate->store.aside);
+    }
+}
+
+static enum fs_status start_unchecked(const struct gate *gate, const char *obstacle)
+{
+    tend_links(gate, false);
+    gate_print(gate->options->out,
+               "WARNING: the server starts unchecked, because %s. If this region was failed over, "
+               "the server will serve its old streams, and then erase them",
+               obstacle);
+    return ST_OK;
+}
+
 static enum fs_status act(struct gate *gate, const char *obstacle, struct err *err)
 {
     obstacle = gate->store.is_foreign ? "the servers that respond share no stream with this store "
                                         "(check the gate's configuration)"
                                       : obstacle;
+    const char *reason = gate->store.is_foreign ? NULL : find_reason_to_start(gate);
+    if (!gate->is_stale && obstacle != NULL && reason == NULL) {
+        return start_unchecked(gate, obstacle);
+    }
+    tend_links(gate, !gate->is_stale ? obstacle == NULL : gate_replies_have_quorum(&gate->replies));
     if (!gate->is_stale && obstacle != NULL) {
-        report(gate,
-               "WARNING: the server starts unchecked, because %s. If this region was failed "
-               "over, the server will serve its old streams, and then erase them",
-               obstacle);
+        gate_print(gate->options->out, "%s, but the server may start, because %s", obstacle,
+                   reason);
         return ST_OK;
     }
     if (!gate->is_stale) {
-        report(gate, "no stream of this server was superseded; the server may start");
+        gate_print(gate->options->out,
+                   "no stream of this server was superseded; the server may start");
         return ST_OK;
     }
     if (refuse_users(gate, true, err) != ST_OK) {
         return ST_REFUSED;
     }
-    report_streams(gate);
+    gate_report_streams(&gate->store, &gate->replies, gate->options->out);
     if (gate_replies_have_quorum(&gate->replies)) {
         return set_aside(gate, err);
     }
     enum fs_status status = gate_link_aside(&gate->store, gate->options->key, err);
     if (status == ST_OK) {
-        report(gate,
-               "WARNING: the server starts with its old streams, because %s. Keep clients away "
-               "until `farshore status` shows no stale copy. Their messages are linked into %s",
-               obstacle, gate->store.aside);
+        gate_print(gate->options->out,
+                   "WARNING: the server starts with its old streams, because %s. Keep clients away "
+                   "until `farshore status` shows no stale copy. Their messages are linked into %s",
+                   obstacle, gate->store.aside);
     }
     return status;
+}
+
+const char *gate_find_other_region(const struct gate_store *store,
+                                   const struct gate_options *options)
+{
+    const struct config_region *regions = options->config->regions.rows;
+    for (size_t i = 0; i < options->config->regions.count; i++) {
+        if (strcmp(regions[i].name, options->region) != 0 &&
+            gate_store_is_placed_in(store, regions[i].name)) {
+            return regions[i].name;
+        }
+    }
+    return NULL;
 }
 
 /* With the wrong region, the gate would take the replacements for this server's neighbours. */
 static void correct_region(struct gate *gate)
 {
-    const struct config *config = gate->options->config;
-    const struct config_region *regions = config->regions.rows;
-    for (size_t i = 0; i < config->regions.count; i++) {
-        if (strcmp(regions[i].name, gate->options->region) != 0 &&
-            gate_store_is_placed_in(&gate->store, regions[i].name)) {
-            gate->region = regions[i].name;
-            report(gate,
+    const char *other = gate_find_other_region(&gate->store, gate->options);
+    if (other != NULL) {
+        gate->region = other;
+        gate_print(gate->options->out,
                    "WARNING: this store's streams are placed in %s, so the gate takes that for "
                    "the server's region; correct --region %s",
                    gate->region, gate->options->region);
-        }
     }
 }
 
 static enum fs_status ask_and_act(struct gate *gate, struct err *err)
 {
-    gate->query = gate_query_open(gate->options->config);
+    gate->query = gate_query_open(gate->options->config, gate->region);
     if (gate->query == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
@@ -267,28 +300,36 @@ static enum fs_status ask_and_act(struct gate *gate, struct err *err)
 
 static enum fs_status check_store(struct gate *gate, struct err *err)
 {
-    enum fs_status status = refuse_users(gate, false, err);
-    status = status == ST_OK ? gate_store_read(&gate->store, gate->options->key, err) : status;
-    if (status != ST_OK) {
-        return status;
+    struct err why = {0};
+    if (refuse_users(gate, false, err) != ST_OK) {
+        return ST_REFUSED;
+    }
+    if (gate_store_read(&gate->store, gate->options->key, &why) != ST_OK) {
+        return is_strict(gate) ? err_set(err, why.status, "%s", why.text)
+                               : start_unchecked(gate, why.text);
+    }
+    if (gate->store.is_unknown) {
+        return start_unchecked(gate, "this farshore does not know the format of its store");
     }
     if (gate->store.has_other_files) {
-        report(gate,
-               "WARNING: %s has files, but no folder jetstream. Unless this is the server's first "
-               "start, --store is not its store_dir, and the server starts unchecked",
-               gate->options->store);
+        gate_print(
+            gate->options->out,
+            "WARNING: %s has files, but no folder jetstream. Unless this is the server's first "
+            "start, --store is not its store_dir, and the server starts unchecked",
+            gate->options->store);
         return ST_OK;
     }
     if (gate->store.stream_count == 0 && gate->store.meta_ns == 0) {
-        report(gate, "%s has no JetStream data; the server may start", gate->store.root);
+        gate_print(gate->options->out, "%s has no JetStream data; the server may start",
+                   gate->store.root);
         return ST_OK;
     }
     if (gate->store.encrypted_count > 0) {
-        report(gate,
-               "WARNING: the store is encrypted, and %s. The gate can then detect a failover "
-               "only if it kept the streams' names, and only by the streams in files",
-               gate->options->key != NULL ? "the key does not open it"
-                                          : "neither --key-env nor --key-file is given");
+        gate_print(gate->options->out,
+                   "WARNING: the store is encrypted, and %s. The gate can then detect a failover "
+                   "only if it kept the streams' names, and only by the streams in files",
+                   gate->options->key != NULL ? "the key does not open it"
+                                              : "neither --key-env nor --key-file is given");
     }
     correct_region(gate);
     return ask_and_act(gate, err);
@@ -304,6 +345,9 @@ enum fs_status gate_run(const struct gate_options *options, struct err *err)
         status = err_set(err, ST_REFUSED, "another gate is working on %.400s", gate.store.root);
     }
     status = status == ST_OK ? check_store(&gate, err) : status;
+    if (status == ST_OK) {
+        gate_mark_fenced(&gate.store, false);
+    }
     file_close(lock);
     gate_query_close(gate.query);
     gate_replies_end(&gate.replies);

@@ -3,13 +3,15 @@
  *
  * A server starts its streams and consumers from its own disk, before it has asked the meta leader.
  * So the gate runs before the server: it asks the other regions, and renames what is out of date.
+  * The watcher does the same for a server that never restarts, because it was cut off or frozen.
  *
- * Thread  the main thread; gate_run() blocks.
+ * Thread  the main thread; gate_run() and gate_watch() block.
  * Source  docs/RETURN.md
  */
 #ifndef FARSHORE_GATE_GATE_H
 #define FARSHORE_GATE_GATE_H
 
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -19,17 +21,28 @@
 
 struct gate_options {
     const struct config *config;
-    const char *store;  /* the server's store_dir */
-    const char *region; /* the server's */
-    const char *name;   /* its server_name; NULL if unknown */
-    const char *key;    /* of an encrypted store; NULL if none */
-    int64_t wait_ns;    /* for the other regions */
-    bool is_strict;     /* wait for them without a limit */
-    FILE *out;          /* gets a line for each finding and each change */
+    const char *store;    /* the server's store_dir */
+    const char *region;   /* the server's */
+    const char *name;     /* its server_name; NULL if unknown */
+    const char *key;      /* of an encrypted store; NULL if none */
+    const char *pid_file; /* the server's, for the watcher; NULL if none */
+    int64_t wait_ns;      /* for the other regions */
+    bool is_strict;       /* wait for them without a limit */
+    FILE *out;            /* gets a line for each finding and each change */
 };
 
 /* Returns ST_OK if the server may start. Otherwise it must not, and err says why;
  * ST_INVALID is an error of the configuration. */
 enum fs_status gate_run(const struct gate_options *options, struct err *err);
+
+/* Stay beside the server until *is_ending is set. It fails only at its start. */
+enum fs_status gate_watch(const struct gate_options *options,
+                          const volatile sig_atomic_t *is_ending, struct err *err);
+
+struct gate_store;
+
+/* The configured region in which the store's streams are placed, if that is not the options'. */
+const char *gate_find_other_region(const struct gate_store *store,
+                                   const struct gate_options *options);
 
 #endif

@@ -16,6 +16,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,8 +25,11 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_out.h"
+#include "gate_links.h"
+#include "gate_print.h"
 #include "store/store.h"
 
+#define FENCED_MARK GATE_LINKS "/fenced"
 #define PATH(out, ...) make_path((out), TEXT_PARTS(__VA_ARGS__))
 
 struct mover {
@@ -55,13 +59,25 @@ static bool exists(const char *path)
     return lstat(path, &info) == 0;
 }
 
+/* A folder on another file system, behind a symbolic link, stays there: beside the folder that the
+ * server lists, under a hidden name. */
+static bool hide_and_point(const char *from, const char *to)
+{
+    char parent[FILE_PATH_BYTES], real[PATH_MAX], name[64], hidden[FILE_PATH_BYTES];
+    path_parent(parent, from);
+    (void)snprintf(name, sizeof(name), ".set-aside-%lld", (long long)clock_wall_ns());
+    return realpath(parent, real) != NULL && path_sibling(hidden, sizeof(hidden), real, name) &&
+           rename(from, hidden) == 0 && symlink(hidden, to) == 0;
+}
+
 /* Each rename is on disk before the next, so that a power loss keeps their order. */
 static bool rename_synced(const char *from, const char *to)
 {
     char left[FILE_PATH_BYTES], entered[FILE_PATH_BYTES];
     path_parent(left, from);
     path_parent(entered, to);
-    return rename(from, to) == 0 && dir_sync(entered) && dir_sync(left);
+    return (rename(from, to) == 0 || (errno == EXDEV && hide_and_point(from, to))) &&
+           dir_sync(entered) && dir_sync(left);
 }
 
 static bool link_tree(const char *from, const char *to) /* NOLINT(misc-no-recursion) */
@@ -113,8 +129,9 @@ static void choose_folder(const struct gate_store *store, const struct gate_stre
                           char out[FILE_PATH_BYTES])
 {
     char stamp[DURATION_TEXT_BYTES], name[2 * DURATION_TEXT_BYTES], last[FILE_PATH_BYTES];
-    print_stamp(stamp,
-                stream->fate == GATE_REPLACED ? stream->successor->created_ns : clock_wall_ns());
+    print_stamp(stamp, stream->fate == GATE_REPLACED && stream->successor != NULL
+                           ? stream->successor->created_ns
+                           : clock_wall_ns());
     unsigned number = 0;
     do {
         (void)snprintf(name, sizeof(name), "%s-%u", stamp, ++number);
@@ -252,4 +269,51 @@ enum fs_status gate_link_aside(const struct gate_store *store, const char *key, 
                           .wants_unsure = true,
                           .err = err};
     return place_all(&mover, key, NULL, &are_groups_known);
+}
+
+enum fs_status gate_move_aside(const struct gate_store *store, const char *key, struct err *err)
+{
+    bool are_groups_known = false;
+    struct mover mover = {
+        .store = store, .place = rename_synced, .wants_replaced = true, .err = err};
+    return place_all(&mover, key, NULL, &are_groups_known);
+}
+
+void gate_report_streams(const struct gate_store *store, const struct gate_replies *replies,
+                         FILE *out)
+{
+    for (size_t i = 0; i < store->stream_count; i++) {
+        const struct gate_stream *stream = &store->streams[i];
+        const char *account = ready_find_account_name(&replies->others, stream->account);
+        account = account != NULL ? account : stream->account;
+        if (stream->fate == GATE_REPLACED) {
+            gate_print(out, "%s/%s was replaced by a failover to %s", account, stream->name,
+                       stream->successor->region);
+        } else if (stream->may_be_deleted) {
+            gate_print(
+                out,
+                "%s/%s is being replaced by an unfinished failover; its messages are linked for "
+                "an export",
+                account, stream->name);
+        } else if (stream->fate == GATE_FENCED) {
+            gate_print(out, "%s/%s has lost its subjects to %s in %s; its messages stay in place",
+                       account, stream->name, stream->successor->name, stream->successor->region);
+        }
+    }
+}
+
+bool gate_is_marked_fenced(const struct gate_store *store)
+{
+    return dir_has(store->aside, FENCED_MARK);
+}
+
+void gate_mark_fenced(const struct gate_store *store, bool is_fenced)
+{
+    char path[FILE_PATH_BYTES];
+    (void)PATH(path, store->aside, FENCED_MARK);
+    if (is_fenced) {
+        file_close(file_create(path, O_WRONLY));
+    } else {
+        (void)unlink(path);
+    }
 }

@@ -6,6 +6,8 @@
 #ifndef FARSHORE_GATE_GATE_ASIDE_H
 #define FARSHORE_GATE_GATE_ASIDE_H
 
+#include <stdio.h>
+
 #include "gate_store.h"
 
 /*
@@ -20,5 +22,16 @@ enum fs_status gate_set_aside(const struct gate_store *store, const char *key,
 
 /* Instead, only make hard links to the replaced streams' files, which the server will delete. */
 enum fs_status gate_link_aside(const struct gate_store *store, const char *key, struct err *err);
+
+/* Instead, only rename the replaced streams and their Raft groups: for a tree of links. */
+enum fs_status gate_move_aside(const struct gate_store *store, const char *key, struct err *err);
+
+/* After gate_compare(): print a line for each superseded stream. */
+void gate_report_streams(const struct gate_store *store, const struct gate_replies *replies,
+                         FILE *out);
+
+/* The mark of a server that its watcher has fenced, until the gate lets it start. */
+bool gate_is_marked_fenced(const struct gate_store *store);
+void gate_mark_fenced(const struct gate_store *store, bool is_fenced);
 
 #endif

@@ -14,4 +14,16 @@
  */
 pid_t gate_find_process(const char *root, bool is_any);
 
+/* The store's server, or that of the pid file if one is given; 0 if it does not run. */
+pid_t gate_find_server(const char *root, const char *pid_file);
+
+/* Is this a running nats-server? */
+bool gate_is_server(pid_t pid);
+
+/* From the server's arguments or configuration. False if those do not say. */
+bool gate_read_server_name(pid_t server, char *out, size_t out_bytes);
+
+/* Send SIGSTOP, and wait until it has stopped. False if it got no signal. */
+bool gate_pause_server(pid_t server);
+
 #endif

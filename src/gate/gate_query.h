@@ -9,17 +9,46 @@
 
 struct gate_query;
 
-/* NULL without memory. */
-struct gate_query *gate_query_open(const struct config *config);
+/* What the replies to gate_query_ping() have shown. The times are of clock_mono_ns(), and 0 at first. */
+struct gate_contact {
+    int64_t replied_ns; /* when another region's last reply arrived, by any route */
+    /* When a ping was sent: */
+    int64_t relayed_ns; /* the last that another region answered through the own one */
+    int64_t since_ns;   /* the first of those after a gap */
+    int64_t own_ns;     /* the last that the own server answered */
+    int64_t alone_ns;   /* the first of those after relayed_ns, or after a gap */
+};
+
+/* region is the server's, and borrowed. NULL without memory. */
+struct gate_query *gate_query_open(const struct config *config, const char *region);
 void gate_query_close(struct gate_query *query); /* NULL is fine */
 
-/* Collect replies until they are complete, or until a time of clock_mono_ns(); then settle them. */
-void gate_query_round(struct gate_query *query, int64_t until_ns, struct gate_replies *replies);
+/* Fetch the logins that are still missing, and start their connections. A login's command may block. */
+void gate_query_connect(struct gate_query *query);
+
+/* Begin a round, in which all servers list their streams. Earlier rounds' replies no longer count. */
+void gate_query_begin(struct gate_query *query, int64_t limit_ns);
+
+/*
+ * Collect replies until a time of clock_mono_ns(), until the round's are complete, or until another
+ * region answers a ping. replies is NULL if no round is open.
+ */
+void gate_query_wait(struct gate_query *query, int64_t until_ns, struct gate_replies *replies);
+
+/* server: the own one's name. is_calm: ask only the server that answered last; otherwise ask all,
+ * by every route. */
+void gate_query_ping(struct gate_query *query, const char *server, bool is_calm);
+
+/* Valid until gate_query_close(). */
+const struct gate_contact *gate_query_contact(const struct gate_query *query);
 
 /* True if no region has a connection, because the files or variables of its login are missing. */
 bool gate_query_lacks_login(const struct gate_query *query);
 
-/* Why another region cannot be queried, as far as known; else "". Valid until the next round. */
+/* Why another region cannot be queried, as far as known; else "". Valid until the next wait. */
 const char *gate_query_problem(const struct gate_query *query);
+
+/* Which region cannot be queried now, and why; "" if all can. */
+void gate_query_explain(const struct gate_query *query, char *out, size_t out_bytes);
 
 #endif

@@ -16,6 +16,7 @@
 #include "farshore/feeds/survey.h"
 #include "store/store.h"
 
+#define STAGES_CATCH_UP "2.12.4"
 #define IN_CONTACT_NS (3 * NS_PER_S) /* the meta leader sends a heartbeat each second */
 
 void gate_replies_begin(struct gate_replies *replies, const char *region, const char *name)
@@ -320,4 +321,17 @@ bool gate_replies_have_quorum(const struct gate_replies *replies)
 {
     return replies->leader != NULL &&
            count_others(replies, replies->leader) > replies->meta_size / 2;
+}
+
+bool gate_replies_replay_log(const struct gate_replies *replies)
+{
+    return replies->leader_version == NULL ||
+           strverscmp(replies->leader_version, STAGES_CATCH_UP) < 0;
+}
+
+bool gate_replies_await_server(const struct gate_replies *replies)
+{
+    int64_t others = gate_replies_count_others(replies), all = (int64_t)replies->server_count;
+    return others > 0 && others < all && count_others(replies, "") == others &&
+           all + 1 > replies->meta_size / 2;
 }

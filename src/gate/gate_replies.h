@@ -29,7 +29,11 @@ struct gate_replica {
     const char *group;             /* its Raft group's random name; "" if unknown */
     int64_t created_ns;            /* 0 if unknown */
     bool is_elsewhere, has_leader; /* of a running one; elsewhere: not in the gate's region */
-    const char *origin;            /* of a local entry: the stream that it copies; "" if none */
+    /* Of a local entry: */
+    const char *origin; /* the stream that it copies; "" if none */
+    const char *region; /* "" if unknown */
+    bool has_after_seq; /* it is a mirror with a tail record */
+    uint64_t after_seq;
 };
 
 /* The record that a failover from the gate's region left on a mirror, or on a home marker. */
@@ -91,6 +95,12 @@ int64_t gate_replies_count_others(const struct gate_replies *replies);
  *           as all, because the others may be waiting for this region to restore the quorum.
  */
 bool gate_replies_are_complete(const struct gate_replies *replies, bool is_final);
+
+/* Would a server that returns apply the meta log entry by entry, and start the old streams once more? */
+bool gate_replies_replay_log(const struct gate_replies *replies);
+
+/* Does the own region run already, while the meta group lacks a leader that one more server allows? */
+bool gate_replies_await_server(const struct gate_replies *replies);
 
 /* Do the other regions follow one meta leader, and make up a quorum by themselves? */
 bool gate_replies_have_quorum(const struct gate_replies *replies);

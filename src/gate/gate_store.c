@@ -9,11 +9,15 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/own_names.h"
 #include "farshore/core/replaced.h"
+#include "farshore/core/tail_record.h"
 #include "store/store.h"
 
 #define PEERS_BYTES_MOST 65536
@@ -23,14 +27,34 @@ static bool is_folder(const char *path, struct stat *info)
     return stat(path, info) == 0 && S_ISDIR(info->st_mode);
 }
 
-enum fs_status gate_store_locate(struct gate_store *store, const char *dir, struct err *err)
+void gate_store_begin(struct gate_store *store)
 {
-    char base[PATH_MAX];
-    struct stat outer, inner;
     *store = (struct gate_store){0};
     ready_facts_begin(&store->texts, alloc_heap());
     strbuf_init(&store->peers, alloc_heap());
     strbuf_init(&store->record, alloc_heap());
+}
+
+/* A rename or a link cannot leave its mount, and the server needs to write only the root. */
+static bool is_aside_inside(const char *base, const char *root)
+{
+    struct stat outer, inner;
+    struct statx mount;
+    if (!is_folder(root, &inner) || !is_folder(base, &outer)) {
+        return false;
+    }
+    bool is_mounted =
+        inner.st_dev != outer.st_dev || (statx(AT_FDCWD, root, 0, 0, &mount) == 0 &&
+                                         (mount.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0);
+    return is_mounted || (!dir_has(base, "set-aside") &&
+                          (dir_has(root, ".set-aside") || access(base, W_OK) != 0));
+}
+
+enum fs_status gate_store_locate(struct gate_store *store, const char *dir, struct err *err)
+{
+    char base[PATH_MAX];
+    struct stat outer, inner;
+    gate_store_begin(store);
     if (!is_folder(dir, &outer)) {
         return err_set(err, ST_NOT_FOUND,
                        "--store %.300s is not a folder; give the store_dir of the server's "
@@ -50,18 +74,19 @@ enum fs_status gate_store_locate(struct gate_store *store, const char *dir, stru
     }
     store->has_other_files =
         !is_folder(store->root, &inner) && !dir_is_empty_but(base, "lost+found");
-    /* A rename cannot leave its file system. */
-    bool is_mounted =
-        is_folder(store->root, &inner) && is_folder(base, &outer) && inner.st_dev != outer.st_dev;
+    bool is_inside = is_aside_inside(base, store->root);
     return status != ST_OK
                ? status
-               : path_join(store->aside, sizeof(store->aside), is_mounted ? store->root : base,
-                           is_mounted ? ".set-aside" : "set-aside", err);
+               : path_join(store->aside, sizeof(store->aside), is_inside ? store->root : base,
+                           is_inside ? ".set-aside" : "set-aside", err);
 }
 
 struct listing {
     struct gate_store *store;
     const char *key, *account;
+    size_t damaged_count; /* of the streams' configs */
+    bool has_layout, has_other_entries;
+
     struct err *err;
 };
 
@@ -115,6 +140,7 @@ static enum fs_status take_stream(struct listing *listing, const char *folder)
         .name = ready_text(&store->texts, path_name(folder)),
         .config = status == ST_OK ? ready_text(&store->texts, config.text) : NULL};
     store->encrypted_count += status == ST_REFUSED ? 1 : 0;
+    listing->damaged_count += status == ST_CORRUPT ? 1 : 0;
     strbuf_destroy(&config);
     if (status == ST_IO) {
         return err_set(listing->err, status, "%s", why.text);
@@ -142,6 +168,12 @@ static enum fs_status list_below(struct listing *listing, const char *folder, co
 static enum fs_status take_account(struct listing *listing, const char *folder)
 {
     struct gate_store *store = listing->store;
+    if (strcmp(path_name(folder), "lost+found") == 0) {
+        return ST_OK; /* the root may be a file system of its own */
+    }
+    listing->has_layout =
+        listing->has_layout || dir_has(folder, "streams") || dir_has(folder, "_js_");
+    listing->has_other_entries = listing->has_other_entries || !dir_is_empty_but(folder, NULL);
     listing->account = ready_text(&store->texts, path_name(folder));
     if (listing->account == NULL) {
         return err_set(listing->err, ST_NO_MEMORY, "out of memory");
@@ -169,7 +201,8 @@ static void take_assignment(void *context, const char *account, const char *stre
                             struct json_span assignment)
 {
     struct gate_store *store = context;
-    char group[JSZ_NAME_BYTES] = "", origin[JSZ_NAME_BYTES] = "";
+    char group[JSZ_NAME_BYTES] = "", origin[JSZ_NAME_BYTES] = "", region[JSZ_NAME_BYTES] = "";
+    struct tail_record tail;
     struct gate_replica *rows =
         reallocarray(store->assigned, store->assigned_count + 1, sizeof(*rows));
     if (rows == NULL) {
@@ -178,11 +211,15 @@ static void take_assignment(void *context, const char *account, const char *stre
     }
     (void)json_get_text(assignment, "group.name", group, sizeof(group));
     (void)json_get_text(assignment, "stream.mirror.name", origin, sizeof(origin));
+    (void)json_get_text(assignment, "group.cluster", region, sizeof(region));
     store->assigned = rows;
     struct gate_replica *row = &rows[store->assigned_count++];
     *row = (struct gate_replica){.name = {keep_clean(store, account), keep_clean(store, stream)},
                                  .group = keep_clean(store, group),
-                                 .origin = keep_clean(store, origin)};
+                                 .origin = keep_clean(store, origin),
+                                 .region = keep_clean(store, region)};
+    row->has_after_seq = tail_record_read(json_get(assignment, "stream"), &tail);
+    row->after_seq = tail.after_seq;
     (void)json_get_time(assignment, "created", &row->created_ns);
     if (strcmp(stream, REPLACED_STREAM) == 0) {
         struct json_span entries = replaced_read(json_get(assignment, "stream"));
@@ -202,9 +239,14 @@ enum fs_status gate_store_read(struct gate_store *store, const char *key, struct
             : path_join(path, sizeof(path), store->meta, "peers.idx", NULL) == ST_OK &&
                   file_read(path, FILE_ANY, PEERS_BYTES_MOST, &store->peers, NULL) == ST_OK &&
                   store->peers.length > 0;
+    store->is_unknown = (listing.has_other_entries && !listing.has_layout) ||
+                        (store->stream_count > 0 && listing.damaged_count == store->stream_count);
     if (status == ST_OK && store->meta_ns != 0) {
-        store->is_meta_unreadable =
-            store_read_streams(store->meta, key, take_assignment, store, NULL) != ST_OK;
+        enum fs_status meta = store_read_streams(store->meta, key, take_assignment, store, NULL);
+        store->is_meta_unreadable = meta != ST_OK;
+        store->is_unknown =
+            store->is_unknown ||
+            (meta == ST_CORRUPT && store->assigned_count == 0 && store->stream_count == 0);
         gate_sort(store->assigned, store->assigned_count, sizeof(*store->assigned));
     }
     return status == ST_OK && (store->texts.has_failed || store->record.has_failed)
@@ -234,4 +276,33 @@ bool gate_store_is_placed_in(const struct gate_store *store, const char *region)
         is_named = is_named || cluster.length > 0;
     }
     return is_named;
+}
+
+static bool was_placed_in(const struct gate_store *store, struct gate_name name, const char *region)
+{
+    size_t count = 0;
+    const struct gate_replica *rows =
+        gate_find(store->assigned, store->assigned_count, sizeof(*rows), name, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(rows[i].region, region) == 0 || rows[i].region[0] == '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Earlier versions of an assignment count too, which can only make the answer true. */
+bool gate_store_may_be_failed_over(const struct gate_store *store, const char *region)
+{
+    bool knows_region = false;
+    for (size_t i = 0; i < store->assigned_count; i++) {
+        const struct gate_replica *row = &store->assigned[i];
+        bool is_here = strcmp(row->region, region) == 0;
+        if (!is_here && row->origin[0] != '\0' && !own_is_copy(row->name.stream) &&
+            was_placed_in(store, (struct gate_name){row->name.account, row->origin}, region)) {
+            return true;
+        }
+        knows_region = knows_region || is_here;
+    }
+    return !knows_region || store->is_meta_unreadable;
 }

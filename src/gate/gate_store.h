@@ -30,6 +30,7 @@ struct gate_store {
     char meta[FILE_PATH_BYTES];  /* the meta group's folder; "" if there is none */
     char aside[FILE_PATH_BYTES]; /* where folders are set aside; it may not exist yet */
     bool has_other_files;        /* there is no root, but STORE is not empty */
+    bool is_unknown;             /* its files have a format that this program cannot read */
     int64_t meta_ns;             /* the last write of the meta state; 0 if there is none */
     struct strbuf peers;         /* the meta group's peers.idx; empty for a single server */
     bool are_peers_known;
@@ -46,6 +47,9 @@ struct gate_store {
     struct ready_facts texts;
 };
 
+/* Empty, and ready for gate_store_read() once it has a root. */
+void gate_store_begin(struct gate_store *store);
+
 /*
  * Find the store's folders. dir is the server's store_dir, or the folder jetstream in it.
  *
@@ -59,5 +63,8 @@ void gate_store_end(struct gate_store *store);
 
 /* True if a stream's placement names this region, and none names another. */
 bool gate_store_is_placed_in(const struct gate_store *store, const char *region);
+
+/* False if its meta state shows that no stream of this region has a mirror in another. */
+bool gate_store_may_be_failed_over(const struct gate_store *store, const char *region);
 
 #endif

@@ -22,11 +22,11 @@
 /* Each problem is a sentence without a full stop, and "" if there is none. */
 struct watcher_report {
     char server[WATCHER_NAME_BYTES], region[WATCHER_NAME_BYTES];
-    int64_t self_fence_ns;          /* the lease; 0: it does not fence its server */
-    uint64_t streams;               /* stream folders that it keeps links to */
-    uint64_t held_bytes;            /* of files that only its links keep */
-    uint64_t held_bytes_most;       /* the bound for those */
-    uint64_t released_early_bytes;  /* given up to keep that bound, since it started */
+    int64_t self_fence_ns;                      /* the lease; 0: it does not fence its server */
+    uint64_t streams;                           /* stream folders that it keeps links to */
+    uint64_t held_bytes;                        /* of files that only its links keep */
+    uint64_t held_bytes_most;                   /* the bound for those */
+    uint64_t released_early_bytes;              /* given up to keep that bound, since it started */
     char store_problem[WATCHER_PROBLEM_BYTES];  /* it cannot link, read or set aside the store */
     char login_problem[WATCHER_PROBLEM_BYTES];  /* it cannot query another region directly */
     char server_problem[WATCHER_PROBLEM_BYTES]; /* it cannot find or signal its server's process */

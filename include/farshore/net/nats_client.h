@@ -168,6 +168,8 @@ struct nats_client_options {
     bool
         takes_deliveries; /* also subscribe to the delivery inboxes, for nats_queue_open_stream() */
 
+    bool is_eager; /* as in struct nats_conn_options */
+
     struct ev_loop *loop;   /* NULL none: requests to the handler then have no timeout */
     struct event_sink sink; /* gets the writers' events, on the loop */
     struct nats_client_handler handler;

@@ -106,6 +106,7 @@ struct nats_conn_options {
     const struct nats_subscription *subscriptions;
     size_t subscription_count;
     struct nats_conn_handler handler;
+    bool is_eager; /* try again after 0.1 s instead of about a second */
 };
 
 /*

@@ -561,6 +561,7 @@ static enum fs_status open_connection(struct nats_link *link, const struct nats_
                                              .source = endpoint->source,
                                              .subscriptions = subscriptions,
                                              .subscription_count = count,
+                                             .is_eager = options->is_eager,
                                              .handler = {.context = link,
                                                          .on_state = on_state,
                                                          .on_message = on_message,

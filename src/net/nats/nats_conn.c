@@ -36,6 +36,7 @@
 #include "net/login/nats_url.h"
 
 #define RETRY_NS NS_PER_S
+#define EAGER_RETRY_MS 100
 #define TEARDOWN_NS (2 * NS_PER_S)
 #define URL_BYTES 256
 #define LOGIN_URL_BYTES 4096 /* with its login, which may be a long token */
@@ -73,6 +74,7 @@ struct nats_conn {
     char *name;
     char **urls;
     size_t url_count;
+    bool is_eager;
     struct nats_login login;         /* owner thread, once it runs */
     int keys_fd;                     /* owner thread: the creds that nats.c reads; -1 none */
     struct nats_login_source source; /* supplies the next login */
@@ -587,6 +589,10 @@ static int64_t connect_once(struct nats_conn *conn, struct err *err)
     pthread_mutex_unlock(&conn->mutex);
     conn->losses = 0;
     natsStatus status = set_callbacks(options, conn_attempt_begin(conn));
+    if (status == NATS_OK && conn->is_eager) {
+        (void)natsOptions_SetReconnectWait(options, EAGER_RETRY_MS);
+        (void)natsOptions_SetReconnectJitter(options, 0, 0);
+    }
     if (status == NATS_OK) {
         status = conn_dial(conn, options);
     }
@@ -600,7 +606,9 @@ static int64_t connect_once(struct nats_conn *conn, struct err *err)
     }
     conn_explain(conn, status, err);
     tear_down(conn);
-    return conn_is_login_refused(status) ? conn_refused(conn) : RETRY_NS;
+    return conn_is_login_refused(status) ? conn_refused(conn)
+           : conn->is_eager              ? EAGER_RETRY_MS * NS_PER_MS
+                                         : RETRY_NS;
 }
 
 static void wait_before_retry(struct nats_conn *conn, int64_t wait_ns)
@@ -740,6 +748,7 @@ static bool conn_copy_options(struct nats_conn *conn, const struct nats_conn_opt
     conn->keys_fd = -1;
     conn->handler = options->handler;
     conn->source = options->source;
+    conn->is_eager = options->is_eager;
     conn->name = strdup(options->name);
     conn->urls = calloc(options->url_count, sizeof(*conn->urls));
     conn->subscriptions = calloc(options->subscription_count + 1, sizeof(*conn->subscriptions));

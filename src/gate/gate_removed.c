@@ -1,0 +1,222 @@
+/*
+ * gate_removed.c - judge the links of removed streams by the server's own meta state.
+ *
+ * How:   a failover records an origin before it deletes it, and a server stores the meta log before it
+ *        applies it. So the meta state on this disk has the record when the folder goes, and no other
+ *        server is needed.
+ * Rules: a failback removes the record, and earlier releases wrote none. So a stream that went without
+ *        proof of contact is also kept if a newer one has its name, or if nothing can be read. Clocks
+ *        are compared only to keep more.
+ * See:   gate_removed.h; tests/unit/gate/test_gate_links.c
+ */
+#include "gate_removed.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/replaced.h"
+#include "gate_aside.h"
+#include "gate_print.h"
+
+#define SKEW_NS (5 * NS_PER_S) /* each replica dates a stream by its own clock */
+
+static int is_block(const struct dirent *entry)
+{
+    const char *dot = strrchr(entry->d_name, '.');
+    return dot != NULL && strcmp(dot, ".blk") == 0;
+}
+
+/* Has the gate set this very folder aside, up to its newest block? A folder without one is useless. */
+static bool is_needless(const struct gate_store *tree, const struct gate_stream *stream)
+{
+    char folder[2 * FILE_PATH_BYTES], path[3 * FILE_PATH_BYTES];
+    struct dirent **blocks = NULL;
+    struct stat own, other;
+    (void)snprintf(folder, sizeof(folder), "%s/%s/streams/%s/msgs", tree->root, stream->account,
+                   stream->name);
+    int count = scandir(folder, &blocks, is_block, versionsort);
+    bool is_found = count == 0;
+    if (count > 0) {
+        const char *newest = blocks[count - 1]->d_name;
+        (void)snprintf(path, sizeof(path), "%s/%s", folder, newest);
+        (void)snprintf(folder, sizeof(folder), "%s/streams/%s/%s", tree->aside, stream->account,
+                       stream->name);
+        DIR *dir = stat(path, &own) == 0 ? opendir(folder) : NULL;
+        for (const struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
+            (void)snprintf(path, sizeof(path), "%s/stream/msgs/%s", entry->d_name, newest);
+            is_found = is_found ||
+                       (fstatat(dirfd(dir), path, &other, 0) == 0 && other.st_ino == own.st_ino);
+        }
+        if (dir != NULL) {
+            closedir(dir);
+        }
+    }
+    for (int i = 0; i < count; i++) {
+        free(blocks[i]);
+    }
+    free((void *)blocks);
+    return is_found;
+}
+
+/* Fills in *mirror from the earliest tail record that is younger than the stream. */
+static bool may_be_failed_over(const struct gate_store *live, const char *region,
+                               const struct gate_stream *stream, bool is_proven,
+                               struct gate_mirror *mirror)
+{
+    char account[JSZ_NAME_BYTES], name[JSZ_NAME_BYTES];
+    int64_t created_ns = 0;
+    bool is_dated = json_get_time(json_span_text(stream->config), "Created", &created_ns);
+    bool is_listed = false, has_successor = false;
+    (void)text_clean(account, sizeof(account), stream->account, strlen(stream->account));
+    (void)text_clean(name, sizeof(name), stream->name, strlen(stream->name));
+    for (size_t i = 0; i < live->assigned_count; i++) {
+        const struct gate_replica *row = &live->assigned[i];
+        is_listed = is_listed || (region == NULL && /* then any region may be this server's */
+                                  replaced_has(json_span_buf(&live->record),
+                                               replaced_entry_of(account, name, row->region)));
+        if (strcmp(row->name.account, account) != 0 || row->created_ns <= created_ns) {
+            continue;
+        }
+        has_successor = has_successor || (strcmp(row->name.stream, name) == 0 &&
+                                          row->created_ns > created_ns + SKEW_NS);
+        if (is_dated && row->has_after_seq && strcmp(row->origin, name) == 0 &&
+            (!mirror->has_after_seq || row->after_seq < mirror->after_seq)) {
+            *mirror = (struct gate_mirror){.has_after_seq = true, .after_seq = row->after_seq};
+        }
+    }
+    is_listed =
+        is_listed || (region != NULL && replaced_has(json_span_buf(&live->record),
+                                                     replaced_entry_of(account, name, region)));
+    return is_listed || (!is_proven && (has_successor || live->is_meta_unreadable));
+}
+
+static _Thread_local uint64_t counted_bytes;
+
+static int count_bytes(const char *path, const struct stat *info, int kind, struct FTW *place)
+{
+    (void)path;
+    (void)place;
+    counted_bytes += kind == FTW_F ? (uint64_t)info->st_blocks * 512 : 0;
+    return 0;
+}
+
+static enum fs_status set_aside(const struct gate_judging *judging, struct gate_store *tree,
+                                const struct gate_store *live, struct err *err)
+{
+
+    /* The linked meta state still knows the stream's Raft groups, whose links are beside it. */
+    if (live->meta[0] != '\0' &&
+        snprintf(tree->meta, sizeof(tree->meta), "%s/" GATE_LINKS "/" GATE_CURRENT_TREE "%s",
+                 live->aside, live->meta + strlen(live->root)) < (int)sizeof(tree->meta)) {
+        tree->meta_ns = 1;
+    }
+    tree->streams[0].fate = GATE_REPLACED;
+    enum fs_status status = gate_move_aside(tree, judging->key, err);
+    if (status == ST_OK) {
+        gate_print(judging->out,
+                   "the server has erased %s/%s after a failover; its messages are kept in %s",
+                   tree->streams[0].account, tree->streams[0].name, tree->aside);
+    }
+    return status;
+}
+
+static enum fs_status judge_tree(struct gate_judging *judging, const struct gate_store *live,
+                                 const char *folder, const char *name, struct err *err)
+{
+    struct gate_store tree;
+    struct gate_mirror mirror = {0};
+    char *end = NULL;
+    int64_t removed_ns = strtoll(name, &end, 10);
+    gate_store_begin(&tree);
+    text_copy(tree.aside, sizeof(tree.aside), live->aside);
+    enum fs_status status = path_join(tree.root, sizeof(tree.root), folder, name, err);
+    status = status == ST_OK ? gate_store_read(&tree, judging->key, err) : status;
+    bool is_over = status == ST_OK && (tree.stream_count == 0 || is_needless(&tree, tree.streams));
+    if (status == ST_OK && !is_over &&
+        may_be_failed_over(live, judging->region, tree.streams, *end != GATE_UNPROVEN, &mirror)) {
+        tree.streams[0].mirror = &mirror;
+        status = set_aside(judging, &tree, live, err);
+        is_over = status == ST_OK;
+    } else if (status == ST_OK && !is_over) {
+        /* A time in the future is from before the machine's restart. */
+        is_over = judging->before_ns > 0 &&
+                  (removed_ns < judging->before_ns || removed_ns > clock_mono_ns()) &&
+                  (live->assigned_count > 0 || live->is_meta_unreadable);
+    }
+    /* Another process may be about to rename a stream into a tree that is still empty. */
+    if (is_over && (tree.stream_count > 0 || removed_ns < judging->before_ns)) {
+        status = dir_remove_tree(folder, name, err);
+    } else {
+        counted_bytes = 0;
+        (void)nftw(tree.root, count_bytes, 8, FTW_PHYS); /* NOLINT(concurrency-mt-unsafe) */
+        judging->left_bytes += counted_bytes;
+        judging->left++;
+    }
+    gate_store_end(&tree);
+    return status;
+}
+
+enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
+{
+    struct gate_store live;
+    char folder[FILE_PATH_BYTES];
+    judging->left = 0;
+    judging->left_bytes = 0;
+    enum fs_status status = gate_store_locate(&live, judging->store, err);
+    if (status == ST_OK) {
+        status =
+            path_join(folder, sizeof(folder), live.aside, GATE_LINKS "/" GATE_REMOVED_TREES, err);
+    }
+    /* A tree is listed first, so that the meta state is at least as new as its removal. */
+    struct dirent **trees = NULL;
+    int lock = status == ST_OK ? open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    int count = lock >= 0 && flock(lock, LOCK_EX) == 0 ? scandir(folder, &trees, NULL, NULL) : 0;
+    bool is_read = count > 2 && (status = gate_store_read(&live, judging->key, err)) == ST_OK;
+    for (int i = 0; i < count; i++) {
+        if (is_read && trees[i]->d_name[0] != '.') {
+            enum fs_status result = judge_tree(judging, &live, folder, trees[i]->d_name, err);
+            status = status == ST_OK ? result : status;
+        }
+        free(trees[i]);
+    }
+    free((void *)trees);
+    file_close(lock);
+    gate_store_end(&live);
+    return status;
+}
+
+enum fs_status gate_tend_links(struct gate_judging *judging, bool is_proven, bool is_wanted,
+                               struct err *err)
+{
+    struct gate_store store;
+    struct gate_links links = {.lock = -1};
+    enum fs_status status = gate_store_locate(&store, judging->store, err);
+    bool is_needed = status == ST_OK && (is_wanted || dir_has(store.aside, GATE_LINKS));
+    status = is_needed ? gate_links_open(&links, &store, err) : status;
+    bool is_own = is_needed && status == ST_OK;
+    if (is_own) {
+        gate_links_update(&links, "");
+    }
+    if (is_own || status == ST_REFUSED) {
+        judging->before_ns = is_own && is_proven ? clock_mono_ns() : 0;
+        status = gate_judge_removed(judging, err);
+    }
+    if (is_own && is_proven && status == ST_OK) {
+        status = dir_remove_tree(links.folder, GATE_CURRENT_TREE, err);
+    } else if (is_own && status == ST_OK) {
+        gate_links_trim(&links, UINT64_MAX, 0);
+        gate_links_trim(&links, gate_links_bound(&links, links.held_bytes), INT64_MAX);
+        if (links.problem.status != ST_OK) {
+            status = err_set(err, links.problem.status, "%s", links.problem.text);
+        }
+    }
+    gate_links_close(&links);
+    gate_store_end(&store);
+    return status;
+}

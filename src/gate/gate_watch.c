@@ -1,0 +1,380 @@
+/*
+ * gate_watch.c - stay beside a server: notice lost contact, look for a failover, and stop the server
+ * on proof of one, or when its lease ends.
+ *
+ * How:   one small request a second shows that another region responds through this one. After any
+ *        gap the watcher is in doubt, and asks what the gate asks until the answer is complete.
+ * Rules: the server gets a signal only on evidence from replies, so a watcher that cannot log in does
+ *        nothing. The store is set aside while the server is stopped, and the kill follows, because a
+ *        supervisor may start the server again at once and without the gate.
+ * See:   gate.h; docs/RETURN.md; tests/integration/keep_names/watcher.py
+ */
+#include <errno.h>
+#include <malloc.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "gate.h"
+#include "gate_aside.h"
+#include "gate_compare.h"
+#include "gate_linker.h"
+#include "gate_print.h"
+#include "gate_process.h"
+#include "gate_query.h"
+#include "gate_service.h"
+
+#define CALM_STEP_NS NS_PER_S
+#define URGENT_STEP_NS (200 * NS_PER_MS)
+#define ALONE_NS (700 * NS_PER_MS) /* for the other regions to respond as the own server has */
+#define CONNECT_NS (10 * NS_PER_S) /* between attempts to fetch a login */
+#define QUIET_NS (5 * NS_PER_S)    /* a problem that passes sooner is not logged */
+#define FIRST_ROUND_NS NS_PER_S
+#define LONGEST_ROUND_NS (16 * NS_PER_S)
+
+struct logged_problem {
+    char text[WATCHER_PROBLEM_BYTES];
+    int64_t since_ns; /* 0: there is no problem */
+};
+
+struct watcher {
+    const struct gate_options *options;
+    struct gate_linker *linker;
+    struct gate_query *query;
+    struct gate_service *service; /* NULL until the server's name is known */
+    struct watcher_report report;
+    struct logged_problem logged[4];
+    char finding[WATCHER_PROBLEM_BYTES]; /* why the store cannot be judged; "" if it can */
+    int64_t connect_ns;
+
+    struct gate_store store; /* only located, except during a round */
+    pid_t pid;               /* 0: no server was found */
+    int64_t lease_ns;        /* when the lease last began */
+
+    bool is_in_doubt, has_acted; /* has_acted: since the doubt began */
+    struct gate_replies replies;
+    int64_t round_ns; /* when the open round began; 0 if none is open */
+    int64_t round_limit_ns, next_round_ns;
+};
+
+/* ---- the server's process ---- */
+
+static void find_server(struct watcher *watcher)
+{
+    const struct gate_options *options = watcher->options;
+    pid_t before = watcher->pid;
+    if (before != 0 && gate_is_server(before)) {
+        return;
+    }
+    watcher->pid = gate_find_server(watcher->store.root, options->pid_file);
+    if (watcher->pid == 0) {
+        return;
+    }
+    watcher->is_in_doubt = true;
+    watcher->lease_ns = clock_mono_ns();
+    if (watcher->report.server[0] == '\0') {
+        (void)gate_read_server_name(watcher->pid, watcher->report.server, WATCHER_NAME_BYTES);
+    }
+}
+
+static void kill_server(struct watcher *watcher)
+{
+    if (kill(watcher->pid, SIGKILL) != 0 && errno != ESRCH) {
+        gate_print(watcher->options->out, "WARNING: process %ld may not be signalled",
+                   (long)watcher->pid);
+    }
+}
+
+/* ---- looking for a failover ---- */
+
+static bool read_store(struct watcher *watcher)
+{
+    const struct gate_options *options = watcher->options;
+    struct err err = {0};
+    gate_store_end(&watcher->store);
+    bool is_read = gate_store_locate(&watcher->store, options->store, &err) == ST_OK &&
+                   gate_store_read(&watcher->store, options->key, &err) == ST_OK;
+    const char *other = gate_find_other_region(&watcher->store, options);
+    if (is_read && watcher->store.is_unknown) {
+        (void)err_set(&err, ST_UNSUPPORTED, "this farshore does not know the store's format");
+    } else if (is_read && other != NULL) {
+        (void)err_set(&err, ST_INVALID,
+                      "the store's streams are placed in %.100s; correct --region", other);
+    } else if (is_read && watcher->store.encrypted_count > 0) {
+        (void)err_set(&err, ST_REFUSED,
+                      "the store is encrypted, and the watcher cannot read it; give its key with "
+                      "--key-env or --key-file");
+    }
+    (void)text_clean(watcher->finding, sizeof(watcher->finding), err.text, strlen(err.text));
+    return is_read && !watcher->store.is_unknown && other == NULL;
+}
+
+static void forget_store(struct watcher *watcher)
+{
+    gate_store_end(&watcher->store);
+    (void)gate_store_locate(&watcher->store, watcher->options->store, NULL);
+}
+
+/* A server without a meta state serves nothing: it has just passed the gate. */
+static bool serves_old_streams(struct watcher *watcher)
+{
+    return gate_compare(&watcher->store, &watcher->replies) &&
+           (watcher->store.assigned_count > 0 || watcher->store.is_meta_unreadable);
+}
+
+static void restart_server(struct watcher *watcher)
+{
+    const struct gate_options *options = watcher->options;
+    struct err err = {0};
+    bool are_groups_known = false;
+    if (!gate_pause_server(watcher->pid)) {
+        return;
+    }
+    if (!read_store(watcher) || !serves_old_streams(watcher)) { /* it has caught up meanwhile */
+        (void)kill(watcher->pid, SIGCONT);
+        return;
+    }
+    /* The gate knows how long an older server must wait. */
+    bool is_due = !gate_replies_replay_log(&watcher->replies);
+    enum fs_status status =
+        is_due ? gate_set_aside(&watcher->store, options->key, &are_groups_known, &err) : ST_OK;
+    kill_server(watcher);
+    watcher->has_acted = true;
+    gate_report_streams(&watcher->store, &watcher->replies, options->out);
+    gate_print(options->out,
+               "%s was failed over, so the server (process %ld) is killed, to start again without "
+               "its old streams",
+               options->region, (long)watcher->pid);
+    if (status != ST_OK) {
+        gate_print(options->out, "WARNING: %s", err.text);
+    }
+}
+
+static void begin_round(struct watcher *watcher, int64_t now_ns)
+{
+    if (!read_store(watcher)) {
+        forget_store(watcher);
+        watcher->next_round_ns = now_ns + CONNECT_NS;
+        return;
+    }
+    gate_replies_begin(&watcher->replies, watcher->options->region, NULL);
+    watcher->replies.own_peers = watcher->store.are_peers_known ? &watcher->store.peers : NULL;
+    watcher->round_ns = now_ns;
+    gate_query_begin(watcher->query, watcher->round_limit_ns);
+}
+
+static void end_round(struct watcher *watcher, int64_t now_ns)
+{
+    struct gate_replies *replies = &watcher->replies;
+    const struct gate_contact *contact = gate_query_contact(watcher->query);
+    gate_replies_settle(replies);
+    bool is_complete = gate_replies_are_complete(replies, true);
+    bool is_stale = serves_old_streams(watcher);
+    if (watcher->store.is_foreign) {
+        text_copy(watcher->finding, sizeof(watcher->finding),
+                  "the servers that respond share no stream with this store; check the gate's "
+                  "configuration");
+    } else if (is_stale && gate_replies_have_quorum(replies) && watcher->pid != 0 &&
+               !watcher->has_acted) {
+        restart_server(watcher);
+    } else if (!is_stale && is_complete && contact->since_ns <= watcher->round_ns &&
+               now_ns - contact->relayed_ns < GATE_PROOF_NS) {
+        watcher->is_in_doubt = watcher->has_acted = false;
+    }
+    bool is_slow = !is_complete && gate_replies_count_others(replies) > 0;
+    watcher->round_limit_ns = !is_slow ? FIRST_ROUND_NS
+                              : watcher->round_limit_ns < LONGEST_ROUND_NS
+                                  ? 2 * watcher->round_limit_ns
+                                  : LONGEST_ROUND_NS;
+    /* Listing all streams costs the servers time. */
+    watcher->next_round_ns = is_complete ? now_ns + NS_PER_S + 4 * (now_ns - watcher->round_ns) : 0;
+    watcher->round_ns = 0;
+    gate_replies_end(replies);
+    forget_store(watcher);
+    (void)malloc_trim(0);
+}
+
+static void resolve_doubt(struct watcher *watcher, int64_t now_ns)
+{
+    const struct gate_contact *contact = gate_query_contact(watcher->query);
+    if (now_ns - contact->relayed_ns >= GATE_PROOF_NS) {
+        watcher->is_in_doubt = true;
+    }
+    if (watcher->round_ns != 0 && (gate_replies_are_complete(&watcher->replies, false) ||
+                                   now_ns >= watcher->round_ns + watcher->round_limit_ns)) {
+        end_round(watcher, now_ns);
+    } else if (watcher->round_ns == 0 && watcher->is_in_doubt &&
+               now_ns - contact->replied_ns < URGENT_STEP_NS && now_ns >= watcher->next_round_ns) {
+        begin_round(watcher, now_ns);
+    }
+    if (!watcher->is_in_doubt) {
+        gate_linker_prove(watcher->linker, contact->relayed_ns);
+    }
+}
+
+/* ---- self-fencing ---- */
+
+/* A store that cannot be read may be an origin's. */
+static bool may_be_failed_over(struct watcher *watcher)
+{
+    struct gate_store store;
+    const struct gate_options *options = watcher->options;
+    bool is_safe = gate_store_locate(&store, options->store, NULL) == ST_OK &&
+                   gate_store_read(&store, options->key, NULL) == ST_OK &&
+                   !gate_store_may_be_failed_over(&store, options->region);
+    gate_store_end(&store);
+    return !is_safe;
+}
+
+static void check_lease(struct watcher *watcher, int64_t now_ns)
+{
+    const struct gate_options *options = watcher->options;
+    const struct gate_contact *contact = gate_query_contact(watcher->query);
+    char lease[DURATION_TEXT_BYTES];
+    bool is_marked = watcher->is_in_doubt && gate_is_marked_fenced(&watcher->store);
+    if (is_marked && now_ns - contact->replied_ns < URGENT_STEP_NS) {
+        gate_mark_fenced(&watcher->store, false);
+        is_marked = false;
+        watcher->lease_ns = now_ns;
+    }
+    watcher->lease_ns =
+        contact->relayed_ns > watcher->lease_ns ? contact->relayed_ns : watcher->lease_ns;
+    bool is_alone = contact->alone_ns > watcher->lease_ns &&
+                    now_ns - contact->alone_ns >= ALONE_NS &&
+                    now_ns - contact->own_ns < GATE_PROOF_NS;
+    if (watcher->pid == 0 ||
+        (!is_marked && (!is_alone || now_ns - watcher->lease_ns < watcher->report.self_fence_ns))) {
+        return;
+    }
+    watcher->lease_ns = now_ns;
+    if (is_marked || may_be_failed_over(watcher)) {
+        gate_mark_fenced(&watcher->store, true);
+        kill_server(watcher);
+        (void)duration_print_clock(lease, watcher->report.self_fence_ns);
+        gate_print(options->out,
+                   "no other region has responded for %s (gate.self_fence), so the server (process "
+                   "%ld) is killed; it may start again once one responds",
+                   lease, (long)watcher->pid);
+        watcher->pid = 0;
+    }
+}
+
+/* ---- the report ---- */
+
+static void log_problem(const struct watcher *watcher, struct logged_problem *logged,
+                        const char *problem, int64_t now_ns)
+{
+    if (problem[0] == '\0') {
+        if (logged->text[0] != '\0') {
+            gate_print(watcher->options->out, "this has ended: %s", logged->text);
+        }
+        *logged = (struct logged_problem){0};
+    } else if (logged->since_ns == 0) {
+        logged->since_ns = now_ns;
+    } else if (now_ns - logged->since_ns >= QUIET_NS &&
+               strncmp(logged->text, problem, sizeof(logged->text) - 1) != 0) {
+        text_copy(logged->text, sizeof(logged->text), problem);
+        logged->since_ns = now_ns + NS_PER_MINUTE; /* a reason may change with each attempt */
+        gate_print(watcher->options->out, "WARNING: %s", problem);
+    }
+}
+
+static const char *find_server_problem(const struct watcher *watcher)
+{
+    return watcher->pid == 0
+               ? "no nats-server process uses the store; if one runs, start the watcher "
+                 "as its user and in its PID namespace, or give --pid-file"
+           : kill(watcher->pid, 0) != 0
+               ? "the watcher may not signal the server; start it as the server's user"
+           : watcher->report.server[0] == '\0'
+               ? "the server's configuration has no plain server_name; give it with --name"
+               : "";
+}
+
+static void report(struct watcher *watcher, int64_t now_ns)
+{
+    const struct gate_options *options = watcher->options;
+    struct watcher_report *report = &watcher->report;
+    gate_linker_report(watcher->linker, report);
+    if (report->store_problem[0] == '\0') {
+        text_copy(report->store_problem, WATCHER_PROBLEM_BYTES, watcher->finding);
+    }
+    gate_query_explain(watcher->query, report->login_problem, WATCHER_PROBLEM_BYTES);
+    text_copy(report->server_problem, WATCHER_PROBLEM_BYTES, find_server_problem(watcher));
+    if (watcher->service == NULL && report->server[0] != '\0') {
+        watcher->service = gate_service_open(&(struct gate_service_options){
+            options->config, options->region, report->server, options->store, options->key});
+    }
+    if (watcher->service != NULL) {
+        gate_service_tend(watcher->service, report);
+        log_problem(watcher, &watcher->logged[0], gate_service_problem(watcher->service), now_ns);
+    }
+    log_problem(watcher, &watcher->logged[1], report->store_problem, now_ns);
+    log_problem(watcher, &watcher->logged[2], report->login_problem, now_ns);
+    log_problem(watcher, &watcher->logged[3], report->server_problem, now_ns);
+}
+
+/* ---- the loop ---- */
+
+/* A reply from another region ends the wait, so each step lasts until the next request is due. */
+static void take_step(struct watcher *watcher)
+{
+    const struct gate_contact *contact = gate_query_contact(watcher->query);
+    int64_t began_ns = clock_mono_ns();
+    bool is_calm = !watcher->is_in_doubt && began_ns - contact->relayed_ns < 3 * CALM_STEP_NS / 2;
+    if (began_ns >= watcher->connect_ns) {
+        gate_query_connect(watcher->query);
+        watcher->connect_ns = clock_mono_ns() + CONNECT_NS;
+    }
+    if (watcher->round_ns == 0 && watcher->pid == 0) {
+        forget_store(watcher); /* its folder may have appeared */
+    }
+    find_server(watcher);
+    report(watcher, began_ns);
+    gate_query_ping(watcher->query, watcher->report.server, is_calm);
+    int64_t end_ns = began_ns + (is_calm ? CALM_STEP_NS / 2 : URGENT_STEP_NS), now_ns = began_ns;
+    while (now_ns < end_ns) {
+        gate_query_wait(watcher->query, end_ns, watcher->round_ns != 0 ? &watcher->replies : NULL);
+        now_ns = clock_mono_ns();
+        resolve_doubt(watcher, now_ns);
+        if (!watcher->is_in_doubt && contact->relayed_ns >= began_ns) {
+            end_ns = began_ns + CALM_STEP_NS;
+        }
+    }
+    if (watcher->report.self_fence_ns > 0) {
+        check_lease(watcher, clock_mono_ns());
+    }
+}
+
+enum fs_status gate_watch(const struct gate_options *options,
+                          const volatile sig_atomic_t *is_ending, struct err *err)
+{
+    struct watcher watcher = {.options = options,
+                              .report.self_fence_ns = options->config->gate.self_fence_ns,
+                              .is_in_doubt = true,
+                              .round_limit_ns = FIRST_ROUND_NS};
+    text_copy(watcher.report.region, WATCHER_NAME_BYTES, options->region);
+    text_copy(watcher.report.server, WATCHER_NAME_BYTES,
+              options->name != NULL ? options->name : "");
+    enum fs_status status = gate_store_locate(&watcher.store, options->store, err);
+    watcher.linker = status == ST_OK ? gate_linker_start(options) : NULL;
+    watcher.query =
+        watcher.linker != NULL ? gate_query_open(options->config, options->region) : NULL;
+    if (watcher.query != NULL) {
+        gate_print(options->out, "watching %s", watcher.store.root);
+    } else if (status == ST_OK) {
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    while (status == ST_OK && *is_ending == 0) {
+        take_step(&watcher);
+    }
+    gate_service_close(watcher.service);
+    gate_query_close(watcher.query);
+    gate_linker_stop(watcher.linker);
+    if (watcher.round_ns != 0) {
+        gate_replies_end(&watcher.replies);
+    }
+    gate_store_end(&watcher.store);
+    return status;
+}
