@@ -1,5 +1,5 @@
 /*
- * gate_service.c - a watcher's connection, and its replies about itself.
+ * gate_service.c - a watcher's connection, on which it serves its status and its folders.
  *
  * Rules: a login is fetched on a thread of its own, because a secret's command may take seconds.
  *        A reply never goes to a subject of the servers: a requester could otherwise have the
@@ -8,6 +8,7 @@
  */
 #include "gate_service.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,12 +16,15 @@
 
 #include "config/config.h"
 #include "connect/login.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/watcher_fetch.h"
 #include "farshore/net/nats_lib.h"
+#include "gate_folders.h"
 
 #define CLOSE_MS 100
 #define MAX_MSGS 256
@@ -30,6 +34,9 @@
 struct gate_service {
     struct gate_service_options options;
     const struct config_region *region;
+    struct gate_folders *folders;
+    char list_subject[WATCHER_SUBJECT_BYTES], fetch_subject[WATCHER_SUBJECT_BYTES];
+    atomic_size_t max_payload;
     int cancel_fd;
     struct login login; /* of the login thread, and then of the connection */
     pthread_t login_thread;
@@ -58,7 +65,9 @@ static void on_state(void *context, const struct nats_conn_report *report)
 {
     struct gate_service *service = context;
     set_text(service, service->problem, report->reason != NULL ? report->reason : "");
-    if (report->state != CONN_UP) {
+    if (report->state == CONN_UP) {
+        atomic_store(&service->max_payload, (size_t)report->max_payload);
+    } else {
         set_text(service, service->denial, "");
     }
 }
@@ -76,6 +85,18 @@ static void on_trouble(void *context, enum nats_fault kind, const char *text, in
     }
 }
 
+static void send_reply(void *context, const char *subject, const struct strbuf *body)
+{
+    struct gate_service *service = context;
+    const struct nats_outgoing reply = {
+        .subject = subject, .body = body->text, .body_bytes = body->length};
+    pthread_mutex_lock(&service->mutex);
+    if (service->conn != NULL) {
+        (void)nats_conn_publish(service->conn, &reply);
+    }
+    pthread_mutex_unlock(&service->mutex);
+}
+
 static void reply_status(struct gate_service *service, const char *subject)
 {
     struct strbuf body;
@@ -84,11 +105,9 @@ static void reply_status(struct gate_service *service, const char *subject)
     if (service->has_report) {
         watcher_report_put(&service->report, &body);
     }
-    struct nats_conn *conn = service->conn;
     pthread_mutex_unlock(&service->mutex);
     if (body.length > 0 && !body.has_failed) {
-        (void)nats_conn_publish(conn,
-                                &(struct nats_outgoing){.subject = subject, .body = body.text});
+        send_reply(service, subject, &body);
     }
     strbuf_destroy(&body);
 }
@@ -96,12 +115,21 @@ static void reply_status(struct gate_service *service, const char *subject)
 static void on_message(void *context, size_t subscription, const struct nats_message *message)
 {
     struct gate_service *service = context;
+    const struct gate_request request = {.body = json_span(message->data, message->length),
+                                         .reply = message->reply,
+                                         .max_payload = atomic_load(&service->max_payload)};
     (void)subscription;
-    if (message->reply == NULL || message->reply[0] == '$') {
+    if (message->reply == NULL || message->reply[0] == '$' ||
+        strlen(message->reply) >= NATS_SUBJECT_BYTES) {
         return;
     }
     if (strcmp(message->subject, WATCHER_STATUS_SUBJECT) == 0) {
         reply_status(service, message->reply);
+    } else if (strcmp(message->subject, WATCHER_FOLDERS_SUBJECT) == 0 ||
+               strcmp(message->subject, service->list_subject) == 0) {
+        gate_folders_list(service->folders, &request);
+    } else if (strcmp(message->subject, service->fetch_subject) == 0) {
+        gate_folders_fetch(service->folders, &request);
     }
 }
 
@@ -128,14 +156,18 @@ static void forget_login(void *context)
 
 static void *open_connection(void *context)
 {
-    static const struct nats_subscription requests = {WATCHER_SUBJECTS, MAX_MSGS, MAX_BYTES};
     struct gate_service *service = context;
+    /* No wildcards, so that a request for a watcher that is not running has no responders. */
+    const struct nats_subscription requests[] = {{WATCHER_STATUS_SUBJECT, MAX_MSGS, MAX_BYTES},
+                                                 {WATCHER_FOLDERS_SUBJECT, MAX_MSGS, MAX_BYTES},
+                                                 {service->list_subject, MAX_MSGS, MAX_BYTES},
+                                                 {service->fetch_subject, MAX_MSGS, MAX_BYTES}};
     struct err err = {0};
     struct login login;
     struct nats_conn_options options = {.name = "farshore watcher",
                                         .source = {service, fetch_login, forget_login},
-                                        .subscriptions = &requests,
-                                        .subscription_count = 1,
+                                        .subscriptions = requests,
+                                        .subscription_count = ARRAY_COUNT(requests),
                                         .handler = {.context = service,
                                                     .on_state = on_state,
                                                     .on_message = on_message,
@@ -184,6 +216,14 @@ struct gate_service *gate_service_open(const struct gate_service_options *option
     if (service == NULL) {
         return NULL;
     }
+    service->folders = gate_folders_open(&(struct gate_folders_options){
+        options->server, options->store, options->key, send_reply, service});
+    if (service->folders == NULL) {
+        free(service);
+        return NULL;
+    }
+    (void)watcher_subject(WATCHER_FOLDERS_SUBJECT, options->server, service->list_subject);
+    (void)watcher_subject(WATCHER_FETCH_SUBJECT, options->server, service->fetch_subject);
     service->options = *options;
     service->cancel_fd = eventfd(0, EFD_CLOEXEC);
     pthread_mutex_init(&service->mutex, NULL);
@@ -206,6 +246,7 @@ void gate_service_tend(struct gate_service *service, const struct watcher_report
     service->report = *report;
     service->has_report = true;
     pthread_mutex_unlock(&service->mutex);
+    gate_folders_tend(service->folders);
     tend_login(service);
 }
 
@@ -227,8 +268,13 @@ void gate_service_close(struct gate_service *service)
     if (service->has_login_thread) {
         pthread_join(service->login_thread, NULL);
     }
-    /* An abandoned connection may still fetch its login. */
-    if (nats_conn_close(service->conn, CLOSE_MS) == ST_OK) {
+    pthread_mutex_lock(&service->mutex);
+    struct nats_conn *conn = service->conn;
+    service->conn = NULL;
+    pthread_mutex_unlock(&service->mutex);
+    enum fs_status status = nats_conn_close(conn, CLOSE_MS);
+    gate_folders_close(service->folders);
+    if (status == ST_OK) { /* an abandoned connection may still fetch its login */
         file_close(service->cancel_fd);
         pthread_mutex_destroy(&service->mutex);
         free(service);

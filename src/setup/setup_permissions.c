@@ -17,6 +17,7 @@
 #include "farshore/core/step_subjects.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_subjects.h"
+#include "farshore/core/watcher_report.h"
 
 #define MONITORING "$SYS.REQ.SERVER.PING\n$SYS.REQ.SERVER.PING.*\n"
 #define PROBING "$SYS.REQ.SERVER.PING.CONNZ\n$JS.API.STREAM.NAMES\n$JS.API.STREAM.INFO.*\n"
@@ -36,7 +37,8 @@ static const struct {
 } publishes[] = {
     [SETUP_ACCOUNT_VIEW] = {POLLING READING_RUNS, ""},
     [SETUP_ACCOUNT_OBSERVE] = {POLLING PROBING, OBSERVING},
-    [SETUP_VIEW] = {MONITORING READING_RUNS, ""},
+    [SETUP_VIEW] = {MONITORING READING_RUNS WATCHER_STATUS_SUBJECT "\n", ""},
+    [SETUP_GATE] = {"$SYS.REQ.SERVER.*.JSZ\n$SYS.REQ.SERVER.*.HEALTHZ\n", ""},
     [SETUP_OPERATOR_SYS] = {MONITORING, ""},
     [SETUP_OBSERVE] = {PROBING, OBSERVING},
     [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n", REHEARSING},
@@ -131,6 +133,9 @@ void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)
         strbuf_put(out, "$SYS.SERVER.*.STATSZ\n$SYS.SERVER.*.SHUTDOWN\n$SYS.SERVER.*.LAMEDUCK\n"
                         "$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED.>\n"
                         "$JS.EVENT.ADVISORY.STREAM.QUORUM_LOST.>\n");
+    }
+    if (role == SETUP_GATE) {
+        strbuf_put(out, WATCHER_SUBJECTS "\n");
     }
     if (role == SETUP_OBSERVE || role == SETUP_ACCOUNT_OBSERVE) {
         strbuf_put(out, PULL_SUBJECTS "\n");

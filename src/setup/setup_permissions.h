@@ -13,6 +13,7 @@ enum setup_role {
     SETUP_ACCOUNT_OBSERVE,
     SETUP_VIEW,         /* in the system account */
     SETUP_OPERATOR_SYS, /* in the system account */
+    SETUP_GATE,         /* in the system account: gates and watchers, which also respond */
     SETUP_OBSERVE,
     SETUP_OPERATOR_APP,
 };

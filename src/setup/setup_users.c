@@ -54,7 +54,8 @@ static void user_name(const struct advice_ctx *ctx, enum setup_role role,
     static const char *const words[] = {
         [SETUP_ACCOUNT_VIEW] = "view", [SETUP_ACCOUNT_OBSERVE] = "observe",
         [SETUP_VIEW] = "view",         [SETUP_OPERATOR_SYS] = "operator-sys",
-        [SETUP_OBSERVE] = "observe",   [SETUP_OPERATOR_APP] = "operator"};
+        [SETUP_OBSERVE] = "observe",   [SETUP_OPERATOR_APP] = "operator",
+        [SETUP_GATE] = "gate"};
     char label[LABEL_BYTES], other[LABEL_BYTES];
     if (account == NULL) {
         (void)snprintf(out, USER_BYTES, "farshore-%s", words[role]);
@@ -123,10 +124,10 @@ static void put_nsc(struct strbuf *out, const char *command, const char *account
 }
 
 static void put_nsc_user(struct strbuf *out, const char *account, const char *user,
-                         const char *publish, const char *subscribe)
+                         const char *publish, const char *subscribe, bool responds)
 {
     put_nsc(out, "add user", account);
-    strbuf_printf(out, " --name %s", user);
+    strbuf_printf(out, " --name %s%s", user, responds ? " --allow-pub-response" : "");
     setup_put_nsc_subjects(out, "--allow-pub", publish);
     setup_put_nsc_subjects(out, "--allow-sub", subscribe);
     strbuf_put_char(out, '\n');
@@ -185,14 +186,14 @@ void setup_put_conf_subjects(struct strbuf *out, const char *key, const char *li
 }
 
 static void put_conf_user(struct strbuf *out, const char *user, const char *publish,
-                          const char *subscribe)
+                          const char *subscribe, bool responds)
 {
     char variable[VARIABLE_BYTES];
     password_variable(user, variable);
     strbuf_printf(out, "      { user: \"%s\", password: $%s, permissions: {\n", user, variable);
     setup_put_conf_subjects(out, "publish", publish);
     setup_put_conf_subjects(out, "subscribe", subscribe);
-    strbuf_put(out, "      } }\n");
+    STRBUF_PUT(out, responds ? "        allow_responses: true\n" : "", "      } }\n");
 }
 
 /* A key has no escapes: it ends at the next quote of the kind that it began with. */
@@ -244,16 +245,16 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role,
     }
     if (ctx->is_nsc) {
         put_nsc_user(ctx->out, account != NULL ? account->name : ctx->system, user, publish.text,
-                     subscribe.text);
+                     subscribe.text, role == SETUP_GATE);
     } else {
-        put_conf_user(ctx->out, user, publish.text, subscribe.text);
+        put_conf_user(ctx->out, user, publish.text, subscribe.text, role == SETUP_GATE);
     }
     ctx->out->has_failed = ctx->out->has_failed || publish.has_failed || subscribe.has_failed;
     strbuf_destroy(&subscribe);
     strbuf_destroy(&publish);
 }
 
-/* The two users of an account; NULL is the system account. */
+/* The users of an account; NULL is the system account. */
 static void put_users(const struct advice_ctx *ctx, const struct setup_account *account)
 {
     strbuf_put(ctx->out, ctx->is_nsc ? "" : "    users: [\n");
@@ -266,6 +267,9 @@ static void put_users(const struct advice_ctx *ctx, const struct setup_account *
         put_user(ctx, SETUP_ACCOUNT_OBSERVE, account);
     }
     put_user(ctx, account != NULL ? SETUP_OPERATOR_APP : SETUP_OPERATOR_SYS, account);
+    if (account == NULL) {
+        put_user(ctx, SETUP_GATE, NULL);
+    }
     strbuf_put(ctx->out, ctx->is_nsc ? "" : "    ]\n");
 }
 

@@ -17,6 +17,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/file.h"
+#include "farshore/base/hash.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_message.h"
 #include "store.h"
@@ -338,6 +339,20 @@ static void export_proposed(void *context, const struct store_record *record)
     export_record(export, record, export->dest);
 }
 
+/* Tells the folder from those of other servers, which have the same path. */
+static uint64_t folder_id(const struct stream_export *export)
+{
+    char config[FILE_PATH_BYTES];
+    struct stat info;
+    if (path_join(config, sizeof(config), export->stream_path, "meta.inf", NULL) != ST_OK ||
+        stat(config, &info) != 0) {
+        return 0;
+    }
+    uint64_t hash = hash_u64(hash_u64(HASH_SEED, info.st_ino), (uint64_t)info.st_mtim.tv_sec);
+    return hash_finish(hash_u64(hash, (uint64_t)info.st_mtim.tv_nsec)) >>
+           11; /* exact as a double */
+}
+
 static void write_stream(struct stream_export *export)
 {
     struct json_span config = json_span_buf(&export->config);
@@ -347,6 +362,7 @@ static void write_stream(struct stream_export *export)
     json_uint(&json, "folder", 1);
     json_text(&json, "account_key", export->folder.owner);
     json_text(&json, "stream", export->folder.name);
+    json_uint(&json, "id", folder_id(export));
     stream_message_put_time(json_out_key(&json, "origin_created"), created_ns);
     json_uint(&json, "after_seq", export->deleted.after_seq);
     json_uint(&json, "first_seq", export->first_seq);
@@ -392,7 +408,8 @@ static void export_stream(struct stream_export *export)
 struct tree_walk {
     const char *key;
     FILE *out;
-    const char *names[3]; /* ACCOUNT, STREAM and STAMP */
+    const char *names[STORE_FOLDER_NAMES];
+    struct err *failure; /* receives a failure instead of stderr; or NULL */
     size_t failures;
     enum fs_status status;
 };
@@ -402,7 +419,11 @@ static void report(struct tree_walk *walk, const char *path, const struct err *e
     char text[FILE_PATH_BYTES + ERR_TEXT_BYTES + 32], clean[sizeof(text)];
     (void)snprintf(text, sizeof(text), "cannot export all of %s: %s", path, err->text);
     (void)text_clean(clean, sizeof(clean), text, strlen(text));
-    (void)fprintf(stderr, "farshore: %s\n", clean);
+    if (walk->failure != NULL) {
+        *walk->failure = *err;
+    } else {
+        (void)fprintf(stderr, "farshore: %s\n", clean);
+    }
     walk->failures++;
     walk->status = store_first_failure(walk->status, err->status);
 }
@@ -468,4 +489,18 @@ enum fs_status store_export(const char *set_aside_folder, const char *key, FILE 
                ? ST_OK
                : err_set(err, walk.status, "the export is incomplete: %zu %s not be read in full",
                          walk.failures, walk.failures == 1 ? "folder could" : "folders could");
+}
+
+enum fs_status store_export_folder(const char *set_aside_folder,
+                                   const char *const names[STORE_FOLDER_NAMES], const char *key,
+                                   FILE *out, struct err *err)
+{
+    char path[FILE_PATH_BYTES];
+    struct tree_walk walk = {key, out, {names[0], names[1], names[2]}, .failure = err};
+    if (snprintf(path, sizeof(path), "%s/streams/%s/%s/%s", set_aside_folder, names[0], names[1],
+                 names[2]) >= (int)sizeof(path)) {
+        return err_set(err, ST_INVALID, "the folder's path is too long");
+    }
+    export_folder(&walk, path);
+    return walk.status;
 }

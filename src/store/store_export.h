@@ -18,4 +18,11 @@
 enum fs_status store_export(const char *set_aside_folder, const char *key, FILE *out,
                             struct err *err);
 
+#define STORE_FOLDER_NAMES 3 /* ACCOUNT_KEY, STREAM and STAMP */
+
+/* The same for one folder, with a failure in err, which must not be NULL. It does not flush. */
+enum fs_status store_export_folder(const char *set_aside_folder,
+                                   const char *const names[STORE_FOLDER_NAMES], const char *key,
+                                   FILE *out, struct err *err);
+
 #endif

@@ -29,6 +29,10 @@ enum fs_status tail_imports_add(struct tail_imports *imports, const char *path, 
 enum fs_status tail_imports_scan(struct tail_imports *imports, FILE *file, const char *path,
                                  struct err *err);
 
+/* Append a folder of a watcher's listing, which may be any bytes. Returns as above. */
+enum fs_status tail_imports_add_listed(struct tail_imports *imports, const char *server,
+                                       struct json_span listed, struct err *err);
+
 void tail_imports_end(struct tail_imports *imports);
 
 #endif

@@ -34,6 +34,12 @@ struct plan_import {
 /* Write the members that say where an element of PLAN_IMPORTS is. */
 void plan_import_put_source(const struct plan_import *folder, struct json_out *out);
 
+/* True if only a watcher has the messages of this element of PLAN_IMPORTS. */
+bool plan_import_needs_fetch(struct json_span folders, struct json_span folder);
+
+/* The most messages in one such folder; 0 if nothing is to be fetched. folders may be NULL. */
+uint64_t plan_import_unfetched(const char *folders);
+
 /* How many different replicas the complete folders of PLAN_IMPORTS are known to be from. */
 uint64_t plan_import_replicas(struct json_span folders);
 

@@ -36,6 +36,7 @@ struct cursor {
     char account_key[STREAM_NAME_BYTES], stream[STREAM_NAME_BYTES];
     struct plan_import head; /* without its strings */
     uint64_t messages;       /* read from this folder */
+    bool may_be_incomplete;  /* the plan knows that it is */
     struct strbuf storage;   /* backs message */
     struct stream_message message;
 };
@@ -147,18 +148,10 @@ static enum fs_status take_message(struct cursor *cursor, struct err *err)
 
 /* ---- a folder ---- */
 
-/* ST_END at the end of the file. */
-static enum fs_status read_head(struct cursor *cursor, struct err *err)
+static enum fs_status take_head(struct cursor *cursor, struct json_span json, struct err *err)
 {
     struct plan_import *head = &cursor->head;
-    *head = (struct plan_import){.offset = ftello(cursor->file)};
-    cursor->message = (struct stream_message){0};
-    cursor->messages = 0;
-    enum fs_status status = read_line(cursor, err);
-    struct json_span json = cursor->json;
-    if (status != ST_OK) {
-        return status;
-    }
+    head->id = json_u64(json, "id");
     if (json_u64(json, "folder") != 1) {
         return malformed(cursor, "it is not the head of a folder from `farshore gate export`", err);
     }
@@ -177,6 +170,16 @@ static enum fs_status read_head(struct cursor *cursor, struct err *err)
                            err);
 }
 
+/* ST_END at the end of the file. */
+static enum fs_status read_head(struct cursor *cursor, struct err *err)
+{
+    cursor->head = (struct plan_import){.offset = ftello(cursor->file)};
+    cursor->message = (struct stream_message){0};
+    cursor->messages = 0;
+    enum fs_status status = read_line(cursor, err);
+    return status == ST_OK ? take_head(cursor, cursor->json, err) : status;
+}
+
 /* ST_END at the folder's end. */
 static enum fs_status read_message(struct cursor *cursor, struct err *err)
 {
@@ -192,7 +195,8 @@ static enum fs_status read_message(struct cursor *cursor, struct err *err)
     if (!json_has(cursor->json, "end")) {
         return malformed(cursor, "it is neither a message nor the end of the folder", err);
     }
-    if (json_is_true(cursor->json, "incomplete")) { /* it must not count as proof of no loss */
+    /* It must not count as proof of no loss. */
+    if (json_is_true(cursor->json, "incomplete") && !cursor->may_be_incomplete) {
         return malformed(cursor,
                          "the export could not read all of this folder, so messages may be lost. "
                          "To import the others, remove \"incomplete\":true from this line",
@@ -205,6 +209,20 @@ static enum fs_status read_message(struct cursor *cursor, struct err *err)
 }
 
 /* ---- listing ---- */
+
+static void free_text(const char *text)
+{
+    free((void *)(uintptr_t)text); /* NOLINT(performance-no-int-to-ptr): the rows own them */
+}
+
+static void free_row(const struct plan_import *row)
+{
+    free_text(row->path);
+    free_text(row->account_key);
+    free_text(row->stream);
+    free_text(row->server);
+    free_text(row->stamp);
+}
 
 static enum fs_status add_row(struct tail_imports *imports, const struct cursor *cursor,
                               const char *path, struct err *err)
@@ -219,12 +237,14 @@ static enum fs_status add_row(struct tail_imports *imports, const struct cursor 
     row->messages = cursor->messages;
     row->newest_ns = cursor->message.at_ns;
     row->last_seq = cursor->message.seq > row->last_seq ? cursor->message.seq : row->last_seq;
-    row->path = strdup(path);
+    row->path = path != NULL ? strdup(path) : NULL;
     row->account_key = strdup(cursor->account_key);
     row->stream = strdup(cursor->stream);
-    return row->path != NULL && row->account_key != NULL && row->stream != NULL
-               ? ST_OK
-               : err_set(err, ST_NO_MEMORY, "out of memory");
+    if ((row->path == NULL && path != NULL) || row->account_key == NULL || row->stream == NULL) {
+        free_row(&rows[--imports->count]);
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    return ST_OK;
 }
 
 enum fs_status tail_imports_scan(struct tail_imports *imports, FILE *file, const char *path,
@@ -241,6 +261,33 @@ enum fs_status tail_imports_scan(struct tail_imports *imports, FILE *file, const
     }
     end_cursor(&cursor);
     return status == ST_END ? ST_OK : status;
+}
+
+enum fs_status tail_imports_add_listed(struct tail_imports *imports, const char *server,
+                                       struct json_span listed, struct err *err)
+{
+    char stamp[STREAM_NAME_BYTES];
+    struct cursor cursor = {.head.is_incomplete = json_is_true(listed, "end.incomplete")};
+    if (take_head(&cursor, json_get(listed, "head"), NULL) != ST_OK ||
+        !json_get_text(listed, "stamp", stamp, sizeof(stamp)) ||
+        !json_get_u64(listed, "end.messages", &cursor.messages) ||
+        !json_get_u64(listed, "newest_seq", &cursor.message.seq) ||
+        !json_get_i64(listed, "newest_ns", &cursor.message.at_ns) ||
+        (cursor.messages | cursor.message.seq) >= SEQ_MOST) {
+        return err_set(err, ST_CORRUPT, "its entry in the listing is malformed");
+    }
+    char *own_server = strdup(server), *own_stamp = strdup(stamp);
+    enum fs_status status = own_server != NULL && own_stamp != NULL
+                                ? add_row(imports, &cursor, NULL, err)
+                                : err_set(err, ST_NO_MEMORY, "out of memory");
+    if (status != ST_OK) {
+        free(own_server);
+        free(own_stamp);
+        return status;
+    }
+    imports->rows[imports->count - 1].server = own_server;
+    imports->rows[imports->count - 1].stamp = own_stamp;
+    return ST_OK;
 }
 
 /* Opens without blocking, because a FIFO would wait for a writer. */
@@ -283,20 +330,36 @@ enum fs_status tail_imports_add(struct tail_imports *imports, const char *path, 
     return status;
 }
 
-static void free_text(const char *text)
-{
-    free((void *)(uintptr_t)text); /* NOLINT(performance-no-int-to-ptr): the rows own them */
-}
-
 void tail_imports_end(struct tail_imports *imports)
 {
     for (size_t i = 0; i < imports->count; i++) {
-        free_text(imports->rows[i].path);
-        free_text(imports->rows[i].account_key);
-        free_text(imports->rows[i].stream);
+        free_row(&imports->rows[i]);
     }
     free(imports->rows);
     *imports = (struct tail_imports){0};
+}
+
+enum fs_status import_file_check(const char *path, struct json_span listed, struct err *err)
+{
+    struct cursor cursor = {.may_be_incomplete = json_is_true(listed, "incomplete")};
+    strbuf_init(&cursor.storage, alloc_heap());
+    enum fs_status status = open_file(path, &cursor.file, err);
+    status = status == ST_OK ? read_head(&cursor, err) : status;
+    while (status == ST_OK) {
+        status = read_message(&cursor, err);
+    }
+    if (status == ST_END) {
+        status = cursor.number > 0 && cursor.messages == json_u64(listed, "messages") &&
+                         cursor.head.id == json_u64(listed, "id") &&
+                         cursor.head.last_seq <= json_u64(listed, "last_seq")
+                     ? ST_OK
+                     : err_set(err, ST_CORRUPT, "it is gone, or has other messages");
+    }
+    if (cursor.file != NULL) {
+        (void)fclose(cursor.file);
+    }
+    end_cursor(&cursor);
+    return status;
 }
 
 /* ---- merging ---- */
@@ -328,6 +391,11 @@ static enum fs_status open_folder(struct folder *folder, struct json_span listed
     struct cursor *cursor = &folder->cursor;
     struct err why = {0};
     strbuf_init(&cursor->storage, alloc_heap());
+    if (!json_has(listed, "path")) { /* a watcher has it, and nothing was fetched */
+        folder->is_over = true;
+        return ST_OK;
+    }
+    cursor->may_be_incomplete = json_is_true(listed, "incomplete");
     (void)json_get_text(listed, "path", folder->path, sizeof(folder->path));
     if (open_file(folder->path, &cursor->file, &why) != ST_OK) {
         return refuse(folder, why.text, err);

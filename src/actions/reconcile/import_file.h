@@ -23,4 +23,7 @@ void import_reader_close(struct import_reader *reader); /* NULL is fine */
 enum fs_status import_reader_next(struct import_reader *reader, struct stream_message *out,
                                   struct err *err);
 
+/* Read a fetched folder's file. ST_OK if it is whole, and matches its element of PLAN_IMPORTS. */
+enum fs_status import_file_check(const char *path, struct json_span listed, struct err *err);
+
 #endif

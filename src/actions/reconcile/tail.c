@@ -120,6 +120,12 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
         status = copying_walk(copying, true, count_one, counter, &err);
         qsort(out->subjects, out->subject_count, sizeof(*out->subjects), compare_rows);
     }
+    uint64_t unfetched = plan_import_unfetched(plan_step_value(step, PLAN_IMPORTS));
+    if (unfetched > 0) {
+        out->is_unfetched = true;
+        out->messages = out->missing = unfetched > out->messages ? unfetched : out->messages;
+        out->there = out->old = out->expired = 0;
+    }
     text_copy(out->why, sizeof(out->why), status == ST_OK ? "" : err.text);
     free(counter);
     copying_free(copying);
@@ -193,6 +199,14 @@ enum fs_status tail_export(struct api *api, const struct plan_step *step,
                            void *context, uint64_t *count, struct err *err)
 {
     struct exporter exporter = {.put = put, .context = context, .step = step};
+    if (plan_import_unfetched(plan_step_value(step, PLAN_IMPORTS)) > 0) {
+        *count = 0;
+        return err_set(
+            err, ST_UNSUPPORTED,
+            "watchers send their messages only to a run; to export those of %.100s, give "
+            "the servers' `farshore gate export` files with --import",
+            step->expect);
+    }
     struct copying *copying = begin_copying(api, step, NULL);
     strbuf_init(&exporter.line, alloc_heap());
     enum fs_status status = copying == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")

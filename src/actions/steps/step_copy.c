@@ -13,10 +13,12 @@
 #include <string.h>
 
 #include "actions/reconcile/copying.h"
+#include "actions/reconcile/import_fetch.h"
 #include "farshore/actions/pair_store.h"
 #include "farshore/actions/run.h"
 #include "farshore/actions/tail.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/file.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
@@ -30,6 +32,17 @@
 static struct step_copy *state_of(const struct step_ctx *ctx)
 {
     return ctx->state;
+}
+
+/* The step as its messages are read: with the files that were fetched from watchers. */
+static const struct plan_step *step_to_read(const struct step_ctx *ctx)
+{
+    return state_of(ctx)->spool != NULL ? import_spool_step(state_of(ctx)->spool) : ctx->step;
+}
+
+static bool awaits_fetch(const struct step_ctx *ctx)
+{
+    return plan_import_unfetched(plan_step_value(step_to_read(ctx), PLAN_IMPORTS)) > 0;
 }
 
 static void append_left_out(struct step_ctx *ctx, uint64_t count, const char *why)
@@ -128,13 +141,28 @@ static void append_history_gap(struct step_ctx *ctx)
 static enum fs_status begin_copying(struct step_ctx *ctx, struct err *err)
 {
     if (state_of(ctx)->copying == NULL) {
-        state_of(ctx)->copying =
-            copying_for_step(ctx->step, &(struct copying_options){.api = ctx->api,
-                                                                  .is_stopping = ctx->is_stopping,
-                                                                  .on_status = ctx->on_status,
-                                                                  .context = ctx->listener});
+        state_of(ctx)->copying = copying_for_step(
+            step_to_read(ctx), &(struct copying_options){.api = ctx->api,
+                                                         .is_stopping = ctx->is_stopping,
+                                                         .on_status = ctx->on_status,
+                                                         .context = ctx->listener});
     }
     return state_of(ctx)->copying != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
+}
+
+static enum fs_status fetch_folders(struct step_ctx *ctx, struct err *err)
+{
+    char dir[FILE_PATH_BYTES];
+    path_parent(dir, journal_path(ctx->right.journal));
+    const struct import_fetch_options options = {.api = ctx->api,
+                                                 .right = &ctx->right,
+                                                 .step = ctx->step,
+                                                 .dir = dir,
+                                                 .is_stopping = ctx->is_stopping,
+                                                 .on_status = ctx->on_status,
+                                                 .context = ctx->listener};
+    enum fs_status status = import_fetch(&state_of(ctx)->spool, &options, err);
+    return status == ST_OK ? begin_copying(ctx, err) : status;
 }
 
 static bool reads_tail_mirror(const struct step_ctx *ctx)
@@ -162,6 +190,10 @@ static enum step_check check_copied(struct step_ctx *ctx)
     if (ctx->options != NULL && ctx->options->logged != NULL && is_tail_renewed(ctx)) {
         text_copy(ctx->text, sizeof(ctx->text), "the tail mirror was already replaced");
         return STEP_CHECK_YES;
+    }
+    if (awaits_fetch(ctx)) {
+        text_copy(ctx->text, sizeof(ctx->text), "the messages are with the watchers");
+        return STEP_CHECK_NO;
     }
     enum fs_status status = begin_copying(ctx, &err);
     status = status == ST_OK ? copying_compare(state_of(ctx)->copying, &err) : status;
@@ -271,8 +303,9 @@ static enum fs_status save_refused(struct step_ctx *ctx, struct err *err)
     snapshot_name_file(ctx->step->id, ".jsonl", name);
     snapshot_place(ctx, name, path);
     enum fs_status status = snapshot_file_make(&file, path, 0, err);
-    status =
-        status == ST_OK ? tail_export(ctx->api, ctx->step, put_line, file, &messages, err) : status;
+    status = status == ST_OK
+                 ? tail_export(ctx->api, step_to_read(ctx), put_line, file, &messages, err)
+                 : status;
     status = status == ST_OK ? snapshot_file_keep(file, hash, &bytes, err) : status;
     snapshot_file_close(file);
     status = status == ST_OK ? record_saved(ctx, path, messages, err) : status;
@@ -361,7 +394,8 @@ static bool is_settled(const struct step_ctx *ctx, const struct copying_state *s
 static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct copying_state state = {0};
-    enum fs_status status = copy_and_record(ctx, &state, err);
+    enum fs_status status = awaits_fetch(ctx) ? fetch_folders(ctx, err) : ST_OK;
+    status = status == ST_OK ? copy_and_record(ctx, &state, err) : status;
     for (int64_t pause_ns = PAUSE_FIRST_NS;
          status == ST_OK && !is_settled(ctx, &state) && pause_ns <= PAUSE_MOST_NS; pause_ns *= 2) {
         clock_sleep_ns(pause_ns);
@@ -377,7 +411,9 @@ static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, s
 void step_end_copying(struct step_ctx *ctx)
 {
     copying_free(state_of(ctx)->copying);
+    import_spool_free(state_of(ctx)->spool);
     state_of(ctx)->copying = NULL;
+    state_of(ctx)->spool = NULL;
 }
 
 const struct step_ops step_ops_copy = {

@@ -17,10 +17,11 @@ struct step_drain {
 
 /* The state of COPY and ERASE. */
 struct step_copy {
-    struct copying *copying; /* the comparison so far; NULL before the first */
-    bool has_saved_refused;  /* this process saved the refused messages to a file */
-    bool has_cloned;         /* ERASE: it has sent the create of the next step */
-    bool was_fenced;         /* ERASE: the meta leader has listed the origin as fenced */
+    struct copying *copying;    /* the comparison so far; NULL before the first */
+    struct import_spool *spool; /* what was fetched from watchers; or NULL */
+    bool has_saved_refused;     /* this process saved the refused messages to a file */
+    bool has_cloned;            /* ERASE: it has sent the create of the next step */
+    bool was_fenced;            /* ERASE: the meta leader has listed the origin as fenced */
 };
 
 /* Copy the messages that only the step's stream has to `expect`, until none is missing. */

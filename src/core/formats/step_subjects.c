@@ -11,6 +11,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/own_names.h"
 #include "farshore/core/view_subjects.h"
+#include "farshore/core/watcher_fetch.h"
 
 #define REQUIRED true
 #define SOMETIMES false
@@ -261,6 +262,12 @@ const struct step_subjects step_subjects_of_planning = {
          STREAM(REQUIRED, "INFO.{stream}"), LISTS(SOMETIMES, "{stream}"), JSZ(SOMETIMES)),
     .failover = MIRROR};
 
+/* Without them, the watchers' folders are exported by hand. */
+static const struct step_subjects subjects_of_watchers = {
+    LIST(SYS(SOMETIMES, WATCHER_STATUS_SUBJECT), SYS(SOMETIMES, WATCHER_FOLDERS_SUBJECT),
+         SYS(SOMETIMES, WATCHER_FOLDERS_SUBJECT ".*"), SYS(SOMETIMES, WATCHER_FETCH_SUBJECT ".*")),
+    .is_never_urgent = true};
+
 #define STEP_KIND(constant, id, name) &subjects_##id,
 static const struct step_subjects *const kinds[PLAN_KINDS] = {STEP_KIND_LIST};
 
@@ -273,7 +280,8 @@ const struct step_subjects *step_subjects_of(enum plan_kind kind)
 const struct step_subjects *step_subjects_at(size_t index)
 {
     static const struct step_subjects *const first[] = {
-        &step_subjects_of_planning, &step_subjects_of_regions, &step_subjects_of_run};
+        &step_subjects_of_planning, &step_subjects_of_regions, &step_subjects_of_run,
+        &subjects_of_watchers};
     if (index < ARRAY_COUNT(first)) {
         return first[index];
     }

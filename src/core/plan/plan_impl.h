@@ -321,6 +321,8 @@ void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream);
 /* The folders of --import, and then the watchers'. NULL after the last. */
 const struct plan_import *plan_import_at(const struct plan_ctx *ctx, size_t index);
 int64_t plan_count_responding(const struct plan_ctx *ctx);
+/* Note what the watchers could not list, if a stream still awaits folders. */
+void plan_note_watchers(struct plan_ctx *ctx);
 
 /* Note the imported folders that belong to no stream of the plan. */
 void plan_note_other_imports(struct plan_ctx *ctx);

@@ -88,3 +88,36 @@ uint64_t plan_import_replicas(struct json_span folders)
     }
     return exported > distinct ? exported : distinct;
 }
+
+bool plan_import_needs_fetch(struct json_span folders, struct json_span folder)
+{
+    for (struct json_list list = json_list(folders, ""); json_list_object(&list);) {
+        if (!json_has(list.item, "server") && is_same_member(list.item, folder, "id")) {
+            return false;
+        }
+    }
+    return !json_has(folder, "path") && json_u64(folder, "messages") > 0;
+}
+
+uint64_t plan_import_unfetched(const char *folders)
+{
+    struct json_span all = json_span_text(folders);
+    uint64_t most = 0;
+    for (struct json_list list = json_list(all, ""); json_list_object(&list);) {
+        uint64_t messages = json_u64(list.item, "messages");
+        most = messages > most && plan_import_needs_fetch(all, list.item) ? messages : most;
+    }
+    return most;
+}
+
+void plan_note_watchers(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count && ctx->facts->watched.notes != NULL; i++) {
+        if (plan->streams[i].recovery.awaits_import) {
+            plan->import_notes = JOIN(plan, plan->import_notes != NULL ? plan->import_notes : "",
+                                      ctx->facts->watched.notes);
+            return;
+        }
+    }
+}

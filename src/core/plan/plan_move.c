@@ -355,6 +355,7 @@ static void add_copies(struct plan_ctx *ctx)
         }
     }
     plan_note_other_imports(ctx);
+    plan_note_watchers(ctx);
 }
 
 /* ---- the verbs ---- */

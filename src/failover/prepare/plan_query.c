@@ -222,6 +222,7 @@ void plan_fetch(struct api *api, const struct plan *plan, const char *lock_regio
         plan_fetch_membership(api, plan, out);
         plan_fetch_copies(api, plan, out);
         plan_fetch_link(api, plan, out);
+        plan_fetch_watched(api, plan, out);
         query_all_owners(api, plan, out);
     } else {
         /* Check every subject. Otherwise a stream with many subjects could be fenced, but then not
@@ -242,6 +243,7 @@ void plan_fetch_unseen(struct api *api, const struct plan *plan, struct plan_liv
 void plan_live_facts_end(struct plan_live_facts *received)
 {
     api_permissions_end(&received->permissions);
+    tail_imports_end(&received->watched);
     free(received->kube);
     free(received->keys);
     free(received->usages);
@@ -297,6 +299,8 @@ void plan_take_live_facts(const struct plan_live_facts *received, struct plan_fa
     facts->logins = received->logins;
     facts->room = received->room;
     facts->link_result = received->link_result;
+    facts->watched = (struct plan_watched){received->watched.rows, received->watched.count,
+                                           received->watcher_notes};
     facts->moves = received->moves;
     facts->membership = received->membership;
     facts->copies = received->copies;

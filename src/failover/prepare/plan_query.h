@@ -7,6 +7,7 @@
 
 #include "farshore/actions/api.h"
 #include "farshore/actions/lock.h"
+#include "farshore/actions/tail_import.h"
 #include "farshore/core/plan.h"
 
 #define OWNER_SUBJECTS_MAX 256 /* in total; further subjects are queried at their step */
@@ -25,6 +26,8 @@ struct plan_live_facts {
     size_t origin_count;
     struct plan_room room;
     const char *link_result;
+    struct tail_imports watched; /* the watchers' folders; replan */
+    const char *watcher_notes;
     struct plan_copies copies;         /* replan */
     struct plan_copy *copy_rows;       /* storage for `copies` */
     struct plan_moves moves;           /* unfinished moves; replan */
@@ -77,6 +80,9 @@ void plan_fetch_capacity(struct api *api, const struct plan *plan,
 
 /* Fetch the stored test of the link, for a failover across domains. Part of plan_fetch(). */
 void plan_fetch_link(struct api *api, const struct plan *plan, struct plan_live_facts *received);
+
+/* List the watchers' folders, if the verb copies from them. Part of plan_fetch(). */
+void plan_fetch_watched(struct api *api, const struct plan *plan, struct plan_live_facts *received);
 
 /* Fetch the unfinished moves, if the verb changes the regions' roles. Part of plan_fetch(). */
 void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_region,

@@ -57,13 +57,16 @@ static enum fs_status export_all(struct api *api, const struct plan *plan, FILE 
                                  struct err *err)
 {
     enum fs_status status = ST_OK;
-    for (uint32_t i = 0; i < plan->step_count && status == ST_OK; i++) {
+    /* Messages that only watchers have do not keep the others from being exported. */
+    for (uint32_t i = 0; i < plan->step_count && (status == ST_OK || status == ST_UNSUPPORTED);
+         i++) {
         const struct plan_step *step = &plan->steps[i];
         uint64_t count = 0;
         if (step->kind == DO_COPY) {
-            status = tail_export(api, step, put_line, file, &count, err);
+            enum fs_status exported = tail_export(api, step, put_line, file, &count, err);
+            status = exported != ST_OK ? exported : status;
             printf("%s: %" PRIu64 " messages that are missing from %s%s\n", tail_name(step), count,
-                   step->expect, status == ST_OK ? "" : " (incomplete)");
+                   step->expect, exported == ST_OK ? "" : " (incomplete)");
         }
     }
     return status;

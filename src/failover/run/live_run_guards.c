@@ -250,6 +250,7 @@ static void fetch_plan_facts(struct live_run *live)
         plan_fetch_consumers(live->api, plan, &live->received);
         plan_fetch_origins(live->api, plan, &live->received);
         plan_fetch_capacity(live->api, plan, &live->received);
+        plan_fetch_watched(live->api, plan, &live->received);
     } else {
         plan_fetch(live->api, plan, live->lock_region, live->run, NULL, &live->received);
     }

@@ -21,7 +21,7 @@ static void every_placeholder_has_a_value(void **state)
             assert_null(strpbrk(subject, "{} "));
         }
     }
-    assert_int_equal(count, PLAN_KINDS + 3);
+    assert_int_equal(count, PLAN_KINDS + 4);
     assert_true(step_subject_fill("a.{expect}.{consumer}.>", &names, subject));
     assert_string_equal(subject, "a.E.C.>");
     assert_false(step_subject_fill("a.{tail}", &(struct subject_names){.stream = "S"}, subject));

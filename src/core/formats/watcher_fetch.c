@@ -1,0 +1,102 @@
+/*
+ * watcher_fetch.c - write and parse the requests for a watcher's set-aside folders.
+ *
+ * See:   include/farshore/core/watcher_fetch.h; tests/unit/gate/test_gate_service.c
+ */
+#include "farshore/core/watcher_fetch.h"
+
+#include <string.h>
+
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+
+static const char digits[] = "0123456789abcdef";
+
+const char *watcher_subject(const char *subject, const char *server,
+                            char out[WATCHER_SUBJECT_BYTES])
+{
+    text_copy(out, WATCHER_SUBJECT_BYTES - 1, subject);
+    size_t length = strlen(out);
+    out[length++] = '.';
+    for (; *server != '\0' && length + 3 < WATCHER_SUBJECT_BYTES; server++) {
+        unsigned char byte = (unsigned char)*server;
+        if (byte > ' ' && byte <= '~' && strchr(".*>%", byte) == NULL) {
+            out[length++] = *server;
+        } else {
+            out[length++] = '%';
+            out[length++] = digits[byte >> 4];
+            out[length++] = digits[byte & 15];
+        }
+    }
+    out[length] = '\0';
+    return out;
+}
+
+void watcher_key_print(const uint8_t key[WATCHER_KEY_BYTES], char out[2 * WATCHER_KEY_BYTES + 1])
+{
+    for (size_t i = 0; i < WATCHER_KEY_BYTES; i++) {
+        *out++ = digits[key[i] >> 4];
+        *out++ = digits[key[i] & 15];
+    }
+    *out = '\0';
+}
+
+static bool read_key(struct json_span value, uint8_t key[WATCHER_KEY_BYTES])
+{
+    char text[2 * WATCHER_KEY_BYTES + 1];
+    if (!json_get_text(value, "", text, sizeof(text)) || strlen(text) != sizeof(text) - 1) {
+        return false;
+    }
+    for (size_t i = 0; text[i] != '\0'; i++) {
+        const char *digit = strchr(digits, text[i]);
+        if (digit == NULL) {
+            return false;
+        }
+        key[i / 2] = (uint8_t)((i % 2 == 0 ? 0 : key[i / 2] << 4) | (int)(digit - digits));
+    }
+    return true;
+}
+
+bool watcher_key_is_granted(struct json_span config, const char *stream,
+                            const uint8_t key[WATCHER_KEY_BYTES])
+{
+    uint8_t stored[WATCHER_KEY_BYTES];
+    return json_is_text(config, "mirror.name", stream) &&
+           json_type(config, "mirror.external") != JSON_OBJECT &&
+           read_key(json_member(json_get(config, "metadata"), WATCHER_FETCH_KEY), stored) &&
+           memcmp(stored, key, sizeof(stored)) == 0;
+}
+
+void watcher_fetch_put(const struct watcher_fetch *fetch, struct strbuf *out)
+{
+    char key[2 * WATCHER_KEY_BYTES + 1];
+    struct json_out json = json_out_object(out);
+    watcher_key_print(fetch->key, key);
+    json_text(&json, "account_key", fetch->account_key);
+    json_text(&json, "stream", fetch->stream);
+    json_text(&json, "stamp", fetch->stamp);
+    json_text(&json, "key", key);
+    json_uint(&json, "chunk", fetch->chunk);
+    json_close(&json, '}');
+}
+
+static bool read_name(struct json_span object, const char *key, char out[WATCHER_NAME_BYTES])
+{
+    return json_get_text(object, key, out, WATCHER_NAME_BYTES) && out[0] != '\0' && out[0] != '.' &&
+           strchr(out, '/') == NULL;
+}
+
+bool watcher_fetch_parse(struct json_span object, struct watcher_fetch *out)
+{
+    *out = (struct watcher_fetch){0};
+    return read_name(object, "account_key", out->account_key) &&
+           read_name(object, "stream", out->stream) && read_name(object, "stamp", out->stamp) &&
+           read_key(json_get(object, "key"), out->key) &&
+           json_get_u64(object, "chunk", &out->chunk);
+}
+
+void watcher_fetch_put_label(const struct watcher_fetch *fetch, const char *server,
+                             struct strbuf *out)
+{
+    STRBUF_PUT(out, server, "/", fetch->account_key, "/", fetch->stream, "/", fetch->stamp);
+}

@@ -1,0 +1,215 @@
+/*
+ * plan_watchers.c - ask the watchers which set-aside folders they have.
+ *
+ * How:   a watcher reports its status at once, which shows whom to wait for. Its listing may take
+ *        seconds, and comes in pages. Without watchers, the first request has no responders.
+ * See:   plan_query.h; docs/FORMATS.md "The watchers' subjects"
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/permission.h"
+#include "farshore/core/watcher_fetch.h"
+#include "plan_query.h"
+
+#define STATUS_WAIT_NS (2 * NS_PER_S)
+#define PAGE_WAIT_NS (30 * NS_PER_S)
+
+struct watcher_query {
+    struct api *api;
+    const struct plan *plan;
+    struct plan_live_facts *received;
+    struct api_reply statuses, pages;
+    struct strbuf notes;
+};
+
+/* The next of the replies that were gathered. False after the last. */
+static bool next_reply(const struct api_reply *replies, size_t *at, struct json_span *out)
+{
+    if (*at >= replies->body.length) {
+        return false;
+    }
+    const char *line = replies->body.text + *at;
+    const char *end = memchr(line, '\n', replies->body.length - *at);
+    *out = json_span(line, end != NULL ? (size_t)(end - line) : replies->body.length - *at);
+    *at += out->length + 1;
+    return true;
+}
+
+static bool next_watcher(const struct watcher_query *query, size_t *at, struct watcher_report *out)
+{
+    for (struct json_span reply; next_reply(&query->statuses, at, &reply);) {
+        if (watcher_report_parse(reply, out)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct json_span find_page(const struct watcher_query *query, const char *server)
+{
+    struct json_span page;
+    for (size_t at = 0; next_reply(&query->pages, &at, &page);) {
+        if (json_is_text(page, "server", server)) {
+            return page;
+        }
+    }
+    return (struct json_span){0};
+}
+
+static bool has_all_statuses(void *context)
+{
+    const struct watcher_query *query = context;
+    struct watcher_report report;
+    int64_t count = 0;
+    for (size_t at = 0; next_watcher(query, &at, &report);) {
+        count += text_equal(report.region, query->plan->from) ||
+                 text_equal(report.region, query->plan->to);
+    }
+    return query->statuses.status == NATS_STATUS_NO_RESPONDERS ||
+           (count > 0 && count >= query->plan->responding_servers);
+}
+
+static bool has_all_pages(void *context)
+{
+    const struct watcher_query *query = context;
+    struct watcher_report report;
+    for (size_t at = 0; next_watcher(query, &at, &report);) {
+        if (find_page(query, report.server).length == 0) {
+            return query->pages.status == NATS_STATUS_NO_RESPONDERS;
+        }
+    }
+    return true;
+}
+
+static void add_note(struct watcher_query *query, const char *server, const char *what,
+                     const char *why)
+{
+    STRBUF_PUT(&query->notes, "the watcher of ", server, " cannot ", what, ": ", why, "\n");
+}
+
+static void take_page(struct watcher_query *query, const char *server, struct json_span page)
+{
+    char problem[WATCHER_PROBLEM_BYTES], stream[WATCHER_NAME_BYTES], what[2 * WATCHER_NAME_BYTES];
+    for (struct json_list list = json_list(page, "folders"); json_list_object(&list);) {
+        struct err err = {0};
+        bool has_problem = json_get_text(list.item, "problem", problem, sizeof(problem));
+        if (tail_imports_add_listed(&query->received->watched, server, list.item, &err) != ST_OK ||
+            has_problem) {
+            (void)json_get_text(list.item, "stream", stream, sizeof(stream));
+            (void)snprintf(what, sizeof(what), "read all of a folder of %s", stream);
+            add_note(query, server, what, has_problem ? problem : err.text);
+        }
+    }
+    if (json_get_text(page, "problem", problem, sizeof(problem))) {
+        add_note(query, server, "list all its folders", problem);
+    } else if (!json_has(page, "folders")) {
+        add_note(query, server, "list all its folders", "it did not respond");
+    }
+}
+
+static void take_listing(struct watcher_query *query, const char *server)
+{
+    char subject[WATCHER_SUBJECT_BYTES], body[48];
+    struct api_reply reply = {0};
+    const struct api_request request = {
+        .region = query->plan->to,
+        .is_system = true,
+        .subject = watcher_subject(WATCHER_FOLDERS_SUBJECT, server, subject),
+        .body = body,
+        .wait_ns = PAGE_WAIT_NS};
+    struct json_span page = find_page(query, server);
+    take_page(query, server, page);
+    for (uint64_t skip = 0; json_u64(page, "next") > skip;) {
+        skip = json_u64(page, "next");
+        (void)snprintf(body, sizeof(body), "{\"skip\":%" PRIu64 "}", skip);
+        (void)api_read(query->api, &request, &reply, NULL);
+        page = json_span_buf(&reply.body);
+        take_page(query, server, page);
+    }
+    api_reply_end(&reply);
+}
+
+/* By name, so that the plan's hash does not depend on the order of the replies. */
+static void take_listings(struct watcher_query *query)
+{
+    char last[WATCHER_NAME_BYTES] = "", next[WATCHER_NAME_BYTES];
+    do {
+        struct watcher_report report;
+        next[0] = '\0';
+        for (size_t at = 0; next_watcher(query, &at, &report);) {
+            if (strcmp(report.server, last) > 0 &&
+                (next[0] == '\0' || strcmp(report.server, next) < 0)) {
+                text_copy(next, sizeof(next), report.server);
+            }
+        }
+        if (next[0] != '\0') {
+            take_listing(query, next);
+        }
+        text_copy(last, sizeof(last), next);
+    } while (last[0] != '\0');
+}
+
+/* A denied request would be an error in the server's log, each second while a form is open. */
+static bool is_denied(const struct plan_logins *logins)
+{
+    for (size_t i = 0; i < logins->permission_count; i++) {
+        const struct login_permissions *login = &logins->permissions[i];
+        if (login->account_key == NULL && login->publish != NULL &&
+            !permission_allows(json_span_text(login->publish), WATCHER_FOLDERS_SUBJECT)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void list_folders(struct watcher_query *query)
+{
+    struct api_request request = {.region = query->plan->to,
+                                  .is_system = true,
+                                  .subject = WATCHER_STATUS_SUBJECT,
+                                  .wait_ns = STATUS_WAIT_NS,
+                                  .is_gathered = true,
+                                  .expects_silence = true,
+                                  .is_seen = has_all_statuses,
+                                  .context = query};
+    bool is_allowed = !is_denied(&query->received->logins);
+    if (is_allowed) {
+        (void)api_read(query->api, &request, &query->statuses, NULL);
+    }
+    if (!has_all_pages(query)) {
+        request.subject = WATCHER_FOLDERS_SUBJECT;
+        request.wait_ns = PAGE_WAIT_NS;
+        request.is_seen = has_all_pages;
+        (void)api_read(query->api, &request, &query->pages, NULL);
+    }
+    if (!is_allowed || query->statuses.is_denied || query->pages.is_denied) {
+        strbuf_put(&query->notes, "operator.sys may not ask the watchers for their folders; "
+                                  "`farshore setup users` prints the permissions\n");
+    } else {
+        take_listings(query);
+    }
+}
+
+void plan_fetch_watched(struct api *api, const struct plan *plan, struct plan_live_facts *received)
+{
+    struct watcher_query query = {.api = api, .plan = plan, .received = received};
+    bool is_wanted = false;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        is_wanted = is_wanted || plan->streams[i].is_relocated;
+    }
+    if (!is_wanted || (plan->verb != VERB_RECONCILE && !verb_has(plan->verb, VERB_DEMOTES))) {
+        return;
+    }
+    strbuf_init(&query.notes, alloc_heap());
+    list_folders(&query);
+    received->watcher_notes =
+        query.notes.length > 0 ? ready_text(&received->texts, query.notes.text) : NULL;
+    strbuf_destroy(&query.notes);
+    api_reply_end(&query.pages);
+    api_reply_end(&query.statuses);
+}

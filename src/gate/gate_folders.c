@@ -1,0 +1,237 @@
+/*
+ * gate_folders.c - the threads that serve requests for the set-aside folders.
+ *
+ * Rules: the number of threads is bounded, because each holds a block of the store in memory beside
+ *        a running server. A transfer sends each chunk once and in order, so a replayed request
+ *        does not disturb it.
+ * See:   gate_folders.h; tests/unit/gate/test_gate_service.c
+ */
+#include <malloc.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/base/thread.h"
+#include "farshore/core/json_out.h"
+#include "farshore/net/nats_secret.h"
+#include "gate_folders_impl.h"
+
+#define TRANSFERS_MOST 4
+#define LISTINGS_MOST 8 /* all but one wait for the first */
+#define REPLY_BYTES_LEAST 1024
+#define REPLY_BYTES_MOST ((size_t)512 * 1024)
+#define REQUEST_WAIT_NS (30 * NS_PER_S)
+#define LISTING_KEPT_NS (30 * NS_PER_S)
+
+static void destroy(struct gate_folders *folders)
+{
+    gate_listing_forget(folders);
+    nats_secret_free(folders->options.server);
+    nats_secret_free(folders->options.store);
+    nats_secret_free(folders->options.key);
+    pthread_cond_destroy(&folders->changed);
+    pthread_mutex_destroy(&folders->mutex);
+    pthread_mutex_destroy(&folders->listing_mutex);
+    free(folders);
+}
+
+struct gate_folders *gate_folders_open(const struct gate_folders_options *options)
+{
+    pthread_condattr_t clock;
+    struct gate_folders *folders = calloc(1, sizeof(*folders));
+    if (folders == NULL) {
+        return NULL;
+    }
+    pthread_mutex_init(&folders->mutex, NULL);
+    pthread_mutex_init(&folders->listing_mutex, NULL);
+    pthread_condattr_init(&clock);
+    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
+    pthread_cond_init(&folders->changed, &clock);
+    pthread_condattr_destroy(&clock);
+    struct gate_folders_options *own = &folders->options;
+    *own = *options;
+    own->server = strdup(options->server);
+    own->store = strdup(options->store);
+    own->key = options->key != NULL ? strdup(options->key) : NULL;
+    if (own->server == NULL || own->store == NULL || (own->key == NULL && options->key != NULL)) {
+        destroy(folders);
+        return NULL;
+    }
+    return folders;
+}
+
+void gate_folders_close(struct gate_folders *folders)
+{
+    if (folders == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&folders->mutex);
+    folders->is_closed = true;
+    bool is_unused = folders->jobs == NULL;
+    pthread_cond_broadcast(&folders->changed);
+    pthread_mutex_unlock(&folders->mutex);
+    if (is_unused) {
+        destroy(folders);
+    }
+}
+
+void gate_folders_tend(struct gate_folders *folders)
+{
+    if (pthread_mutex_trylock(&folders->listing_mutex) != 0) {
+        return;
+    }
+    if (folders->listed != NULL && clock_mono_ns() - folders->listed_ns > LISTING_KEPT_NS) {
+        gate_listing_forget(folders);
+        (void)malloc_trim(0);
+    }
+    pthread_mutex_unlock(&folders->listing_mutex);
+}
+
+/* ---- replies ---- */
+
+/* With the mutex held. */
+static void send_reply(struct gate_folders *folders, const char *subject, const struct strbuf *body)
+{
+    if (!folders->is_closed && !body->has_failed && subject[0] != '\0') {
+        folders->options.send(folders->options.context, subject, body);
+    }
+}
+
+/* With the mutex held. */
+static void send_problem(struct gate_folders *folders, const char *subject, const char *problem,
+                         const char *retry)
+{
+    char clean[WATCHER_PROBLEM_BYTES];
+    struct strbuf body;
+    (void)text_clean(clean, sizeof(clean), problem, strlen(problem));
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "server", folders->options.server);
+    json_text(&out, "problem", clean);
+    json_text_if_any(&out, "retry", retry);
+    json_close(&out, '}');
+    send_reply(folders, subject, &body);
+    strbuf_destroy(&body);
+}
+
+void gate_job_reply(struct gate_job *job, const struct strbuf *body)
+{
+    pthread_mutex_lock(&job->folders->mutex);
+    send_reply(job->folders, job->reply, body);
+    job->reply[0] = '\0';
+    job->fetch.chunk++;
+    pthread_mutex_unlock(&job->folders->mutex);
+}
+
+void gate_job_refuse(struct gate_job *job, const char *problem, const char *retry)
+{
+    pthread_mutex_lock(&job->folders->mutex);
+    send_problem(job->folders, job->reply, problem, retry);
+    job->reply[0] = '\0';
+    job->fetch.stamp[0] = '\0'; /* no request finds it any more */
+    pthread_mutex_unlock(&job->folders->mutex);
+}
+
+bool gate_job_await_request(struct gate_job *job)
+{
+    struct gate_folders *folders = job->folders;
+    const struct timespec until = clock_after_ns(REQUEST_WAIT_NS);
+    pthread_mutex_lock(&folders->mutex);
+    while (job->reply[0] == '\0' && !folders->is_closed &&
+           pthread_cond_timedwait(&folders->changed, &folders->mutex, &until) == 0) {
+    }
+    bool is_requested = job->reply[0] != '\0' && !folders->is_closed;
+    pthread_mutex_unlock(&folders->mutex);
+    return is_requested;
+}
+
+/* ---- requests ---- */
+
+static void *run_job(void *context)
+{
+    struct gate_job *job = context;
+    struct gate_folders *folders = job->folders;
+    job->work(job);
+    pthread_mutex_lock(&folders->mutex);
+    send_problem(folders, job->reply, "the transfer has ended", NULL);
+    struct gate_job **link = &folders->jobs;
+    while (*link != job) {
+        link = &(*link)->next;
+    }
+    *link = job->next;
+    bool is_last_user = folders->is_closed && folders->jobs == NULL;
+    pthread_mutex_unlock(&folders->mutex);
+    free(job);
+    if (is_last_user) {
+        destroy(folders);
+    }
+    (void)malloc_trim(0);
+    return NULL;
+}
+
+/* With the mutex held. */
+static void start_job(struct gate_folders *folders, const struct gate_job *wanted, size_t most,
+                      const struct gate_request *request)
+{
+    size_t count = 0, room = request->max_payload;
+    pthread_t thread;
+    for (const struct gate_job *other = folders->jobs; other != NULL; other = other->next) {
+        count += other->work == wanted->work ? 1 : 0;
+    }
+    struct gate_job *job = count < most ? malloc(sizeof(*job)) : NULL;
+    if (job != NULL) {
+        *job = *wanted;
+        job->folders = folders;
+        job->next = folders->jobs;
+        job->reply_bytes_most = room < REPLY_BYTES_LEAST  ? REPLY_BYTES_LEAST
+                                : room > REPLY_BYTES_MOST ? REPLY_BYTES_MOST
+                                                          : room;
+        text_copy(job->reply, sizeof(job->reply), request->reply);
+    }
+    if (job == NULL || thread_start(&thread, run_job, job, NULL) != ST_OK) {
+        free(job);
+        send_problem(folders, request->reply, "it is serving other requests", "busy");
+        return;
+    }
+    pthread_detach(thread);
+    folders->jobs = job;
+}
+
+void gate_folders_list(struct gate_folders *folders, const struct gate_request *request)
+{
+    const struct gate_job job = {.work = gate_listing_work,
+                                 .skip = json_u64(request->body, "skip")};
+    pthread_mutex_lock(&folders->mutex);
+    start_job(folders, &job, LISTINGS_MOST, request);
+    pthread_mutex_unlock(&folders->mutex);
+}
+
+static bool is_same_transfer(const struct watcher_fetch *a, const struct watcher_fetch *b)
+{
+    return memcmp(a->key, b->key, sizeof(a->key)) == 0 && strcmp(a->stamp, b->stamp) == 0 &&
+           strcmp(a->stream, b->stream) == 0 && strcmp(a->account_key, b->account_key) == 0;
+}
+
+void gate_folders_fetch(struct gate_folders *folders, const struct gate_request *request)
+{
+    struct gate_job wanted = {.work = gate_transfer_work};
+    bool is_valid = watcher_fetch_parse(request->body, &wanted.fetch);
+    pthread_mutex_lock(&folders->mutex);
+    struct gate_job *job = folders->jobs;
+    while (job != NULL && !is_same_transfer(&job->fetch, &wanted.fetch)) {
+        job = job->next;
+    }
+    if (!is_valid) {
+        send_problem(folders, request->reply, "the request is malformed", NULL);
+    } else if (job == NULL && wanted.fetch.chunk == 0) {
+        start_job(folders, &wanted, TRANSFERS_MOST, request);
+    } else if (job == NULL || job->fetch.chunk != wanted.fetch.chunk || job->reply[0] != '\0') {
+        send_problem(folders, request->reply, "it has no transfer at that chunk", NULL);
+    } else {
+        text_copy(job->reply, sizeof(job->reply), request->reply);
+        pthread_cond_broadcast(&folders->changed);
+    }
+    pthread_mutex_unlock(&folders->mutex);
+}
