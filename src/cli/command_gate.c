@@ -11,6 +11,7 @@
 #include "commands.h"
 #include "config/config.h"
 #include "config/secret.h"
+#include "failover/run/domain_watcher.h"
 #include "farshore/base/duration.h"
 #include "gate/gate.h"
 #include "gate/gate_print.h"
@@ -115,6 +116,20 @@ static int check_regions(const struct config *config, const char *own)
     return 0;
 }
 
+static enum fs_status watch_domain(const struct gate_options *gate, struct err *err)
+{
+    struct gate_store store;
+    const struct domain_watcher_options watcher = {.config = gate->config,
+                                                   .region = gate->region,
+                                                   .folder = store.aside,
+                                                   .out = gate->out,
+                                                   .is_ending = &is_ending};
+    enum fs_status status = gate_store_locate(&store, gate->store, err);
+    status = status == ST_OK ? domain_watcher_run(&watcher, err) : status;
+    gate_store_end(&store);
+    return status;
+}
+
 static enum fs_status watch(const struct gate_options *gate, struct err *err)
 {
     const struct sigaction action = {.sa_handler = on_signal};
@@ -122,7 +137,9 @@ static enum fs_status watch(const struct gate_options *gate, struct err *err)
     (void)sigaction(SIGINT, &action, NULL);
     (void)signal(SIGHUP, SIG_IGN);
     (void)signal(SIGPIPE, SIG_IGN);
-    return gate_watch(gate, &is_ending, err);
+    return config_strategy(gate->config)->fence == FENCE_ON_RETURN
+               ? watch_domain(gate, err)
+               : gate_watch(gate, &is_ending, err);
 }
 
 static int pass_gate(const struct options *options, const char *key, bool is_watcher)
@@ -142,9 +159,9 @@ static int pass_gate(const struct options *options, const char *key, bool is_wat
     int code = load_config(options, &config);
     bool is_needless = code == 0 && config_strategy(&config)->fence == FENCE_ON_RETURN;
     code = code == 0 && !is_needless ? check_regions(&config, args->region) : code;
-    if (is_needless) {
+    if (is_needless && !is_watcher) {
         (void)puts("farshore gate: across JetStream domains the gate changes nothing, and the "
-                   "watchdog fences the old origins; the server may start");
+                   "watcher fences the old origins; the server may start");
     } else if (code == 0 && (is_watcher ? watch(&gate, &err) : gate_run(&gate, &err)) != ST_OK) {
         code = command_fail(err.status == ST_INVALID ? EXIT_CONFIG : EXIT_REFUSED, "gate: %s",
                             err.text);

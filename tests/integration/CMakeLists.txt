@@ -245,6 +245,7 @@ set_tests_properties(recorded_situations PROPERTIES LABELS "golden;not-tsan" TIM
 fs_lab_test(domains_readiness domains/readiness.py 90 RUNS farshore PARTS)
 fs_lab_test(domains_verdict domains/verdict.py 70 RUNS farshore PARTS)
 fs_lab_test(domains_writers domains/writers.py 70 RUNS farshore PARTS)
+fs_lab_test(domains_watcher domains/watcher.py 90 RUNS farshore PARTS)
 fs_lab_test(domains_failover domains/failover.py 120 RUNS farshore stop_at PARTS)
 fs_lab_test(domains_failback domains/failback.py 120 RUNS farshore stop_at PARTS)
 fs_lab_test(domains_declaring domains/declaring.py 120 RUNS farshore PARTS)

@@ -8,7 +8,6 @@
  */
 #include "domain_watcher.h"
 
-#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -22,8 +21,6 @@
 #define OPERATOR "watcher"
 #define REASON "the server's watcher fences the origins that a failover has replaced"
 
-static volatile sig_atomic_t is_ended;
-
 struct watcher {
     const struct domain_watcher_options *options;
     const char *to;
@@ -31,16 +28,10 @@ struct watcher {
     struct journal *journal;
 };
 
-static void on_signal(int number)
-{
-    (void)number;
-    is_ended = 1;
-}
-
 static bool is_over(void *context)
 {
-    (void)context;
-    return is_ended != 0;
+    const struct watcher *watcher = context;
+    return *watcher->options->is_ending != 0;
 }
 
 static void print_line(void *context, const char *line)
@@ -126,7 +117,6 @@ enum fs_status domain_watcher_run(const struct domain_watcher_options *options, 
     struct config config = *options->config;
     const struct operator_options servers = {
         .config = &config, .name = OPERATOR, .run = options->region, .cancel_fd = -1};
-    const struct sigaction action = {.sa_handler = on_signal};
     struct operator_link *link = NULL;
     struct err why = {0};
     if (watcher.to == NULL) {
@@ -138,8 +128,6 @@ enum fs_status domain_watcher_run(const struct domain_watcher_options *options, 
     }
     config.has_no_system_account = true; /* these servers tell a login its account */
     (void)gethostname(watcher.host, sizeof(watcher.host) - 1);
-    (void)sigaction(SIGTERM, &action, NULL);
-    (void)sigaction(SIGINT, &action, NULL);
     enum fs_status status = operator_open(&link, &servers, &why) == ST_OK
                                 ? watch(&watcher, operator_api(link), err)
                                 : err_set(err, ST_INVALID, "%s", why.text);

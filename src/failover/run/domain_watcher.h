@@ -10,6 +10,7 @@
 #ifndef FARSHORE_FAILOVER_DOMAIN_WATCHER_H
 #define FARSHORE_FAILOVER_DOMAIN_WATCHER_H
 
+#include <signal.h>
 #include <stdio.h>
 
 #include "config/config_types.h"
@@ -20,9 +21,10 @@ struct domain_watcher_options {
     const char *region;          /* the server's */
     const char *folder;          /* gets the folder `keepers`, at the first fence */
     FILE *out;                   /* gets a line for each change */
+    const volatile sig_atomic_t *is_ending;
 };
 
-/* Run until SIGTERM or SIGINT. ST_INVALID is an error of the configuration. */
+/* Run until *is_ending is set. ST_INVALID is an error of the configuration. */
 enum fs_status domain_watcher_run(const struct domain_watcher_options *options, struct err *err);
 
 #endif
