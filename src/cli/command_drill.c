@@ -37,7 +37,7 @@ static const struct option_spec own_table[] = {
      OWN(lab.accounts)},
     {"--no-keep-names", NULL, "fail over without keeping stream names, as on nats-server 2.9",
      OWN(has_no_names)},
-    {"--no-gate", NULL, "the lab's servers start without `farshore gate`", OWN(lab.has_no_gate)},
+    {"--no-gate", NULL, "the lab's servers start without gates and watchers", OWN(lab.has_no_gate)},
     {"--kubernetes", NULL,
      "region-loss includes Kubernetes (default: if its programs are installed)",
      OWN(lab.has_kubernetes)},

@@ -24,7 +24,7 @@ static const struct option_spec own_table[] = {
      OWN(has_no_dns)},
     {"--keep-names", NULL, "applications that bind by name, and failovers that keep stream names",
      OWN(keeps_names)},
-    {"--no-gate", NULL, "start the lab's servers without `farshore gate`", OWN(has_no_gate)},
+    {"--no-gate", NULL, "start the lab's servers without gates and watchers", OWN(has_no_gate)},
     {"--auth", "MODE", "the lab's authentication: password (default) or operator", OWN(auth)},
     {"--tls", NULL, "the lab's clients connect over TLS", OWN(has_tls)},
     {"--accounts", "N", "the number of application accounts in the lab, 1 (default) to 8",

@@ -31,7 +31,8 @@ struct lab_options {
     struct option_number accounts;      /* application accounts, 1 (default) to 8 */
     bool keeps_names;        /* applications that bind by name; ignored before nats-server 2.10 */
     bool has_single_replica; /* with keeps_names: also a stream and a KV bucket with one replica */
-    bool has_no_gate;        /* else the servers of rg1 and rg2 start through `farshore gate` */
+    bool has_no_gate;        /* else the servers of rg1 and rg2 have gates and watchers */
+    bool has_no_tails;       /* else, with keeps_names, each origin has a tail mirror */
     bool has_kubernetes;     /* a cluster in rg1 and in rg2; the lab then takes 128 ports */
     bool has_velero, has_secrets, has_argocd; /* each implies has_kubernetes */
 };

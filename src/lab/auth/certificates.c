@@ -30,14 +30,15 @@ static const struct extension ca_extensions[] = {
     {.value = NULL},
 };
 
-/* 127.0.1.1 and 127.0.2.1 are the addresses at which DNS finds rg1 and rg2. */
+/* The addresses are those of layout_address() and layout_exit_address(). */
 static const struct extension server_extensions[] = {
     {.nid = NID_basic_constraints, .value = "critical,CA:FALSE"},
     {.nid = NID_key_usage, .value = "critical,digitalSignature"},
     {.nid = NID_ext_key_usage, .value = "serverAuth"},
     {.nid = NID_authority_key_identifier, .value = "keyid"},
     {.nid = NID_subject_alt_name,
-     .value = "IP:127.0.0.1,IP:127.0.1.1,IP:127.0.2.1,DNS:localhost,DNS:" LAB_NATS_HOST},
+     .value = "IP:127.0.0.1,IP:127.0.1.1,IP:127.0.2.1,IP:127.0.1.2,IP:127.0.2.2,"
+              "DNS:localhost,DNS:" LAB_NATS_HOST},
     {.value = NULL},
 };
 

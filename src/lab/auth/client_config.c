@@ -3,7 +3,8 @@
  *
  * How:   the default lab names its logins in each region. Any other lab names them once, in the
  *        shared `nats` section and as lists, so that both forms of the configuration are in use.
- * Rules: all URLs go through the proxy, as the site `here`. The configuration holds no secret.
+ * Rules: the operator's URLs go through the proxy as the site `here`, and a gate's as its own region.
+ *        The configurations hold no secret.
  * See:   docs/CONFIG.md; docs/LAB.md
  */
 #include "client_config.h"
@@ -37,7 +38,7 @@ static void put_login(struct strbuf *out, const struct lab_layout *layout, const
     strbuf_put(out, "}\n");
 }
 
-static void put_shared_section(struct strbuf *out, const struct lab_layout *layout)
+static void begin_shared_section(struct strbuf *out, const struct lab_layout *layout)
 {
     struct lab_login login;
 
@@ -48,6 +49,19 @@ static void put_shared_section(struct strbuf *out, const struct lab_layout *layo
         strbuf_put_json(out, login.ca);
         strbuf_put(out, "}\n");
     }
+}
+
+static void put_app_logins(struct strbuf *out, const struct lab_layout *layout)
+{
+    strbuf_put(out, "    app:\n");
+    for (int i = 0; i < layout_account_count(layout); i++) {
+        put_login(out, layout, "      -", lab_accounts[i].app_user);
+    }
+}
+
+static void put_shared_section(struct strbuf *out, const struct lab_layout *layout)
+{
+    begin_shared_section(out, layout);
     put_login(out, layout, "  view:", "view");
     strbuf_put(out, "  observe:\n");
     for (int i = 0; i < layout_account_count(layout); i++) {
@@ -55,13 +69,11 @@ static void put_shared_section(struct strbuf *out, const struct lab_layout *layo
     }
     strbuf_put(out, "  operator:\n");
     put_login(out, layout, "    sys:", "sys");
-    strbuf_put(out, "    app:\n");
-    for (int i = 0; i < layout_account_count(layout); i++) {
-        put_login(out, layout, "      -", lab_accounts[i].app_user);
-    }
+    put_app_logins(out, layout);
 }
 
-static void put_region(struct strbuf *out, const struct lab_layout *layout, int region)
+static void begin_region(struct strbuf *out, const struct lab_layout *layout, int region,
+                         const char *address, enum lab_port port)
 {
     const struct lab_region *at = &layout->regions[region];
 
@@ -71,10 +83,15 @@ static void put_region(struct strbuf *out, const struct lab_layout *layout, int 
     }
     strbuf_put(out, "    nats:\n      urls: [");
     for (int n = 0; n < at->node_count; n++) {
-        strbuf_printf(out, "%s\"%s://127.0.0.1:%d\"", n > 0 ? ", " : "", login_scheme(layout),
-                      layout_node_port(layout, at->first_node + n, LAB_PORT_WAN_CLIENT));
+        strbuf_printf(out, "%s\"%s://%s:%d\"", n > 0 ? ", " : "", login_scheme(layout), address,
+                      layout_node_port(layout, at->first_node + n, port));
     }
     strbuf_put(out, "]\n");
+}
+
+static void put_region(struct strbuf *out, const struct lab_layout *layout, int region)
+{
+    begin_region(out, layout, region, "127.0.0.1", LAB_PORT_WAN_CLIENT);
     if (!has_shared_section(layout)) {
         put_login(out, layout, "      view:", "view");
         put_login(out, layout, "      observe:", "observe");
@@ -91,6 +108,32 @@ static void put_region(struct strbuf *out, const struct lab_layout *layout, int 
     }
 }
 
+static enum fs_status write_gate_config(const struct lab_layout *layout, int own, struct err *err)
+{
+    char address[LAB_NAME_BYTES], name[2 * LAB_NAME_BYTES];
+    struct strbuf out;
+
+    strbuf_init(&out, alloc_heap());
+    strbuf_put(&out,
+               "# Written by `farshore lab up`, for a region's gates and watchers.\nversion: 1\n");
+    begin_shared_section(&out, layout);
+    if (layout->has_gate) {
+        put_login(&out, layout, "  view:", "gate");
+        strbuf_put(&out, "lock: {region: rg2}\n");
+    } else {
+        strbuf_put(&out, "  operator:\n");
+        put_app_logins(&out, layout);
+    }
+    strbuf_put(&out, "regions:\n");
+    layout_exit_address(own, address);
+    for (int i = 0; i < layout->region_count; i++) {
+        begin_region(&out, layout, i, i == own ? "127.0.0.1" : address,
+                     i == own ? LAB_PORT_CLIENT : LAB_PORT_WAN_CLIENT);
+    }
+    (void)snprintf(name, sizeof(name), "gate-%s.yaml", layout->regions[own].name);
+    return dir_write_text(layout->dir, name, &out, err);
+}
+
 enum fs_status client_config_write(const struct lab_layout *layout, struct err *err)
 {
     struct strbuf out;
@@ -102,6 +145,9 @@ enum fs_status client_config_write(const struct lab_layout *layout, struct err *
     if (status == ST_OK && layout_has_dns(layout)) {
         status =
             dir_write(layout->dir, "password.tsig", LAB_TSIG_KEY, sizeof(LAB_TSIG_KEY) - 1, err);
+    }
+    for (int i = 0; status == ST_OK && layout->has_watchers && i < LAB_ENDPOINTS; i++) {
+        status = write_gate_config(layout, i, err);
     }
     if (status != ST_OK) {
         return status;

@@ -7,7 +7,7 @@
 #include "farshore/base/err.h"
 #include "lab/env/layout.h"
 
-/* Write DIR/farshore.yaml, and the keys of its DNS providers. */
+/* Write DIR/farshore.yaml, the keys of its DNS providers, and the gates' DIR/gate-REGION.yaml. */
 enum fs_status client_config_write(const struct lab_layout *layout, struct err *err);
 
 /* Write DIR/nats/context/USER-REGION.json for `sys` and each account's application user. */

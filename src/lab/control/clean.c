@@ -61,6 +61,9 @@ enum fs_status clean_dir(const char *dir, struct err *err)
     for (int i = 0; i < layout.node_count; i++) {
         remove_name(dir, "", layout.nodes[i].name, ".conf", &first, err);
     }
+    for (int i = 0; i < LAB_ENDPOINTS; i++) {
+        remove_name(dir, "gate-", layout.regions[i].name, ".yaml", &first, err);
+    }
     if (first == ST_OK) {
         remove_name(dir, "", "lab.conf", "", &first, err);
     }

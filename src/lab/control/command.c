@@ -132,8 +132,9 @@ static const struct option_spec up_options[] = {
     {"--single-replica", NULL,
      "--keep-names, and also a stream and a KV bucket with one replica\nand no tail mirror",
      ARG(lab.has_single_replica)},
-    {"--no-gate", NULL, "start the servers of rg1 and rg2 without `farshore gate`",
+    {"--no-gate", NULL, "start the servers of rg1 and rg2 without gates and watchers",
      ARG(lab.has_no_gate)},
+    {"--no-tail-mirrors", NULL, "with --keep-names, create no tail mirrors", ARG(lab.has_no_tails)},
     {"--kubernetes", NULL,
      "run a Kubernetes control plane with simulated nodes in rg1 and rg2\n"
      "(programs: $FARSHORE_KUBERNETES, else those of scripts/kubernetes)",

@@ -3,13 +3,15 @@
  *
  * Why:   `lab status` must distinguish an injected fault from a crash, so is_ending records that an
  *        exit was requested.
- * How:   a server's gate stands in for the server until it exits, so every fault reaches it.
+ * How:   a server's gate stands in for the server until it exits, so every fault reaches it. Its
+ *        watcher shares its machine, and so its faults.
  * Rules: a server is a child of this process, and dies with it (process.h).
  */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include "farshore/base/file.h"
 #include "farshore/base/log.h"
@@ -19,6 +21,7 @@
 
 /* An API server whose etcd is gone, or that has open watches, takes a minute to shut down. */
 #define KUBE_GRACE_S 5.
+#define WATCHER_EXIT_MS 5000
 #define GATE_WAIT "5s" /* for another region to answer */
 
 static void on_grace_over(struct ev_loop *loop, ev_timer *timer, int events)
@@ -43,8 +46,9 @@ void node_store(const struct supervisor *supervisor, int index, char out[NODE_PA
                    node->name);
 }
 
-/* Start a NATS server, or its gate. Both write to the server's log. */
-static enum fs_status spawn_nats(struct supervisor *supervisor, int index, struct err *err)
+/* Start a NATS server, its gate or its watcher. The first two write to the server's log. */
+static enum fs_status spawn_nats(struct supervisor *supervisor, int index, bool is_watcher,
+                                 struct err *err)
 {
     const struct lab_layout *layout = &supervisor->layout;
     struct supervised_node *node = &supervisor->nodes[index];
@@ -53,23 +57,40 @@ static enum fs_status spawn_nats(struct supervisor *supervisor, int index, struc
     char config[NODE_PATH_BYTES], yaml[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
     char store[NODE_PATH_BYTES], server_name[LAB_SERVER_NAME_BYTES];
     const char *server[] = {"nats-server", "-c", config, NULL};
-    const char *gate[] = {"farshore", "gate",   "--config",  yaml,     "--store", store, "--region",
-                          region,     "--name", server_name, "--wait", GATE_WAIT, NULL};
-    struct process_spawn spawn = {.path = node->is_in_gate ? "/proc/self/exe" : layout->nats_server,
-                                  .argv = node->is_in_gate ? gate : server,
+    const char *gate[] = {"farshore", "gate",      is_watcher ? "watch" : "--wait=" GATE_WAIT,
+                          "--config", yaml,        "--store",
+                          store,      "--region",  region,
+                          "--name",   server_name, NULL};
+    bool is_server = !is_watcher && !node->is_in_gate;
+    struct process_spawn spawn = {.path = is_server ? layout->nats_server : "/proc/self/exe",
+                                  .argv = is_server ? server : gate,
                                   .stdin_fd = -1,
                                   .stdout_fd = -1,
                                   .stderr_fd = -1,
                                   .log_path = log};
 
     (void)snprintf(config, sizeof(config), "%s/%s.conf", layout->dir, name);
-    (void)snprintf(yaml, sizeof(yaml), "%s/farshore.yaml", layout->dir);
-    (void)snprintf(log, sizeof(log), "%s/logs/%s.log", layout->dir, name);
+    (void)snprintf(yaml, sizeof(yaml), "%s/gate-%s.yaml", layout->dir, region);
+    (void)snprintf(log, sizeof(log), "%s/logs/%s%s.log", layout->dir, name,
+                   is_watcher ? "-watcher" : "");
     node_store(supervisor, index, store);
     layout_server_name(layout, index, server_name);
     (void)dir_make(store);
+    if (is_watcher) {
+        return process_spawn(&spawn, "watcher", &node->watcher, err);
+    }
     enum fs_status status = server_config_write(layout, index, store, err);
     return status == ST_OK ? process_spawn(&spawn, name, &node->process, err) : status;
+}
+
+/* The wait is short, and keeps the watcher out of a store that is wiped or watched anew. The loop
+ * reaps it. */
+static void kill_watcher(struct supervised_node *node)
+{
+    if (process_signal(&node->watcher, SIGKILL)) {
+        (void)process_wait_gone(&node->watcher, WATCHER_EXIT_MS);
+    }
+    memset(&node->watcher, 0, sizeof(node->watcher));
 }
 
 static enum fs_status spawn_kube(const struct lab_layout *layout, int index, struct process_id *out,
@@ -101,7 +122,7 @@ static enum fs_status launch(struct supervisor *supervisor, int index, bool is_g
     enum fs_status status =
         index >= supervisor->layout.server_count
             ? spawn_kube(&supervisor->layout, index, &node->process, err)
-        : dns < 0 ? spawn_nats(supervisor, index, err)
+        : dns < 0 ? spawn_nats(supervisor, index, false, err)
                   : dns_start(&supervisor->layout, (enum lab_dns)dns, &node->process, err);
     if (status != ST_OK) {
         node->is_in_gate = false;
@@ -140,6 +161,11 @@ static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int events)
         if (launch(supervisor, index, false, &err) == ST_OK && was_frozen) {
             (void)node_signal(supervisor, index, SIGSTOP);
         }
+    } else if (node->state == NODE_EXITED && process_is_alive(&node->watcher) &&
+               WIFSIGNALED(node->exit_status) && WTERMSIG(node->exit_status) == SIGKILL) {
+        log_write(LOG_LEVEL_INFO, "lab", "%s was killed, and starts again",
+                  supervisor->layout.nodes[index].name);
+        (void)node_start(supervisor, index, &err);
     } else if (node->state == NODE_EXITED) {
         log_write(LOG_LEVEL_ERROR, "lab", "%s %s, wait status %d",
                   supervisor->layout.nodes[index].name,
@@ -173,7 +199,13 @@ enum fs_status node_start(struct supervisor *supervisor, int index, struct err *
         }
         node->is_wipe_wanted = false;
     }
-    return launch(supervisor, index, layout_is_gated(&supervisor->layout, index), err);
+    enum fs_status status =
+        layout_is_watched(&supervisor->layout, index) && !process_is_alive(&node->watcher)
+            ? spawn_nats(supervisor, index, true, err)
+            : ST_OK;
+    return status == ST_OK
+               ? launch(supervisor, index, layout_is_gated(&supervisor->layout, index), err)
+               : status;
 }
 
 void node_end(struct supervisor *supervisor, int index, int signal_number)
@@ -181,12 +213,13 @@ void node_end(struct supervisor *supervisor, int index, int signal_number)
     struct supervised_node *node = &supervisor->nodes[index];
 
     node->is_start_wanted = false;
+    (void)process_signal(&node->process, signal_number);
+    kill_watcher(node);
     if (!node_is_alive(node)) {
         node->state = NODE_STOPPED;
         return;
     }
     node->is_ending = true;
-    (void)process_signal(&node->process, signal_number);
     if (index >= supervisor->layout.server_count) {
         ev_timer_start(supervisor->loop, &node->grace);
     }
@@ -201,6 +234,7 @@ bool node_signal(struct supervisor *supervisor, int index, int signal_number)
         (!process_signal(&node->process, signal_number) && !node->is_in_gate)) {
         return false;
     }
+    (void)process_signal(&node->watcher, signal_number);
     node->state = signal_number == SIGSTOP ? NODE_FROZEN : NODE_RUNNING;
     return true;
 }

@@ -43,6 +43,7 @@ static void put_nodes(struct json_out *out, const struct supervisor *supervisor)
         json_text(out, "state", node_state_text(state));
         json_bool(out, "ending", state->is_ending);
         json_bool(out, "in_gate", state->is_in_gate);
+        json_int(out, "watcher_pid", process_is_alive(&state->watcher) ? state->watcher.pid : 0);
         json_text(out, "server_name", server_name);
         json_text(out, "store", store);
         json_int(out, "client_port", layout_node_port(layout, i, LAB_PORT_CLIENT));

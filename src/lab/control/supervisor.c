@@ -43,6 +43,9 @@ void supervisor_save_processes(struct supervisor *supervisor)
     for (int i = 0; i < layout_process_count(&supervisor->layout); i++) {
         ids[count++] = supervisor->nodes[i].process;
     }
+    for (int i = 0; i < supervisor->layout.node_count; i++) {
+        ids[count++] = supervisor->nodes[i].watcher;
+    }
     for (int i = 0; i < supervisor->layout.region_count; i++) {
         ids[count++] = supervisor->disks[i].holder;
     }
@@ -69,39 +72,38 @@ void supervisor_update_ports(struct supervisor *supervisor)
     }
 }
 
-/* The region whose client port this is, behind the proxy; -1 for a gateway's port. */
-static int find_client_region(const struct lab_layout *layout, int port)
-{
-    for (int i = 0; i < layout->node_count; i++) {
-        if (port == layout_node_port(layout, i, LAB_PORT_WAN_CLIENT)) {
-            return layout->nodes[i].region;
-        }
-    }
-    return -1;
-}
-
-/*
- * A gateway connection comes from the region of the server that owns its other end. A client comes
- * from `here`, except a gate that queries another region: it must feel its own region's faults.
- */
+/* A gateway connection comes from the region of the server that owns its other end. */
 static int identify_source(void *context, int peer_port, int local_port)
 {
     const struct supervisor *supervisor = context;
     const struct lab_layout *layout = &supervisor->layout;
-    int target = find_client_region(layout, local_port);
     pid_t pids[LAB_NODES_MAX];
-    bool is_any = false;
 
     for (int i = 0; i < layout->node_count; i++) {
-        const struct supervised_node *node = &supervisor->nodes[i];
-        bool is_candidate = target < 0 || (node->is_in_gate && layout->nodes[i].region != target);
-        pids[i] = is_candidate ? node->process.pid : 0;
-        is_any = is_any || is_candidate;
+        pids[i] = supervisor->nodes[i].process.pid;
     }
-    int owner =
-        is_any ? peer_find_owner(peer_socket_inode(peer_port, local_port), pids, layout->node_count)
-               : -1;
-    return owner >= 0 ? layout->nodes[owner].region : target >= 0 ? layout_here(layout) : -1;
+    int owner = peer_find_owner(peer_socket_inode(peer_port, local_port), pids, layout->node_count);
+    return owner >= 0 ? layout->nodes[owner].region : -1;
+}
+
+/* Clients come from `here`, except gates and watchers, which must feel their own region's faults. */
+static enum fs_status open_client_ports(struct supervisor *supervisor, int node, struct err *err)
+{
+    const struct lab_layout *layout = &supervisor->layout;
+    int region = layout->nodes[node].region;
+    int port = layout_node_port(layout, node, LAB_PORT_WAN_CLIENT);
+    int target = layout_node_port(layout, node, LAB_PORT_CLIENT);
+    enum fs_status status =
+        proxy_listen(supervisor->proxy, LOOPBACK, port, layout_here(layout), region, target, err);
+
+    for (int from = 0; layout->has_watchers && from < LAB_ENDPOINTS && status == ST_OK; from++) {
+        char address[LAB_NAME_BYTES];
+        layout_exit_address(from, address);
+        if (from != region) {
+            status = proxy_listen(supervisor->proxy, address, port, from, region, target, err);
+        }
+    }
+    return status;
 }
 
 /* Listen on each region's public address, to which DNS points, for its servers and application. */
@@ -142,11 +144,7 @@ static enum fs_status open_proxy(struct supervisor *supervisor, struct err *err)
         status = proxy_listen(supervisor->proxy, LOOPBACK,
                               layout_node_port(layout, i, LAB_PORT_WAN_GATEWAY), PROXY_IDENTIFY,
                               region, layout_node_port(layout, i, LAB_PORT_GATEWAY), err);
-        if (status == ST_OK) {
-            status = proxy_listen(supervisor->proxy, LOOPBACK,
-                                  layout_node_port(layout, i, LAB_PORT_WAN_CLIENT), PROXY_IDENTIFY,
-                                  region, layout_node_port(layout, i, LAB_PORT_CLIENT), err);
-        }
+        status = status == ST_OK ? open_client_ports(supervisor, i, err) : status;
     }
     for (int i = 0; i < LAB_ENDPOINTS && status == ST_OK; i++) {
         status = proxy_listen(supervisor->proxy, LOOPBACK, layout_endpoint_wan_port(layout, i),

@@ -35,6 +35,7 @@ struct supervisor;
 struct supervised_node {
     struct supervisor *supervisor;
     struct process_id process;
+    struct process_id watcher; /* `farshore gate watch`, on the server's machine */
     enum node_state state;
     bool is_ending;       /* was signalled to exit, and still runs */
     bool is_start_wanted; /* start it again when it has ended */

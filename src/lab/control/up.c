@@ -92,7 +92,8 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
     }
     layout_build(layout, topology);
     layout->keeps_names = options->keeps_names || options->has_single_replica;
-    layout->has_gate = !options->has_no_gate;
+    layout->has_gate = layout->has_watchers = !options->has_no_gate;
+    layout->has_no_tails = options->has_no_tails;
     if (layout_has_domains(layout)) {
         if (options->has_single_replica) {
             return err_set(err, ST_INVALID,

@@ -10,6 +10,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/core/pull_log.h"
+#include "farshore/core/watcher_report.h"
 
 #define FURTHER_ACCOUNT(n)                                                                         \
     {                                                                                              \
@@ -80,9 +81,18 @@ static const struct lab_user view_user = {
     .name = "view",
     .account = LAB_SYSTEM_ACCOUNT,
     .publish = {"$SYS.REQ.SERVER.PING", "$SYS.REQ.SERVER.PING.>", "$SYS.REQ.USER.INFO",
-                "farshore.told.run", "farshore.told.lock", "farshore.told.state.>"},
+                "farshore.told.run", "farshore.told.lock", "farshore.told.state.>",
+                WATCHER_STATUS_SUBJECT},
     .subscribe = {"_INBOX.>", "$SYS.SERVER.*.STATSZ", "$SYS.SERVER.*.SHUTDOWN",
                   "$SYS.SERVER.*.LAMEDUCK", "$JS.EVENT.ADVISORY.STREAM.>"},
+};
+
+static const struct lab_user gate_user = {
+    .name = "gate",
+    .account = LAB_SYSTEM_ACCOUNT,
+    .publish = {"$SYS.REQ.SERVER.*.JSZ", "$SYS.REQ.SERVER.*.HEALTHZ", "$SYS.REQ.USER.INFO",
+                "_INBOX.>"},
+    .subscribe = {"_INBOX.>", WATCHER_SUBJECTS},
 };
 
 /* What the observer needs in the account that has farshore's buckets. */
@@ -140,6 +150,7 @@ size_t accounts_users(int account_count, bool has_link_users, struct lab_user ou
 
     out[count++] = (struct lab_user){.name = "sys", .account = LAB_SYSTEM_ACCOUNT};
     out[count++] = view_user;
+    out[count++] = gate_user;
     for (int i = 0; i < account_count; i++) {
         out[count++] = (struct lab_user){.name = lab_accounts[i].app_user, .account = i};
         out[count++] = observe_user(i);

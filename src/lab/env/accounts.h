@@ -13,7 +13,7 @@
 #define LAB_SYSTEM_ACCOUNT (-1) /* in place of an application account's number */
 #define LAB_ORIGINS_MAX 2
 #define LAB_DURABLES_MAX 3
-#define LAB_USERS_MAX (2 + 3 * LAB_ACCOUNTS_MAX)
+#define LAB_USERS_MAX (3 + 3 * LAB_ACCOUNTS_MAX)
 #define LAB_SUBJECTS_MAX 20
 
 /* The JetStream domains differ from the regions' names, so that a confusion of the two fails. */

@@ -98,10 +98,15 @@ void layout_server_name(const struct lab_layout *layout, int node, char out[LAB_
     }
 }
 
+bool layout_is_watched(const struct lab_layout *layout, int node)
+{
+    return layout->has_watchers && node < layout->node_count &&
+           layout->nodes[node].region < LAB_ENDPOINTS;
+}
+
 bool layout_is_gated(const struct lab_layout *layout, int node)
 {
-    return layout->has_gate && node < layout->node_count &&
-           layout->nodes[node].region < LAB_ENDPOINTS;
+    return layout->has_gate && layout_is_watched(layout, node);
 }
 
 int layout_process_count(const struct lab_layout *layout)
@@ -220,6 +225,11 @@ int layout_addon_port(const struct lab_layout *layout, int region, enum lab_addo
            (1 + (int)addon) * LAB_PORTS_PER_ADDON + number;
 }
 
+void layout_exit_address(int region, char out[LAB_NAME_BYTES])
+{
+    (void)snprintf(out, LAB_NAME_BYTES, "127.0.%c.2", '1' + region);
+}
+
 void layout_address(int region, char out[LAB_NAME_BYTES])
 {
     (void)snprintf(out, LAB_NAME_BYTES, "127.0.%c.1", '1' + region);
@@ -281,7 +291,9 @@ static const struct {
 } flags[] = {{"tls", offsetof(struct lab_layout, has_tls)},
              {"keep_names", offsetof(struct lab_layout, keeps_names)},
              {"single_replica", offsetof(struct lab_layout, has_single_replica)},
-             {"gate", offsetof(struct lab_layout, has_gate)}};
+             {"gate", offsetof(struct lab_layout, has_gate)},
+             {"watchers", offsetof(struct lab_layout, has_watchers)},
+             {"no_tails", offsetof(struct lab_layout, has_no_tails)}};
 
 enum fs_status layout_save(const struct lab_layout *layout, struct err *err)
 {

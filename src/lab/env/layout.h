@@ -108,7 +108,7 @@ struct lab_layout {
     bool has_tls;
     bool keeps_names;        /* applications bind by name, and failovers keep the names */
     bool has_single_replica; /* the streams of control/orders.h */
-    bool has_gate;
+    bool has_gate, has_watchers, has_no_tails;
     bool has_kubernetes;
     bool has_addon[LAB_ADDONS];
     /* In operator mode: the public key of SYS, then of each application account. */
@@ -137,6 +137,9 @@ void layout_server_name(const struct lab_layout *layout, int node, char out[LAB_
 
 /* True for a server that starts through `farshore gate`. The arbiter has no streams. */
 bool layout_is_gated(const struct lab_layout *layout, int node);
+
+/* True for a server with `farshore gate watch` beside it. */
+bool layout_is_watched(const struct lab_layout *layout, int node);
 
 /* The rows of nodes[]: the servers and the Kubernetes processes. */
 int layout_process_count(const struct lab_layout *layout);
@@ -181,6 +184,9 @@ int layout_kube_port(const struct lab_layout *layout, int region, enum lab_kube_
 /* Each add-on has eight ports in each region; number is 0 to 7. */
 int layout_addon_port(const struct lab_layout *layout, int region, enum lab_addon addon,
                       int number);
+
+/* The address at which a region's gates and watchers reach the LAB_PORT_WAN_CLIENT of other regions. */
+void layout_exit_address(int region, char out[LAB_NAME_BYTES]);
 
 /* A region's public address and ports, to which DNS points. Only with DNS. */
 void layout_address(int region, char out[LAB_NAME_BYTES]);

@@ -13,8 +13,8 @@
 #include "farshore/base/spawn.h"
 #include "layout.h"
 
-/* The servers, the disk holders, the workers, the supervisor, the provisioner and the observer. */
-#define PROCESS_MAX (LAB_SERVERS_MAX + LAB_REGIONS_MAX + LAB_ACCOUNTS_MAX + 3)
+/* The servers, their watchers, the disk holders, the workers, the supervisor, the provisioner and the observer. */
+#define PROCESS_MAX (LAB_SERVERS_MAX + LAB_NODES_MAX + LAB_REGIONS_MAX + LAB_ACCOUNTS_MAX + 3)
 
 /* One process as the kernel knows it; pid 0 is none. */
 struct process_id {

@@ -290,7 +290,7 @@ static enum fs_status provision_through(const struct lab_layout *layout, int reg
             .login = &login,
             .account = &lab_accounts[i],
             .has_own_streams = i == 0,
-            .has_tail_mirrors = layout_has_apps(layout, 0) && is_shared,
+            .has_tail_mirrors = layout_has_apps(layout, 0) && is_shared && !layout->has_no_tails,
             .has_apps = layout_has_apps(layout, i),
             .has_single_replica = layout->has_single_replica && i == 0,
             .origin_cluster = layout->regions[0].name,

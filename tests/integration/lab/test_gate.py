@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""The lab's servers start through the gate, faults reach a gate that waits, and `rebuild` empties a store.
+"""The lab's servers start through the gate, faults reach a gate that waits and a watcher, and `rebuild` empties a store.
 
 Usage: test_gate.py FARSHORE
 """
+import os
+import signal
 import sys
 from pathlib import Path
 from typing import Any
@@ -42,6 +44,29 @@ def check_restart(lab: labs.Lab, say: labs.Say) -> None:
     say.check("no stream of this server was superseded" in log(lab), "its gate has read the store and asked the standby")
 
 
+def check_watcher(lab: labs.Lab, say: labs.Say) -> None:
+    def is_frozen(pid: int) -> bool:
+        return Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split()[0] == "T"
+
+    before = node(lab)
+    watcher = before["watcher_pid"]
+    say.check(all(row["watcher_pid"] for row in lab.status()["nodes"]), "each server has a watcher")
+    passes = log(lab).count("farshore gate:")
+    os.kill(before["pid"], signal.SIGKILL)
+    say.wait("a server that is killed as by its watcher passes its gate", lambda: log(lab).count("farshore gate:") > passes, 30)
+    wait_serving(lab, say, "and starts again")
+    say.check(node(lab)["watcher_pid"] == watcher, "its watcher has kept running")
+    lab.fault("stop", NODE)
+    say.wait("stop freezes the watcher", lambda: is_frozen(watcher), 5)
+    lab.fault("cont", NODE)
+    say.wait("cont thaws it", lambda: not is_frozen(watcher), 5)
+    lab.fault("kill", NODE)
+    say.check(not labs.is_alive(watcher), "kill ends it")
+    lab.fault("start", NODE)
+    wait_serving(lab, say, "the server is started")
+    say.check(node(lab)["watcher_pid"] not in (0, watcher), "with a new watcher")
+
+
 def check_rebuild(lab: labs.Lab, say: labs.Say) -> None:
     marker = Path(node(lab)["store"], "marker")
     marker.touch()
@@ -72,6 +97,7 @@ def main() -> None:
     say = labs.Say("gate")
     with labs.Lab(sys.argv[1], labs.nats_servers()[-1], say, "--topology", "3+3", "--rate", "0") as lab:
         check_restart(lab, say)
+        check_watcher(lab, say)
         check_rebuild(lab, say)
         check_faults_in_gate(lab, say)
 
