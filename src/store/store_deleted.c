@@ -13,10 +13,6 @@
 #define SET_MAGIC_AND_VERSION (22 | 2 << 8)
 #define SET_NODE_WORDS 32
 
-struct store_range {
-    uint64_t first, last;
-};
-
 void store_deleted_add(struct store_deleted *deleted, uint64_t first, uint64_t last)
 {
     if (last <= deleted->after_seq || last < first) {
@@ -79,6 +75,30 @@ bool store_deleted_has(struct store_deleted *deleted, uint64_t seq)
     }
     return bsearch(&seq, deleted->ranges, deleted->count, sizeof(*deleted->ranges), compare_seq) !=
            NULL;
+}
+
+bool store_deleted_find_rest(struct store_deleted *deleted, uint64_t first, uint64_t last,
+                             struct store_range *out)
+{
+    size_t low = 0;
+    if (deleted->count > 0 && !deleted->is_sorted) {
+        sort_and_merge(deleted);
+    }
+    for (size_t high = deleted->count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        bool is_before = deleted->ranges[middle].last < first;
+        low = is_before ? middle + 1 : low;
+        high = is_before ? high : middle;
+    }
+    for (; low < deleted->count && deleted->ranges[low].first <= first; low++) {
+        if (deleted->ranges[low].last >= last) {
+            return false;
+        }
+        first = deleted->ranges[low].last + 1;
+    }
+    bool is_cut = low < deleted->count && deleted->ranges[low].first <= last;
+    *out = (struct store_range){first, is_cut ? deleted->ranges[low].first - 1 : last};
+    return first <= last;
 }
 
 void store_deleted_destroy(struct store_deleted *deleted)

@@ -6,6 +6,10 @@
 
 #include "store_bytes.h"
 
+struct store_range {
+    uint64_t first, last;
+};
+
 /* Begin with zeros and after_seq. */
 struct store_deleted {
     uint64_t after_seq; /* sequences up to this one are of no interest, and take no memory */
@@ -16,6 +20,9 @@ struct store_deleted {
 
 void store_deleted_add(struct store_deleted *deleted, uint64_t first, uint64_t last);
 bool store_deleted_has(struct store_deleted *deleted, uint64_t seq);
+/* Find the first run of sequences from first to last that the set lacks. False if there is none. */
+bool store_deleted_find_rest(struct store_deleted *deleted, uint64_t first, uint64_t last,
+                             struct store_range *out);
 void store_deleted_destroy(struct store_deleted *deleted);
 
 struct store_index {

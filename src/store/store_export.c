@@ -22,6 +22,8 @@
 #include "farshore/core/stream_message.h"
 #include "store.h"
 #include "store_checksum.h"
+#include "store_consumers.h"
+#include "store_gaps.h"
 #include "store_log.h"
 #include "store_subject.h"
 
@@ -47,6 +49,7 @@ struct stream_export {
     } groups[GROUPS_MOST];
     size_t group_count;
     uint64_t first_seq, last_seq;
+    struct store_extent extent;
 
     struct strbuf published, subject, headers, line;
     uint64_t written_seq, count;
@@ -123,6 +126,12 @@ static void survey_record(void *context, const struct store_record *record)
         stored->anchor_seq = record->seq;
         stored->anchor_ns = record->at_ns;
     }
+    if (record->kind == STORE_MESSAGE) {
+        struct store_extent *extent = &survey->export->extent;
+        uint64_t bytes = store_record_bytes(record);
+        extent->bytes += bytes;
+        extent->largest = bytes > extent->largest ? bytes : extent->largest;
+    }
     if (record->kind == STORE_TOMBSTONE) {
         store_deleted_add(stored->deleted, record->seq, record->seq);
     } else if (record->kind == STORE_MESSAGE && survey->lowest_seq == 0) {
@@ -149,6 +158,7 @@ static void survey_blocks(struct stream_export *export)
         uint64_t found = survey_block(export, --export->first_block);
         lowest = found != 0 ? found : lowest;
     }
+    uint64_t bytes = export->extent.bytes;
     for (size_t i = 0; i < export->first_block; i++) {
         uint64_t found = survey_block(export, i);
         if (found != 0) {
@@ -156,6 +166,7 @@ static void survey_blocks(struct stream_export *export)
             break;
         }
     }
+    export->extent.bytes = bytes;
     lowest = lowest != 0 ? lowest : export->stored.last_seq + 1;
     export->first_seq = lowest > export->first_seq ? lowest : export->first_seq;
 }
@@ -198,10 +209,10 @@ static uint64_t replay_logs(struct stream_export *export, struct store_visitor v
     return last_seq;
 }
 
-static void ignore_record(void *context, const struct store_record *record)
+static void survey_proposed(void *context, const struct store_record *record)
 {
-    (void)context;
-    (void)record;
+    struct store_extent *extent = context;
+    extent->logged_seq = extent->logged_seq == 0 ? record->seq : extent->logged_seq;
 }
 
 static void survey_logs(struct stream_export *export)
@@ -212,7 +223,8 @@ static void survey_logs(struct stream_export *export)
         note(export, store_log_survey(&export->groups[i].log, path, path_name(path),
                                       export->folder.key, &export->err));
     }
-    export->last_seq = replay_logs(export, (struct store_visitor){ignore_record, NULL});
+    export->last_seq =
+        replay_logs(export, (struct store_visitor){survey_proposed, &export->extent});
 }
 
 /* ---- the lines ---- */
@@ -353,6 +365,26 @@ static uint64_t folder_id(const struct stream_export *export)
            11; /* exact as a double */
 }
 
+/* Write the head's members "consumers" and "gaps". */
+static void put_progress(struct stream_export *export, struct json_out *json)
+{
+    struct json_span config = json_span_buf(&export->config);
+    struct store_extent *extent = &export->extent;
+    if (json_is_text(config, "retention", "workqueue") ||
+        json_is_text(config, "retention", "interest")) {
+        store_consumers_put(&export->folder, json);
+        extent->consumers = json_get(json_span_buf(&export->line), "consumers");
+    }
+    extent->blocks = &export->blocks;
+    extent->first_block = export->first_block;
+    extent->stored_seq = export->stored.last_seq;
+    extent->deleted = &export->deleted;
+    extent->config = config;
+    extent->is_released_early = dir_has(export->stream_path, "released-early");
+    const struct tail_gaps gaps = store_find_gaps(extent);
+    tail_gaps_put(&gaps, json);
+}
+
 static void write_stream(struct stream_export *export)
 {
     struct json_span config = json_span_buf(&export->config);
@@ -369,6 +401,7 @@ static void write_stream(struct stream_export *export)
     json_uint(&json, "last_seq", export->last_seq);
     json_uint(&json, "stored_seq", export->stored.last_seq);
     json_uint(&json, "replicas", json_u64(config, "num_replicas"));
+    put_progress(export, &json);
     end_line(export, &json);
 
     export->written_seq = export->deleted.after_seq;

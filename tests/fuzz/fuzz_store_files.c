@@ -34,6 +34,7 @@ static const struct target {
     {STREAM "msgs/1.key", NULL, WHOLE},           {GROUP "msgs/1.blk", "S-G-1", BODY},
     {GROUP "snapshots/snap.1.1", "S-G", WHOLE},   {"meta/msgs/1.blk", "_meta_-1", BODY},
     {"meta/snapshots/snap.1.1", "_meta_", WHOLE}, {"streams/A/S/t/replaced.json", NULL, WHOLE},
+    {STREAM "obs/C/o.dat", NULL, WHOLE},          {STREAM "obs/C/meta.inf", NULL, WHOLE},
 };
 
 static void put_number(struct strbuf *out, uint64_t value, size_t count)
@@ -73,7 +74,8 @@ static void take_group(void *context, const char *account, const char *stream, c
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const char config[] = "{\"subject_transform\":{\"src\":\"*.>\",\"dest\":\"$1.>\"}}";
+    static const char config[] =
+        "{\"retention\":\"workqueue\",\"subject_transform\":{\"src\":\"*.>\",\"dest\":\"$1.>\"}}";
     /* One proposal with the subject "a.b", so that the transform of a fuzzed config is applied. */
     static const uint8_t append[78] = {
         [40] = 1, [42] = 32, [47] = 4, [64] = 3, [66] = 'a', [67] = '.', [68] = 'b'};
@@ -86,6 +88,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     save(root, &targets[1], "NATS/1.0\r\n\r\n", 12);
     save(root, &targets[3], config, strlen(config));
     save(root, &targets[5], append, sizeof(append));
+    save(root, &targets[11], "{}", 2);
     const struct target *target = &targets[data[0] % ARRAY_COUNT(targets)];
     if (target == &targets[3]) {
         save(root, &targets[0], "", 0);

@@ -157,6 +157,7 @@ fs_lab_test(keep_names_next keep_names/next.py 150 RUNS farshore stop_at PARTS T
 fs_lab_test(keep_names_alarms keep_names/alarms.py 180 RUNS farshore PARTS)
 fs_lab_test(keep_names_empty keep_names/empty.py 180 RUNS farshore stop_at PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_restored keep_names/restored.py 150 RUNS farshore PARTS TIMEOUT 1800)
+fs_lab_test(keep_names_unrecovered keep_names/unrecovered.py 150 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_clients keep_names/clients.py 330 RUNS farshore TIMEOUT 1800)
 fs_lab_test(keep_names_consumers keep_names/consumers.py 90 RUNS farshore)
 fs_lab_test(keep_names_gate_tags keep_names/gate_tags.py 45 RUNS farshore)

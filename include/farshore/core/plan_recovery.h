@@ -11,11 +11,14 @@
 
 #include "farshore/base/strbuf.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/tail_record.h"
 
 /* Named values of COPY steps. */
 #define PLAN_RECORDED_IN "recorded_in" /* the mirror whose metadata has the record of the tail */
-#define PLAN_IMPORTS "imports" /* [{its source, last_seq, replicas}]: read these, not `stream` */
+#define PLAN_IMPORTS                                                                               \
+    "imports" /* [{its source, last_seq, replicas, gaps}]: read these, not `stream` */
 #define PLAN_CONTINUED "continued" /* the next step reads the tail mirror, and reports the loss */
+#define PLAN_DELIVERS "delivers"   /* `stream` keeps refused messages: read those, then delete it */
 
 /* One replica's folder in a file of `farshore gate export`, or with a watcher. */
 struct plan_import {
@@ -29,6 +32,7 @@ struct plan_import {
     uint64_t id;                /* the same wherever this folder appears; 0 in an older export */
     uint64_t messages;          /* that its export has */
     bool is_incomplete;         /* the watcher cannot read all of it, so it proves nothing */
+    struct tail_gaps gaps;
 };
 
 /* Write the members that say where an element of PLAN_IMPORTS is. */
@@ -40,16 +44,17 @@ bool plan_import_needs_fetch(struct json_span folders, struct json_span folder);
 /* The most messages in one such folder; 0 if nothing is to be fetched. folders may be NULL. */
 uint64_t plan_import_unfetched(const char *folders);
 
-/* How many different replicas the complete folders of PLAN_IMPORTS are known to be from. */
-uint64_t plan_import_replicas(struct json_span folders);
-
 /* What will still be missing after a plan or a step. */
 struct plan_recovery {
-    uint64_t missing;   /* a lower bound */
+    uint64_t missing; /* a lower bound */
+    uint64_t unknown; /* further sequences that no source has, which the server may have deleted */
     bool awaits_import; /* the gates' folders were not all imported, and may have more */
     bool is_uncounted;  /* a tail mirror must supply known messages, and was not read */
     bool reads_folders, reads_tail_mirror; /* the sources; set only for a plan's stream */
 };
+
+/* True if messages are missing, or may be. */
+bool plan_recovery_is_short(const struct plan_recovery *recovery);
 
 /* Append "3 or more messages are lost for good", or where they are. Nothing if none is missing. */
 void plan_recovery_put(const struct plan_recovery *recovery, struct strbuf *out);

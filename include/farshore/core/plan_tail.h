@@ -26,11 +26,13 @@ struct plan_tail {
     uint64_t old; /* skipped: the successor has newer ones, and keeps only the last per subject */
     uint64_t expired;   /* skipped: past their max_age or TTL, counted from the original time */
     uint64_t by_server; /* skipped, and not in `messages`: written by the old region's server */
+    uint64_t finished;  /* skipped, and not in `messages`: jobs that the old region acknowledged */
     uint64_t others;    /* messages of subjects that are not listed */
     struct plan_tail_subject *subjects; /* sorted by message count, descending */
     size_t subject_count;
     bool is_import;    /* the messages come from files */
     bool is_unfetched; /* watchers have them: `messages` is their number, and none was compared */
+    bool is_refused;   /* the stream refused them before, and `recovery` says nothing */
     bool is_continued; /* the next tail is of the same stream, and has the final `recovery` */
     struct plan_recovery recovery;
 };

@@ -3,7 +3,8 @@
  * them `reconcile` has read since.
  *
  * A failover that keeps names stores it as JSON text in the metadata of the recreated mirror, where
- * any process finds it. All sequences are the deleted origin's.
+ * any process finds it. A failback or demote keeps it under another key while messages may still be
+ * recovered. All sequences are the deleted origin's.
  *
  * Source  docs/FORMATS.md "The record of the tail"
  */
@@ -15,8 +16,41 @@
 
 #include "farshore/base/err.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/stream_ref.h"
 
 #define TAIL_RECORD_KEY "farshore.tail"
+#define TAIL_RECORD_LATE_KEY "farshore.unrecovered"
+#define TAIL_REFUSED_PREFIX "FARSHORE_REFUSED_"
+#define TAIL_GAPS_MOST 8
+#define TAIL_REPLICAS_MOST 8
+
+/* Sequences that set-aside folders lack. */
+struct tail_gap {
+    uint64_t first, last;
+    bool is_unknown; /* the server may have deleted them itself */
+};
+
+/* In ascending order. */
+struct tail_gaps {
+    struct tail_gap rows[TAIL_GAPS_MOST];
+    size_t count;
+};
+
+/* Add a gap after the others. If there is no room, the nearest two become one that is unknown. */
+void tail_gaps_add(struct tail_gaps *gaps, struct tail_gap gap);
+
+/* Write or read an object's member "gaps". False if it is malformed; a missing one is empty. */
+void tail_gaps_put(const struct tail_gaps *gaps, struct json_out *out);
+bool tail_gaps_read(struct json_span object, struct tail_gaps *out);
+
+/* Read [FIRST,LAST]. */
+bool tail_read_range(struct json_span pair, uint64_t *first, uint64_t *last);
+
+/* A replica whose folder was read: hashes of the folder's id and of its server's name, or 0. */
+struct tail_replica {
+    uint32_t id, server;
+};
 
 struct tail_record {
     uint64_t after_seq;        /* the messages after this one were not replicated */
@@ -29,10 +63,29 @@ struct tail_record {
     bool is_imported;      /* a run has read the origin itself, or the files of all its replicas */
     uint64_t imported_seq; /* the last sequence that the origin or its files supplied */
     uint64_t mirrored_first, mirrored_last; /* the sequences that the tail mirror had; 0 if none */
+    struct tail_gaps gaps;                  /* up to imported_seq: what no folder had */
+    uint64_t replicas;                      /* of the origin, as its folders say; 0 if unknown */
+    struct tail_replica read[TAIL_REPLICAS_MOST];
+    size_t read_count;
+
+    bool is_late; /* it is stored under TAIL_RECORD_LATE_KEY */
 };
+
+/* How far the recovery is. */
+enum tail_state {
+    TAIL_NO_RECORD,
+    TAIL_AWAITS_FOLDERS, /* a replica's folder was not read */
+    TAIL_SHORT,          /* messages are missing, or may be */
+    TAIL_WHOLE,          /* nothing is known to be missing */
+};
+#define TAIL_STATES (TAIL_WHOLE + 1)
+enum tail_state tail_record_state(const struct tail_record *record);
 
 /* Read the record from a mirror's config. False, with out zeroed, if it is missing or malformed. */
 bool tail_record_read(struct json_span mirror_config, struct tail_record *out);
+
+/* The same, but also a record that a failback or demote has kept. */
+bool tail_record_read_any(struct json_span mirror_config, struct tail_record *out);
 
 /* The same from the record's own JSON object. */
 bool tail_record_parse(struct json_span object, struct tail_record *out);
@@ -44,8 +97,19 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out);
 enum fs_status tail_record_store(const struct tail_record *record, struct json_span mirror_config,
                                  struct strbuf *out, struct err *err);
 
-/* Note that the origin's files were read up to last_seq; is_whole: those of all its replicas. */
-void tail_record_add_import(struct tail_record *record, uint64_t last_seq, bool is_whole);
+/* Append a mirror's config without the record, or with it as a late one if it is not whole. */
+enum fs_status tail_record_close(struct json_span mirror_config, struct strbuf *out,
+                                 struct err *err);
+
+/* Note that a folder was read up to last_seq, and had all but its gaps, which may be NULL. */
+void tail_record_add_import(struct tail_record *record, uint64_t last_seq,
+                            const struct tail_gaps *gaps);
+
+/* Note that these folders (PLAN_IMPORTS) were read. Returns how many replicas that makes in all. */
+uint64_t tail_record_add_replicas(struct tail_record *record, struct json_span folders);
+
+/* True if the folder of this server is known to have been read. */
+bool tail_record_has_server(const struct tail_record *record, const char *server);
 
 /* Note that the tail mirror supplied these sequences. Nothing changes if last_seq is smaller. */
 void tail_record_add_mirrored(struct tail_record *record, uint64_t first_seq, uint64_t last_seq);
@@ -56,7 +120,14 @@ bool tail_record_covers(const struct tail_record *record, uint64_t seq);
 /* A lower bound for the unreplicated messages that no reconcile has read. */
 uint64_t tail_record_missing(const struct tail_record *record);
 
+/* How many more sequences no source had, although the server may have deleted them itself. */
+uint64_t tail_record_unknown(const struct tail_record *record);
+
 /* True if the gates' folders may hold messages that no reconcile has read. */
 bool tail_record_awaits_import(const struct tail_record *record);
+
+/* The name of the stream that keeps what this one has refused. False if it would be too long. */
+bool tail_refused_name(const char *stream, char out[STREAM_NAME_BYTES]);
+bool tail_is_refused_name(const char *name);
 
 #endif

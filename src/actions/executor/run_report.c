@@ -11,6 +11,7 @@
 
 #include "executor.h"
 #include "farshore/base/text.h"
+#include "farshore/core/tail_record.h"
 
 #define NAMES_BYTES 90  /* for the names of other streams; the rest are only counted */
 #define CAUSE_BYTES 150 /* the minimum space for the cause */
@@ -134,18 +135,34 @@ static void put_other_failures(const struct executor *exec, const struct summary
     }
 }
 
-static void put_refused(const struct executor *exec, struct strbuf *out)
+static void put_unrecovered(const struct executor *exec, struct strbuf *out)
 {
-    size_t count = 0;
+    size_t in_file = 0, kept = 0, short_streams = 0;
     for (size_t i = 0; i < exec->graph.lane_count; i++) {
-        count += step_values_have(exec->lanes[i].values, STEP_REFUSED) ? 1 : 0;
+        const struct step_value *values = exec->lanes[i].values;
+        bool is_kept = step_values_have(values, STEP_REFUSED_KEPT);
+        kept += is_kept ? 1 : 0;
+        in_file += !is_kept && step_values_have(values, STEP_REFUSED) ? 1 : 0;
+        short_streams += step_values_have(values, STEP_UNRECOVERED) ? 1 : 0;
     }
-    if (count > 0) {
+    if (short_streams > 0) {
+        strbuf_printf(out, "; %zu STREAM%s NOT FULLY RECONCILED: see the copy step%s",
+                      short_streams, short_streams == 1 ? " IS" : "S ARE",
+                      short_streams == 1 ? "" : "s");
+    }
+    if (in_file > 0) {
         strbuf_printf(
             out,
             "; %zu STREAM%s REFUSED UNREPLICATED MESSAGES, now only in a file on this machine: "
             "see the copy step%s",
-            count, count == 1 ? "" : "S", count == 1 ? "" : "s");
+            in_file, in_file == 1 ? "" : "S", in_file == 1 ? "" : "s");
+    }
+    if (kept > 0) {
+        strbuf_printf(
+            out,
+            "; %zu STREAM%s REFUSED UNREPLICATED MESSAGES, which wait in " TAIL_REFUSED_PREFIX
+            "* for a reconcile",
+            kept, kept == 1 ? "" : "S");
     }
 }
 
@@ -166,7 +183,7 @@ static void put_others(const struct executor *exec, const struct summary *summar
                       rollbacks[ROLLBACK_DONE] == 1 ? " accepts" : "s accept");
     }
     put_other_failures(exec, summary, out);
-    put_refused(exec, out);
+    put_unrecovered(exec, out);
     if (done > 0 && exec->failed_lanes > 0 && exec->postponed.count == 0) {
         strbuf_printf(out, "; %zu other stream%s done", done, done == 1 ? " is" : "s are");
     }
@@ -231,7 +248,7 @@ void run_report_done(const struct executor *exec)
     }
     strbuf_init(&text, alloc_heap());
     strbuf_put(&text, is_all ? "every step is done" : "every required step is done");
-    put_refused(exec, &text);
+    put_unrecovered(exec, &text);
     run_kube_put_notes(exec, NULL, &text);
     text_copy(exec->report->text, sizeof(exec->report->text), text.text);
     strbuf_destroy(&text);

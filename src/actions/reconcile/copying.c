@@ -55,6 +55,7 @@ struct copying *copying_new(const struct copying_options *options)
         strbuf_init(&copying->headers, alloc_heap());
         strbuf_init(&copying->own_config, alloc_heap());
         strbuf_init(&copying->consumers, alloc_heap());
+        strbuf_init(&copying->refused_folders, alloc_heap());
         copying->reported_ns = clock_mono_ns();
     }
     return copying;
@@ -72,6 +73,7 @@ struct copying *copying_for_step(const struct plan_step *step, const struct copy
                                      mirror, sizeof(mirror));
     options.recorded_in = is_recorded ? mirror : NULL;
     options.imports = plan_step_value(step, PLAN_IMPORTS);
+    options.delivers = plan_step_value(step, PLAN_DELIVERS) != NULL;
     options.stream = options.imports != NULL ? step->expect : step->stream;
 
     options.region = home;
@@ -96,6 +98,10 @@ void copying_free(struct copying *copying)
         strbuf_destroy(&copying->headers);
         strbuf_destroy(&copying->own_config);
         strbuf_destroy(&copying->consumers);
+        strbuf_destroy(&copying->refused_folders);
+        if (copying->refused != NULL) {
+            (void)fclose(copying->refused);
+        }
         free(copying);
     }
 }
@@ -186,7 +192,7 @@ static enum fs_status query_info(struct copying *copying, const char *region, co
 /* The mirror is absent while a work queue moves, and then nothing is recorded. */
 static enum fs_status query_record(struct copying *copying, struct err *err)
 {
-    const struct copying_options *options = &copying->options;
+    struct copying_options *options = &copying->options;
     struct strbuf config;
     struct stream_info mirror = {.config = &config};
     struct err why = {0};
@@ -197,7 +203,10 @@ static enum fs_status query_record(struct copying *copying, struct err *err)
                                              copying->recorded_in, true, &mirror, &why);
     if (status == ST_OK || status == ST_NOT_FOUND) {
         copying->has_mirror = status == ST_OK;
-        copying->has_record = tail_record_read(json_span_buf(&config), &copying->record);
+        copying->has_record = tail_record_read_any(json_span_buf(&config), &copying->record);
+        if (options->delivers && copying->has_record) {
+            options->successor_seq = copying->record.after_seq;
+        }
         copying->record.after_seq =
             copying->has_record ? copying->record.after_seq : options->successor_seq;
         copying->record = options->assumed != NULL ? *options->assumed : copying->record;
@@ -223,14 +232,14 @@ static enum fs_status query_progress(struct copying *copying, struct err *err)
 static enum fs_status query_own(struct copying *copying, struct stream_info *out, struct err *err)
 {
     const struct copying_options *options = &copying->options;
-    bool is_whole = false;
     if (options->imports == NULL) {
         return query_info(copying, copying->read_region, options->stream, options->reads_queues,
                           out, err);
     }
+    enum fs_status status = copying_load_refused(copying, err);
     *out = (struct stream_info){
-        .state = copying_imported(copying, &is_whole), .is_fenced = true, .keeps_all = true};
-    return ST_OK;
+        .state = copying_imported(copying), .is_fenced = true, .keeps_all = true};
+    return status;
 }
 
 /* ---- reading ---- */
@@ -285,7 +294,9 @@ static enum fs_status add_own(struct copying *copying, const struct stream_messa
 {
     const struct copying_options *options = &copying->options;
     uint64_t seq = options->is_tail_mirror ? tail_origin_seq(message) : message->seq;
-    bool is_trusted = copying->is_successor_queue || options->assumed != NULL;
+    /* Long after a copy, the successor's limits may have removed it. */
+    bool is_trusted =
+        copying->is_successor_queue || options->assumed != NULL || copying->record.is_late;
     bool is_recorded = copying->is_successor_queue && seq <= copying->progress.seq &&
                        message->at_ns <= copying->progress.at_ns;
     copying->newest_ns = message->at_ns > copying->newest_ns ? message->at_ns : copying->newest_ns;
@@ -332,7 +343,7 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
         copying->by_server++;
         return ST_OK;
     }
-    if (queue_is_finished(json_span_buf(&copying->consumers), message)) {
+    if (queue_is_finished(json_span_buf(&copying->consumers), copying->is_work_queue, message)) {
         copying->finished++;
         return ST_OK;
     }
@@ -435,6 +446,9 @@ static enum fs_status begin(struct copying *copying, const struct stream_info *o
                                ? own->state.last_seq - options->successor_seq
                                : 0;
     enum fs_status status = find_overwritten(copying, &own->state, &copying->after_ns, err);
+    if (status == ST_OK && options->imports != NULL) {
+        status = copying_read_heads(copying, err);
+    }
     if (status != ST_OK) {
         return status;
     }

@@ -31,6 +31,7 @@ struct copying_options {
     uint64_t successor_seq;  /* the last sequence that was replicated to the successor */
     bool is_tail_mirror;     /* `stream` is the held tail mirror of a deleted origin */
     const char *imports;     /* PLAN_IMPORTS: read these folders of `stream`; or NULL */
+    bool delivers;           /* the folders are in the stream `recorded_in` (refused_stream.h) */
     const char *recorded_in; /* the mirror that may have the record of the tail; or NULL */
     const struct tail_record *assumed; /* the record after an earlier step that has not run */
     bool reads_queues; /* allow streams that delete consumed messages; copy what is left */
@@ -81,6 +82,7 @@ struct copying_state {
     uint64_t read;                   /* messages read from both streams, as a progress measure */
     struct tail_record record, goal; /* with what is copied now, and with all that can be */
     bool is_record_stale;            /* the mirror has to be given `record` */
+    bool has_holder, has_record;     /* that stream exists, and has a record */
     struct plan_recovery recovery;   /* what is still missing at the goal */
     uint64_t finished;        /* not in counts: a fenced queue's consumers acknowledged them */
     struct boundary boundary; /* across domains */

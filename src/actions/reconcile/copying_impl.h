@@ -4,6 +4,8 @@
 #ifndef FARSHORE_ACTIONS_COPYING_IMPL_H
 #define FARSHORE_ACTIONS_COPYING_IMPL_H
 
+#include <stdio.h>
+
 #include "copying.h"
 #include "farshore/core/stream_ref.h"
 #include "import_file.h"
@@ -36,12 +38,17 @@ struct copying {
     bool is_full;              /* a tail mirror that has dropped its oldest messages */
     bool has_sources;          /* the old stream takes messages from other streams */
     struct tail_filter filter; /* of a tail mirror */
+    struct tail_gaps gaps;     /* what all of the imported folders lack */
+    FILE *refused;             /* with options.delivers: has the folders, once they are loaded */
+    struct strbuf refused_folders;
+    struct strbuf consumers; /* of an old queue, for queue_is_finished() */
+    uint64_t finished;
+    bool is_work_queue;
     /* Across domains: */
     struct boundary boundary;
-    struct strbuf own_config, consumers; /* of the fenced stream; consumers only of a queue */
-    struct queue_progress progress;      /* as own_config has it, if the successor is a queue */
-    int64_t newest_ns;                   /* of the indexed messages */
-    uint64_t finished;
+    struct strbuf own_config;       /* of the fenced stream */
+    struct queue_progress progress; /* as own_config has it, if the successor is a queue */
+    int64_t newest_ns;              /* of the indexed messages */
 };
 
 /* Reads the fenced stream, its imported folders, or the successor. */
@@ -63,8 +70,17 @@ bool copying_is_of_deleted(const struct copying *copying);
 enum fs_status copying_identify(struct copying *copying, struct stream_message *message,
                                 struct err *err);
 
-/* What the imported folders hold, as a stream's state. *is_whole: each replica has one. */
-struct stream_state copying_imported(const struct copying *copying, bool *is_whole);
+/* What the imported folders hold, as a stream's state. */
+struct stream_state copying_imported(const struct copying *copying);
+
+/* With options.delivers: take the folders from the stream of refused messages, once. */
+enum fs_status copying_load_refused(struct copying *copying, struct err *err);
+
+/*
+ * Before the first comparison with folders: take their gaps and consumers. The record then covers the
+ * finished jobs, so that they are not taken from the tail mirror either.
+ */
+enum fs_status copying_read_heads(struct copying *copying, struct err *err);
 
 /* Fill in the members of out that are about the record of the tail. */
 void copying_account(const struct copying *copying, struct copying_state *out);

@@ -3,8 +3,12 @@
  *
  * See:   copying.h; include/farshore/core/tail_record.h
  */
+#include <errno.h>
+
 #include "copy_message.h"
 #include "copying_impl.h"
+#include "farshore/base/text.h"
+#include "refused_stream.h"
 
 enum fs_status copy_reader_open(struct copy_reader *reader, const struct copying *copying,
                                 const struct stream_range *range, bool is_own, struct err *err)
@@ -50,20 +54,103 @@ enum fs_status copying_identify(struct copying *copying, struct stream_message *
     return copying->headers.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
 }
 
-struct stream_state copying_imported(const struct copying *copying, bool *is_whole)
+struct stream_state copying_imported(const struct copying *copying)
 {
     struct stream_state state = {0};
-    uint64_t folders = 0, replicas = 0;
     for (struct json_list list = json_list(json_span_text(copying->options.imports), "");
-         json_list_object(&list); folders++) {
-        uint64_t last_seq = json_u64(list.item, "last_seq"), own = json_u64(list.item, "replicas");
+         json_list_object(&list);) {
+        uint64_t last_seq = json_u64(list.item, "last_seq");
         state.last_seq = last_seq > state.last_seq ? last_seq : state.last_seq;
-        replicas = own > replicas ? own : replicas;
+        state.messages++; /* only a hint for the index, which grows */
     }
-    state.messages = folders; /* only a hint for the index, which grows */
-    uint64_t read = plan_import_replicas(json_span_text(copying->options.imports));
-    *is_whole = read > 0 && read >= replicas;
     return state;
+}
+
+enum fs_status copying_load_refused(struct copying *copying, struct err *err)
+{
+    struct copying_options *options = &copying->options;
+    if (!options->delivers || copying->refused != NULL) {
+        return ST_OK;
+    }
+    FILE *file = tmpfile();
+    if (file == NULL) {
+        return err_set_errno(err, ST_IO, errno, "cannot create a temporary file");
+    }
+    strbuf_reset(&copying->refused_folders);
+    enum fs_status status =
+        refused_stream_load(options->api, options->successor_region, options->recorded_in, file,
+                            &copying->refused_folders, err);
+    if (status == ST_OK) {
+        copying->refused = file;
+        options->imports = copying->refused_folders.text;
+    } else {
+        (void)fclose(file);
+    }
+    return status;
+}
+
+/*
+ * An interest stream's consumer may be in no folder, because it was in memory or on another server. So
+ * each durable one of the successor needs its acknowledgement too.
+ */
+static enum fs_status put_awaited(const struct copying *copying, struct json_out *out,
+                                  struct err *err)
+{
+    const struct copying_options *options = &copying->options;
+    struct strbuf listed;
+    strbuf_init(&listed, alloc_heap());
+    enum fs_status status = api_list_consumers(options->api, options->successor_region,
+                                               options->successor, &listed, NULL, err);
+    for (struct json_list rows = json_list(json_span_buf(&listed), "");
+         status == ST_OK && json_list_object(&rows);) {
+        if (json_has(rows.item, "config.durable_name") && json_has(rows.item, "name")) {
+            json_open(out, NULL, '{');
+            json_raw_span(out, "name", json_get(rows.item, "name"));
+            json_raw_span(out, "config", json_get(rows.item, "config"));
+            json_close(out, '}');
+        }
+    }
+    strbuf_destroy(&listed);
+    return status;
+}
+
+enum fs_status copying_read_heads(struct copying *copying, struct err *err)
+{
+    const struct copying_options *options = &copying->options;
+    const struct stream_range range = {.stream = options->successor};
+    struct tail_record all = {.after_seq = options->successor_seq};
+    struct copy_reader reader = {0};
+    struct strbuf consumers;
+    strbuf_init(&consumers, alloc_heap());
+    struct json_out out = json_out(&consumers);
+    struct json_list folders = json_list(json_span_text(options->imports), "");
+    enum fs_status status = copy_reader_open(&reader, copying, &range, true, err);
+    json_open(&out, NULL, '[');
+    for (size_t i = 0; status == ST_OK && json_list_object(&folders); i++) {
+        struct json_span head = import_reader_head(reader.files, i);
+        struct tail_gaps gaps;
+        (void)tail_gaps_read(folders.item, &gaps);
+        tail_record_add_import(&all, json_u64(folders.item, "last_seq"), &gaps);
+        for (struct json_list rows = json_list(head, "consumers"); json_list_object(&rows);) {
+            json_raw_span(&out, NULL, rows.item);
+        }
+    }
+    copying->is_work_queue =
+        json_is_text(json_span_buf(&copying->config), "retention", "workqueue");
+    if (status == ST_OK && consumers.length > 1 && !copying->is_work_queue) {
+        status = put_awaited(copying, &out, err);
+    }
+    json_close(&out, ']');
+    copying->gaps = all.gaps;
+    copying->finished = 0;
+    strbuf_reset(&copying->consumers);
+    queue_group_consumers(json_span_buf(&consumers), &copying->consumers);
+    if (status == ST_OK && (consumers.has_failed || copying->consumers.has_failed)) {
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    copy_reader_close(&reader);
+    strbuf_destroy(&consumers);
+    return status;
 }
 
 /* The record once the source's messages are copied: all, or up to the origin's sequence `last`. */
@@ -71,10 +158,12 @@ static struct tail_record record_after(const struct copying *copying, bool is_al
 {
     const struct tail_filter *filter = &copying->filter;
     struct tail_record record = copying->record;
-    bool is_whole = false;
-    const struct stream_state files = copying_imported(copying, &is_whole);
+    const struct stream_state files = copying_imported(copying);
     if (files.messages > 0) {
-        tail_record_add_import(&record, is_all ? files.last_seq : last, is_all && is_whole);
+        tail_record_add_import(&record, is_all ? files.last_seq : last, &copying->gaps);
+        if (is_all) {
+            (void)tail_record_add_replicas(&record, json_span_text(copying->options.imports));
+        }
     } else if (copying->options.is_tail_mirror) {
         /* Unless it is full, it lacks only what the origin consumed or replaced at once. */
         bool has_gap = copying->is_full && filter->first_seq > filter->after_seq;
@@ -87,9 +176,15 @@ static struct tail_record record_after(const struct copying *copying, bool is_al
 
 static bool is_same_record(const struct tail_record *a, const struct tail_record *b)
 {
-    return a->is_reconciled == b->is_reconciled && a->is_imported == b->is_imported &&
-           a->has_gates == b->has_gates && a->imported_seq == b->imported_seq &&
-           a->mirrored_first == b->mirrored_first && a->mirrored_last == b->mirrored_last;
+    struct strbuf first, second;
+    strbuf_init(&first, alloc_heap());
+    strbuf_init(&second, alloc_heap());
+    tail_record_put(a, &first);
+    tail_record_put(b, &second);
+    bool is_same = !first.has_failed && text_equal(first.text, second.text);
+    strbuf_destroy(&first);
+    strbuf_destroy(&second);
+    return is_same;
 }
 
 enum fs_status copying_begin_across(struct copying *copying, bool is_queue, struct err *err)
@@ -129,6 +224,12 @@ void copying_account(const struct copying *copying, struct copying_state *out)
     /* A mirror from a release without records gets one only with an import. */
     out->is_record_stale = copying->has_mirror && (copying->has_record || out->record.has_gates) &&
                            !is_same_record(&out->record, &copying->record);
-    out->recovery = (struct plan_recovery){.missing = tail_record_missing(&out->goal),
-                                           .awaits_import = tail_record_awaits_import(&out->goal)};
+    out->has_holder = copying->has_mirror;
+    out->has_record = copying->has_record;
+    if (!copying->options.delivers) {
+        out->recovery =
+            (struct plan_recovery){.missing = tail_record_missing(&out->goal),
+                                   .unknown = tail_record_unknown(&out->goal),
+                                   .awaits_import = tail_record_awaits_import(&out->goal)};
+    }
 }

@@ -21,6 +21,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
+#include "farshore/core/tail_record.h"
 #include "farshore/net/nats_secret.h"
 
 #define SEQ_MOST (UINT64_C(1) << 62)
@@ -154,6 +155,15 @@ static enum fs_status take_head(struct cursor *cursor, struct json_span json, st
     head->id = json_u64(json, "id");
     if (json_u64(json, "folder") != 1) {
         return malformed(cursor, "it is not the head of a folder from `farshore gate export`", err);
+    }
+    if (!tail_gaps_read(json, &head->gaps)) {
+        return malformed(cursor, "gaps is not a list of ascending ranges", err);
+    }
+    uint64_t first_seq = json_u64(json, "first_seq");
+    if (!json_has(json, "gaps") && first_seq > 0 && first_seq < SEQ_MOST) {
+        /* An older export does not say why it begins there. */
+        tail_gaps_add(&head->gaps, (struct tail_gap){json_u64(json, "after_seq") % SEQ_MOST + 1,
+                                                     first_seq - 1, true});
     }
     bool is_whole =
         json_get_text(json, "account_key", cursor->account_key, sizeof(cursor->account_key)) &&
@@ -425,6 +435,11 @@ enum fs_status import_reader_open(struct import_reader **out, struct json_span f
         status = open_folder(&reader->folders[reader->count++], list.item, range->stream, err);
     }
     return status;
+}
+
+struct json_span import_reader_head(const struct import_reader *reader, size_t index)
+{
+    return reader->folders[index].cursor.json;
 }
 
 void import_reader_close(struct import_reader *reader)

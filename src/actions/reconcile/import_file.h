@@ -19,6 +19,9 @@ enum fs_status import_reader_open(struct import_reader **out, struct json_span f
                                   const struct stream_range *range, struct err *err);
 void import_reader_close(struct import_reader *reader); /* NULL is fine */
 
+/* The head line of a folder, in the order of `folders`. Valid until import_reader_next(); empty if unfetched. */
+struct json_span import_reader_head(const struct import_reader *reader, size_t index);
+
 /* The next message that any folder has. Returns ST_OK, ST_END, or as import_reader_open(). */
 enum fs_status import_reader_next(struct import_reader *reader, struct stream_message *out,
                                   struct err *err);

@@ -15,6 +15,7 @@
 #include "farshore/core/permission.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/stream_limits.h"
+#include "farshore/core/tail_record.h"
 
 static uint64_t read_number(struct json_span config, const char *key)
 {
@@ -74,20 +75,80 @@ static bool receives(struct json_span config, const char *subject)
                                               : !json_has(config, "filter_subjects");
 }
 
-bool queue_is_finished(struct json_span consumers, const struct stream_message *message)
+static bool is_past(struct json_span consumer, uint64_t seq)
 {
-    bool is_received = false;
+    bool is_so = json_u64(consumer, "ack_floor.stream_seq") >= seq;
+    uint64_t first = 0, last = 0;
+    for (struct json_list list = json_list(consumer, "acked");
+         !is_so && last < seq && json_list_next(&list) &&
+         tail_read_range(list.item, &first, &last);) {
+        is_so = first <= seq && seq <= last;
+    }
+    /* A consumer also passes a message that has exceeded max_deliver. */
+    return is_so && json_u64(consumer, "config.max_deliver") == 0;
+}
+
+/* False if the consumer may have begun after the message, and so has passed it unseen. */
+static bool began_before(struct json_span consumer, const struct stream_message *message)
+{
+    struct json_span policy = json_get(consumer, "config.deliver_policy");
+    int64_t start_ns = 0;
+    if (policy.length == 0 || json_is_text(policy, "", "all") ||
+        json_is_text(policy, "", "by_start_sequence")) {
+        return json_u64(consumer, "config.opt_start_seq") <= message->seq;
+    }
+    return (json_get_time(consumer, "config.opt_start_time", &start_ns) ||
+            json_get_time(consumer, "created", &start_ns)) &&
+           start_ns <= message->at_ns;
+}
+
+static bool has_name(struct json_span consumer, struct json_span name)
+{
+    struct json_span own = json_get(consumer, "name");
+    return name.length > 0 && own.length == name.length &&
+           memcmp(own.text, name.text, name.length) == 0;
+}
+
+bool queue_is_finished(struct json_span consumers, bool is_exclusive,
+                       const struct stream_message *message)
+{
+    bool is_acked = false, is_needed = false, is_passed = false; /* the last two: by this name */
+    struct json_span name = {0};
     for (struct json_list rows = json_list(consumers, ""); json_list_object(&rows);) {
         struct json_span config = json_get(rows.item, "config");
-        if (consumer_is_of_mirror(config) || !receives(config, message->subject)) {
-            continue;
+        if (!has_name(rows.item, name)) {
+            if (is_needed && !is_passed && !is_exclusive) {
+                return false;
+            }
+            name = json_get(rows.item, "name");
+            is_needed = is_passed = false;
         }
-        /* The floor also passes a message that has exceeded max_deliver. */
-        if (json_u64(rows.item, "ack_floor.stream_seq") < message->seq ||
-            json_u64(config, "max_deliver") > 0) {
-            return false;
+        if (!consumer_is_of_mirror(config) && receives(config, message->subject)) {
+            bool is_so = is_past(rows.item, message->seq);
+            is_needed = true;
+            is_passed = is_passed || is_so;
+            is_acked = is_acked || (is_so && began_before(rows.item, message));
         }
-        is_received = true;
     }
-    return is_received;
+    return is_acked && (is_exclusive || is_passed || !is_needed);
+}
+
+void queue_group_consumers(struct json_span consumers, struct strbuf *out)
+{
+    struct json_out json = json_out(out);
+    json_open(&json, NULL, '[');
+    for (struct json_list rows = json_list(consumers, ""); json_list_object(&rows);) {
+        struct json_span name = json_get(rows.item, "name");
+        struct json_list others = json_list(consumers, "");
+        while (json_list_object(&others) && others.item.text != rows.item.text &&
+               !has_name(others.item, name)) {
+        }
+        for (bool is_left = others.item.text == rows.item.text; is_left;
+             is_left = json_list_object(&others)) {
+            if (others.item.text == rows.item.text || has_name(others.item, name)) {
+                json_raw_span(&json, NULL, others.item);
+            }
+        }
+    }
+    json_close(&json, ']');
 }

@@ -26,8 +26,15 @@ void queue_progress_put(const struct queue_progress *progress, struct strbuf *ou
 enum fs_status queue_progress_store(const struct queue_progress *progress, struct json_span config,
                                     struct strbuf *out, struct err *err);
 
-/* Has each of these consumers (api_list_consumers()) that receives the message acknowledged it? False
- * if none receives it. */
-bool queue_is_finished(struct json_span consumers, const struct stream_message *message);
+/*
+ * Has each of these consumers that receives the message acknowledged it? False if none has. They are from
+ * api_list_consumers() or from the heads of gate exports. Adjacent ones of the same name are replicas, and
+ * one acknowledgement counts for all. With is_exclusive, as in a work queue, one consumer's is enough.
+ */
+bool queue_is_finished(struct json_span consumers, bool is_exclusive,
+                       const struct stream_message *message);
+
+/* Append a list of consumers to a JSON array, with those of the same name adjacent. */
+void queue_group_consumers(struct json_span consumers, struct strbuf *out);
 
 #endif

@@ -100,6 +100,7 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
                               .stream = source_of(step),
                               .is_import = plan_step_value(step, PLAN_IMPORTS) != NULL,
                               .is_continued = plan_step_value(step, PLAN_CONTINUED) != NULL,
+                              .is_refused = plan_step_value(step, PLAN_DELIVERS) != NULL,
                               .successor = step->expect,
                               .name = tail_name(step)};
     out->subjects = calloc(PLAN_TAIL_SUBJECTS, sizeof(*out->subjects));
@@ -117,6 +118,7 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
         out->recovery = state.recovery;
         *record = state.goal;
         out->by_server = state.by_server;
+        out->finished = state.finished;
         status = copying_walk(copying, true, count_one, counter, &err);
         qsort(out->subjects, out->subject_count, sizeof(*out->subjects), compare_rows);
     }
@@ -124,7 +126,7 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
     if (unfetched > 0) {
         out->is_unfetched = true;
         out->messages = out->missing = unfetched > out->messages ? unfetched : out->messages;
-        out->there = out->old = out->expired = 0;
+        out->there = out->old = out->expired = out->finished = 0;
     }
     text_copy(out->why, sizeof(out->why), status == ST_OK ? "" : err.text);
     free(counter);

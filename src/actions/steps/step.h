@@ -230,7 +230,9 @@ enum step_check step_check_promoted(struct step_ctx *ctx);
 
 /* ---- step_copy.c and step_mirror.c ---- */
 
-#define STEP_REFUSED "refused" /* the value of a COPY that has saved messages to a file */
+#define STEP_REFUSED "refused"         /* the value of a COPY that has saved messages to a file */
+#define STEP_REFUSED_KEPT "refused_in" /* and the stream that has them too */
+#define STEP_UNRECOVERED "unrecovered" /* of a COPY that leaves messages missing, or may */
 /* The value of an ERASE that has copied from the origin itself: the origin's last sequence. */
 #define STEP_RECONCILED "reconciled"
 /* STREAM.PURGE of a tail mirror that was reconciled, up to last_seq; with 0, all of it. */

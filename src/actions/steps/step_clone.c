@@ -27,6 +27,7 @@
 #include "farshore/core/move_copy.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/stream_ref.h"
+#include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
 #include "step.h"
 
@@ -92,8 +93,15 @@ static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
 static enum fs_status put_body(const struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
     const struct plan_step *step = ctx->step;
+    char tail[STREAM_NAME_BYTES];
     struct tail_record record;
-    if (!tail_record_parse(json_span_text(plan_step_value(step, PLAN_TAIL_RECORD)), &record)) {
+    const char *text = plan_step_value(step, PLAN_TAIL_RECORD);
+    /* A queue's mirror is created again after its move, and the run's copies have changed its record. */
+    if (text == NULL && step->expect != NULL && tail_mirror_name(step->expect, tail)) {
+        text = step_value_of(ctx, tail, PLAN_TAIL_RECORD);
+    }
+    text = text != NULL ? text : step_value(ctx, PLAN_TAIL_RECORD);
+    if (!tail_record_parse(json_span_text(text), &record)) {
         strbuf_put(out, step->body);
         return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     }

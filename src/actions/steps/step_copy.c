@@ -14,6 +14,7 @@
 
 #include "actions/reconcile/copying.h"
 #include "actions/reconcile/import_fetch.h"
+#include "actions/reconcile/refused_stream.h"
 #include "farshore/actions/pair_store.h"
 #include "farshore/actions/run.h"
 #include "farshore/actions/tail.h"
@@ -74,7 +75,7 @@ static void describe_settled(struct step_ctx *ctx, const struct copying_state *s
     const struct copy_counts *counts = &state->counts;
     char all[NUMBER_TEXT_BYTES], kept[NUMBER_TEXT_BYTES], copied[NUMBER_TEXT_BYTES];
     uint64_t left_out = counts->old + counts->expired;
-    bool is_short = state->recovery.missing > 0 || state->recovery.awaits_import ||
+    bool is_short = plan_recovery_is_short(&state->recovery) ||
                     plan_step_value(ctx->step, PLAN_CONTINUED) != NULL;
     if (counts->all == 0) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "nothing was %s %.200s",
@@ -93,6 +94,31 @@ static void describe_settled(struct step_ctx *ctx, const struct copying_state *s
                    all, is_short ? " that were found" : "", copied);
 }
 
+static void describe_refused(struct step_ctx *ctx)
+{
+    char path[PATH_MAX] = "", why[ERR_TEXT_BYTES] = "", kept[STREAM_NAME_BYTES] = "";
+    struct json_span saved = json_span_text(step_own_value(ctx, STEP_REFUSED));
+    (void)json_get_text(saved, "path", path, sizeof(path));
+    (void)json_get_text(saved, "not_kept", why, sizeof(why));
+    bool is_kept = json_get_text(json_span_text(step_own_value(ctx, STEP_REFUSED_KEPT)), "", kept,
+                                 sizeof(kept));
+    size_t length = (size_t)snprintf(
+        ctx->text, sizeof(ctx->text),
+        "%.100s REFUSES ITS UNREPLICATED MESSAGES, because it is sealed or full, or one has a size "
+        "or subject that it cannot store: %" PRIu64 " are saved in ",
+        ctx->step->expect, json_u64(saved, "messages"));
+    if (is_kept) {
+        (void)snprintf(ctx->text + length, sizeof(ctx->text) - length,
+                       "the stream %.120s; remove the cause, and run `farshore plan reconcile`",
+                       kept);
+    } else {
+        (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, "%.270s", path);
+        length = strlen(ctx->text);
+        (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, "%s%.200s",
+                       why[0] != '\0' ? "; the servers cannot keep them: " : "", why);
+    }
+}
+
 static void describe_copy(struct step_ctx *ctx, const struct copying_state *state)
 {
     const struct copy_counts *counts = &state->counts;
@@ -100,14 +126,7 @@ static void describe_copy(struct step_ctx *ctx, const struct copying_state *stat
     number_print_grouped(all, (int64_t)counts->all);
     number_print_grouped(missing, (int64_t)counts->missing);
     if (state_of(ctx)->has_saved_refused) {
-        char path[PATH_MAX] = "";
-        struct json_span saved = json_span_text(step_own_value(ctx, STEP_REFUSED));
-        (void)json_get_text(saved, "path", path, sizeof(path));
-        (void)snprintf(ctx->text, sizeof(ctx->text),
-                       "%.100s REFUSES ITS UNREPLICATED MESSAGES, because it is sealed or full, or "
-                       "one has a size or subject "
-                       "that it cannot store: %" PRIu64 " are saved in %.270s",
-                       ctx->step->expect, json_u64(saved, "messages"), path);
+        describe_refused(ctx);
     } else if (counts->missing > 0) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%s of %s messages are not in %.200s", missing,
                        all, ctx->step->expect);
@@ -170,6 +189,32 @@ static bool reads_tail_mirror(const struct step_ctx *ctx)
     return ctx->step->kind == DO_COPY && plan_step_value(ctx->step, PLAN_TAIL) != NULL;
 }
 
+static bool delivers(const struct step_ctx *ctx)
+{
+    return plan_step_value(ctx->step, PLAN_DELIVERS) != NULL;
+}
+
+/* Journal what is left for the run's result, and the record for a mirror that is created again. */
+static enum fs_status keep_result(struct step_ctx *ctx, const struct copying_state *state,
+                                  struct err *err)
+{
+    enum fs_status status = ST_OK;
+    if (plan_recovery_is_short(&state->recovery) && step_own_value(ctx, STEP_UNRECOVERED) == NULL &&
+        plan_step_value(ctx->step, PLAN_CONTINUED) == NULL) {
+        status = step_keep(ctx, STEP_UNRECOVERED, "true", err);
+    }
+    if (status == ST_OK && state->has_record && step_own_value(ctx, PLAN_TAIL_RECORD) == NULL &&
+        plan_step_value(ctx->step, PLAN_SAVES_REFUSED) != NULL) {
+        struct strbuf text;
+        strbuf_init(&text, alloc_heap());
+        tail_record_put(&state->record, &text);
+        status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                 : step_keep(ctx, PLAN_TAIL_RECORD, text.text, err);
+        strbuf_destroy(&text);
+    }
+    return status;
+}
+
 /* True if a later run has reconciled and replaced the tail mirror, so nothing is left to copy. */
 static bool is_tail_renewed(struct step_ctx *ctx)
 {
@@ -206,12 +251,14 @@ static enum step_check check_copied(struct step_ctx *ctx)
         describe_copy(ctx, &state);
         if ((state.counts.missing > 0 && !state_of(ctx)->has_saved_refused) ||
             state.is_record_stale || state.is_progress_stale ||
+            (delivers(ctx) && state.has_holder) ||
             (reads_tail_mirror(ctx) && state.held.messages > 0)) {
             return STEP_CHECK_NO;
         }
-        if (plan_step_value(ctx->step, PLAN_IMPORTS) != NULL) { /* no stream is drained */
-            return STEP_CHECK_YES;
-        }
+        status = keep_result(ctx, &state, &err);
+    }
+    /* Folders are no stream that could be drained. */
+    if (status == ST_OK && plan_step_value(ctx->step, PLAN_IMPORTS) == NULL) {
         if (step_query_expected_state(ctx, &successor) != STEP_CHECK_YES) {
             return STEP_CHECK_NO_RESPONSE;
         }
@@ -278,13 +325,16 @@ static enum fs_status put_line(void *file, const char *line, size_t length, stru
 }
 
 static enum fs_status record_saved(struct step_ctx *ctx, const char *path, uint64_t messages,
-                                   struct err *err)
+                                   const char *not_kept, struct err *err)
 {
     struct strbuf value;
     strbuf_init(&value, alloc_heap());
     struct json_out out = json_out_object(&value);
     json_text(&out, "path", path);
     json_uint(&out, "messages", messages);
+    if (not_kept[0] != '\0') {
+        json_text(&out, "not_kept", not_kept);
+    }
     json_close(&out, '}');
     enum fs_status status = value.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                              : step_keep(ctx, STEP_REFUSED, value.text, err);
@@ -292,7 +342,28 @@ static enum fs_status record_saved(struct step_ctx *ctx, const char *path, uint6
     return status;
 }
 
-/* Write the messages that are still missing to the run's folder, as `reconcile --export` does. */
+/* A failure is only described in `why`, because the file has the messages. */
+static enum fs_status keep_on_servers(struct step_ctx *ctx, int64_t bytes, struct err *why,
+                                      struct err *err)
+{
+    char name[STREAM_NAME_BYTES];
+    if (plan_step_value(ctx->step, PLAN_RECORDED_IN) == NULL ||
+        refused_stream_save(state_of(ctx)->copying, &ctx->right, (uint64_t)bytes, why) != ST_OK) {
+        return ST_OK;
+    }
+    struct strbuf value;
+    strbuf_init(&value, alloc_heap());
+    *why = (struct err){0};
+    (void)tail_refused_name(ctx->step->expect, name);
+    strbuf_put_json(&value, name);
+    enum fs_status status = value.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                             : step_keep(ctx, STEP_REFUSED_KEPT, value.text, err);
+    strbuf_destroy(&value);
+    return status;
+}
+
+/* Write the messages that are still missing to the run's folder, as `reconcile --export` does, and
+ * those of a deleted origin also to the servers. */
 static enum fs_status save_refused(struct step_ctx *ctx, struct err *err)
 {
     char name[SNAPSHOT_FILE_BYTES], path[PATH_MAX], hash[SNAPSHOT_HASH_BYTES];
@@ -308,7 +379,9 @@ static enum fs_status save_refused(struct step_ctx *ctx, struct err *err)
                  : status;
     status = status == ST_OK ? snapshot_file_keep(file, hash, &bytes, err) : status;
     snapshot_file_close(file);
-    status = status == ST_OK ? record_saved(ctx, path, messages, err) : status;
+    struct err why = {0};
+    status = status == ST_OK ? keep_on_servers(ctx, bytes, &why, err) : status;
+    status = status == ST_OK ? record_saved(ctx, path, messages, why.text, err) : status;
     state_of(ctx)->has_saved_refused = status == ST_OK;
     return status;
 }
@@ -368,9 +441,22 @@ static enum fs_status copy_and_record(struct step_ctx *ctx, struct copying_state
                                       struct err *err)
 {
     enum fs_status status = copy_missing(ctx, state, err);
-    if (status == ST_REFUSED && state->is_refused_by_config &&
-        plan_step_value(ctx->step, PLAN_SAVES_REFUSED) != NULL) {
+    bool is_refused = status == ST_REFUSED && state->is_refused_by_config;
+    if (is_refused && plan_step_value(ctx->step, PLAN_SAVES_REFUSED) != NULL) {
         status = save_refused(ctx, err);
+    } else if (is_refused) {
+        const struct err cause = *err;
+        status = err_set(err, status, "%.250s; the remaining messages stay in %s%.100s", cause.text,
+                         plan_step_value(ctx->step, PLAN_IMPORTS) != NULL && !delivers(ctx)
+                             ? "the set-aside folders of "
+                             : "",
+                         plan_step_value(ctx->step, PLAN_IMPORTS) != NULL && !delivers(ctx)
+                             ? ctx->step->expect
+                             : ctx->step->stream);
+    }
+    if (is_refused && status == ST_OK && step_own_value(ctx, STEP_REFUSED_KEPT) != NULL) {
+        state->record = state->goal; /* the source has nothing else to give */
+        state->is_record_stale = state->has_holder && state->has_record;
     }
     if ((state->is_record_stale || state->is_progress_stale) &&
         (status == ST_OK || state->copied > 0)) {
@@ -402,6 +488,10 @@ static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, s
         status = copy_and_record(ctx, &state, err);
     }
     reply->outcome = status == ST_OK ? OUTCOME_OK : OUTCOME_REFUSED;
+    if (status == ST_OK && delivers(ctx) && is_settled(ctx, &state) && state.has_holder) {
+        return refused_stream_delete(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream,
+                                     reply, err);
+    }
     return status == ST_OK && reads_tail_mirror(ctx) && is_settled(ctx, &state) &&
                    state.held.messages > 0
                ? step_empty_tail(ctx, ctx->step->stream, state.held.last_seq, reply, err)

@@ -233,7 +233,7 @@ void tail_lines_add(const struct plan *plan, enum plan_page page, struct ui_form
     }
     if (plan_total_recovery(plan, true).awaits_import) {
         (void)snprintf(text, sizeof(text),
-                       "with the servers' `gate export` files: ESC, then :%s import FILE,FILE",
+                       "start the old servers' watchers, or export: ESC, then :%s import FILE,FILE",
                        name_of(&names_plan_verb, plan->verb));
         insert_line(form, SEV_WARN, "Import", text);
     }

@@ -57,7 +57,7 @@ static void describe_relocated(const struct plan *plan, const struct plan_stream
 {
     bool is_failback = verb_has(plan->verb, VERB_RETURNS_HOME);
     if (plan->verb == VERB_RECONCILE) {
-        text_copy(out, out_bytes, "gets the messages of its held tail mirror, if it has one");
+        text_copy(out, out_bytes, "gets the unreplicated messages that are found for it");
         return;
     }
     (void)snprintf(out, out_bytes, "keeps its name and moves to %.40s; %.60s moves to %.40s",

@@ -5,6 +5,7 @@
  * Rules: as in advice_text.c.
  */
 #include "advice_text.h"
+#include "core/health/unrecovered.h"
 #include "core/util/line.h"
 
 /* "ORDERS and 2 more" */
@@ -80,19 +81,31 @@ void step_text_stale(const struct step_region *region, struct step_view *out)
 
 void step_text_held(const struct step_region *region, struct step_view *out)
 {
-    if (region->set_aside.count > 0) { /* the console may cut the line */
-        LINE_ADD(out->text, ADVICE_BYTES, "reconcile ", region->name,
-                 " with its servers' `gate export` files: ");
-    } else {
-        LINE_ADD(out->text, ADVICE_BYTES, "reconcile ", region->name,
-                 ", then fail back or demote it: ");
+    const struct model *model = region->now->model;
+    struct tail_record record;
+    bool has_record = tail_record_read(json_span_text(region->unread_config), &record);
+    if (region->unread.count > 0 &&
+        (record.is_reconciled || (!has_record && region->now->is_reconciled))) {
+        LINE_ADD(out->text, ADVICE_BYTES, "reconcile ", region->name, " again: ");
+        unrecovered_add_unread(model, model_find_region(model, region->name), &record, out->text,
+                               ADVICE_BYTES);
+        LINE_ADD(out->text, ADVICE_BYTES, ", so ");
+        add_streams(out->text, region->unread);
+        LINE_ADD(out->text, ADVICE_BYTES, " may lack messages");
+        LINE_ADD(out->cost, ADVICE_BYTES,
+                 "start those servers' watchers, or give each one's `farshore gate export` with "
+                 "--import; if the folders are gone, fail back or demote with --waive G48");
+        return;
     }
-    add_streams(out->text, region->set_aside.count > 0 ? region->set_aside : region->held);
+    struct stream_count folders = region->unread.count > 0 ? region->unread : region->set_aside;
+    LINE_ADD(out->text, ADVICE_BYTES, "reconcile ", region->name,
+             ", then fail back or demote it: ");
+    add_streams(out->text, folders.count > 0 ? folders : region->held);
     LINE_ADD(out->text, ADVICE_BYTES, " may lack messages that only ", region->name, " has");
     LINE_ADD(out->cost, ADVICE_BYTES,
-             region->set_aside.count > 0
-                 ? "on each of its servers run `farshore gate export --store DIR > FILE`, and give "
-                   "reconcile every file with --import FILE"
+             folders.count > 0
+                 ? "its servers' watchers supply them; for a server without one, give the file of "
+                   "its `farshore gate export` with --import"
                  : "those messages are in its tail mirrors: delete nothing there by hand");
 }
 

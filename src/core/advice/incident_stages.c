@@ -10,6 +10,7 @@
  * See:   include/farshore/core/view_incident.h; tests/unit/core/advice/test_incident_stages.c
  */
 #include "core/events/source.h"
+#include "core/health/unrecovered.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/outage_record.h"
@@ -151,21 +152,22 @@ static void follow_return(const struct stage_ctx *ctx)
     }
 }
 
-/* A failback and a demote begin with a reconcile. */
+/* A failback and a demote begin with a reconcile. The run may be DONE without having read everything. */
 static void follow_reconcile(const struct stage_ctx *ctx)
 {
-    struct run_view run;
+    struct run_view run = {0};
 
-    if (is_done(ctx->row, STAGE_RECONCILED) || !ctx->row->has_moved ||
-        !find_run(ctx, RUN_RECONCILES | RUN_RELOCATES_STREAMS, &run)) {
+    if (!ctx->row->has_moved || !find_run(ctx, RUN_RECONCILES | RUN_RELOCATES_STREAMS, &run)) {
         return;
     }
-    bool is_stopped = has_stopped(&run) && (run.traits & RUN_RECONCILES) != 0;
-    set_stage(ctx->row, STAGE_RECONCILED,
-              run.state == ACT_DONE ? STAGE_DONE
-              : is_stopped          ? STAGE_STOPPED
-                                    : STAGE_PENDING,
-              run.since_at_ns);
+    enum stage_state state = ctx->row->stages[STAGE_RECONCILED].state;
+    if (run.state == ACT_DONE || state == STAGE_DONE || state == STAGE_PARTIAL) {
+        state = unrecovered_since(ctx->model, ctx->row->began_at_ns) ? STAGE_PARTIAL : STAGE_DONE;
+    } else if (ctx->row->ended.mono_ns == NEVER) {
+        state =
+            has_stopped(&run) && (run.traits & RUN_RECONCILES) != 0 ? STAGE_STOPPED : STAGE_PENDING;
+    }
+    set_stage(ctx->row, STAGE_RECONCILED, state, run.since_at_ns);
 }
 
 static void follow_protection(const struct stage_ctx *ctx)
@@ -321,6 +323,11 @@ static void sweep(struct model *model)
     bool has_work = open != ROW_NONE;
     struct situation now;
 
+    if (!has_work && model->incident_count > 0 && model->incidents[0].ended.mono_ns != NEVER &&
+        model_age(model, model->incidents[0].ended.mono_ns) < INCIDENT_SHOWN_NS) {
+        /* The rest can be recovered after the incident's end. */
+        follow_reconcile(&(struct stage_ctx){.model = model, .row = &model->incidents[0]});
+    }
     for (uint32_t i = 0; i < model->region_count && !has_work; i++) {
         has_work = may_begin(model, i, open);
     }

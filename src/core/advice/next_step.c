@@ -146,11 +146,12 @@ static bool fits_queue_stays(const struct step_region *region)
     return fits_parted(region) && region->queues.count >= region->moved.streams;
 }
 
-/* Held tail mirrors and set-aside folders outlast a reconcile, so only its run shows one. */
+/* Held tail mirrors and set-aside folders outlast a reconcile. Only its run shows one, and only the
+ * records show that it has not read everything. */
 static bool fits_held(const struct step_region *region)
 {
-    return region->held.count + region->set_aside.count > 0 && step_region_is_up(region) &&
-           !region->now->is_reconciled;
+    bool is_due = region->held.count + region->set_aside.count > 0 && !region->now->is_reconciled;
+    return (is_due || region->unread.count > 0) && step_region_is_up(region);
 }
 
 static bool fits_failback(const struct step_region *region)

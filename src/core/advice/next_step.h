@@ -94,6 +94,8 @@ struct step_region {
     struct stream_count displaced; /* continue elsewhere under their names, unprotected */
     struct stream_count held;      /* whose tail mirrors here wait for reconcile */
     struct stream_count set_aside; /* displaced ones whose files the gates here set aside */
+    struct stream_count unread;    /* displaced ones whose records await a folder from here */
+    const char *unread_config;     /* of the mirror with the first one's record; NULL unknown */
     const char *misplaced; /* a displaced one whose placement names this region again; NULL none */
     /* Across domains, one of each: failed over and not fenced; promoted by accident and fenced. */
     struct step_stream_name open_loser, fenced_accident;

@@ -10,6 +10,7 @@
 #include "core/health/stream_life.h"
 #include "core/health/stream_quorum.h"
 #include "core/health/subject_drift.h"
+#include "core/health/unrecovered.h"
 #include "core/health/witness_impl.h"
 #include "core/health/writers.h"
 #include "core/model/model_impl.h"
@@ -374,6 +375,15 @@ static void read_displaced(const struct model *model, struct situation *out)
             view_has_gates(model, former)) {
             count_stream(&home->set_aside, row->stream);
         }
+        uint32_t holder = unrecovered_holder(model, row);
+        const struct stream_row *mirror = holder != ROW_NONE ? &model->streams[holder] : NULL;
+        /* A mirror that has left was part of a failback or demote, which has waived G48. */
+        if (mirror != NULL && mirror->tail_state == TAIL_AWAITS_FOLDERS &&
+            !mirror->is_home_retired && mirror->region == row->region) {
+            home->unread_config =
+                home->unread.count == 0 ? mirror->raw_config : home->unread_config;
+            count_stream(&home->unread, row->stream);
+        }
         if (stream_copies(model, row) < COPY_ELSEWHERE) {
             here->served = here->serves++ == 0 ? row->stream : here->served;
         }
@@ -737,10 +747,11 @@ static void read_runs(const struct model *model, struct situation *out)
     const struct run_view *newest = NULL;
     struct run_view last;
     struct incident_view incident;
-    out->is_reconciled =
-        (view_last_run(model, &last) && last.state == ACT_DONE &&
-         (last.traits & RUN_RECONCILES) != 0) ||
-        (view_incident(model, &incident) && incident.stages[STAGE_RECONCILED].state == STAGE_DONE);
+    out->is_reconciled = (view_last_run(model, &last) && last.state == ACT_DONE &&
+                          (last.traits & RUN_RECONCILES) != 0) ||
+                         (view_incident(model, &incident) &&
+                          (incident.stages[STAGE_RECONCILED].state == STAGE_DONE ||
+                           incident.stages[STAGE_RECONCILED].state == STAGE_PARTIAL));
     view_runs(model, runs);
     for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
         const struct run_view *run = &runs[place];

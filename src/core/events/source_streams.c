@@ -27,6 +27,7 @@
 #include "farshore/core/own_names.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/tail_record.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/wide.h"
 #include "forget.h"
@@ -871,6 +872,8 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("stuck_server", stuck_server, STATE_TEXT),
     COLUMN_ADDED("stuck_mono_ns", stuck_mono_ns, STATE_TIME),
     COLUMN_ADDED("refuses_writes", refuses_writes, STATE_BOOL),
+    COLUMN_OF("tail_state", tail_state, STATE_BYTE, .count = 1, .limit = TAIL_STATES,
+              .is_added = true),
 };
 #undef ROW
 

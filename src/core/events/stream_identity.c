@@ -29,6 +29,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
 #include "source.h"
 
@@ -152,6 +153,13 @@ void identity_note_home(struct model *model, uint32_t holder, uint32_t stream, c
     char cluster[HOME_BYTES];
     struct stream_row *origin = &model->streams[stream];
     bool has_home = json_decode(json_get(json_span_text(raw), "metadata"), fields, &config);
+    struct tail_record record;
+    if (raw != NULL) {
+        model->streams[holder].tail_state =
+            (uint8_t)(tail_record_read_any(json_span_text(raw), &record)
+                          ? tail_record_state(&record)
+                          : TAIL_NO_RECORD);
+    }
     model->streams[holder].is_home_retired =
         has_home && json_has(json_span_text(config.home), PLAN_HOME_SURVIVOR);
     if (!has_home || !identity_is_same_region(model, holder, stream) ||

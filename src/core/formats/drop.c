@@ -17,6 +17,7 @@
 #include "farshore/core/move.h"
 #include "farshore/core/move_copy.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/tail_record.h"
 
 #define API_STREAM "$JS.API.STREAM."
 
@@ -44,7 +45,8 @@ bool drop_read_stream(struct json_span info, struct drop_stream *out)
     struct json_span config = json_get(info, "config"), state = json_get(info, "state");
     char name[STREAM_NAME_BYTES] = "";
     (void)json_get_text(config, "name", name, sizeof(name));
-    bool is_own = tail_mirror_origin(name) != NULL || home_marker_origin(name) != NULL;
+    bool is_own = tail_mirror_origin(name) != NULL || home_marker_origin(name) != NULL ||
+                  tail_is_refused_name(name);
     *out = (struct drop_stream){.is_tail_mirror = tail_mirror_origin(name) != NULL,
                                 .is_held = tail_mirror_is_held(config, NULL),
                                 .is_restored = move_is_half_restored(config),

@@ -31,6 +31,7 @@ static const struct step_prefix {
     {"unfence", PHASE_UNFENCE, true, STEP_ROLE_NONE},
     {"import", PHASE_IMPORT, true, STEP_ROLE_NONE},
     {"copy", PHASE_COPY, true, STEP_ROLE_NONE},
+    {"deliver", PHASE_COPY, true, STEP_ROLE_NONE},
     {"promote", PHASE_PROMOTE, true, STEP_ROLE_RESUMES_WRITES},
     {"fill", PHASE_PROMOTE, false, STEP_ROLE_NONE},
     {"delete", PHASE_PROMOTE, false, STEP_ROLE_NONE},

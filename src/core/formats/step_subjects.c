@@ -107,7 +107,9 @@ DECLARE(drain,
         .reclaim = MIRROR);
 DECLARE(copy,
         LIST(READS_BOTH, FETCHES("{stream}"), FETCHES("{expect}"),
-             STREAM(SOMETIMES, "PURGE.{tail}"), STREAM(SOMETIMES, "UPDATE.{stream}")),
+             STREAM(SOMETIMES, "PURGE.{tail}"), STREAM(SOMETIMES, "UPDATE.{stream}"),
+             STREAM(SOMETIMES, "CREATE.{refused}"), STREAM(SOMETIMES, "DELETE.{refused}"),
+             APP(SOMETIMES, "_REFUSED.{refused}.*")),
         .republishes = true, .any = ORIGIN | MIRROR | TAIL);
 DECLARE(remove,
         LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"), LISTS(REQUIRED, "{stream}"),

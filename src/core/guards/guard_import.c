@@ -1,8 +1,9 @@
 /*
- * guard_import.c - G48: the messages in the gates' folders are imported before their record goes.
+ * guard_import.c - G48: the messages in the gates' folders are imported before the streams move.
  *
  * See:   include/farshore/core/plan_recovery.h; docs/OPERATIONS.md "Reconcile"
  */
+#include "farshore/core/home_marker.h"
 #include "guard_impl.h"
 
 static void check_imported(struct guard_ctx *ctx)
@@ -14,7 +15,10 @@ static void check_imported(struct guard_ctx *ctx)
             FIND_REASON(ctx, "not-imported", stream->account, stream->origin, GUARD_WARN, 0,
                         stream->name,
                         "'s unreplicated messages are in the gates' folders, and not every "
-                        "replica's folder was imported");
+                        "replica's folder was imported",
+                        home_marker_origin(stream->mirror) != NULL
+                            ? "; it has no mirror to record that, so they cannot be imported later"
+                            : "");
         }
     }
 }
@@ -25,10 +29,12 @@ const struct guard guard_imported = {
     .judge = check_imported,
     .verbs = VERB_DEMOTES,
     .waiver = WAIVE_WARN,
-    .accepts = "the LOSS of messages that were not imported",
-    .remedy = "Run `farshore gate export` on each returned server, and give all files with "
-              "--import. If the folders are gone, accept the loss with --waive G48.",
+    .accepts = "that messages stay missing until their folders are imported",
+    .remedy =
+        "Start the watcher of each returned server, or give the file of its `farshore gate "
+        "export` with --import. Or go on with --waive G48: `farshore run reconcile` can still "
+        "import the folders, until the next failover.",
     .go = "No folder is left to import. Nothing is printed.",
     .warn = "The failover counted on gates, and the folders of a stream's replicas were not all "
-            "imported in one run. After a failback or demote they cannot be imported any more.",
+            "imported.",
 };

@@ -342,8 +342,10 @@ static void check_cooldown(struct guard_ctx *ctx)
         FIND(ctx, GUARD_GO, -1, "no earlier run is known");
         return;
     }
-    /* A failback is the normal sequel to a failover, so it does not count as a reversal. */
-    bool is_reversal = !verb_has(ctx->plan->verb, VERB_RETURNS_HOME) && last->to != NULL &&
+    /* A failback is the normal sequel to a failover, so it does not count as a reversal. A reconcile
+     * moves nothing. */
+    bool is_reversal = !verb_has(ctx->plan->verb, VERB_RETURNS_HOME) &&
+                       ctx->plan->verb != VERB_RECONCILE && last->to != NULL &&
                        text_equal(last->to, ctx->plan->from) && last->age_ns >= 0 &&
                        last->age_ns < COOLDOWN_NS;
     const char *ago = last->age_ns >= 0 ? ready_print_time(&age, last->age_ns) : "?";

@@ -15,6 +15,7 @@
 #include "farshore/core/own_names.h"
 #include "farshore/core/pair_notes.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/tail_record.h"
 #include "farshore/core/view_account.h"
 #include "judge.h"
 
@@ -36,7 +37,7 @@ bool coverage_is_own(const char *stream)
     return own_is_lock(stream) || own_is_copy(stream) || strcmp(stream, "KV_FARSHORE_STATE") == 0 ||
            strcmp(stream, "FARSHORE_JOURNAL") == 0 || tail_mirror_origin(stream) != NULL ||
            home_marker_origin(stream) != NULL || move_is_trial(stream) ||
-           strcmp(stream, PAIR_NOTES) == 0;
+           strcmp(stream, PAIR_NOTES) == 0 || tail_is_refused_name(stream);
 }
 
 bool judge_has_reported(const struct model *model, uint32_t region)

@@ -155,6 +155,7 @@ struct stream_row {
     bool is_interim;      /* a promoted mirror that hands its subjects on to the original name */
     bool is_home_retired; /* a mirror whose metadata says that its former region was retired */
     bool is_held_tail;    /* a tail mirror that holds messages of a deleted origin */
+    uint8_t tail_state;   /* of a mirror or home marker: enum tail_state of its record */
     uint32_t domain;      /* see wiring.h */
     char *peers; /* in a stretch cluster: its replicas' servers, joined by blanks; NULL none */
     char *raft;  /* as in evt_stream; NULL none */

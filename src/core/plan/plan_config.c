@@ -245,13 +245,20 @@ enum fs_status plan_renew_home(const char *reported, size_t reported_bytes, cons
     const struct edit edits[] = {{"_nats.ver", NULL},
                                  {"_nats.level", NULL},
                                  {PLAN_HOME, is_set ? text.text : NULL},
-                                 /* these two only change when PLAN_HOME is removed */
-                                 {TAIL_RECORD_KEY, NULL},
+                                 /* this only changes when PLAN_HOME is removed */
                                  {RELOCATE_NOTE, note.length > 0 ? text.text : NULL}};
-    size_t count = ARRAY_COUNT(edits) - (is_set ? 2 : 0);
-    enum fs_status status = text.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_metadata(reported, reported_bytes, edits, count, out, err);
+    size_t count = ARRAY_COUNT(edits) - (is_set ? 1 : 0);
+    struct json_span base = json_span(reported, reported_bytes);
+    struct strbuf closed;
+    strbuf_init(&closed, out->alloc);
+    enum fs_status status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    if (status == ST_OK && !is_set) {
+        status = tail_record_close(base, &closed, err);
+        base = json_span_buf(&closed);
+    }
+    status =
+        status == ST_OK ? edit_metadata(base.text, base.length, edits, count, out, err) : status;
+    strbuf_destroy(&closed);
     strbuf_destroy(&text);
     return status;
 }

@@ -318,6 +318,9 @@ void plan_recall_naming(struct plan_stream *stream);
 /* Add the steps that reconcile a stream from its held tail mirror and from imported folders. */
 void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream);
 
+/* For a reconcile after the failback or demote: the mirror of a stream that may still lack messages. */
+uint32_t plan_find_unrecovered(const struct plan_ctx *ctx, const struct stream_row *row);
+
 /* The folders of --import, and then the watchers'. NULL after the last. */
 const struct plan_import *plan_import_at(const struct plan_ctx *ctx, size_t index);
 int64_t plan_count_responding(const struct plan_ctx *ctx);

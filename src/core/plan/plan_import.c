@@ -1,9 +1,6 @@
 /*
  * plan_import.c - set-aside folders from files and from watchers, as one list.
  *
- * Rules: a replica must not count twice, because the count proves that nothing is left. A watcher
- *        lists all its folders, so an exported folder with another id is another server's. An
- *        export without ids may be any watcher's.
  * See:   include/farshore/core/plan_recovery.h; tests/unit/core/plan/test_plan_relocate.c
  */
 #include <string.h>
@@ -57,38 +54,6 @@ static bool is_same_member(struct json_span a, struct json_span b, const char *k
            memcmp(first.text, second.text, first.length) == 0;
 }
 
-/* True if a watcher's complete folder has the same value, and comes before `end` unless that is NULL. */
-static bool is_watched(struct json_span folders, struct json_span folder, const char *key,
-                       const char *end)
-{
-    for (struct json_list list = json_list(folders, "");
-         json_list_object(&list) && list.item.text != end;) {
-        if (json_has(list.item, "server") && !json_is_true(list.item, "incomplete") &&
-            is_same_member(list.item, folder, key)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-uint64_t plan_import_replicas(struct json_span folders)
-{
-    uint64_t exported = 0, distinct = 0;
-    for (struct json_list list = json_list(folders, ""); json_list_object(&list);) {
-        struct json_span folder = list.item;
-        if (json_is_true(folder, "incomplete")) {
-            continue;
-        }
-        if (json_has(folder, "server")) {
-            distinct += !is_watched(folders, folder, "server", folder.text);
-        } else {
-            exported++;
-            distinct += json_has(folder, "id") && !is_watched(folders, folder, "id", NULL);
-        }
-    }
-    return exported > distinct ? exported : distinct;
-}
-
 bool plan_import_needs_fetch(struct json_span folders, struct json_span folder)
 {
     for (struct json_list list = json_list(folders, ""); json_list_object(&list);) {
@@ -96,7 +61,7 @@ bool plan_import_needs_fetch(struct json_span folders, struct json_span folder)
             return false;
         }
     }
-    return !json_has(folder, "path") && json_u64(folder, "messages") > 0;
+    return !json_has(folder, "path"); /* also without messages, for its acknowledgements */
 }
 
 uint64_t plan_import_unfetched(const char *folders)

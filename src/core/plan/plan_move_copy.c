@@ -246,6 +246,7 @@ static const char *config_of(struct plan *plan, const struct plan_stream *stream
     config = plan_edit(plan, config, edits, ARRAY_COUNT(edits));
     config = plan_edit_metadata(plan, config, PLAN_HOME, NULL);
     config = plan_edit_metadata(plan, config, TAIL_RECORD_KEY, NULL);
+    config = plan_edit_metadata(plan, config, TAIL_RECORD_LATE_KEY, NULL);
     return plan_edit_metadata(plan, config, MOVE_COPY_KEY, plan_quote(plan, stream->mirror));
 }
 

@@ -3,11 +3,13 @@
  * folders and from its tail mirror.
  *
  * Rules: the folders come first, because they have the original times and lack what was consumed.
+ *        After a failback or demote, only `reconcile` looks for them, and for refused messages.
  *        A stream with neither source still gets a step, so that the run reports its loss.
  * See:   include/farshore/core/plan_recovery.h; tests/unit/core/plan/test_plan_relocate.c
  */
 #include "farshore/core/plan_recovery.h"
 
+#include "core/health/unrecovered.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
@@ -17,6 +19,11 @@
 #include "plan_impl.h"
 
 #define CREATED_SKEW_NS (5 * NS_PER_S) /* each replica dates the stream by its own clock */
+
+bool plan_recovery_is_short(const struct plan_recovery *recovery)
+{
+    return recovery->missing > 0 || recovery->unknown > 0 || recovery->awaits_import;
+}
 
 void plan_recovery_put(const struct plan_recovery *recovery, struct strbuf *out)
 {
@@ -28,9 +35,15 @@ void plan_recovery_put(const struct plan_recovery *recovery, struct strbuf *out)
     } else if (recovery->awaits_import) {
         strbuf_put(out, "unreplicated messages may be");
     }
+    number_print_grouped(count, (int64_t)recovery->unknown);
     if (recovery->awaits_import) {
-        strbuf_put(out, " in the gates' folders: run `farshore gate export` on the server of each "
-                        "replica, and give all files with --import");
+        strbuf_put(out,
+                   " in the gates' folders: start the watcher of each old replica's server, or "
+                   "give the file of its `farshore gate export` with --import");
+    } else if (recovery->unknown > 0) {
+        STRBUF_PUT(out, recovery->missing > 0 ? ", and " : "", "the folders lack up to ", count,
+                   recovery->missing > 0 ? " more" : " messages",
+                   ": it is unknown whether the old stream had deleted them");
     }
 }
 
@@ -95,14 +108,17 @@ static const char *find_mismatch(const struct plan_ctx *ctx, const struct plan_s
 
 /* List the stream's folders as a JSON array, and add what they cover to the record. */
 static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                struct tail *tail, uint64_t *count, uint64_t *replicas)
+                                struct tail *tail, uint64_t *count)
 {
     struct strbuf text;
     strbuf_init(&text, ctx->plan->alloc);
     struct json_out out = json_out(&text);
     struct tail_record *record = &tail->record;
-    /* Watchers keep folders for ever, so theirs count only while the record awaits them. */
-    bool asks_watchers = tail->has_record && !record->is_imported;
+    /* Watchers keep folders for ever, so theirs count only while the record awaits them. A run that
+     * has deleted the mirror is past its copy, and has left no record of it. */
+    bool asks_watchers =
+        tail->has_record && !record->is_imported &&
+        !(plan_continues(stream) && stream->earlier.mirror.presence == MOVE_ABSENT);
     const struct plan_import *folder = NULL;
     json_open(&out, NULL, '[');
     for (size_t i = 0; (folder = plan_import_at(ctx, i)) != NULL; i++) {
@@ -118,17 +134,18 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
         plan_import_put_source(folder, &out);
         json_uint(&out, "last_seq", folder->last_seq);
         json_uint(&out, "replicas", folder->replicas);
+        if (folder->gaps.count > 0) {
+            tail_gaps_put(&folder->gaps, &out);
+        }
         json_close(&out, '}');
         if (!tail->has_record && tail->mirror == NULL && folder->after_seq > record->after_seq) {
             record->after_seq = folder->after_seq;
         }
-        *replicas = folder->replicas > *replicas ? folder->replicas : *replicas;
         tail->has_folders = true;
-        tail_record_add_import(record, folder->last_seq, false);
+        tail_record_add_import(record, folder->last_seq, &folder->gaps);
     }
     json_close(&out, ']');
-    *count = plan_import_replicas(json_span_buf(&text));
-    record->is_imported = record->is_imported || (*count > 0 && *count >= *replicas);
+    *count = tail_record_add_replicas(record, json_span_buf(&text));
     return plan_keep_end(ctx->plan, &text);
 }
 
@@ -147,15 +164,16 @@ static void add_import(struct plan_ctx *ctx, const struct plan_stream *stream, s
 {
     struct plan *plan = ctx->plan;
     char given[NUMBER_TEXT_BYTES], all[NUMBER_TEXT_BYTES];
-    uint64_t count = 0, replicas = 0;
-    const char *folders = take_folders(ctx, stream, tail, &count, &replicas);
-    bool is_reported = tail_record_missing(&tail->record) > 0 ||
-                       (plan->verb == VERB_RECONCILE && tail_record_awaits_import(&tail->record));
+    uint64_t count = 0;
+    const char *folders = take_folders(ctx, stream, tail, &count);
+    bool is_reported =
+        tail_record_missing(&tail->record) + tail_record_unknown(&tail->record) > 0 ||
+        (plan->verb == VERB_RECONCILE && tail_record_awaits_import(&tail->record));
     if (!tail->has_folders && (tail->mirror != NULL || !is_reported)) {
         return;
     }
     number_print_u64(given, count);
-    number_print_u64(all, replicas);
+    number_print_u64(all, tail->record.replicas);
     struct plan_step *step =
         add_copy(ctx, stream, tail->has_folders ? "import" : "copy", tail->record.after_seq,
                  tail->has_folders
@@ -167,11 +185,12 @@ static void add_import(struct plan_ctx *ctx, const struct plan_stream *stream, s
     if (tail->mirror != NULL) {
         plan_add_value(step, PLAN_CONTINUED, "true");
     }
-    if (count < replicas) {
-        plan->import_notes =
-            JOIN(plan, plan->import_notes != NULL ? plan->import_notes : "", stream->name,
-                 ": the files have the folders of only ", given, " of its ", all,
-                 " replicas, and another replica may have more messages\n");
+    if (count < tail->record.replicas) {
+        char unread[256] = "";
+        unrecovered_add_unread(ctx->model, ctx->from, &tail->record, unread, sizeof(unread));
+        plan->import_notes = JOIN(plan, plan->import_notes != NULL ? plan->import_notes : "",
+                                  stream->name, ": this covers only ", given, " of its ", all,
+                                  " replicas: ", unread, ", and may have more messages\n");
     }
 }
 
@@ -186,6 +205,43 @@ static void add_tail_copy(struct plan_ctx *ctx, const struct plan_stream *stream
     step->stream = tail->mirror;
     plan_add_value(step, "home", plan_quote(plan, plan->from));
     plan_add_value(step, PLAN_TAIL, plan_quote(plan, tail->mirror));
+}
+
+/* The stream of refused messages has its own record, of how far they are delivered. */
+static void add_delivery(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    uint32_t at = unrecovered_refused(ctx->model, stream->account, stream->origin);
+    if (at == ROW_NONE || plan->verb != VERB_RECONCILE) {
+        return;
+    }
+    const char *name = plan_keep(plan, ctx->model->streams[at].stream);
+    struct plan_step *step =
+        plan_add_step_of(ctx, stream, DO_COPY, "deliver",
+                         JOIN(plan, "copy to ", stream->origin,
+                              " the messages that it refused, then delete ", name));
+    step->stream = name;
+    step->expect = stream->origin;
+    plan_add_value(step, PLAN_RECORDED_IN, plan_quote(plan, name));
+    plan_add_value(step, PLAN_IMPORTS, "[]");
+    plan_add_value(step, PLAN_DELIVERS, "true");
+}
+
+uint32_t plan_find_unrecovered(const struct plan_ctx *ctx, const struct stream_row *row)
+{
+    const struct model *model = ctx->model;
+    if (ctx->request->verb != VERB_RECONCILE || row->account == NULL ||
+        row->gone_mono_ns != NEVER || row->first_mirror == ROW_NONE ||
+        life_next(ctx->plan->strategy, VERB_RECONCILE, LIFE_UNPROTECTED) == NULL) {
+        return ROW_NONE;
+    }
+    uint32_t found = unrecovered_holder(model, row);
+    bool has_refused = unrecovered_refused(model, row->account, row->stream) != ROW_NONE;
+    for (uint32_t m = row->first_mirror; m != ROW_NONE && has_refused && found == ROW_NONE;
+         m = model->mirrors[m].sibling) {
+        found = model->mirrors[m].is_gone ? ROW_NONE : model->mirrors[m].stream;
+    }
+    return found;
 }
 
 /* True if `retire` has accepted the loss of the stream's tail, and no file brings it back after all. */
@@ -205,7 +261,8 @@ void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
     const char *config = NULL;
     const char *name = plan_tail_mirror(ctx, stream, &config);
     const char *mirror_config = plan_raws_of(ctx, stream).copy;
-    tail.has_record = tail_record_read(json_span_text(mirror_config), &tail.record);
+    tail.has_record = (ctx->plan->verb == VERB_RECONCILE ? tail_record_read_any : tail_record_read)(
+        json_span_text(mirror_config), &tail.record);
     if (name != NULL && tail_mirror_is_held(json_span_text(config), &tail.held_seq)) {
         tail.mirror = name;
         tail.record.after_seq = tail.has_record ? tail.record.after_seq : tail.held_seq;
@@ -214,13 +271,15 @@ void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
     if (tail.mirror != NULL) {
         add_tail_copy(ctx, stream, &tail);
     }
+    add_delivery(ctx, stream);
     uint64_t missing = tail_record_missing(&tail.record);
-    stream->recovery =
-        (struct plan_recovery){.missing = tail.mirror == NULL ? missing : 0,
-                               .awaits_import = tail_record_awaits_import(&tail.record),
-                               .is_uncounted = tail.mirror != NULL && missing > 0,
-                               .reads_folders = tail.has_folders,
-                               .reads_tail_mirror = tail.mirror != NULL};
+    stream->recovery = (struct plan_recovery){
+        .missing = tail.mirror == NULL ? missing : 0,
+        .unknown = tail.mirror == NULL ? tail_record_unknown(&tail.record) : 0,
+        .awaits_import = tail_record_awaits_import(&tail.record),
+        .is_uncounted = tail.mirror != NULL && missing > 0,
+        .reads_folders = tail.has_folders,
+        .reads_tail_mirror = tail.mirror != NULL};
 }
 
 void plan_note_other_imports(struct plan_ctx *ctx)

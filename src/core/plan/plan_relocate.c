@@ -27,6 +27,7 @@
 #include "farshore/core/move_copy.h"
 #include "farshore/core/relocate.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
 #include "plan_accounts.h"
 #include "plan_move_copy.h"
@@ -792,6 +793,9 @@ static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *st
     const struct edit edit = {"placement", goal_in_record(plan, stream, true)};
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->mirror);
     step->body = plan_edit(plan, pair->mirror.config, &edit, 1);
+    if (plan_continues(stream)) { /* the earlier run may have copied more than its record shows */
+        step->body = plan_edit_metadata(plan, step->body, TAIL_RECORD_KEY, NULL);
+    }
     step->expect = stream->origin;
     step->undo = "delete the mirror; it is only a copy";
 }

@@ -499,6 +499,7 @@ void plan_take_streams(struct plan_ctx *ctx)
     for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
         const struct stream_row *row = &ctx->model->streams[i];
         uint32_t displaced = plan_find_displaced(ctx, i, ctx->from, ctx->to);
+        displaced = displaced != ROW_NONE ? displaced : plan_find_unrecovered(ctx, row);
         if ((displaced != ROW_NONE || is_of_region(ctx, row)) && plan_is_asked(ctx, row) &&
             plan_find_sorted(plan, taken, row) == NULL) {
             uint32_t copy = displaced != ROW_NONE ? displaced : copy_of(ctx, row);

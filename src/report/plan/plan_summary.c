@@ -275,13 +275,13 @@ static bool put_unrecovered(const struct plan *plan, struct strbuf *out)
 {
     const struct plan_recovery lost = plan_total_recovery(plan, false);
     const struct plan_recovery waiting = plan_total_recovery(plan, true);
-    if (lost.missing > 0) {
+    if (plan_recovery_is_short(&lost)) {
         strbuf_put(out, "what no tail mirror or file has: ");
         plan_recovery_put(&lost, out);
     } else if (lost.is_uncounted) {
         strbuf_put(out, "what the tail mirrors lack, which was not counted");
     }
-    bool has_loss = lost.missing > 0 || lost.is_uncounted;
+    bool has_loss = plan_recovery_is_short(&lost) || lost.is_uncounted;
     if (waiting.awaits_import) {
         strbuf_put(out, has_loss ? "; " : "what is not imported: ");
         plan_recovery_put(&waiting, out);

@@ -85,6 +85,8 @@ static void print_verdict(const struct plan *plan, const struct guard_report *re
         strbuf_put(out, ", but it LEAVES OUT gates' folders: see --import below");
     } else if (plan_total_recovery(plan, false).missing > 0) {
         strbuf_put(out, ", but some messages are LOST");
+    } else if (plan_total_recovery(plan, false).unknown > 0) {
+        strbuf_put(out, ", but some messages MAY BE LOST");
     }
     strbuf_put(out, "\n");
 }
@@ -188,8 +190,7 @@ static void print_streams(const struct plan *plan, bool is_verbose, struct strbu
         bool has_loss =
             verb_has(plan->verb, VERB_RETIRES) || (!stream->is_promoted && !stream->naming.is_left);
         const struct plan_recovery *left = plan_recovery_of(plan, stream);
-        bool is_short =
-            !is_live && (left->missing > 0 || left->awaits_import || left->is_uncounted);
+        bool is_short = !is_live && (plan_recovery_is_short(left) || left->is_uncounted);
         if (!listing_takes(&listing, stream->lack != NULL || stream->naming.is_left || is_short ||
                                          stream->naming.emptied != EMPTY_NOT_CHOSEN ||
                                          (has_loss && !stream->loss.is_known))) {

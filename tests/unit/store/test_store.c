@@ -323,6 +323,88 @@ static void transforms_substitute_wildcards(void **state)
     assert_false(store_subject_transform("*", "$2", "a", out));
 }
 
+/* A block with the messages from first to last, which are from 1970. */
+static void save_block(struct fixture *fixture, unsigned number, uint64_t first, uint64_t last)
+{
+    char name[16], path[64];
+    (void)snprintf(name, sizeof(name), "S-%u", number);
+    (void)snprintf(path, sizeof(path), FOLDER "stream/msgs/%u.blk", number);
+    strbuf_reset(&fixture->block);
+    for (uint64_t seq = first; seq <= last; seq++) {
+        put_record(&fixture->block, name, seq, seq, "body", 4);
+    }
+    save(fixture, path, fixture->block.text, fixture->block.length);
+}
+
+static void expect_head(struct fixture *fixture, const char *config, const char *member,
+                        const char *wanted)
+{
+    char *text = NULL;
+    size_t length = 0;
+    save_text(fixture, FOLDER "stream/meta.inf", config);
+    FILE *out = open_memstream(&text, &length);
+    (void)store_export(fixture->root, NULL, out, NULL);
+    assert_int_equal(fclose(out), 0);
+    struct json_span value = json_get(json_span(text, strcspn(text, "\n")), member);
+    strbuf_reset(&fixture->summary);
+    strbuf_put_bytes(&fixture->summary, value.text, value.length);
+    free(text);
+    assert_string_equal(fixture->summary.text, wanted);
+}
+
+#define GAP(first, last) "{\"first\":" #first ",\"last\":" #last "}"
+#define UNKNOWN_GAP(first, last) "{\"first\":" #first ",\"last\":" #last ",\"unknown\":true}"
+
+static void absent_blocks_are_gaps_unless_the_server_deleted_their_messages(void **state)
+{
+    struct fixture *fixture = *state;
+    save_text(fixture, FOLDER "replaced.json", "{\"version\":1,\"after_seq\":2}");
+    save_block(fixture, 2, 11, 20);
+    save_block(fixture, 3, 25, 30); /* it was compacted */
+    expect_head(fixture, "{}", "gaps", "[" GAP(3, 10) "]");
+    expect_head(fixture, "{\"max_msgs\":25}", "gaps", "[" GAP(6, 10) "]");
+    expect_head(fixture, "{\"max_msgs\":16}", "gaps", "[]");
+    expect_head(fixture, "{\"max_bytes\":560}", "gaps", "[]");
+    expect_head(fixture, "{\"max_bytes\":700}", "gaps", "[" UNKNOWN_GAP(3, 10) "]");
+    expect_head(fixture, "{\"max_bytes\":7000}", "gaps", "[" GAP(3, 10) "]");
+    expect_head(fixture, "{\"max_age\":1000}", "gaps", "[]");
+    expect_head(fixture, "{\"max_msgs_per_subject\":1}", "gaps", "[" UNKNOWN_GAP(3, 10) "]");
+    save_block(fixture, 4, 1, 0);
+    save_block(fixture, 5, 41, 41);
+    put_record(&fixture->block, "S-5", 31 | TOMBSTONE, 1, "", 0);
+    save(fixture, FOLDER "stream/msgs/5.blk", fixture->block.text, fixture->block.length);
+    expect_head(fixture, "{}", "gaps", "[" GAP(3, 10) "," GAP(32, 40) "]");
+}
+
+static void the_records_that_a_damaged_block_lacks_are_a_gap(void **state)
+{
+    struct fixture *fixture = *state;
+    save_block(fixture, 1, 1, 4);
+    fixture->block.text[35 + 25] ^= 1;
+    save(fixture, FOLDER "stream/msgs/1.blk", fixture->block.text, fixture->block.length);
+    expect_head(fixture, "{}", "gaps", "[" GAP(2, 2) "]");
+}
+
+static void a_queue_lists_what_its_consumers_acknowledged(void **state)
+{
+    /* The floor is 4, 9 was delivered, and 7 and 5 are pending. */
+    static const char pending[] = {22, 2, 4, 4, 9, 9, 2, 0, 3, 3, 0, 1, 1, 0, 0};
+    static const char queue[] = "{\"retention\":\"workqueue\"}";
+    struct fixture *fixture = *state;
+    save_block(fixture, 2, 7, 12);
+    save_text(fixture, FOLDER "stream/obs/A/meta.inf", "{\"filter_subjects\":[\n\"s\"],\"x\":1}");
+    save(fixture, FOLDER "stream/obs/A/o.dat", pending, sizeof(pending));
+    save_text(fixture, FOLDER "stream/obs/B/meta.inf", "{}");
+    save(fixture, FOLDER "stream/obs/B/o.dat", pending, sizeof(pending) - 4);
+    save_text(fixture, FOLDER "stream/obs/M/meta.inf", "{\"ack_policy\":\"flow_control\"}");
+    expect_head(fixture, queue, "consumers",
+                "[{\"name\":\"A\",\"config\":{\"filter_subjects\":[ \"s\"]},"
+                "\"acked\":[[1,4],[6,6],[8,9]]},{\"name\":\"B\",\"config\":{},\"acked\":[]}]");
+    expect_head(fixture, queue, "gaps", "[" UNKNOWN_GAP(5, 6) "]");
+    save_text(fixture, FOLDER "stream/released-early", "");
+    expect_head(fixture, queue, "gaps", "[" UNKNOWN_GAP(1, 6) "]");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
 
 int main(void)
@@ -340,6 +422,9 @@ int main(void)
         TEST(an_unknown_transform_makes_the_export_incomplete),
         TEST(an_unreadable_folder_does_not_stop_the_others),
         TEST(a_config_is_missing_or_needs_its_key),
+        TEST(absent_blocks_are_gaps_unless_the_server_deleted_their_messages),
+        TEST(the_records_that_a_damaged_block_lacks_are_a_gap),
+        TEST(a_queue_lists_what_its_consumers_acknowledged),
         TEST(transforms_substitute_wildcards),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

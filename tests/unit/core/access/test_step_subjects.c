@@ -11,7 +11,7 @@
 static void every_placeholder_has_a_value(void **state)
 {
     (void)state;
-    const struct subject_names names = {"S", "E", "C", "A", "O", "I", "T", "R", "U"};
+    const struct subject_names names = {"S", "E", "C", "A", "O", "I", "T", "F", "R", "U"};
     const struct step_subjects *declared = NULL;
     char subject[PERMISSION_SUBJECT_BYTES];
     size_t count = 0;
@@ -35,7 +35,7 @@ static void a_kind_includes_its_own_subjects_and_the_reads_of_planning(void **st
     assert_false(step_subjects_include(DO_FENCE, "$JS.API.STREAM.DELETE.A"));
     assert_false(step_subjects_include(DO_FENCE, "orders.new"));
     assert_true(step_subjects_include(DO_COPY, "$KV.CONFIG.key"));
-    assert_false(step_subjects_include(DO_COPY, "$JS.API.STREAM.DELETE.A"));
+    assert_false(step_subjects_include(DO_COPY, "$JS.API.STREAM.RESTORE.A"));
 }
 
 static void check_plan(const struct plan *plan, size_t *count)

@@ -263,10 +263,56 @@ static void only_a_fresh_report_of_the_same_outage_counts(void **state)
     assert_int_equal(incident().current, STAGE_BACK);
 }
 
+#define RECORD(key, members)                                                                       \
+    "\"farshore." key "\":\"{\\\"after_seq\\\":100,\\\"gates\\\":true" members "}\"}"
+#define AT_HOME(members)                                                                           \
+    ",\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\"}\"," RECORD("tail", members)
+
+static void reconcile_to(const char *metadata)
+{
+    streams[MIRROR].more = metadata;
+    post_run("reconcile", ACT_DONE, no_steps);
+    pass(12);
+}
+
+static void a_reconcile_that_has_not_read_every_replica_is_asked_for_again(void **state)
+{
+    (void)state;
+    fail_over();
+    bring_rg1_back();
+    reconcile_to(AT_HOME(",\\\"reconciled\\\":true"));
+    assert_string_equal(line(), "down T,failover T,apps ?,back T,[reconcile PARTLY],protected");
+    assert_string_equal(step().text, "reconcile rg1 again: the folders of rg1-n1, rg1-n2, rg1-n3 "
+                                     "were not read, so ORDERS may lack messages");
+    assert_non_null(strstr(step().cost, "--waive G48"));
+    reconcile_to(AT_HOME(",\\\"imported\\\":true,\\\"lost_at_least\\\":1"));
+    assert_int_equal(incident().stages[STAGE_RECONCILED].state, STAGE_PARTIAL);
+    assert_int_equal(step().kind, STEP_FAILBACK);
+    reconcile_to(AT_HOME(",\\\"imported\\\":true"));
+    assert_non_null(strstr(line(), "reconciled T"));
+}
+
+static void a_waived_import_ends_the_advice_and_can_follow_later(void **state)
+{
+    (void)state;
+    fail_over();
+    bring_rg1_back();
+    streams[MIRROR].more = ",\"metadata\":{" RECORD("unrecovered", "");
+    demote();
+    assert_non_null(strstr(line(), "reconciled PARTLY,protected T"));
+    assert_int_not_equal(step().kind, STEP_RECONCILE);
+    reconcile_to(",\"metadata\":{" RECORD("unrecovered", ",\\\"imported\\\":true"));
+    assert_non_null(strstr(line(), "reconciled T,protected T"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            a_reconcile_that_has_not_read_every_replica_is_asked_for_again, names_begin, names_end),
+        cmocka_unit_test_setup_teardown(a_waived_import_ends_the_advice_and_can_follow_later,
+                                        names_begin, names_end),
         TEST(a_healthy_deployment_has_no_incident),
         TEST(each_stage_gets_its_time),
         TEST(a_later_run_does_not_undo_the_reconcile),

@@ -506,6 +506,24 @@ static void the_watchers_folders_are_not_imported_a_second_time(void **state)
     assert_int_equal(plan->step_count, 0);
 }
 
+static void a_reconcile_after_the_failback_finds_unread_folders_and_refused_messages(void **state)
+{
+    (void)state;
+    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    make(VERB_RECONCILE, false, NULL);
+    assert_non_null(plan->lack);
+    put_stream("FARSHORE_REFUSED_JOBS", RG2, NULL, "{}");
+    make(VERB_RECONCILE, false, NULL);
+    assert_string_equal(plan_world_ids(plan), "deliver.JOBS");
+    put_pair(RG1, JOBS(IN_RG1), RG2,
+             COPY(IN_RG2 ",\"metadata\":{\"farshore.unrecovered\":"
+                         "\"{\\\"after_seq\\\":7,\\\"gates\\\":true}\"}"));
+    assert_false(awaits_more_than(WATCHED("n1", .id = 1, .gaps = {{{8, 9, false}}, 1}),
+                                  WATCHED("n2", .id = 2, .gaps = {{{8, 8, false}}, 1})));
+    assert_string_equal(plan_world_ids(plan), "import.JOBS deliver.JOBS");
+    assert_int_equal(plan->streams[0].recovery.missing, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 static void put_sourcer(const char *name, const char *raw)
@@ -736,6 +754,7 @@ int main(void)
         TEST(a_failover_promotes_the_copy_and_creates_the_permanent_mirror),
         TEST(a_failover_prefers_the_permanent_mirror_unless_that_is_still_moving),
         TEST(a_tail_without_a_source_is_reported_as_lost),
+        TEST(a_reconcile_after_the_failback_finds_unread_folders_and_refused_messages),
         TEST(a_demote_warns_until_the_folders_of_all_replicas_are_imported),
         TEST(a_replica_counts_once_whether_a_watcher_or_a_file_has_it),
         TEST(the_watchers_folders_are_not_imported_a_second_time),

@@ -123,14 +123,16 @@ static void a_tail_is_printed_by_subject(void **state)
         "\"tails\":[{\"account\":\"APP\",\"account_key\":\"AKEY\",\"stream\":\"AGENTESE\","
         "\"successor\":\"AGENTESE_MIRROR\",\"lack\":null,"
         "\"messages\":3419,\"there\":12,\"missing\":3402,\"superseded\":5,\"expired\":0,"
-        "\"imported\":false,\"lost_at_least\":0,\"awaits_import\":false,\"by_server\":1200,"
+        "\"imported\":false,\"lost_at_least\":0,\"unaccounted\":0,\"finished\":0,"
+        "\"refused\":false,\"awaits_import\":false,\"by_server\":1200,"
         "\"others\":7,"
         "\"subjects\":[{\"subject\":\"agentese.\\\"1\\\"\",\"messages\":3000,\"there\":12},"
         "{\"subject\":\"agentese.2\",\"messages\":412,\"there\":0}]},"
         "{\"account\":\"APP\",\"account_key\":\"AKEY\",\"stream\":\"JOBS\",\"successor\":\"JOBS_"
         "MIRROR\",\"lack\":\"nobody answers\","
         "\"messages\":null,\"there\":null,\"missing\":null,\"superseded\":null,\"expired\":null,"
-        "\"imported\":false,\"lost_at_least\":null,\"awaits_import\":false,"
+        "\"imported\":false,\"lost_at_least\":null,\"unaccounted\":null,\"finished\":null,"
+        "\"refused\":false,\"awaits_import\":false,"
         "\"by_server\":null,\"others\":null,\"subjects\":[]}]");
     strbuf_destroy(&out);
 }

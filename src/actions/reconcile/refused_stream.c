@@ -1,0 +1,318 @@
+/*
+ * refused_stream.c - keep on the servers what a stream has refused.
+ *
+ * How:   the messages are stored as one more folder of a gate export, cut into parts, so that neither their
+ *        size nor their headers matter to the stream that holds them. A folder without its end is what an
+ *        interrupted run left, and is ignored.
+ * See:   refused_stream.h; tests/integration/keep_names/restored.py
+ */
+#include "refused_stream.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "actions/client/api_impl.h"
+#include "actions/client/bulk.h"
+#include "copy_message.h"
+#include "copying_impl.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+
+#define SUBJECT_PREFIX "_REFUSED."
+#define SUBJECT_BYTES (STREAM_NAME_BYTES + 32)
+#define PART_BYTES ((size_t)256 << 10)
+#define SPARE_BYTES (UINT64_C(64) << 10)
+#define ANSWER_NS (10 * NS_PER_S)
+#define NO_STREAM 10059
+
+/* ST_NOT_FOUND if the stream does not exist. */
+static enum fs_status query_stream(struct api *api, const char *region, const char *name,
+                                   struct api_reply *reply, struct err *err)
+{
+    char subject[SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", name);
+    enum fs_status status =
+        api_read(api, &(struct api_request){.region = region, .subject = subject}, reply, err);
+    return status != ST_OK || reply->outcome == OUTCOME_OK ? status
+           : reply->code == NO_STREAM
+               ? ST_NOT_FOUND
+               : err_set(err, ST_TIMEOUT, "%.100s: %.300s", name, reply->text);
+}
+
+enum fs_status refused_stream_delete(struct api *api, const struct api_right *right,
+                                     const char *region, const char *name, struct api_reply *reply,
+                                     struct err *err)
+{
+    char subject[SUBJECT_BYTES];
+    struct api_right own = *right;
+    own.drop = (struct drop){.claim = DROP_ACCEPTED};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", name);
+    return api_change(api, &own, &(struct api_request){.region = region, .subject = subject}, reply,
+                      err);
+}
+
+/* ---- saving ---- */
+
+struct saver {
+    struct copying *copying;
+    char name[STREAM_NAME_BYTES];
+    struct bulk *writer;
+    struct strbuf text, headers;
+    size_t part_bytes;
+    uint64_t number, messages, last_seq;
+};
+
+/* info is the STREAM.INFO of the stream so far. Its record begins again, because the new folder may be older. */
+static enum fs_status put_config(const struct saver *saver, struct json_span info, uint64_t bytes,
+                                 struct strbuf *out, struct err *err)
+{
+    char subject[SUBJECT_BYTES];
+    const struct copying *copying = saver->copying;
+    struct tail_record record = {.after_seq = copying->options.successor_seq, .is_late = true}, old;
+    struct strbuf config;
+    if (tail_record_read_any(json_get(info, "config"), &old) && old.after_seq < record.after_seq) {
+        record.after_seq = old.after_seq;
+    }
+    (void)snprintf(subject, sizeof(subject), SUBJECT_PREFIX "%s.*", copying->options.successor);
+    strbuf_init(&config, alloc_heap());
+    struct json_out json = json_out_object(&config);
+    json_text(&json, "name", saver->name);
+    json_text(&json, "description", "farshore: refused messages, which reconcile can deliver");
+    json_open(&json, "subjects", '[');
+    json_text(&json, NULL, subject);
+    json_close(&json, ']');
+    json_text(&json, "storage", "file");
+    json_text(&json, "discard", "new");
+    json_uint(&json, "max_bytes",
+              json_u64(info, "config.max_bytes") + bytes + bytes / 8 + SPARE_BYTES);
+    json_uint(&json, "num_replicas", json_u64(json_span_buf(&copying->config), "num_replicas"));
+    json_close(&json, '}');
+    enum fs_status status = config.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : tail_record_store(&record, json_span_buf(&config), out, err);
+    strbuf_destroy(&config);
+    return status;
+}
+
+/* Create the stream, or make room in it. */
+static enum fs_status prepare(const struct saver *saver, const struct api_right *right,
+                              uint64_t bytes, bool *is_new, struct err *err)
+{
+    const struct copying_options *options = &saver->copying->options;
+    char subject[SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status =
+        query_stream(options->api, options->successor_region, saver->name, &reply, err);
+    *is_new = status == ST_NOT_FOUND;
+    if (status == ST_OK || *is_new) {
+        status = put_config(saver, json_span_buf(&reply.body), bytes, &body, err);
+    }
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", *is_new ? "CREATE" : "UPDATE",
+                   saver->name);
+    const struct api_request request = {
+        .region = options->successor_region, .subject = subject, .body = body.text};
+    status = status == ST_OK ? api_change(options->api, right, &request, &reply, err) : status;
+    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+        status = err_set(err, ST_REFUSED, "%.300s", reply.text);
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    return status;
+}
+
+static enum fs_status publish(struct saver *saver, const char *kind, const char *bytes,
+                              size_t length, struct err *err)
+{
+    char subject[SUBJECT_BYTES];
+    struct nats_event *ack = NULL;
+    struct api_reply reply = {0};
+    (void)snprintf(subject, sizeof(subject), SUBJECT_PREFIX "%s.%s",
+                   saver->copying->options.successor, kind);
+    const struct nats_outgoing message = {.subject = subject, .body = bytes, .body_bytes = length};
+    enum fs_status status = bulk_publish(saver->writer, &message, saver->number++, err);
+    status = status == ST_OK ? bulk_take(saver->writer, ANSWER_NS, &ack, err) : status;
+    if (status == ST_OK &&
+        (ack->status != 0 || ack->number + 1 != saver->number ||
+         json_u64(json_span(ack->bytes, ack->length), "seq") == 0 ||
+         !json_is_text(json_span(ack->bytes, ack->length), "stream", saver->name))) {
+        api_parse_reply(&reply, ack->bytes, ack->length);
+        status = err_set(err, ST_REFUSED, "a message was not stored: %.300s", reply.text);
+    }
+    free(ack);
+    return status;
+}
+
+/* Send the text so far, and empty it. */
+static enum fs_status flush(struct saver *saver, const char *kind, struct err *err)
+{
+    struct strbuf *text = &saver->text;
+    enum fs_status status = text->has_failed || saver->headers.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : ST_OK;
+    for (size_t at = 0; status == ST_OK && at < text->length; at += saver->part_bytes) {
+        size_t left = text->length - at;
+        status = publish(saver, kind, text->text + at,
+                         left < saver->part_bytes ? left : saver->part_bytes, err);
+    }
+    strbuf_reset(text);
+    return status;
+}
+
+/* A tail mirror's message as its origin had it. */
+static struct stream_message restore(struct saver *saver, const struct stream_message *message)
+{
+    const struct tail_filter *filter = &saver->copying->filter;
+    const char *name = NULL, *value = NULL;
+    struct stream_message own = *message;
+    own.seq = tail_origin_seq(message);
+    if (filter->keeps_newest && own.at_ns >= filter->created_ns) { /* as tail_filter_take() */
+        own.at_ns = filter->last_old_ns > 0 ? filter->last_old_ns : 1;
+    }
+    strbuf_reset(&saver->headers);
+    for (size_t at = 0; stream_message_next(message, &at, &name, &value);) {
+        if (strcmp(name, "Nats-Stream-Source") != 0) {
+            copy_put_header(&saver->headers, name, value);
+        }
+    }
+    own.headers = saver->headers.text;
+    own.header_bytes = saver->headers.length;
+    return own;
+}
+
+static struct json_out begin_line(struct saver *saver)
+{
+    struct json_out out = json_out_object(&saver->text);
+    json_text(&out, "account_key", "");
+    json_text(&out, "stream", saver->copying->options.successor);
+    return out;
+}
+
+static enum fs_status save_message(void *context, const struct stream_message *message,
+                                   enum copy_fate fate, struct err *err)
+{
+    struct saver *saver = context;
+    if (fate != COPY_MISSING) {
+        return ST_OK;
+    }
+    const struct stream_message own =
+        saver->copying->options.is_tail_mirror ? restore(saver, message) : *message;
+    if (own.seq <= saver->last_seq) {
+        return err_set(err, ST_REFUSED, "the origin's sequence of message %" PRIu64 " is unknown",
+                       message->seq);
+    }
+    saver->last_seq = own.seq;
+    saver->messages++;
+    (void)begin_line(saver);
+    size_t joint = saver->text.length;
+    stream_message_put_line(&own, &saver->text);
+    if (!saver->text.has_failed) {
+        saver->text.text[joint] = ','; /* the message's object continues this one */
+    }
+    return saver->text.length >= saver->part_bytes ? flush(saver, "part", err) : ST_OK;
+}
+
+static enum fs_status save_folder(struct saver *saver, struct err *err)
+{
+    (void)begin_line(saver);
+    strbuf_put(&saver->text,
+               ",\"folder\":1,\"origin_created\":\"1970-01-01T00:00:01Z\",\"after_seq\":0,"
+               "\"last_seq\":0,\"replicas\":0}\n");
+    enum fs_status status = flush(saver, "head", err);
+    status =
+        status == ST_OK ? copying_walk(saver->copying, false, save_message, saver, err) : status;
+    status = status == ST_OK ? flush(saver, "part", err) : status;
+    strbuf_printf(&saver->text, "{\"end\":1,\"messages\":%" PRIu64 ",\"last_seq\":%" PRIu64 "}\n",
+                  saver->messages, saver->last_seq);
+    return status == ST_OK ? flush(saver, "end", err) : status;
+}
+
+enum fs_status refused_stream_save(struct copying *copying, const struct api_right *right,
+                                   uint64_t bytes, struct err *err)
+{
+    const struct copying_options *options = &copying->options;
+    struct saver saver = {.copying = copying, .last_seq = options->successor_seq};
+    bool is_new = false;
+    if (!tail_refused_name(options->successor, saver.name)) {
+        return err_set(err, ST_REFUSED, "the stream's name is too long");
+    }
+    saver.part_bytes = copying->most_bytes > 0 && copying->most_bytes < PART_BYTES
+                           ? copying->most_bytes
+                           : PART_BYTES;
+    strbuf_init(&saver.text, alloc_heap());
+    strbuf_init(&saver.headers, alloc_heap());
+    enum fs_status status = prepare(&saver, right, bytes, &is_new, err);
+    bool is_created = status == ST_OK && is_new;
+    status = status == ST_OK
+                 ? bulk_open_writer(options->api, options->successor_region,
+                                    2 * (bytes / saver.part_bytes) + 8, &saver.writer, err)
+                 : status;
+    status = status == ST_OK ? save_folder(&saver, err) : status;
+    if (status != ST_OK && is_created) {
+        struct api_reply reply = {0};
+        (void)refused_stream_delete(options->api, right, options->successor_region, saver.name,
+                                    &reply, NULL);
+        api_reply_end(&reply);
+    }
+    bulk_close(saver.writer);
+    strbuf_destroy(&saver.text);
+    strbuf_destroy(&saver.headers);
+    return status;
+}
+
+/* ---- loading ---- */
+
+static enum fs_status load_parts(struct stream_reader *reader, FILE *file, struct json_out *out,
+                                 struct err *err)
+{
+    char path[48];
+    struct stream_message part;
+    enum fs_status status = ST_OK;
+    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fileno(file));
+    for (off_t offset = 0; (status = stream_reader_next(reader, &part, err)) == ST_OK;) {
+        const char *dot = strrchr(part.subject, '.');
+        offset = text_equal(dot, ".head") ? ftello(file) : offset;
+        if (fwrite(part.body, 1, part.length, file) != part.length || fflush(file) != 0) {
+            return err_set_errno(err, ST_IO, errno, "cannot write a temporary file");
+        }
+        if (text_equal(dot, ".end")) {
+            json_open(out, NULL, '{');
+            json_text(out, "path", path);
+            json_int(out, "offset", offset);
+            json_uint(out, "last_seq", json_u64(json_span(part.body, part.length), "last_seq"));
+            json_close(out, '}');
+        }
+    }
+    return status == ST_END ? ST_OK : status;
+}
+
+enum fs_status refused_stream_load(struct api *api, const char *region, const char *name,
+                                   FILE *file, struct strbuf *folders, struct err *err)
+{
+    struct api_reply reply = {0};
+    struct stream_reader *reader = NULL;
+    struct json_out out = json_out(folders);
+    enum fs_status status = query_stream(api, region, name, &reply, err);
+    struct json_span info = json_span_buf(&reply.body);
+    const struct stream_range range = {
+        .region = region, .stream = name, .first = 1, .last = json_u64(info, "state.last_seq")};
+    if (status == ST_OK && json_has(info, "cluster") && !json_has(info, "cluster.leader")) {
+        status = err_set(err, ST_TIMEOUT, "%s has no leader, so its contents are unknown", name);
+    }
+    json_open(&out, NULL, '[');
+    if (status == ST_OK && range.last > 0) {
+        status = stream_reader_open(&reader, api, &range, err);
+        status = status == ST_OK ? load_parts(reader, file, &out, err) : status;
+    } else if (status == ST_NOT_FOUND) {
+        status = ST_OK;
+    }
+    json_close(&out, ']');
+    stream_reader_close(reader);
+    api_reply_end(&reply);
+    return status == ST_OK && folders->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                                  : status;
+}

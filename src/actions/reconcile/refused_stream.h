@@ -1,0 +1,32 @@
+/*
+ * refused_stream.h - keep on the servers what a stream has refused, until a reconcile delivers it.
+ *
+ * Source  docs/FORMATS.md "Refused messages"
+ */
+#ifndef FARSHORE_ACTIONS_REFUSED_STREAM_H
+#define FARSHORE_ACTIONS_REFUSED_STREAM_H
+
+#include <stdio.h>
+
+#include "copying.h"
+
+/*
+ * Store the deleted origin's messages that copying_compare() found missing, in the stream that
+ * tail_refused_name() names. bytes is at least their size as JSON lines.
+ */
+enum fs_status refused_stream_save(struct copying *copying, const struct api_right *right,
+                                   uint64_t bytes, struct err *err);
+
+/*
+ * Write the stream's folders to a file that has no name, and append them as PLAN_IMPORTS. They are valid
+ * while the file is open. A stream that does not exist has none.
+ */
+enum fs_status refused_stream_load(struct api *api, const char *region, const char *name,
+                                   FILE *file, struct strbuf *folders, struct err *err);
+
+/* Once all its messages are delivered. */
+enum fs_status refused_stream_delete(struct api *api, const struct api_right *right,
+                                     const char *region, const char *name, struct api_reply *reply,
+                                     struct err *err);
+
+#endif

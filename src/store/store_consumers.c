@@ -1,0 +1,128 @@
+/*
+ * store_consumers.c - what the consumers in a stream's folder have acknowledged.
+ *
+ * Facts: o.dat is 22, 2, then varints: the ack floor and the last delivery (consumer and stream
+ *        sequence each), the count of pending messages, a time, and for each its stream sequence less
+ *        the floor, its consumer sequence and a time. The file lags behind the server, so it shows too
+ *        few acknowledgements and never too many.
+ * See:   tests/unit/store/test_store.c; tests/fuzz/fuzz_store_files.c
+ */
+#include "store_consumers.h"
+
+#include <stdio.h>
+
+#include "farshore/base/array.h"
+#include "farshore/base/file.h"
+#include "farshore/core/stream_limits.h"
+#include "store.h"
+#include "store_deleted.h"
+
+#define STATE_MAGIC_AND_VERSION (22 | 2 << 8)
+#define SEQ_LIMIT (UINT64_C(1) << 56)
+
+/* Returns the last delivered sequence, or 0 if the state is malformed. */
+static uint64_t parse_state(struct store_bytes in, struct store_deleted *pending)
+{
+    bool is_known = store_take_number(&in, 2) == STATE_MAGIC_AND_VERSION;
+    (void)store_take_varint(&in);
+    uint64_t floor = store_take_varint(&in);
+    (void)store_take_varint(&in);
+    uint64_t delivered = store_take_varint(&in), count = store_take_varint(&in);
+    if (count > 0) {
+        (void)store_take_varint(&in);
+    }
+    for (; count > 0 && !in.has_failed; count--) {
+        uint64_t seq = floor + store_take_varint(&in); /* it wraps for one below the floor */
+        (void)store_take_varint(&in);
+        (void)store_take_varint(&in);
+        store_deleted_add(pending, seq, seq);
+    }
+    (void)store_take_varint(&in); /* the count of redelivered messages, which a cut file lacks */
+    return is_known && !in.has_failed && !pending->has_failed && delivered < SEQ_LIMIT ? delivered
+                                                                                       : 0;
+}
+
+static void put_acked(const struct store_folder *folder, struct json_out *out)
+{
+    struct store_cipher cipher = {0};
+    struct store_deleted pending = {0};
+    struct strbuf data;
+    strbuf_init(&data, alloc_heap());
+    bool is_read = store_read_file(folder->path, "o.dat", &data, NULL) == ST_OK &&
+                   store_cipher_open(&cipher, folder, "meta.key", "", NULL) == ST_OK &&
+                   store_cipher_unseal(&cipher, &data);
+    uint64_t delivered = is_read ? parse_state(store_bytes_of(&data), &pending) : 0;
+    json_open(out, "acked", '[');
+    for (struct store_range range = {0};
+         store_deleted_find_rest(&pending, range.last + 1, delivered, &range);) {
+        json_open(out, NULL, '[');
+        json_uint(out, NULL, range.first);
+        json_uint(out, NULL, range.last);
+        json_close(out, ']');
+    }
+    json_close(out, ']');
+    store_deleted_destroy(&pending);
+    store_cipher_close(&cipher);
+    strbuf_destroy(&data);
+}
+
+/* The members that decide which messages a consumer receives. */
+static void put_config(struct strbuf *config, struct json_out *out)
+{
+    static const char *const members[] = {"filter_subject", "filter_subjects", "max_deliver",
+                                          "deliver_policy", "opt_start_seq",   "opt_start_time"};
+    for (size_t i = 0; i < config->length; i++) { /* the export has one object on each line */
+        if (config->text[i] == '\n' || config->text[i] == '\r') {
+            config->text[i] = ' ';
+        }
+    }
+    struct json_span json = json_span_buf(config);
+    if (json_type(json, "Created") == JSON_STRING) {
+        json_raw_span(out, "created", json_get(json, "Created"));
+    }
+    json_open(out, "config", '{');
+    for (size_t i = 0; i < ARRAY_COUNT(members); i++) {
+        if (json_has(json, members[i])) {
+            json_raw_span(out, members[i], json_get(json, members[i]));
+        }
+    }
+    json_close(out, '}');
+}
+
+static void put_consumer(const struct store_folder *stream, const char *parent, const char *name,
+                         struct json_out *out)
+{
+    char path[FILE_PATH_BYTES], key_name[2 * STORE_NAME_BYTES];
+    const struct store_folder folder = {path, stream->owner, key_name, stream->key};
+    struct strbuf config;
+    strbuf_init(&config, alloc_heap());
+    (void)snprintf(key_name, sizeof(key_name), "%s.%s", stream->name, name);
+    bool is_read =
+        path_join(path, sizeof(path), parent, name, NULL) == ST_OK &&
+        store_read_config(path, folder.owner, key_name, folder.key, &config, NULL) == ST_OK;
+    if (!is_read || !consumer_is_of_mirror(json_span_buf(&config))) {
+        json_open(out, NULL, '{');
+        json_text(out, "name", name);
+        if (is_read) {
+            put_config(&config, out);
+            put_acked(&folder, out);
+        }
+        json_close(out, '}');
+    }
+    strbuf_destroy(&config);
+}
+
+void store_consumers_put(const struct store_folder *stream, struct json_out *out)
+{
+    char path[FILE_PATH_BYTES];
+    struct store_list list = {0};
+    json_open(out, "consumers", '[');
+    if (path_join(path, sizeof(path), stream->path, "obs", NULL) == ST_OK &&
+        store_list_open(&list, path, NULL) == ST_OK) {
+        for (size_t i = 0; i < list.count; i++) {
+            put_consumer(stream, path, list.entries[i]->d_name, out);
+        }
+    }
+    json_close(out, ']');
+    store_list_close(&list);
+}

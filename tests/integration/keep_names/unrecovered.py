@@ -1,0 +1,180 @@
+#!/usr/bin/env python3
+"""What one reconcile does not recover is counted, asked for, and can be recovered after the failback.
+
+Usage: unrecovered.py FARSHORE
+"""
+import contextlib
+import glob
+import json
+import os
+import subprocess
+import sys
+import time
+
+import parts
+from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from gate import gate
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from operator_mode import retry, write_private
+from reclaim import wait_for_return
+from restored import Gated
+
+LOG = [f"{number} " + "x" * 60000 for number in range(90)]  # three blocks of an encrypted store
+JOBS = [f"job-{number}" for number in range(10)]
+KEY = ("--key-env", "JS_KEY")
+
+
+def bodies(site, stream):
+    return [json.loads(text) for text in site.payloads(stream)]
+
+
+def consume(site, stream, consumer, count, keep=()):
+    """Acknowledges the next messages in east, except those at the positions in keep."""
+    with contextlib.closing(site.client(ACCOUNT, "east")) as client:
+        for position in range(count):
+            client.send(f"PUB $JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer} {client.inbox}.job 1\r\n1\r\n")
+            while (words := client.file.readline().decode().split())[0] != "MSG" or not words[3].startswith("$JS.ACK."):
+                if words[0] == "PING":
+                    client.send("PONG\r\n")
+            client.file.read(int(words[-1]) + 2)
+            if position not in keep:
+                client.send(f"PUB {words[3]} 4\r\n+ACK\r\n")
+        time.sleep(0.5)
+
+
+def fail_over(site, write):
+    site.wait_until_observed()
+    site.lose("west")
+    write()
+    time.sleep(3)  # for the consumers' files, the tail mirrors, and the observer's next sample
+    site.kill("east")
+    site.start("west")
+    site.wait_for_meta_leader()
+    # G7: the observer could not save while west was down
+    site.finish("failover", waive=["G4", "G23:*", "G33:*"], retry_on=[*AFTER_LOSS, *AFTER_RESTART, "G7"])
+
+
+def export(site, name, lost_blocks):
+    for number in lost_blocks:
+        (block,) = glob.glob(os.path.join(site.dir, name, f"set-aside/streams/*/LOG/*/stream/msgs/{number}.blk"))
+        os.remove(block)
+    done = site.farshore("gate", "export", "--store", os.path.join(site.dir, name), *KEY)
+    check(f"{name} exports its folders", done.returncode == 0, done.stderr)
+    lines = [json.loads(line) for line in done.stdout.splitlines()]
+    first = next(line["seq"] for line in lines if line.get("stream") == "LOG" and "seq" in line)
+    return ["--import", write_private(os.path.join(site.dir, name + ".jsonl"), done.stdout)], first
+
+
+def wait_for_next(site, step, text=""):
+    def found():
+        advice = site.json("status")["next"]
+        print("NEXT:", advice["text"])
+        return advice["step"] == step and text in advice["text"]
+
+    retry(f"NEXT {step} {text}", found, 90)
+
+
+def late(farshore):
+    """Each of two replicas has lost blocks, and one is read only after the failback."""
+    origins = {"LOG": {"subjects": ["log.>"]}, "JOBS": {**ORIGINS["JOBS"], "duplicate_window": 10**8}}
+    with Gated(farshore, servers=2, origins=origins, has_tails=False, jetstream='cipher: chachapoly, key: "a test key"') as site:
+        site.env["JS_KEY"] = "a test key"
+
+        def write():
+            site.publish("log.a", LOG, "east")
+            site.publish("jobs.a", JOBS, "east")
+            consume(site, "JOBS", "runner", 7, keep=[2])
+
+        fail_over(site, write)
+        for name in site.regions["east"]:
+            check(f"{name} passes its gate", gate(site, name, *KEY).returncode == 0)
+        wait_for_return(site)
+        (first, first_seq), (second, second_seq) = export(site, "east-n1", [1, 2]), export(site, "east-n2", [1])
+        left = [JOBS[2], *JOBS[7:]]
+
+        result = site.act("reconcile", retry_on=AFTER_RESTART)
+        check("a run that read nothing says so", result["result"] == "DONE" and "2 STREAMS ARE NOT FULLY" in result["text"], result)
+        wait_for_next(site, "reconcile", "the folders of east-n1, east-n2 were not read")
+
+        tails = {tail["stream"]: tail for tail in site.plan("reconcile", *first, retry_on=AFTER_RESTART)["tails"]}
+        check("the plan counts the lost blocks", tails["LOG"]["lost_at_least"] == first_seq - 1 > second_seq, tails)
+        check("the plan leaves out the finished jobs", tails["JOBS"]["missing"] == 4
+              and tails["JOBS"]["finished"] == (6 if server_version() >= (2, 14) else 0), tails)
+        site.finish("reconcile", *first, retry_on=AFTER_RESTART)
+        check("only the open jobs are back", bodies(site, "JOBS") == left, bodies(site, "JOBS"))
+        wait_for_next(site, "reconcile", "the folders of 1 of 2 replicas were not read")
+
+        site.finish("failback", waive=["G13", "G37:*", "G48"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        advice = site.json("status")["next"]
+        check("NEXT does not ask for what was waived", advice["step"] not in ("reconcile", "failback"), advice)
+        site.ask("STREAM.PURGE.LOG")
+        for _ in range(2):
+            site.finish("reconcile", *second, retry_on=AFTER_RESTART)
+            check("only what no run had read is added", bodies(site, "LOG") == LOG[second_seq - 1:first_seq - 1] and bodies(site, "JOBS") == left,
+                  (len(bodies(site, "LOG")), bodies(site, "JOBS")))
+        status = site.json("status")
+        check("the late reconcile raises nothing", status["next"]["step"] in ("nothing", "move-leader", advice["step"]), status["next"])
+        text = " ".join(site.farshore("plan", "reconcile").stdout.split())
+        check("both replicas count, and the rest is lost", f"{second_seq - 1} or more messages are lost for good" in text
+              and "gates' folders" not in text, text)
+
+
+def refused(farshore):
+    """The new streams refuse a message of their tail mirrors, which the demote replaces."""
+    texts = ["small", "large " * 150000, "last"]
+    with Deployment(farshore, origins={name: ORIGINS[name] for name in ("ORDERS", "JOBS")}) as site:
+        fail_over(site, lambda: [site.publish(subject, texts, "east") for subject in ("orders.new", "jobs.a")])
+        wait_for_return(site)
+
+        def limit(size):
+            for name in site.origins:
+                site.ask("STREAM.UPDATE." + name, {**site.info(name)["config"], "max_msg_size": size})
+
+        limit(1000)
+        result = site.act("demote", waive=["G37:*"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        check("the run says where the messages are", result["result"] == "DONE" and "wait in FARSHORE_REFUSED_" in result["text"], result)
+        advice = site.json("status")["next"]
+        check("NEXT does not loop", advice["step"] not in ("reconcile", "failback"), advice)
+        result = site.act("reconcile", retry_on=AFTER_RESTART)
+        check("they stay while the limit does", result["result"] != "DONE" and "stay in FARSHORE_REFUSED_" in json.dumps(result), result)
+        limit(-1)
+        site.finish("reconcile", retry_on=AFTER_RESTART)
+        for name in site.origins:
+            check(f"{name} has each message once", sorted(bodies(site, name)) == sorted(texts), [text[:9] for text in bodies(site, name)])
+        check("the streams that kept them are gone", not any("REFUSED" in name for name in site.names()), site.names())
+
+
+def interest(farshore):
+    """Watchers have the folders, and a tail mirror has every message."""
+    if server_version() < (2, 15):
+        return
+    consumers = {("FEED", name): {} for name in ("fast", "slow")}
+    with Gated(farshore, origins={"FEED": {"subjects": ["feed.>"], "retention": "interest"}}, consumers=consumers) as site:
+        def write():
+            site.publish("feed.a", JOBS, "east")
+            consume(site, "FEED", "fast", 8)
+            consume(site, "FEED", "slow", 4)
+
+        fail_over(site, write)
+        check("the server passes its gate", gate(site, "east-n1").returncode == 0)
+        wait_for_return(site)
+        site.children.append(subprocess.Popen([site.program, "--config", site.config, "gate", "watch", "--region", "east", "--name", "east-n1",
+                                               "--store", os.path.join(site.dir, "east-n1")], env=site.env))
+        retry("the watcher's folder", lambda: not site.plan("reconcile", retry_on=AFTER_RESTART)["tails"][0]["awaits_import"])
+        result = site.act("reconcile", retry_on=AFTER_RESTART)
+        check("the run counts the finished messages", "4 left out, their consumers had acknowledged" in json.dumps(result)
+              and "NOT FULLY" not in result["text"], result)
+        check("what one consumer still needs is back", bodies(site, "FEED") == JOBS[4:], bodies(site, "FEED"))
+        wait_for_next(site, "failback")
+
+
+def main():
+    for play in parts.select([late, refused, interest]):
+        if server_version() < (2, 10):
+            print("keeping names needs nats-server 2.10: skipped")
+            sys.exit(77)
+        play(sys.argv[1])
+
+
+if __name__ == "__main__":
+    main()
