@@ -11,6 +11,7 @@ import parts
 from test_drill import PROGRAM, SERVERS, processes_of
 
 OLD_REPORT = Path(__file__).parent.parent / "fuzz/corpus/drill_baseline/release-0.1.0"
+REFUSED = ("cut", "verdict", "writes", "refuse", "heal", "count")  # the phases of split-brain that need no watchers
 
 
 class Suite(unittest.TestCase):
@@ -33,7 +34,9 @@ class Suite(unittest.TestCase):
         report = json.loads(self.drill(0, "split-brain", "--server", SERVERS[-1], "--report", path, "--json").stdout)
         self.assertEqual((report["scenario"], report["result"], report["killed"]), ("split-brain", "passed", None))
         self.assertEqual([(row["phase"], row["state"]) for row in report["phases"]],
-                         [(name, "done") for name in ("cut", "verdict", "writes", "refuse", "heal", "count")])
+                         [(name, "done") for name in (*REFUSED, "isolate", "failover", "reconnect", "reconcile")])
+        self.assertGreater(report["messages"]["missing"], 200, "the isolated primary went on acknowledging writes")
+        self.assertEqual(report["messages"]["missing_at_end"], 0)
         values = {row["name"]: row["value"] for row in report["measurements"]}
         for name in ("false DOWN", "missing in origins", "twice in origins", "missing in mirrors", "twice in mirrors"):
             self.assertEqual(values[name], 0, name)
@@ -49,10 +52,10 @@ class Suite(unittest.TestCase):
         earlier.write_text(json.dumps({"scenario": "all", "drills": [{
             "scenario": "split-brain", "passed": True, "phases": [], "nats_server": "2.0.0", "rate_per_s": 100,
             "measurements": [{"phase": "heal", "name": "worst RPO", "unit": "ms", "value": 0}]}]}), encoding="utf-8")
-        report = json.loads(self.drill(2, "split-brain", "--server", SERVERS[-1], "--objective", "rpo=1s",
+        report = json.loads(self.drill(2, "split-brain", "--server", SERVERS[-1], "--objective", "rpo=1s", "--no-gate",
                                        "--compare", earlier, "--json").stdout)
         self.assertEqual((report["result"], report["trouble"]), ("failed", "heal"))
-        self.assertEqual({row["state"] for row in report["phases"]}, {"done"})
+        self.assertEqual([(row["phase"], row["state"]) for row in report["phases"]], [(name, "done") for name in REFUSED])
         self.assertEqual([(row["name"], row["objective"]) for row in report["measurements"] if not row["met"]],
                          [("worst RPO", 1000)])
         self.assertTrue(Path(report["folder"], "commands.log").exists())

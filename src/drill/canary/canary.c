@@ -257,11 +257,11 @@ const struct drill_kind drill_canary = {
     .objectives = (const struct drill_objective_spec[]){DRILL_STREAM_RTO, {0}},
     .phases =
         (const struct drill_step[]){
-            {"create", "create the stream, its mirror and its consumer", run_create, false},
-            {"move", "switch the stream over to the standby", run_out, false},
-            {"move-back", "switch the stream back", run_back, false},
-            {"audit", "count lost and duplicated messages", run_audit, false},
-            {"remove", "delete the streams", run_remove, true},
+            {"create", "create the stream, its mirror and its consumer", .run = run_create},
+            {"move", "switch the stream over to the standby", .run = run_out},
+            {"move-back", "switch the stream back", .run = run_back},
+            {"audit", "count lost and duplicated messages", .run = run_audit},
+            {"remove", "delete the streams", .run = run_remove, .is_cleanup = true},
             {0}},
     .own_bytes = sizeof(struct canary),
     .prepare = prepare,

@@ -104,6 +104,9 @@ void drill_run_phases(struct drill *drill)
     struct drill_report *report = drill->report;
     bool is_ok = true;
     for (; steps[report->phase_count].name != NULL; report->phase_count++) {
+        if (steps[report->phase_count].needs_gate && drill->settings->has_no_gate) {
+            break;
+        }
         FS_ASSERT(report->phase_count < DRILL_PHASES);
         report->phases[report->phase_count].name = steps[report->phase_count].name;
     }

@@ -29,6 +29,7 @@ struct drill_step {
     /* Sets phase->text and adds measurements. Anything but ST_OK fails the phase with err's text. */
     enum fs_status (*run)(struct drill *drill, struct drill_phase *phase, struct err *err);
     bool is_cleanup; /* also runs after an earlier phase has failed, or after a signal */
+    bool needs_gate; /* with --no-gate, the drill ends before this phase */
 };
 
 /* An objective that `--objective KEY=VALUE` can set. A key means the same in every drill. */
@@ -169,6 +170,9 @@ enum fs_status drill_lab(struct drill *drill, const char *word, struct json_span
  * acknowledged message is stored, none is duplicated without a resend, and the streams are as before.
  */
 enum fs_status drill_audit(struct drill *drill, struct err *err);
+
+/* The same while the streams are failed over, and so not as before. */
+enum fs_status drill_audit_content(struct drill *drill, struct err *err);
 
 /* Audit the lab, and put what it lacks now into drill->written_off. */
 enum fs_status drill_write_off(struct drill *drill, struct err *err);

@@ -34,7 +34,6 @@ static enum fs_status check_counts(const struct drill *drill, struct json_span a
 {
     unsigned long long missing = json_u64(audit, "missing");
     unsigned long long unexplained = json_u64(audit, "twice_unexplained");
-    int before = 0, after = 0;
     unsigned long long accepted = (unsigned long long)drill->written_off.messages;
     if (missing > accepted) {
         return err_set(err, ST_CORRUPT, "%llu %sacknowledged messages are missing",
@@ -45,6 +44,13 @@ static enum fs_status check_counts(const struct drill *drill, struct json_span a
                        "%llu messages are stored twice, although no client resent them",
                        unexplained);
     }
+    return ST_OK;
+}
+
+static enum fs_status check_streams(const struct drill *drill, struct json_span audit,
+                                    struct err *err)
+{
+    int before = 0, after = 0;
     for (struct json_list streams = json_list(json_span_buf(&drill->before), "streams");
          json_list_object(&streams); before++) {
         if (!is_unchanged(streams.item, audit)) {
@@ -104,7 +110,7 @@ static enum fs_status check_apps(const struct drill_apps *apps, const struct dri
                            : status;
 }
 
-enum fs_status drill_audit(struct drill *drill, struct err *err)
+static enum fs_status audit_lab(struct drill *drill, bool is_as_before, struct err *err)
 {
     struct json_span audit;
     struct drill_report *report = drill->report;
@@ -117,9 +123,20 @@ enum fs_status drill_audit(struct drill *drill, struct err *err)
     report->messages.twice = (int64_t)json_u64(audit, "twice");
     read_apps(audit, &report->apps);
     status = check_counts(drill, audit, err);
+    status = status == ST_OK && is_as_before ? check_streams(drill, audit, err) : status;
     bool has_apps = report->names == DRILL_NAMES_KEPT;
     return status == ST_OK && has_apps ? check_apps(&report->apps, &drill->written_off, err)
                                        : status;
+}
+
+enum fs_status drill_audit(struct drill *drill, struct err *err)
+{
+    return audit_lab(drill, true, err);
+}
+
+enum fs_status drill_audit_content(struct drill *drill, struct err *err)
+{
+    return audit_lab(drill, false, err);
 }
 
 enum fs_status drill_write_off(struct drill *drill, struct err *err)

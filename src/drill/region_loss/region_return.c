@@ -113,8 +113,7 @@ static enum fs_status run_return_command(struct drill *drill, struct err *err)
     return status == ST_OK && code != 0 ? drill_run_failed(end, ST_REFUSED, err) : status;
 }
 
-/* With these servers a gate waits for a meta snapshot, which takes longer than the lab's --wait. */
-static void await_snapshot(struct drill *drill)
+void region_return_await_snapshot(struct drill *drill)
 {
     if (!drill->settings->has_no_gate && strverscmp(drill->report->server, "2.12.4") < 0) {
         drill_log(drill, "%-9s waiting 65 s for the meta leader's next snapshot", "");
@@ -142,7 +141,7 @@ enum fs_status region_return_await_fence(struct drill *drill, struct drill_phase
 
 enum fs_status region_return_start(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
-    await_snapshot(drill);
+    region_return_await_snapshot(drill);
     if (keeps_names(drill)) {
         return return_under_clients(drill, phase, err);
     }

@@ -15,6 +15,9 @@ enum fs_status region_return_prepare(struct drill *drill, struct err *err);
 /* Kill the primary with acknowledged messages that no mirror and no tail mirror has. */
 enum fs_status region_return_leave_tail(struct drill *drill, struct err *err);
 
+/* With old servers a gate waits for a meta snapshot, which takes longer than the lab's --wait. */
+void region_return_await_snapshot(struct drill *drill);
+
 /* Start the old region. It fails if the return has harmed a client. */
 enum fs_status region_return_start(struct drill *drill, struct drill_phase *phase, struct err *err);
 

@@ -3,6 +3,8 @@
  *
  * A failover now would leave two streams that accept the same subjects. The drill tries one anyway,
  * as a determined operator would, and passes only if farshore refuses it and no message is lost.
+ * Then farshore loses the primary too, so that it looks dead. That failover happens, the network heals
+ * while every server runs, and the drill passes only if the watchers have saved every message.
  * See: docs/DRILLS.md "split-brain"; tests/unit/drill/test_split_brain.c
  */
 #include "split_brain.h"
@@ -10,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "drill/region_loss/region_return.h"
 #include "farshore/base/clock.h"
 
 #define VERDICT_NS (120 * NS_PER_S)
@@ -17,6 +20,7 @@
 #define WRITES_NS (90 * NS_PER_S)
 #define HEAL_NS (300 * NS_PER_S)
 #define MIRRORS_NS (60 * NS_PER_S)
+#define AUDIT_NS (180 * NS_PER_S) /* an audit reads every message, key and object */
 #define BETWEEN_NS (500 * NS_PER_MS)
 #define ENOUGH_WRITES 200
 #define HEAL_NOISE_NS (10 * NS_PER_S) /* gateways and mirrors reconnect on timers of their own */
@@ -27,8 +31,9 @@
 struct split_brain {
     int64_t false_downs; /* status lines in which the primary was DOWN */
     int64_t rpo_ns;      /* the most that a promotion would have lost */
-    int64_t acked_at_cut, acked_while_cut;
-    bool was_refused, is_counted;
+    int64_t acked_while_cut, acked_while_isolated;
+    int64_t acked_before; /* when the links were last cut */
+    bool was_refused, is_counted, is_recovered;
 };
 
 static void watch_primary(void *context, struct json_span status)
@@ -64,10 +69,10 @@ static enum fs_status count_acks(struct drill *drill, int64_t *out, struct err *
     return status;
 }
 
-/* Wait until the primary has acknowledged more writes, and update acked_while_cut. */
-static enum fs_status await_writes(struct drill *drill, struct err *err)
+/* Wait until the primary has acknowledged more writes. *acked counts those since the cut. */
+static enum fs_status await_writes(struct drill *drill, int64_t *acked, struct err *err)
 {
-    struct split_brain *own = drill->own;
+    const struct split_brain *own = drill->own;
     int64_t first = 0, until_ns = clock_mono_ns() + WRITES_NS;
     enum fs_status status = count_acks(drill, &first, err);
     for (int64_t now = first; status == ST_OK && now < first + ENOUGH_WRITES;) {
@@ -78,7 +83,7 @@ static enum fs_status await_writes(struct drill *drill, struct err *err)
         }
         drill_pause(&drill->runner, BETWEEN_NS);
         status = count_acks(drill, &now, err);
-        own->acked_while_cut = status == ST_OK ? now - own->acked_at_cut : own->acked_while_cut;
+        *acked = status == ST_OK ? now - own->acked_before : *acked;
     }
     return status;
 }
@@ -96,7 +101,7 @@ static enum fs_status cut(struct drill *drill, struct drill_phase *phase, struct
     drill_note(phase, "%s; its clients and farshore still reach rg1",
                is_stall ? "the link of rg1 carries nothing" : "rg1 reaches neither rg2 nor rg3");
     enum fs_status status = fault_links(drill, is_stall ? "stall" : "cut", err);
-    return status == ST_OK ? count_acks(drill, &own->acked_at_cut, err) : status;
+    return status == ST_OK ? count_acks(drill, &own->acked_before, err) : status;
 }
 
 static enum fs_status verdict(struct drill *drill, struct drill_phase *phase, struct err *err)
@@ -115,9 +120,9 @@ static enum fs_status verdict(struct drill *drill, struct drill_phase *phase, st
 
 static enum fs_status writes(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
-    const struct split_brain *own = drill->own;
+    struct split_brain *own = drill->own;
     drill_pause(&drill->runner, CUT_NS - drill_elapsed_ns(drill));
-    enum fs_status status = await_writes(drill, err);
+    enum fs_status status = await_writes(drill, &own->acked_while_cut, err);
     drill_note(phase, "%s has acknowledged %lld writes since the cut", drill->report->from,
                (long long)own->acked_while_cut);
     return status;
@@ -209,7 +214,7 @@ static enum fs_status refuse(struct drill *drill, struct drill_phase *phase, str
                VERDICT_GUARD " stopped both plans, and refused both runs before their first step; "
                              "%s still accepts writes",
                drill->report->from);
-    return status == ST_OK ? await_writes(drill, err) : status;
+    return status == ST_OK ? await_writes(drill, &own->acked_while_cut, err) : status;
 }
 
 /* ---- afterwards ---- */
@@ -262,7 +267,7 @@ static enum fs_status audit_mirrors(struct drill *drill, struct json_span *audit
     while (true) {
         int code = 0;
         enum fs_status status =
-            drill_command_json(&drill->runner, words, MIRRORS_NS, audit, &code, err);
+            drill_command_json(&drill->runner, words, AUDIT_NS, audit, &code, err);
         if (status != ST_OK || json_u64(*audit, "missing") == 0 || clock_mono_ns() > until_ns) {
             return status;
         }
@@ -291,6 +296,82 @@ static enum fs_status count(struct drill *drill, struct drill_phase *phase, stru
     return ST_OK;
 }
 
+/* ---- the outage that looks like a death ---- */
+
+static enum fs_status isolate(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    struct split_brain *own = drill->own;
+    const char *region = drill->report->from;
+    /* No quorum stops a domain, so its silence is not enough for DOWN. */
+    const char *expected = drill->settings->domains != NULL ? "SUSPECT" : "DOWN";
+    drill->runner.on_line = NULL;
+    enum fs_status status = drill_fault(drill, err, "stall", "rg1-here", NULL);
+    status = status == ST_OK ? fault_links(drill, "stall", err) : status;
+    status = status == ST_OK ? count_acks(drill, &own->acked_before, err) : status;
+    status =
+        status == ST_OK ? drill_await_verdict(drill, region, expected, VERDICT_NS, err) : status;
+    drill_note(phase, "only its clients reach %s, and its verdict is %s", region, expected);
+    return status;
+}
+
+static enum fs_status fail_over(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    struct split_brain *own = drill->own;
+    const char *const words[] = {
+        "failover", drill->settings->domains != NULL ? "--assert-death" : NULL, "drill", NULL};
+    enum fs_status status = drill_run_plan(drill, phase, words, err);
+    if (status == ST_OK && drill->settings->domains != NULL) { /* the watchers must fence alone */
+        const struct drill_report *report = drill->report;
+        const char *const stop[] = {"keep", "--stop", report->runs[report->run_count - 1].run,
+                                    NULL};
+        status = drill_succeed(drill, stop, VERDICT_NS, err);
+    }
+    return status == ST_OK ? await_writes(drill, &own->acked_while_isolated, err) : status;
+}
+
+/* True once no server of the old region has a stream that accepts the writes. */
+static bool is_harmless(void *context, struct json_span seen)
+{
+    const char *region = ((const struct drill *)context)->report->from;
+    struct json_span moved = drill_find_row(json_list(seen, "moved"), "region", region);
+    return drill_has_verdict(seen, region, "OK") &&
+           (moved.length == 0 || json_is_text(moved, "state", "FENCED"));
+}
+
+static enum fs_status reconnect(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    struct drill_messages *messages = &drill->report->messages;
+    struct json_span audit;
+    region_return_await_snapshot(drill);
+    enum fs_status status = fault_links(drill, "heal", err);
+    status = status == ST_OK ? drill_fault(drill, err, "heal", "rg1-here", NULL) : status;
+    status = status == ST_OK
+                 ? drill_await(&drill->runner, "the old region is not OK, or has its old streams",
+                               is_harmless, drill, HEAL_NS, err)
+                 : status;
+    status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
+    if (status != ST_OK) {
+        return status;
+    }
+    messages->missing = (int64_t)json_u64(audit, "missing");
+    drill_note(phase, "%s is OK, and only it has %lld acknowledged messages", drill->report->from,
+               (long long)messages->missing);
+    return messages->missing > 0
+               ? ST_OK
+               : drill_cannot_measure(drill, err, "%s had no unreplicated message",
+                                      drill->report->from);
+}
+
+static enum fs_status recover(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    static const char *const words[] = {"reconcile", NULL};
+    struct split_brain *own = drill->own;
+    enum fs_status status = drill_run_plan(drill, phase, words, err);
+    status = status == ST_OK ? drill_audit_content(drill, err) : status;
+    own->is_recovered = status == ST_OK;
+    return status;
+}
+
 static void conclude(struct drill *drill)
 {
     char value[DRILL_VALUE_BYTES];
@@ -308,6 +389,13 @@ static void conclude(struct drill *drill)
         drill_conclude(drill->report, "After the links were healed, every acknowledged message was "
                                       "in its origin and in its mirror exactly once.");
     }
+    if (own->is_recovered) {
+        drill_conclude(drill->report,
+                       "Cut off from farshore too, %s was failed over, and acknowledged %s more "
+                       "writes. After the links were healed, the reconcile recovered them all.",
+                       drill->report->from,
+                       drill_value_text(value, DRILL_COUNT, own->acked_while_isolated));
+    }
 }
 
 static const struct drill_step phases[] = {
@@ -317,6 +405,10 @@ static const struct drill_step phases[] = {
     {"refuse", "try a failover, which must be refused", .run = refuse},
     {"heal", "heal the links, and wait for the mirrors", .run = heal},
     {"count", "verify that origins and mirrors have every message once", .run = count},
+    {"isolate", "cut the primary off from farshore too", .run = isolate, .needs_gate = true},
+    {"failover", "fail over while the primary accepts writes", .run = fail_over},
+    {"reconnect", "heal the links, and restart no server", .run = reconnect},
+    {"reconcile", "recover every message that only the old primary has", .run = recover},
     {0},
 };
 
@@ -336,8 +428,8 @@ static const struct drill_kind across_domains = {
 const struct drill_kind drill_split_brain = {
     .name = "split-brain",
     .title = "split brain",
-    .summary = "cut off a primary that keeps writing, and try to fail over",
-    .lab = {.options = {"--no-dns"}},
+    .summary = "cut off a primary that keeps writing, fail over, and recover its writes",
+    .lab = {.keeps_names = true, .options = {"--no-dns", "--no-tail-mirrors"}},
     .across_domains = &across_domains,
     .objectives = objectives,
     .phases = phases,

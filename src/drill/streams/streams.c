@@ -232,9 +232,9 @@ const struct drill_kind drill_streams = {
     .objectives = (const struct drill_objective_spec[]){DRILL_STREAM_RTO, {0}},
     .phases =
         (const struct drill_step[]){
-            {"clean", "delete what an earlier rehearsal left", run_clean, false},
-            {"rehearse", "copy each mirror, fail the copy over, and compare", run_rehearse, false},
-            {"remove", "delete the temporary streams", run_remove, true},
+            {"clean", "delete what an earlier rehearsal left", .run = run_clean},
+            {"rehearse", "copy each mirror, fail the copy over, and compare", .run = run_rehearse},
+            {"remove", "delete the temporary streams", .run = run_remove, .is_cleanup = true},
             {0}},
     .own_bytes = sizeof(struct streams_drill),
     .prepare = prepare,

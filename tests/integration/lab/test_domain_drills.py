@@ -35,6 +35,7 @@ def check_drill(say, server, name, *options):
         say.check(messages["missing"] > 0, "the primary died with unreplicated messages")
     else:
         say.check([row["value"] for row in report["measurements"] if row["name"] == "false DOWN"] == [0], "the primary was never DOWN")
+        say.check(messages["missing"] > 0, "the isolated primary went on acknowledging writes")
 
 
 def main():
