@@ -26,6 +26,7 @@
     COMMAND(cmd_plan) \
     COMMAND(cmd_run) \
     COMMAND(cmd_approve) \
+    COMMAND(cmd_acknowledge) \
     COMMAND(cmd_keep) \
     COMMAND(cmd_gate) \
     COMMAND(cmd_lab) \

@@ -88,7 +88,7 @@ struct total_loss_view {
     bool is_own_estimate;    /* of at least one stream; see loss_view */
     int64_t low, high;       /* an unknown mirror adds its lower bound to both; high < 0: unknown */
     int64_t holes;           /* the part of `low` that the mirrors will never receive */
-    int64_t growing_per_s;
+    int64_t growing_per_s, may_grow_per_s;
     int64_t sample_age_ns; /* age of the oldest sample, or -1 */
     int64_t rpo_ns;        /* the longest time lag at the last contact; -1 if unknown */
     bool is_rpo_at_least;  /* rpo_ns is only a lower bound */

@@ -109,6 +109,7 @@
     EVENT(EVT_PREVIEW, preview, preview)               /* why NEXT's plan cannot run */         \
     EVENT(EVT_STREAM_END, stream_end, moved)           /* where a fenced stream ended */        \
     EVENT(EVT_PAST_RETURN, past_return, moved)         /* a return, from another process */     \
+    EVENT(EVT_ACKNOWLEDGED, acknowledged, moved)       /* an operator has dealt with its harm */ \
     EVENT(EVT_APPLICATIONS, applications, applications) /* the move that they are compared across */ \
     EVENT(EVT_CLIENT, client, applications)            /* a region's connections of one name */ \
     EVENT(EVT_APPLICATION_LIST, application_list, applications) /* all of them were listed */   \

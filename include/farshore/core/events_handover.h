@@ -73,6 +73,16 @@ struct evt_past_return {
     int64_t back_at_ns;
     int64_t stale_since_ns, stale_at_ns; /* the first and last report of the stale copy; 0 none */
     uint64_t first_seq, last_seq;        /* what that copy stored after the failover; 0 none */
+    /* An earlier return, whose harm may outlast it. Times are UTC. */
+    const char *past_region; /* NULL none */
+    int64_t past_first_ns, past_last_ns;
+    int64_t past_writes, past_written_ns;
+};
+
+/* `farshore acknowledge` has ended the alarms about the harm that was seen until then. */
+struct evt_acknowledged {
+    const char *user;
+    int64_t until_ns; /* UTC */
 };
 
 /* A durable consumer of an origin, with what is needed to resume it on the promoted stream. */

@@ -62,6 +62,9 @@ struct alarm_view {
 bool alarm_is_of_return(enum alarm_kind kind);
 enum severity severity_of_alarm(enum alarm_kind kind);
 
+/* Does `farshore acknowledge` end it? Two domains that still accept writes must be fenced instead. */
+bool alarm_can_be_acknowledged(const struct alarm_view *alarm);
+
 /* What the operator should do about the harm of a return; "" for other kinds. */
 const char *alarm_remedy(const struct alarm_view *alarm);
 

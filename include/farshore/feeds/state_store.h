@@ -70,6 +70,12 @@ struct state_role state_store_role(const struct state_store *store);
 /* Write at the next tick, which shows whether another observer has taken over. */
 void state_store_confirm_role(struct state_store *store);
 
+/* Begin to store an EVT_ACKNOWLEDGED, which every process reads within 10 s. Not for an observer. */
+void state_store_acknowledge(struct state_store *store, const char *by, int64_t until_ns);
+
+/* How that ended: ST_AGAIN not yet; ST_OK; ST_REFUSED by permissions; ST_TIMEOUT unknown; or ST_IO. */
+enum fs_status state_store_acknowledgement(const struct state_store *store);
+
 /* Stop all requests and events, and begin to close the connections. Accepts NULL. */
 void state_store_stop(struct state_store *store);
 

@@ -288,6 +288,7 @@ void run_confirmed(struct forms *forms, const char *sentence)
     current->ask.asked.request.keeps_names = forms->ask.asked.request.keeps_names;
     current->ask.asked.request.priority = forms->ask.asked.request.priority;
     current->ask.asked.request.accept = forms->ask.asked.request.accept;
+    current->ask.asked.request.self_fence_ns = forms->ask.asked.request.self_fence_ns;
     current->ask.asked.request.kube = forms->ask.asked.request.kube;
     current->ask.asked.request.custom = forms->ask.asked.request.custom;
     current->ask.asked.request.imports = forms->ask.asked.request.imports;

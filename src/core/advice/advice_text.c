@@ -96,6 +96,8 @@ static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
         step_cost(out, " (+");
         line_count(out->cost, sizeof(out->cost), loss->growing_per_s);
         step_cost(out, "/s)");
+    } else if (loss->may_grow_per_s > 0) {
+        step_cost(out, " and rising, as the region may still be up");
     }
     if (loss->unknown > 0) {
         step_cost(out, has_range ? ", plus an unknown number on " : " on ");

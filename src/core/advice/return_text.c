@@ -121,7 +121,7 @@ static void put_ready(const struct return_view *view, struct strbuf *out)
     } else if (view->has_quorum == TRI_YES) {
         STRBUF_PUT(
             out,
-            "start the servers, in any order: each has a gate. Stop frozen or cut-off ones first");
+            "start the servers, in any order: each has a gate. Stop frozen or cut-off ones that " "have no watcher");
     } else {
         STRBUF_PUT(out,
                    "restore the meta quorum before you start the servers: their gates need it");
@@ -278,7 +278,7 @@ static void put_gated_procedure(const struct return_view *view, struct strbuf *o
 {
     STRBUF_PUT(
         out, "\n1. Stop each server of ", view->region,
-        " that is frozen or cut off, before it wakes: it would pass no gate.\n",
+        " that is frozen or cut off and has no watcher: it would pass no gate.\n",
         "2. Start the servers, in any order. Their gates set the old streams aside.\n",
         return_has_exports(view)
             ? "3. Run `farshore gate export` on each server, and give every file to\n"

@@ -86,6 +86,7 @@ static void free_stream(struct model *model, uint32_t stream)
     model_free_text(model, &row->replaced_from);
     model_free_text(model, &row->moved_from);
     model_free_text(model, &row->harm.region);
+    model_free_text(model, &row->past_harm.region);
     model_free_text(model, &row->pair.origin);
     model_set_raw(model, &row->sources, NULL);
     model_free_text(model, &row->peers);

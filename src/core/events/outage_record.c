@@ -268,7 +268,7 @@ static void emit_losses(const struct model *model, uint32_t region, const struct
                                                 .died_at_ns = death.at_ns,
                                                 .last_seq = row->last_seq,
                                                 .low = loss.low,
-                                                .high = loss.high,
+                                                .high = loss.high - loss.in_silence,
                                                 .missing_low = loss.missing.low,
                                                 .missing_high = loss.missing.high,
                                                 .rpo_ns = loss.rpo_ns,

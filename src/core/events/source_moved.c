@@ -34,10 +34,18 @@ static const struct event_field stream_end_fields[] = {
 static void apply_past_return(struct model *model, const struct event *any)
 {
     const struct evt_past_return *event = &any->u.past_return;
-    uint32_t stream = model_find_stream(model, event->account, event->stream);
+    uint32_t home = model_find_region(model, event->cluster);
+    uint32_t stream = home != ROW_NONE
+                          ? model_find_stream_in(model, home, event->account, event->stream)
+                          : ROW_NONE;
     if (stream != ROW_NONE) {
         harm_take_handover(model, &model->streams[stream], event);
     }
+}
+
+static void apply_acknowledged(struct model *model, const struct event *any)
+{
+    harm_acknowledge(model, &any->u.acknowledged);
 }
 
 static const struct event_field past_return_fields[] = {
@@ -51,6 +59,16 @@ static const struct event_field past_return_fields[] = {
     I64("stale_at_ns", past_return.stale_at_ns, UNIT_UTC_NS),
     U64("first_seq", past_return.first_seq),
     U64("last_seq", past_return.last_seq),
+    TEXT("past_region", past_return.past_region),
+    I64("past_first_ns", past_return.past_first_ns, UNIT_UTC_NS),
+    I64("past_last_ns", past_return.past_last_ns, UNIT_UTC_NS),
+    I64("past_writes", past_return.past_writes, UNIT_MSGS),
+    I64("past_written_ns", past_return.past_written_ns, UNIT_UTC_NS),
+};
+
+static const struct event_field acknowledged_fields[] = {
+    TEXT("user", acknowledged.user),
+    I64("until_ns", acknowledged.until_ns, UNIT_UTC_NS),
 };
 
 static const struct event_info events[] = {
@@ -68,6 +86,12 @@ static const struct event_info events[] = {
      .apply = apply_past_return,
      .is_apart = true,
      HAS_ACCOUNT(past_return)},
+    {.type = EVT_ACKNOWLEDGED,
+     .name = "acknowledged",
+     BODY(acknowledged),
+     FIELDS(acknowledged_fields),
+     .apply = apply_acknowledged,
+     .is_apart = true},
 };
 
 static void sweep(struct model *model)

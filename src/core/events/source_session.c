@@ -284,6 +284,7 @@ static const struct state_field model_columns[] = {
     COLUMN_OF("survives", meta.survives, STATE_WORD, .count = 16, .names = &names_tri),
     COLUMN_ADDED("keeps_names", keeps_names, STATE_BOOL),
     COLUMN_ADDED("accept_empty", accept_empty, STATE_RAW),
+    COLUMN_ADDED("acknowledged_ns", acknowledged_ns, STATE_I64),
 };
 #undef ROW
 

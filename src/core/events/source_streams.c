@@ -874,6 +874,11 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("refuses_writes", refuses_writes, STATE_BOOL),
     COLUMN_OF("tail_state", tail_state, STATE_BYTE, .count = 1, .limit = TAIL_STATES,
               .is_added = true),
+    COLUMN_ADDED("past_harm_region", past_harm.region, STATE_TEXT),
+    COLUMN_ADDED("past_harm_first_ns", past_harm.first_ns, STATE_I64),
+    COLUMN_ADDED("past_harm_last_ns", past_harm.last_ns, STATE_I64),
+    COLUMN_ADDED("past_harm_writes", past_harm.writes, STATE_I64),
+    COLUMN_ADDED("past_harm_written_ns", past_harm.written_ns, STATE_I64),
 };
 #undef ROW
 

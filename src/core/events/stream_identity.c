@@ -99,7 +99,7 @@ static void replace_stream(struct model *model, uint32_t stream, uint32_t region
     row->successor_seq = 0;
     row->successor_at_ns = 0;
     alarms_forget_move(model, row);
-    harm_forget(model, row);
+    harm_end_return(model, row);
     row->deleted_created_ns = row->created_ns;
     row->created_ns = created_ns;
     row->alias_created_ns = 0;

@@ -109,7 +109,7 @@ static void check_tails(struct guard_ctx *ctx)
     if (is_gated) {
         FIND(ctx, GUARD_GO, 0, "the gates of ", plan->from,
              " set the origins' files aside for `reconcile`; a frozen or cut-off server passes no "
-             "gate, so stop it before it wakes");
+             "gate, and needs its watcher for that");
     } else {
         FIND(ctx, GUARD_GO, 0, "each origin has a tail mirror, which `reconcile` reads after ",
              plan->from, " returns");

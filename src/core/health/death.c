@@ -23,11 +23,10 @@ int64_t death_last_sign(const struct model *model, const struct region_row *row)
 }
 
 /* A recording of an earlier release keeps the figures that its operator saw. */
-static bool was_recorded_without_resets(const struct model *model)
+static bool was_recorded_before(const struct model *model, struct version release)
 {
     struct version recorded;
-    return version_parse(model->version, &recorded) &&
-           version_compare(&recorded, &(struct version){0, 3, 0}) < 0;
+    return version_parse(model->version, &recorded) && version_compare(&recorded, &release) < 0;
 }
 
 int64_t death_by_reset(const struct model *model, const struct region_row *row)
@@ -37,10 +36,21 @@ int64_t death_by_reset(const struct model *model, const struct region_row *row)
         row->conn_mono_ns == NEVER || row->last_mono_ns == NEVER ||
         row->conn_mono_ns > wide_add(sign_ns, model->interval_ns) ||
         sign_ns > row->conn_mono_ns + model->interval_ns / 2 ||
-        was_recorded_without_resets(model)) {
+        was_recorded_before(model, (struct version){0, 3, 0})) {
         return NEVER;
     }
     return wide_later(row->conn_mono_ns, sign_ns);
+}
+
+bool death_is_unproven(const struct model *model, uint32_t region)
+{
+    const struct region_row *row = region != ROW_NONE ? &model->regions[region] : NULL;
+    if (row == NULL || !judge_is_dying(row) || row->verdict == VERDICT_RETIRED ||
+        (row->outage.is_exact && outage_is_shared(model, row))) {
+        return false;
+    }
+    return death_by_reset(model, row) == NEVER && !judge_has_closed_ports(model, region) &&
+           !was_recorded_before(model, (struct version){0, 4, 0});
 }
 
 bool view_death(const struct model *model, size_t region_index, struct death_view *out)

@@ -23,6 +23,8 @@
 #include "farshore/core/wide.h"
 #include "judge.h"
 #include "stream_alarms.h"
+#include "harm.h"
+#include "farshore/core/stream_limits.h"
 
 #define OVERLAP_NS (250 * NS_PER_MS) /* a leader applies a change a moment after it was accepted */
 #define START_NS (30 * NS_PER_S)     /* time for all servers of a region to list their streams */
@@ -379,6 +381,16 @@ static enum writers_cause find_cause(const struct model *model, const struct str
                : WRITERS_NO_CAUSE;
 }
 
+/* A fence ends two writers, but not what two holders of a lock have done. */
+static void note_late_writes(struct model *model, struct stream_row *row)
+{
+    if (row->successor != NULL && row->successor_at_ns > 0 && row->region != ROW_NONE &&
+        stream_is_bucket(row->stream) &&
+        wide_add(row->last_ts_ns, -row->successor_at_ns) > CREATED_BLUR_NS) {
+        harm_note_second_writer(model, row, row->last_ts_ns);
+    }
+}
+
 static void note_mirrors(const struct model *model, struct stream_row *row)
 {
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
@@ -400,6 +412,7 @@ void pairs_evaluate(struct model *model)
         if (is_plain(&model->streams[i])) {
             note_mirrors(model, &model->streams[i]);
             link_pair(model, i);
+            note_late_writes(model, &model->streams[i]);
         }
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {

@@ -16,7 +16,19 @@ void harm_note_stale(struct model *model, struct stream_row *row, uint32_t regio
 void harm_take_handover(struct model *model, struct stream_row *row,
                         const struct evt_past_return *event);
 
-void harm_forget(struct model *model, struct stream_row *row);
+/* The return is over, or the stream was replaced. Harm that has not ended stays in row->past_harm. */
+void harm_end_return(struct model *model, struct stream_row *row);
+
+/* Across domains: the old origin has stored a message at that time, after its mirror was promoted. */
+void harm_note_second_writer(struct model *model, struct stream_row *row, int64_t at_ns);
+
+/* The stream's present return, else the one before; the region is NULL if there is none. */
+struct past_harm harm_last_return(const struct stream_row *row);
+
+/* The writes of an earlier return that are still an alarm; 0 none. */
+int64_t harm_past_writes(const struct model *model, const struct stream_row *row);
+
+void harm_acknowledge(struct model *model, const struct evt_acknowledged *event);
 
 /* Once an interval: note returns, raise and clear their alarms, and log the changes. */
 void harm_evaluate(struct model *model);

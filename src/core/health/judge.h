@@ -42,6 +42,8 @@ bool judge_is_peer_silent(const struct model *model, const char *name);
 
 /* Is it the only region, and do its hosts refuse connections on every NATS port? */
 bool judge_is_refusing(const struct model *model, uint32_t region);
+/* True if the ports of most of the region's servers refuse connections, where they are probed. */
+bool judge_has_closed_ports(const struct model *model, uint32_t region);
 
 /* Does the meta leader report the server as current? */
 enum tri judge_is_current(const struct model *model, uint32_t server);

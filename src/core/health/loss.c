@@ -9,6 +9,7 @@
  *        since it was polled, and `high` grows by the writes of one round trip.
  *        After a crash that both our connection and the mirror noticed, `high` is what the origin
  *        can have reached by the crash, less what the mirror has: see narrow_by_crash().
+  *        Without proof that the region died, `high` keeps rising at that rate: see add_silence().
  *        The RPO is the age, at the end of that time, of the first message that the mirror lacks.
  * Rules: the loss of an origin that was never sampled is unknown, not 0. Once an outage has a
  *        shared record, its figures replace the estimate (outage_record.h).
@@ -157,6 +158,37 @@ static void lose_all(const struct stream_row *origin, const struct stream_row *m
     out->high = wide_add(origin->msgs, unseen);
 }
 
+/* A record does not hold the rate, but its range allows for more than an interval of writes. */
+static int64_t peak_of(const struct model *model, const struct stream_row *origin,
+                       const struct shared_loss *shared)
+{
+    int64_t peak = origin->sample_mono_ns == NEVER && shared != NULL
+                       ? wide_scale(shared->high - shared->low, NS_PER_S, model->interval_ns)
+                   : origin->first_mirror == ROW_NONE
+                       ? wide_later(origin->peak_per_s, origin->bare_peak_per_s)
+                       : origin->peak_per_s;
+    return wide_later(peak, 1);
+}
+
+/*
+ * A region that has lost its network goes on accepting writes, and is as silent as one that has lost its
+ * power. Add its writes from the end of the estimate, or of the shared record, until now.
+ */
+static void add_silence(const struct model *model, const struct stream_row *origin,
+                        const struct shared_loss *shared, int64_t taken_ns, struct loss_view *out)
+{
+    uint32_t region = shared != NULL ? shared->region : origin->region;
+    if (!out->is_known || origin->traits.is_sealed || !death_is_unproven(model, region)) {
+        return;
+    }
+    int64_t end_ns = shared != NULL
+                         ? wide_add(model->regions[region].outage.died_mono_ns, model->interval_ns)
+                         : end_of_life(model, origin, taken_ns);
+    out->may_grow_per_s = peak_of(model, origin, shared);
+    out->in_silence = wide_scale(out->may_grow_per_s, wide_minus(model->mono_ns, end_ns), NS_PER_S);
+    out->high = wide_add(out->high, out->in_silence);
+}
+
 /* What an origin may have stored between its last sample and end_ns. */
 static int64_t unseen_writes(const struct model *model, const struct stream_row *origin,
                              int64_t peak, int64_t end_ns)
@@ -166,6 +198,13 @@ static int64_t unseen_writes(const struct model *model, const struct stream_row 
     int64_t blur_ns = delay_ns > NS_PER_S ? delay_ns : NS_PER_S - 1;
     int64_t unseen_ns = wide_add(wide_minus(end_ns, origin->sample_mono_ns), blur_ns);
     return origin->traits.is_sealed ? 0 : wide_scale(peak, unseen_ns, NS_PER_S);
+}
+
+int64_t loss_in_silence(const struct model *model, const struct stream_row *origin)
+{
+    struct loss_view loss = {.is_known = true};
+    add_silence(model, origin, NULL, NEVER, &loss);
+    return loss.in_silence;
 }
 
 static void time_loss(const struct model *model, const struct stream_row *origin,
@@ -282,6 +321,7 @@ static bool take_shared(const struct model *model, const struct mirror_row *row,
     out->missing.high = wide_clamp(shared->missing_high, out->missing.low, out->high);
     out->rpo_ns = wide_later(shared->rpo_ns, -1);
     out->is_rpo_at_least = shared->is_rpo_at_least;
+    add_silence(model, origin, shared, NEVER, out);
     return true;
 }
 
@@ -343,6 +383,7 @@ static void estimate(const struct model *model, const struct mirror_row *row,
         narrow_by_crash(model, row, taken_ns, out);
     }
     grow_loss(model, row, taken_ns, out);
+    add_silence(model, origin, NULL, taken_ns, out);
 }
 
 void loss_of_mirror(const struct model *model, const struct mirror_row *row,
@@ -402,6 +443,7 @@ void loss_estimate_whole(const struct model *model, const struct stream_row *row
         int64_t end_ns = end_of_life(model, row, NEVER);
         out->high = wide_add(row->msgs, unseen_writes(model, row, peak, end_ns));
         out->is_own_estimate = lacks_record(model, row);
+        add_silence(model, row, NULL, NEVER, out);
     }
 }
 
@@ -414,6 +456,7 @@ void loss_of_whole(const struct model *model, const struct stream_row *row, stru
         out->is_own_estimate = false;
         out->low = shared->low;
         out->high = shared->high;
+        add_silence(model, row, shared, NEVER, out);
     }
 }
 
@@ -428,6 +471,7 @@ static void add_range(struct total_loss_view *out, const struct loss_view *loss)
 {
     out->sample_age_ns = wide_later(out->sample_age_ns, loss->sample_age_ns);
     out->is_own_estimate = out->is_own_estimate || loss->is_own_estimate;
+    out->may_grow_per_s = wide_add(out->may_grow_per_s, loss->may_grow_per_s);
     out->low = wide_add(out->low, loss->low);
     out->holes = wide_add(out->holes, loss->is_partial ? 0 : loss->missing.low);
     if (out->is_unbounded) {

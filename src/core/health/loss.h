@@ -27,6 +27,9 @@ void loss_writes_index(const struct model *model, struct loss_writes *out);
 void loss_of_mirror(const struct model *model, const struct mirror_row *row,
                     const struct loss_writes *writes, struct loss_view *out);
 
+/* What the origin may have stored since its region fell silent; 0 unless that may still be running. */
+int64_t loss_in_silence(const struct model *model, const struct stream_row *origin);
+
 /* A lower bound for the gaps inside a mirror, or -1 if message counts cannot give one. */
 int64_t loss_of_holes(const struct model *model, const struct mirror_row *row);
 

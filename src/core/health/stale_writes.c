@@ -4,7 +4,7 @@
  * Why:   the servers erase the stale copy within seconds, and nothing else records what it held.
  * How:   the stream that took the name was created after the delete. So a stale copy's message with a
  *        later time is a write after the failover, and so is every message after that one.
- * Rules: the count is a lower bound. The last sequence seen before the outage is not the origin's
+  * Rules: writes are an alarm until an operator acknowledges them. The count is a lower bound. The last sequence seen before the outage is not the origin's
  *        end, because the unreplicated tail follows it: only the stale copy's leader knows the end.
  * See:   include/farshore/core/view_harm.h; tests/unit/core/harm/test_harm.c
  */
@@ -36,12 +36,89 @@ static int64_t time_since(const struct model *model, int64_t at_ns)
     return wide_add(model->at_ns, -wide_count(at_ns));
 }
 
+/* Delete markers, scheduled messages and sourced ones have sequences too, and no client wrote them. */
+static bool may_server_write(const struct stream_row *row)
+{
+    struct json_span config = json_span_text(row->raw_config);
+    return row->raw_config == NULL || row->mirror != ROW_NONE || row->sources != NULL ||
+           json_u64(config, "subject_delete_marker_ttl") > 0 ||
+           json_is_true(config, "allow_msg_schedules");
+}
+
 /* ---- input ---- */
 
-void harm_forget(struct model *model, struct stream_row *row)
+struct past_harm harm_last_return(const struct stream_row *row)
 {
+    const struct return_harm *harm = &row->harm;
+    if (harm->region == NULL) {
+        return row->past_harm;
+    }
+    bool is_earlier = harm->stale_since_ns > 0 && harm->stale_since_ns < harm->back_at_ns;
+    return (struct past_harm){.region = harm->region,
+                              .first_ns = is_earlier ? harm->stale_since_ns : harm->back_at_ns,
+                              .last_ns = wide_later(harm->back_at_ns, harm->stale_at_ns),
+                              .writes = harm->state == HARM_WRITES ? harm_writes(harm) : 0,
+                              .written_ns = harm->stale_at_ns};
+}
+
+int64_t harm_past_writes(const struct model *model, const struct stream_row *row)
+{
+    const struct past_harm *past = &row->past_harm;
+    return past->region != NULL && past->written_ns > model->acknowledged_ns ? past->writes : 0;
+}
+
+/* Several processes may report the same writes, so counts are never added. */
+static void keep_past(struct model *model, struct stream_row *row, const struct past_harm *more)
+{
+    struct past_harm *past = &row->past_harm;
+    bool has_writes = more->writes > 0 && more->written_ns > model->acknowledged_ns;
+    if (has_writes || harm_past_writes(model, row) == 0) {
+        model_set_text(model, &past->region, more->region);
+    }
+    if (has_writes) {
+        past->writes = wide_later(harm_past_writes(model, row), more->writes);
+        past->written_ns = wide_later(past->written_ns, more->written_ns);
+    }
+    if (more->last_ns > past->last_ns) {
+        past->first_ns = more->first_ns;
+        past->last_ns = more->last_ns;
+    }
+    stream_mark(model, row);
+}
+
+void harm_end_return(struct model *model, struct stream_row *row)
+{
+    if (row->harm.region != NULL) {
+        const struct past_harm ended = harm_last_return(row);
+        keep_past(model, row, &ended);
+    }
     model_free_text(model, &row->harm.region);
     row->harm = (struct return_harm){0};
+}
+
+void harm_note_second_writer(struct model *model, struct stream_row *row, int64_t at_ns)
+{
+    if (at_ns > model->acknowledged_ns && !may_server_write(row)) {
+        keep_past(model, row,
+                  &(struct past_harm){.region = model->regions[row->region].name,
+                                      .writes = 1,
+                                      .written_ns = at_ns});
+    }
+}
+
+void harm_acknowledge(struct model *model, const struct evt_acknowledged *event)
+{
+    if (event->until_ns <= model->acknowledged_ns) {
+        return;
+    }
+    uint32_t before = alarms_count_harm(model);
+    model->acknowledged_ns = event->until_ns;
+    harm_evaluate(model);
+    harm_evaluate_consumers(model);
+    if (alarms_count_harm(model) < before) {
+        CHANGE(model, SEV_INFO, event->user != NULL ? event->user : "an operator",
+               " acknowledged the harm of a return");
+    }
 }
 
 static void add_writes(struct return_harm *harm, uint64_t first_seq, uint64_t last_seq)
@@ -84,6 +161,15 @@ void harm_take_handover(struct model *model, struct stream_row *row,
                         const struct evt_past_return *event)
 {
     struct return_harm *harm = &row->harm;
+    uint32_t past = model_find_region(model, event->past_region);
+    if (past != ROW_NONE) {
+        keep_past(model, row,
+                  &(struct past_harm){.region = model->regions[past].name,
+                                      .first_ns = event->past_first_ns,
+                                      .last_ns = event->past_last_ns,
+                                      .writes = event->past_writes,
+                                      .written_ns = event->past_written_ns});
+    }
     if (event->back_at_ns <= 0 || model_find_region(model, event->region) == ROW_NONE ||
         row->region == ROW_NONE || !text_equal(model->regions[row->region].name, event->cluster)) {
         return;
@@ -97,15 +183,6 @@ void harm_take_handover(struct model *model, struct stream_row *row,
 }
 
 /* ---- evaluation ---- */
-
-/* Delete markers, scheduled messages and sourced ones have sequences too, and no client wrote them. */
-static bool may_server_write(const struct stream_row *row)
-{
-    struct json_span config = json_span_text(row->raw_config);
-    return row->raw_config == NULL || row->mirror != ROW_NONE || row->sources != NULL ||
-           json_u64(config, "subject_delete_marker_ttl") > 0 ||
-           json_is_true(config, "allow_msg_schedules");
-}
 
 static bool is_listed(const struct model *model, const struct return_harm *harm, uint32_t region)
 {
@@ -168,13 +245,14 @@ static bool evaluate_stream(struct model *model, struct stream_row *row)
     bool is_old = time_since(model, wide_later(harm->back_at_ns, harm->stale_at_ns)) > SHOWN_NS;
     if (region == ROW_NONE || row->gone_mono_ns != NEVER || has_copy_in(model, row, region) ||
         (is_old && former == ROW_NONE)) {
-        harm_forget(model, row);
+        harm_end_return(model, row);
         return false;
     }
     enum harm_state before = harm->state;
     harm->state = state_of(model, row, region);
     harm->is_raised =
-        harm->state >= HARM_UNKNOWN && time_since(model, harm->stale_at_ns) <= SHOWN_NS;
+        harm->state >= HARM_UNKNOWN && harm->stale_at_ns > model->acknowledged_ns &&
+        (harm->state == HARM_WRITES || time_since(model, harm->stale_at_ns) <= SHOWN_NS);
     bool has_final_count = harm->state == HARM_WRITES && !is_listed(model, harm, region) &&
                            harm->logged_writes != harm_writes(harm);
     if (!harm->is_raised || (harm->state == before && !has_final_count)) {
@@ -184,14 +262,32 @@ static bool evaluate_stream(struct model *model, struct stream_row *row)
     return true;
 }
 
+/* A new process gets the consumers after the streams, so it cannot know at once that none has stopped. */
+static void expire_past(struct model *model, struct stream_row *row)
+{
+    if (row->past_harm.region == NULL || harm_past_writes(model, row) > 0 ||
+        time_since(model, row->past_harm.last_ns) <= SHOWN_NS ||
+        model_age(model, model->begun_mono_ns) <= NS_PER_MINUTE) {
+        return;
+    }
+    for (uint32_t at = row->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
+        if (model->consumers[at].pulls.is_stopped) {
+            return;
+        }
+    }
+    model_free_text(model, &row->past_harm.region);
+    row->past_harm = (struct past_harm){0};
+}
+
 void harm_evaluate(struct model *model)
 {
     struct alarm_log log = {0};
     for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         struct stream_row *row = &model->streams[i];
         if (row->account != NULL && evaluate_stream(model, row)) {
-            alarms_log_each(model, &log, alarms_kind_of_harm(row), i);
+            alarms_log_each(model, &log, alarms_kind_of_harm(model, row), i);
         }
+        expire_past(model, row);
     }
     alarms_log_rest(model, &log);
 }

@@ -50,7 +50,7 @@ void harm_note_consumer(const struct model *model, struct consumer_row *row,
         take_handover(model, row, event);
         return;
     }
-    if (stream->former_region == NULL && stream->harm.region == NULL && pulls->at_ns == 0) {
+    if (stream->former_region == NULL && harm_last_return(stream).region == NULL && pulls->at_ns == 0) {
         return;
     }
     bool has_moved = row->mono_ns != NEVER &&
@@ -80,22 +80,22 @@ static bool expects_pulls(const struct model *model, const struct consumer_row *
 static bool has_stopped(const struct model *model, const struct consumer_row *row)
 {
     const struct stream_row *stream = &model->streams[row->stream];
-    const struct return_harm *harm = &stream->harm;
+    const struct past_harm back = harm_last_return(stream);
     const struct consumer_pulls *pulls = &row->pulls;
-    if (harm->region == NULL || pulls->at_ns <= 0 || row->mono_ns == NEVER ||
+    if (back.region == NULL || pulls->at_ns <= 0 || row->mono_ns == NEVER ||
         !row->is_from_leader) {
         return false;
     }
     int64_t round_ns = wide_later(ROUND_NS, judge_streams_interval(model, stream->region));
     int64_t pause_ns = wide_clamp(pulls->pause_ns, 0, PAUSE_MOST_NS);
-    int64_t first_ns = harm->stale_since_ns > 0 && harm->stale_since_ns < harm->back_at_ns
-                           ? harm->stale_since_ns
-                           : harm->back_at_ns;
-    int64_t last_ns = wide_later(harm->back_at_ns, harm->stale_at_ns);
-    bool is_at_return = time_between(pulls->at_ns, first_ns) <= round_ns * 3 / 2 + pause_ns &&
-                        time_between(last_ns, pulls->at_ns) <= BLAMED_NS;
+    
+    bool is_at_return = time_between(pulls->at_ns, back.first_ns) <= round_ns * 3 / 2 + pause_ns &&
+                        time_between(back.last_ns, pulls->at_ns) <= BLAMED_NS;
     int64_t quiet_ns = time_between(pulls->at_ns, sampled_at(model, row));
-    return is_at_return && quiet_ns >= wide_later(round_ns * 5 / 2, 2 * pause_ns) &&
+    int64_t alarm_ns = wide_later(round_ns * 5 / 2, 2 * pause_ns);
+    /* An acknowledgement counts only if the alarm was raised by then. */
+    return is_at_return && quiet_ns >= alarm_ns &&
+           time_between(pulls->at_ns, model->acknowledged_ns) < alarm_ns &&
            model_age(model, row->mono_ns) <= wide_later(OUTDATED_NS, MISSES * round_ns) &&
            expects_pulls(model, row);
 }

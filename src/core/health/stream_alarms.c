@@ -23,6 +23,7 @@
 #include "refused_writes.h"
 #include "stream_life.h"
 #include "stream_quorum.h"
+#include "harm.h"
 
 #define RUN_DELAY_NS (5 * NS_PER_S)        /* time for another process's run to become known */
 #define MOVE_SHOWN_NS (60 * NS_PER_MINUTE) /* longer only while the stream is unprotected */
@@ -332,27 +333,32 @@ static bool read_unfinished(const struct model *model, const struct move_row *mo
     return true;
 }
 
-enum alarm_kind alarms_kind_of_harm(const struct stream_row *row)
+static bool has_stale_writes(const struct stream_row *row)
 {
-    if (!row->harm.is_raised || row->harm.region == NULL || row->account == NULL) {
+    return row->harm.is_raised && row->harm.region != NULL && row->harm.state == HARM_WRITES;
+}
+
+enum alarm_kind alarms_kind_of_harm(const struct model *model, const struct stream_row *row)
+{
+    if (row->account == NULL) {
         return ALARM_KINDS;
     }
-    if (row->harm.state != HARM_WRITES) {
-        return ALARM_UNSURE;
+    if (has_stale_writes(row) || harm_past_writes(model, row) > 0) {
+        return stream_is_bucket(row->stream) ? ALARM_TWO_WRITERS : ALARM_ERASED;
     }
-    return stream_is_bucket(row->stream) ? ALARM_TWO_WRITERS : ALARM_ERASED;
+    return row->harm.is_raised && row->harm.region != NULL ? ALARM_UNSURE : ALARM_KINDS;
 }
 
 static bool read_of_consumer(const struct model *model, enum alarm_kind kind,
                              const struct consumer_row *row, struct alarm_view *out)
 {
     const struct stream_row *stream = &model->streams[row->stream];
-    bool is_raised = kind == ALARM_WAITING ? row->is_stranded
-                                           : row->pulls.is_stopped && stream->harm.region != NULL;
+    const char *back = harm_last_return(stream).region;
+ bool is_raised = kind == ALARM_WAITING ? row->is_stranded : row->pulls.is_stopped && back != NULL;
     if (is_raised) {
         *out = alarm_of(model, stream, kind);
         out->consumer = row->name;
-        out->from = kind == ALARM_STOPPED ? stream->harm.region : NULL;
+        out->from = kind == ALARM_STOPPED ? back : NULL;
     }
     return is_raised;
 }
@@ -393,7 +399,7 @@ static bool is_raised_by(const struct model *model, enum alarm_kind kind,
     if (kind == ALARM_MOVED) {
         return row->is_move_raised && row->moved_from != NULL;
     }
-    return kind == ALARM_UNPROTECTED ? row->is_unprotected : alarms_kind_of_harm(row) == kind;
+    return kind == ALARM_UNPROTECTED ? row->is_unprotected : alarms_kind_of_harm(model, row) == kind;
 }
 
 static bool read_of_stream(const struct model *model, enum alarm_kind kind,
@@ -410,6 +416,9 @@ static bool read_of_stream(const struct model *model, enum alarm_kind kind,
         out->from = model->regions[misplaced_by(model, row)].name;
     } else if (kind == ALARM_NO_WRITES) {
         out->why = refused_writes_cause(model, row, &out->server);
+    } else if (alarm_is_of_return(kind) && kind != ALARM_UNSURE && !has_stale_writes(row)) {
+        out->from = row->past_harm.region;
+        out->writes = row->past_harm.writes;
     } else if (alarm_is_of_return(kind)) {
         out->from = row->harm.region;
         out->writes = kind != ALARM_UNSURE ? harm_writes(&row->harm) : 0;
@@ -499,6 +508,21 @@ bool alarm_is_of_return(enum alarm_kind kind)
     return alarm_remedy(&(struct alarm_view){.kind = kind})[0] != '\0';
 }
 
+bool alarm_can_be_acknowledged(const struct alarm_view *alarm)
+{
+    return alarm_is_of_return(alarm->kind) && alarm->cause == WRITERS_NO_CAUSE;
+}
+
+uint32_t alarms_count_harm(const struct model *model)
+{
+    struct alarm_view alarm;
+    uint32_t count = 0;
+    for (size_t at = 0; view_alarm(model, &at, &alarm);) {
+        count += alarm_can_be_acknowledged(&alarm) ? 1 : 0;
+    }
+    return count;
+}
+
 enum severity severity_of_alarm(enum alarm_kind kind)
 {
     return kind == ALARM_TWO_WRITERS || kind == ALARM_NO_WRITES ? SEV_CRIT : SEV_WARN;
@@ -508,9 +532,11 @@ const char *alarm_remedy(const struct alarm_view *alarm)
 {
     static const char *const remedies[ALARM_KINDS + 1] = {
         [ALARM_TWO_WRITERS] =
-            "restart the applications that hold locks there, and check what they wrote",
+            "restart the applications that hold locks there, check what they wrote, and run "
+"`farshore acknowledge`",
         [ALARM_STOPPED] = "restart the consumer's application",
-        [ALARM_ERASED] = "reconcile, and then have the publishers resend what is still missing",
+        [ALARM_ERASED] = "reconcile, have the publishers resend what is still missing, and run "
+"`farshore acknowledge`",
         [ALARM_UNSURE] = "compare the stream with what its clients wrote during the return",
     };
     if (alarm->cause != WRITERS_NO_CAUSE) {

@@ -22,7 +22,10 @@ bool alarms_can_see_runs(const struct model *model);
 void alarms_evaluate(struct model *model);
 
 /* The alarm that a stream's return has raised; ALARM_KINDS: none. */
-enum alarm_kind alarms_kind_of_harm(const struct stream_row *row);
+enum alarm_kind alarms_kind_of_harm(const struct model *model, const struct stream_row *row);
+
+/* The number of alarms that can be acknowledged. */
+uint32_t alarms_count_harm(const struct model *model);
 
 /* The alarms of one sweep. The first few of each kind get a line, and the last line counts the rest. */
 struct alarm_log {

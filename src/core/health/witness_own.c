@@ -41,6 +41,12 @@ bool judge_is_refusing(const struct model *model, uint32_t region)
     return model->region_count == 1 && count_refusals(model, region) > 0;
 }
 
+/* The servers that no URL names could still be a quorum. */
+bool judge_has_closed_ports(const struct model *model, uint32_t region)
+{
+    return 2 * count_refusals(model, region) > witness_replies(model, region, false).known;
+}
+
 bool witness_confirms_from_outside(const struct model *model, uint32_t region,
                                    const struct witness *witnesses, size_t count)
 {
@@ -51,8 +57,7 @@ bool witness_confirms_from_outside(const struct model *model, uint32_t region,
             return true;
         }
     }
-    /* The servers that no URL names could still be a quorum. */
-    return 2 * count_refusals(model, region) > servers.known ||
+    return judge_has_closed_ports(model, region) ||
            (servers.known > 0 && servers.gone == servers.known);
 }
 

@@ -108,6 +108,7 @@ struct model {
     uint64_t transition_count, transition_floor; /* those below are not kept */
     struct recorder_notes recorder;
     struct observer_row observer;
+    int64_t acknowledged_ns; /* UTC: harm until then is no alarm; 0 never */
     struct consumer_row *consumers;
     uint32_t consumer_count, consumer_capacity;
     struct index consumer_index; /* by stream and name */

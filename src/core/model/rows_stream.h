@@ -55,6 +55,14 @@ struct return_harm {
     bool is_raised;  /* the state is an alarm */
 };
 
+/* What remains of a return after a failback or demote, and of two writers across domains. Times are UTC. */
+struct past_harm {
+    char *region;              /* NULL: nothing */
+    int64_t first_ns, last_ns; /* of the return, at which consumers may have stopped; 0 none */
+    int64_t writes;            /* that the old copy accepted after the failover, at least */
+    int64_t written_ns;        /* when they were last seen */
+};
+
 /* The lowest number of messages that the stale copy stored after the failover. */
 static inline int64_t harm_writes(const struct return_harm *harm)
 {
@@ -172,6 +180,7 @@ struct stream_row {
     int64_t stuck_mono_ns; /* of that report */
     bool refuses_writes;   /* ALARM_NO_WRITES */
     struct return_harm harm;
+    struct past_harm past_harm;
     struct domain_pair pair;
     struct shared_loss shared;
 };

@@ -16,6 +16,7 @@
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/wide.h"
 #include "plan_unseen.h"
+#include "core/health/loss.h"
 
 #define CONSUMERS_NAMED 8
 #define LENT_SUBJECT "_SOURCING."
@@ -231,7 +232,7 @@ static int64_t count_unreplicated(const struct plan_ctx *ctx, const struct plan_
     /* The origin may have accepted writes for one more polling interval after its last sample. */
     int64_t unsampled = origin->peak_per_s * (ctx->model->interval_ns / NS_PER_S + 1);
     return wide_add(wide_signed(origin->last_seq > replicated ? origin->last_seq - replicated : 0),
-                    unsampled);
+ wide_add(unsampled, loss_in_silence(ctx->model, origin)));
 }
 
 /* Has the tail mirror kept everything that it was offered after that sequence of its origin? */
@@ -307,6 +308,17 @@ bool plan_is_saved_by_gates(const struct plan_ctx *ctx, const struct plan_stream
            (origin == NULL || stream_stranded_by(ctx->model, origin) == ROW_NONE);
 }
 
+/* How many of `all` messages fit into a tail mirror, at their average size so far. */
+static int64_t count_fitting(const struct stream_row *origin, const struct stream_row *tail,
+                             const char *config, int64_t all)
+{
+    int64_t max_bytes = config != NULL ? plan_read_number(config, "max_bytes") : 0;
+    const struct stream_row *sample = tail->msgs > 0 ? tail : origin;
+    return max_bytes > 0 && sample->bytes > 0 && sample->msgs > 0
+               ? wide_least(all, wide_scale(sample->msgs, max_bytes, sample->bytes))
+               : all;
+}
+
 static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     struct plan_naming *naming = &stream->naming;
@@ -318,9 +330,13 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
     int64_t all = count_unreplicated(ctx, stream, origin);
     int64_t sampled = count_sampled(ctx, stream, origin,
                                     reaches_back(tail, config, plan_replicated_seq(ctx, stream)));
+    /* The tail mirror's state decides about a waiver, so it must not change as time passes. */
+    int64_t in_silence = all < 0 || origin == NULL ? 0
+                         : stream->is_promoted ? loss_in_silence(ctx->model, origin)
+                                               : stream->loss.in_silence;
     naming->has_tail_mirror = name != NULL;
     naming->tail = plan_is_saved_by_gates(ctx, stream) ? PLAN_TAIL_GATE
-                   : name != NULL ? evaluate_tail(origin, tail, config, all, sampled)
+                   : name != NULL ? evaluate_tail(origin, tail, config, all - in_silence, sampled)
                                   : PLAN_TAIL_MISSING;
     bool is_covered = naming->tail == PLAN_TAIL_GATE || naming->tail == PLAN_TAIL_FOLLOWING;
     naming->recoverable = is_covered                                        ? all
@@ -330,6 +346,10 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
     naming->unrecoverable = is_covered                           ? 0
                             : all < 0 || naming->recoverable < 0 ? all
                                                                  : all - naming->recoverable;
+    if (naming->tail == PLAN_TAIL_FOLLOWING && in_silence > 0 && tail != NULL) {
+        naming->recoverable = count_fitting(origin, tail, config, all);
+        naming->unrecoverable = all - naming->recoverable;
+    }
     int64_t skipped = count_skipped(ctx, stream, origin);
     naming->has_skipped = skipped != 0;
     if (skipped != 0 && origin != NULL) {

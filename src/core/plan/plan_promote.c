@@ -431,10 +431,10 @@ const struct verb verb_failover = {
     .add_steps = plan_add_failover,
     .help = "fence, promote, recreate consumers and flip DNS, in a safe order",
     .when_done = "before the old region's servers start again, run `farshore plan return`; stop "
-                 "frozen or cut-off ones before they wake",
+                 "frozen or cut-off ones before they wake, unless watchers run there",
     .when_done_gated =
         "the old region's servers may start in any order, through their gates; stop frozen or "
-        "cut-off ones before they wake. `farshore plan return` has the commands",
+        "cut-off ones that have no watcher. `farshore plan return` has the commands",
     .form_help = "form: fail over from a dead region to the standby",
     .button = "Fail over",
     .undo = "unfence, but only until the first promotion or deletion",

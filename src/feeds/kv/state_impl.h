@@ -38,6 +38,7 @@ enum state_key {
     STATE_KUBERNETES, /* the workloads; only where Kubernetes is configured */
     STATE_VERDICTS,   /* the history */
     STATE_STANDBY,    /* the heartbeat of an observer that stands by */
+    STATE_ACKNOWLEDGED, /* any process may write it, and all poll it */
     STATE_KEYS,
 };
 
@@ -124,6 +125,8 @@ struct state_store {
     int64_t run_ns,
         applications_ns; /* when a run was last seen to end; when to reread them; 0 never */
     struct state_want wants[STATE_KEYS];
+    int64_t acknowledged_ns; /* when that key was last polled */
+    enum fs_status acknowledgement; /* of our own put; ST_AGAIN until it is answered */
     int64_t read_ns; /* earliest next read, or the last poll of the heartbeat */
 
     /* writing: a round puts the heartbeat, and then the other keys if they are due */

@@ -32,7 +32,7 @@ static bool is_wanted(const struct state_store *store, enum state_key key)
     if (key == STATE_KUBERNETES) {
         return store->has_kubernetes;
     }
-    return key < STATE_VERDICTS ||
+    return key < STATE_VERDICTS || key == STATE_ACKNOWLEDGED ||
            (key == STATE_VERDICTS && store->model != NULL && !store->has_history);
 }
 
@@ -137,6 +137,10 @@ void state_read_tick(struct state_store *store, int64_t now_ns)
             finish_read(store);
         }
         return;
+    }
+    if (now_ns - store->acknowledged_ns >= STATE_EVERY_NS) {
+        store->acknowledged_ns = now_ns;
+        (void)state_get(store, STATE_ACKNOWLEDGED, 1);
     }
     bool is_early = now_ns - store->opened_ns < EARLY_NS;
     if (store->model == NULL && now_ns - store->read_ns >= (is_early ? NS_PER_S : STATE_EVERY_NS)) {

@@ -43,6 +43,7 @@ static const char *state_key_name(enum state_key key)
         [STATE_CONSUMERS] = "consumers",   [STATE_SERVERS] = "servers",
         [STATE_VERDICTS] = "verdicts",     [STATE_STANDBY] = "standby",
         [STATE_KUBERNETES] = "kubernetes", [STATE_APPLICATIONS] = "applications",
+[STATE_ACKNOWLEDGED] = "acknowledged",
     };
     return names[key];
 }
@@ -180,6 +181,7 @@ static bool belongs_to(enum state_key key, enum event_type type)
         {STATE_APPLICATIONS, EVT_APPLICATIONS},
         {STATE_APPLICATIONS, EVT_APPLICATION_LIST},
         {STATE_APPLICATIONS, EVT_PAST_APPLICATION},
+        {STATE_ACKNOWLEDGED, EVT_ACKNOWLEDGED},
     };
     for (size_t i = 0; i < ARRAY_COUNT(pairs); i++) {
         if (pairs[i].key == key && pairs[i].type == type) {

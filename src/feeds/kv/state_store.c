@@ -57,7 +57,14 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
 
 void state_answered(struct state_store *store, const struct state_answer *answer)
 {
-    if (store->is_reading || store->model == NULL) {
+    if (answer->request.key == STATE_ACKNOWLEDGED && answer->request.is_put) {
+        store->acknowledgement = answer->result == STATE_DONE      ? ST_OK
+                                 : store->is_put_denied            ? ST_REFUSED
+                                 : answer->result == STATE_SILENCE ? ST_TIMEOUT
+                                                                   : ST_IO;
+    } else if (answer->request.key == STATE_ACKNOWLEDGED && !store->is_reading) {
+        return; /* a poll, whose event has reached the model */
+    } else if (store->is_reading || store->model == NULL) {
         state_read_answered(store, answer);
     } else {
         state_write_answered(store, answer);
@@ -84,7 +91,7 @@ enum fs_status state_store_open(struct state_store **out, const struct state_sto
     text_copy(store->version, sizeof(store->version), options->version);
     store->started_ns = clock_wall_ns();
     store->opened_ns = clock_mono_ns();
-    store->away_ns = store->opened_ns;
+    store->away_ns = store->acknowledged_ns = store->opened_ns;
     store->limit = LIMIT_BYTES;
     strbuf_init(&store->history, alloc_heap());
     if (pthread_mutex_init(&store->mutex, NULL) != 0 || state_open_route(store, err) != ST_OK) {
@@ -196,6 +203,27 @@ void state_store_confirm_role(struct state_store *store)
             store->round_ns = 0;
         }
     }
+}
+
+void state_store_acknowledge(struct state_store *store, const char *by, int64_t until_ns)
+{
+    struct state_head head = {.format = STATE_FORMAT, .at_ns = clock_wall_ns(), .started_ns = store->started_ns};
+    const struct event event = {.type = EVT_ACKNOWLEDGED, .at_ns = head.at_ns, .u.acknowledged = {by, until_ns}};
+    struct strbuf text;
+    text_copy(head.writer, sizeof(head.writer), store->host);
+    strbuf_init(&text, alloc_heap());
+    state_parts_begin(&store->parts, store->limit);
+    struct event_sink sink = state_parts_sink(&store->parts);
+    sink.put(sink.context, &event);
+    state_parts_print(&store->parts, 0, &head, &text);
+    bool is_sent = !text.has_failed && state_put(store, STATE_ACKNOWLEDGED, 1, text.text, -1);
+    store->acknowledgement = is_sent ? ST_AGAIN : ST_IO;
+    strbuf_destroy(&text);
+}
+
+enum fs_status state_store_acknowledgement(const struct state_store *store)
+{
+    return store->acknowledgement;
 }
 
 void state_store_stop(struct state_store *store)

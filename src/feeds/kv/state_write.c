@@ -123,6 +123,7 @@ static void encode_key(struct state_store *store, enum state_key key)
     case STATE_STANDBY:
         sink.put(sink.context, &heartbeat);
         break;
+    case STATE_ACKNOWLEDGED:
     case STATE_KEYS:
         break;
     }

@@ -224,6 +224,10 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
     json_text_if_any(&out, "priority_unmatched", plan->unmatched);
     put_loss(&out, loss->unknown == 0 && (loss->mirrors > 0 || loss->high >= 0), loss->low,
              loss->high);
+    if (verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+        json_int(&out, "loss_may_grow_per_s", loss->may_grow_per_s);
+        json_age(&out, "self_fence_ms", plan->self_fence_ns > 0 ? plan->self_fence_ns : -1);
+    }
     (verb_has(plan->verb, VERB_LISTS_MIRRORS) ? put_mirrors : put_streams)(&out, plan);
     if (verb_has(plan->verb, VERB_REPAIRS)) {
         json_int(&out, "erases", plan->repair.erased);

@@ -236,13 +236,12 @@ static void put_duration(const struct plan *plan, struct strbuf *out)
     } else if (count < 0) {
         strbuf_put(out, ", possibly all of them PERMANENTLY");
     } else {
-        strbuf_printf(
-            out,
-            count_deleted(plan).gated > 0 ? ", recoverable if %s returns through its gates%s"
-                                          : ", which can be recovered if %s returns%s",
-            plan->from,
-            count_deleted(plan).count > count_deleted(plan).gated ? ", except perhaps the newest"
-                                                                  : "");
+        const struct deleted deleted = count_deleted(plan);
+        strbuf_printf(out,
+                      deleted.gated == 0 ? ", which can be recovered if %s returns%s"
+                      : plan->loss.may_grow_per_s > 0 ? ", recoverable if %s has watchers, or restarts through its gates%s"
+                      : ", recoverable if %s returns through its gates%s",
+                      plan->from, deleted.count > deleted.gated ? ", except perhaps the newest" : "");
     }
 }
 
@@ -256,6 +255,7 @@ static void put_failover_loss(const struct plan *plan, struct strbuf *out)
         plan_put_range(loss->low, is_unknown ? -1 : loss->high, out);
         strbuf_put(out, loss->low == 1 && loss->high <= 1 ? " message" : " messages");
         strbuf_put(out, loss->is_own_estimate ? OWN_ESTIMATE : "");
+        strbuf_put(out, loss->may_grow_per_s > 0 ? " so far" : "");
     }
     put_duration(plan, out);
     if (loss->unknown > 0 && loss->low > 0) {
@@ -332,13 +332,46 @@ static void add_loss(struct summary *summary)
     end_row(summary, SUMMARY_FACT, has_loss ? SEV_WARN : SEV_INFO, "You lose");
 }
 
-/* A server that wakes keeps its process, so neither a gate nor `plan return` comes before it. */
+/* A region that has lost only its network cannot be told from a dead one, nor reached to stop it. */
+static void add_if_alive(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    struct strbuf *out = &summary->text;
+    const char *label = "If alive";
+    char text[DURATION_TEXT_BYTES];
+    if (plan->loss.may_grow_per_s > 0) {
+        strbuf_printf(out, "%s may only be cut off, so the loss rises by up to ", plan->from);
+        phase_put_count(plan->loss.may_grow_per_s, "message", out);
+        strbuf_put(out, " a second");
+        end_row(summary, SUMMARY_IF_ALIVE, SEV_WARN, label);
+        label = "";
+    }
+    if (plan->self_fence_ns > 0) {
+        (void)duration_print_exact(text, plan->self_fence_ns);
+        strbuf_printf(out, "self-fencing is on: the servers of %s stop %s after they are cut off, "
+                           "provided that their watchers run", plan->from, text);
+    } else {
+        strbuf_printf(out, "no self-fencing: a cut-off %s goes on, and a lock can have two holders "
+                           "until the network heals", plan->from);
+    }
+    end_row(summary, SUMMARY_IF_ALIVE, SEV_INFO, label);
+    if (count_deleted(plan).gated > 0) {
+        strbuf_put(out, "a server without a watcher that returns without a restart passes no gate, "
+                        "and erases what no tail mirror has");
+        end_row(summary, SUMMARY_IF_ALIVE, SEV_INFO, "");
+    }
+}
+
+/* A server that wakes keeps its process, so only a watcher comes before it. */
 static void add_frozen(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
     if (plan->is_virtual || plan->from == NULL || !verb_has(plan->verb, VERB_LOSES_MESSAGES) ||
         plan_promotes_only_orphans(plan)) {
         return;
+    }
+    if (!verb_has(plan->verb, VERB_RECLAIMS)) {
+        add_if_alive(summary);
     }
     if (plan->strategy->fence == FENCE_ON_RETURN) {
         strbuf_put(
@@ -350,7 +383,7 @@ static void add_frozen(struct summary *summary)
                       plan->from);
         end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
     } else if (!verb_has(plan->verb, VERB_RECLAIMS)) {
-        strbuf_printf(&summary->text, "stop frozen or cut-off servers of %s before they wake",
+        strbuf_printf(&summary->text, "stop frozen or cut-off servers of %s, unless watchers run there",
                       plan->from);
         end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
     }

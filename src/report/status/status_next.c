@@ -75,6 +75,8 @@ static void print_loss(const struct model *model, struct strbuf *out)
         }
         if (loss.growing_per_s > 0) {
             strbuf_printf(out, " +%lld/s", (long long)loss.growing_per_s);
+        } else if (loss.may_grow_per_s > 0) {
+            strbuf_put(out, " and rising, because the silent region may still accept writes");
         }
     }
     if (loss.unknown > 0) {

@@ -84,6 +84,8 @@ static void known_note(const struct wall_facts *facts, char *out)
     if (loss->growing_per_s > 0) {
         (void)number_print_short(number, loss->growing_per_s);
         length += snprintf(out + length, NOTE_BYTES - (size_t)length, ", +%s/s", number);
+    } else if (loss->may_grow_per_s > 0) {
+        length += snprintf(out + length, NOTE_BYTES - (size_t)length, ", rising");
     }
     if (loss->bare > 0) {
         length += snprintf(out + length, NOTE_BYTES - (size_t)length, ", %u %s no mirror",

@@ -264,6 +264,8 @@ enum theme_role total_loss_text(const struct total_loss_view *loss, char *out, s
         (void)strcpy(grows, " +");
         (void)number_print_short(grows + 2, loss->growing_per_s);
         (void)strcat(grows, "/s");
+    } else if (loss->may_grow_per_s > 0) {
+        text_copy(grows, sizeof(grows), " and rising");
     }
     if (loss->unknown > 0) {
         (void)snprintf(unknown, sizeof(unknown), ", %u of %u mirrors UNKNOWN", loss->unknown,

@@ -183,6 +183,7 @@ static void post_stream(struct wired_world *wired, const struct wired_stream *st
                       .msgs = (int64_t)stream->last_seq,
                       .first_seq = 1,
                       .last_seq = stream->last_seq,
+                      .last_ts_ns = stream->last_ts_ns,
                       .created_ns = stream->created_ns != 0
                                         ? stream->created_ns
                                         : (1700000000 + 100 * stream->leader) * NS_PER_S,

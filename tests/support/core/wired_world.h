@@ -29,6 +29,7 @@ struct wired_stream {
     const char *metadata; /* a JSON object; NULL none */
     const char *consumer; /* NULL none */
     int64_t created_ns;   /* 0: long ago, and later for a later server */
+    int64_t last_ts_ns;
 };
 
 struct wired_world {

@@ -236,6 +236,35 @@ static void the_range_holds_a_batch_that_the_crash_cut_off(void **state)
 
 /* ---- the record ---- */
 
+static const struct process cut_off = {.poll_ms = 300, .pause_ms = 2, .reset_ms = -1, .seconds = 4};
+
+static void the_bound_rises_while_a_silent_region_may_be_alive(void **state)
+{
+    (void)state;
+    play(&cut_off);
+    watch(&cut_off, 96);
+    assert_in_range(mirror().loss.high, 100 * RATE, 103 * RATE);
+    assert_int_equal(mirror().loss.may_grow_per_s, RATE);
+    assert_int_equal(mirror().loss.growing_per_s, 0); /* no write was seen */
+    play(&crash);
+    watch(&crash, 96);
+    assert_in_range(mirror().loss.high, 1, RATE);
+    assert_int_equal(mirror().loss.may_grow_per_s, 0);
+}
+
+static void a_record_neither_stops_the_bound_nor_counts_the_silence_twice(void **state)
+{
+    (void)state;
+    play(&cut_off);
+    watch(&cut_off, 46);
+    write_record();
+    play(&cut_off);
+    watch(&cut_off, 96);
+    assert_int_equal(read_record(), OUTAGE_NEEDS_NOTHING);
+    assert_true(mirror().loss.is_shared);
+    assert_in_range(mirror().loss.high, 100 * RATE, 103 * RATE);
+}
+
 static void a_record_gives_every_process_the_same_figures(void **state)
 {
     (void)state;
@@ -440,6 +469,8 @@ int main(void)
         TEST(one_observation_alone_does_not_date_the_death),
         TEST(publishers_that_pause_may_have_lost_a_whole_burst),
         TEST(the_range_holds_a_batch_that_the_crash_cut_off),
+        TEST(the_bound_rises_while_a_silent_region_may_be_alive),
+        TEST(a_record_neither_stops_the_bound_nor_counts_the_silence_twice),
         TEST(a_record_gives_every_process_the_same_figures),
         TEST(a_later_reply_contradicts_only_a_death_that_a_reset_dated),
         TEST(a_new_process_takes_only_the_record_of_the_present_outage),

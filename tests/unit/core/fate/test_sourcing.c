@@ -181,7 +181,8 @@ static void a_frozen_lag_is_stale_and_hides_no_loss(void **state)
     assert_int_equal(west_source().state, MIRROR_LAST_KNOWN);
     assert_int_equal(west_source().lag_msgs.trust, TRUST_LAST_KNOWN);
     assert_int_equal(loss_of_east().low, 30);
-    assert_in_range(loss_of_east().high, 30, 100);
+    assert_in_range(loss_of_east().high, 30, 200);
+    assert_int_equal(loss_of_east().may_grow_per_s, 10); /* no reset proves that it died */
 }
 
 static void a_lasting_lag_is_behind(void **state)

@@ -78,7 +78,26 @@ static void start_with_handover(unsigned seconds)
     pass(3);
 }
 
-static void writes_are_counted_without_the_tail_for_an_hour(void **state)
+static void acknowledge(void)
+{
+    world_post(&world,
+               &(struct event){.type = EVT_ACKNOWLEDGED, .u.acknowledged = {"ann", world.at_ns}});
+}
+
+static void expect_alarm_until_acknowledged(void)
+{
+    pass(3700);
+    assert_int_equal(harm().state, HARM_NONE);
+    start_with_handover(2);
+    assert_int_equal(alarms().first[ALARM_ERASED].writes, 7);
+    assert_string_equal(alarms().first[ALARM_ERASED].from, "rg1");
+    assert_non_null(
+        strstr(alarm_remedy(&(struct alarm_view){.kind = ALARM_ERASED}), "farshore acknowledge"));
+    acknowledge();
+    assert_int_equal(alarms_of_writes(), 0);
+}
+
+static void writes_are_counted_without_the_tail_until_acknowledged(void **state)
 {
     (void)state;
     fail_over();
@@ -89,9 +108,10 @@ static void writes_are_counted_without_the_tail_for_an_hour(void **state)
     assert_int_equal(alarms().first[ALARM_ERASED].writes, 7);
     assert_true(world_has_change(&world, "its stale copy in rg1 accepted at least 7 writes"));
     assert_int_not_equal(step().kind, STEP_NOTHING);
-    pass(3500);
+    pass(3700);
     assert_int_equal(alarms_of_writes(), 1);
-    pass(100);
+    acknowledge();
+    assert_true(world_has_change(&world, "ann acknowledged the harm of a return"));
     assert_int_equal(alarms_of_writes(), 0);
     assert_int_equal(harm().writes, 7);
 }
@@ -185,28 +205,24 @@ static void a_gate_raises_nothing_and_a_missed_return_is_unknown(void **state)
     assert_int_equal(alarms_of_writes(), 0);
 }
 
-static void a_failback_ends_the_report(void **state)
+static void a_failback_ends_the_report_but_not_the_alarm(void **state)
 {
     (void)state;
     fail_over();
     return_and_write();
     streams[RECLAIMED].servers = RG1;
     streams[RECLAIMED].leader = 0;
-    pass(3);
-    assert_int_equal(alarms_of_writes(), 0);
-    assert_int_equal(harm().state, HARM_NONE);
+    expect_alarm_until_acknowledged();
 }
 
-static void a_demote_ends_the_report(void **state)
+static void a_demote_ends_the_report_but_not_the_alarm(void **state)
 {
     (void)state;
     fail_over();
     return_and_write();
     streams[MIRROR].servers = RG1;
     streams[MIRROR].leader = 0;
-    pass(3);
-    assert_int_equal(alarms_of_writes(), 0);
-    assert_int_equal(harm().state, HARM_NONE);
+    expect_alarm_until_acknowledged();
 }
 
 static void stop_pulling_at_the_return(void)
@@ -251,6 +267,41 @@ static void a_later_process_has_it_all_from_the_handover(void **state)
     streams[RECLAIMED].has_pull_request = true;
     start_with_handover(2);
     assert_int_equal(alarms().counts[ALARM_STOPPED], 0);
+}
+
+static void a_consumer_that_stopped_just_before_a_failback_is_an_alarm(void **state)
+{
+    (void)state;
+    fail_over();
+    streams[RECLAIMED].has_pull_request = true;
+    pass(5);
+    start_rg1();
+    write_to_stale_copy(1);
+    streams[RECLAIMED].has_pull_request = false;
+    erase_stale_copy();
+    acknowledge(); /* of the writes only: the consumer is no alarm yet */
+    streams[RECLAIMED].servers = RG1;
+    streams[RECLAIMED].leader = 0;
+    pass(3700);
+    start_with_handover(2);
+    assert_int_equal(alarms_of_writes(), 0);
+    assert_int_equal(alarms().counts[ALARM_STOPPED], 1);
+    acknowledge();
+    assert_int_equal(alarms().counts[ALARM_STOPPED], 0);
+}
+
+static void writes_after_an_acknowledgement_are_an_alarm_again(void **state)
+{
+    (void)state;
+    fail_over();
+    start_rg1();
+    pass(1);
+    write_to_stale_copy(3);
+    acknowledge();
+    assert_int_equal(alarms_of_writes(), 0);
+    write_to_stale_copy(4);
+    erase_stale_copy();
+    assert_int_equal(alarms().first[ALARM_ERASED].writes, 7);
 }
 
 static void a_paused_consumer_is_no_alarm(void **state)
@@ -298,7 +349,7 @@ static void batches_are_an_alarm_only_when_they_end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(writes_are_counted_without_the_tail_for_an_hour),
+        TEST(writes_are_counted_without_the_tail_until_acknowledged),
         TEST(without_the_end_only_later_messages_count),
         TEST(a_replica_that_applies_its_log_shows_no_writes),
         TEST(a_brief_stale_copy_is_unknown),
@@ -306,10 +357,12 @@ int main(void)
         TEST(what_the_server_may_have_written_is_not_counted),
         TEST(a_bucket_had_two_writers),
         TEST(a_gate_raises_nothing_and_a_missed_return_is_unknown),
-        TEST(a_failback_ends_the_report),
-        TEST(a_demote_ends_the_report),
+        TEST(a_failback_ends_the_report_but_not_the_alarm),
+        TEST(a_demote_ends_the_report_but_not_the_alarm),
         TEST(a_stopped_consumer_is_an_alarm_until_it_is_pulled),
         TEST(a_later_process_has_it_all_from_the_handover),
+        TEST(a_consumer_that_stopped_just_before_a_failback_is_an_alarm),
+        TEST(writes_after_an_acknowledgement_are_an_alarm_again),
         TEST(a_paused_consumer_is_no_alarm),
         TEST(a_consumer_that_was_idle_before_is_no_alarm),
         TEST(batches_are_an_alarm_only_when_they_end),

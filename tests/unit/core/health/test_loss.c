@@ -214,14 +214,14 @@ static void a_write_probe_that_is_taken_shows_that_loss_grows(void **state)
         mirror_is_at(seq, (int64_t)(i + 1) * NS_PER_S);
     }
     assert_false(mirror().loss.is_growing);
-    int64_t high = mirror().loss.high;
+    int64_t high = mirror().loss.high - mirror().loss.in_silence;
     write_is("rg3", WRITE_TAKEN, "OTHER");
     assert_false(mirror().loss.is_growing);
     write_is("rg3", WRITE_TAKEN, ORIGIN);
     struct loss_view loss = mirror().loss;
     assert_true(loss.is_growing);
     assert_int_equal(loss.growing_per_s, 20);
-    assert_true(loss.high >= high + 5 * 20 - 20); /* it lived until now */
+    assert_true(loss.high - loss.in_silence >= high + 5 * 20 - 20); /* it lived until now */
     world_seconds(&world, 5);
     write_is("rg3", WRITE_TIMEOUT, NULL);
     assert_false(mirror().loss.is_growing);

@@ -138,7 +138,7 @@ static void a_fresh_console_knows_verdict_loss_and_config_at_once(void **state)
     assert_true(after.loss.is_known);
     assert_true(after.loss.low >= before.loss.low);
     assert_true(after.loss.low <= 30 && after.loss.high >= 30);
-    assert_true(after.loss.high <= before.loss.high + 130);
+    assert_true(after.loss.high - after.loss.in_silence <= before.loss.high + 130);
     assert_true(after.loss.sample_age_ns >= 20 * NS_PER_S);
     assert_int_equal(after.state, MIRROR_LAST_KNOWN);
     struct kept_config config;

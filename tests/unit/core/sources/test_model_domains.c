@@ -459,6 +459,31 @@ static void a_promotion_as_the_origin_dies_is_no_accident(void **state)
     assert_int_equal(row_in(HARBOR)->successor_seq, 100);
 }
 
+static void two_holders_of_a_lock_stay_an_alarm_after_the_fence(void **state)
+{
+    struct alarms_view alarms;
+    (void)state;
+    origin->name = copy->name = copy->origin = "KV_LOCKS";
+    restart(false);
+    wired_kill(&wired, "harbor");
+    play(25);
+    end_mirroring(copy);
+    play(10);
+    origin->last_ts_ns = wired.world.at_ns;
+    origin->subjects = "_FENCED.KV_LOCKS.>";
+    revive("harbor");
+    play(30);
+    restart(true);
+    view_alarms(MODEL, &alarms);
+    assert_false(view_has_two_writers(MODEL));
+    assert_int_equal(alarms.counts[ALARM_TWO_WRITERS], 1);
+    assert_string_equal(alarms.first[ALARM_TWO_WRITERS].from, "harbor");
+    world_post(&wired.world, &(struct event){.type = EVT_ACKNOWLEDGED,
+                                             .u.acknowledged = {"ann", wired.world.at_ns}});
+    play(3);
+    expect_writers(WRITERS_NO_CAUSE, NULL);
+}
+
 static void an_undone_fence_is_named(void **state)
 {
     (void)state;
@@ -553,6 +578,7 @@ int main(void)
         TEST(an_accidental_promotion_makes_the_standby_the_loser),
         TEST(a_note_names_the_winner),
         TEST(a_promotion_as_the_origin_dies_is_no_accident),
+        TEST(two_holders_of_a_lock_stay_an_alarm_after_the_fence),
         TEST(an_undone_fence_is_named),
         TEST(without_evidence_no_loser_is_named),
         TEST(a_record_about_an_earlier_stream_is_no_evidence),

@@ -215,8 +215,8 @@ static void loss_reaches_from_what_was_seen_to_what_may_have_come(void **state)
     struct loss_view loss = mirror().loss;
     assert_true(loss.is_known);
     assert_int_equal(loss.low, 7);
-    /* 10 a second, for the interval after the last sign of life. */
-    assert_true(loss.high >= 17 && loss.high <= 27);
+    /* 10 a second until now, because nothing proves that its servers have ended. */
+    assert_in_range(loss.high, 307, 317);
     assert_true(loss.sample_age_ns == 30 * NS_PER_S);
     assert_int_equal(loss.growing_per_s, 0);
     world_end(&world);

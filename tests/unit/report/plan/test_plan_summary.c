@@ -155,6 +155,48 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
     assert_non_null(strstr(row_of(&plan, NULL, "You must"), "frozen or cut-off servers of rg1"));
 }
 
+static void append_if_alive(void *context, const struct summary_row *row)
+{
+    if (row->kind == SUMMARY_IF_ALIVE) {
+        STRBUF_PUT(context, row->text, "\n");
+    }
+}
+
+static bool says_if_alive(const struct plan *plan, const char *part)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    plan_summarize(plan, &(struct guard_report){0}, append_if_alive, &text);
+    bool has_part = strstr(text.text, part) != NULL;
+    strbuf_destroy(&text);
+    return has_part;
+}
+
+static void it_says_what_a_region_does_that_is_only_cut_off(void **state)
+{
+    struct plan_stream stream = {.naming = {.is_reclaimed = true, .tail = PLAN_TAIL_GATE}};
+    struct plan plan = {.strategy = &strategy_names_kept,
+                        .verb = VERB_FAILOVER,
+                        .from = "rg1",
+                        .to = "rg2",
+                        .streams = &stream,
+                        .stream_count = 1,
+                        .loss = {.mirrors = 1, .high = 312, .may_grow_per_s = 12}};
+    (void)state;
+    assert_string_equal(
+        row_of(&plan, NULL, "You lose"),
+        "0-312 messages so far, recoverable if rg1 has watchers, or restarts through its gates");
+    assert_true(says_if_alive(&plan, "the loss rises by up to 12 messages a second"));
+    assert_true(says_if_alive(&plan, "a lock can have two holders until the network heals"));
+    assert_true(says_if_alive(&plan, "without a watcher that returns without a restart"));
+    plan.self_fence_ns = 10 * NS_PER_S;
+    assert_true(
+        says_if_alive(&plan, "stop 10s after they are cut off, provided that their watchers"));
+    assert_false(says_if_alive(&plan, "two holders"));
+    plan.loss.may_grow_per_s = 0;
+    assert_false(says_if_alive(&plan, "rises"));
+}
+
 static void an_origin_that_is_reconciled_first_loses_nothing(void **state)
 {
     struct plan_stream streams[] = {
@@ -199,6 +241,7 @@ int main(void)
         cmocka_unit_test(every_step_of_every_verb_has_a_phase),
         cmocka_unit_test(an_unknown_loss_is_never_a_number),
         cmocka_unit_test(what_a_deleted_origin_takes_with_it_is_permanent),
+        cmocka_unit_test(it_says_what_a_region_does_that_is_only_cut_off),
         cmocka_unit_test(an_origin_that_is_reconciled_first_loses_nothing),
         cmocka_unit_test(a_guard_passes_only_if_all_of_its_findings_do),
     };
