@@ -15,6 +15,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
 #include "farshore/core/own_names.h"
+#include "farshore/core/watcher_report.h"
 #include "farshore/feeds/survey.h"
 
 #define NKEY_LENGTH 56
@@ -213,6 +214,31 @@ void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length)
     facts->primary_has_gates = ready_all_have_gates(&found, facts->primary);
     facts->standby_has_gates = ready_all_have_gates(&found, facts->standby);
     ready_facts_end(&found);
+}
+
+static bool has_working_watcher(const struct setup_store *store, const char *replies)
+{
+    struct watcher_report report;
+    for (size_t length = 0; *replies != '\0'; replies += length + (replies[length] == '\n')) {
+        length = strcspn(replies, "\n");
+        if (watcher_report_parse(json_span(replies, length), &report) &&
+            text_equal(report.server, store->name) && report.store_problem[0] == '\0' &&
+            report.login_problem[0] == '\0' && report.server_problem[0] == '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
+void setup_take_watchers(struct setup_facts *facts, const char *replies)
+{
+    for (size_t i = 0; i < facts->store_count; i++) {
+        const struct setup_store *store = &facts->stores[i];
+        if (!has_working_watcher(store, replies)) {
+            facts->primary_has_gates &= !text_equal(store->region, facts->primary);
+            facts->standby_has_gates &= !text_equal(store->region, facts->standby);
+        }
+    }
 }
 
 void setup_take_info(struct setup_facts *facts, struct setup_account *account,

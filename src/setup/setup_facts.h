@@ -58,7 +58,7 @@ struct setup_facts {
     char lowest_version[64], highest_version[64]; /* "" if unknown */
     char login_error[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" all are known */
     bool is_out_of_memory;
-    bool primary_has_gates, standby_has_gates;
+    bool primary_has_gates, standby_has_gates; /* and, once they were asked, working watchers */
 };
 
 /* Find or add an account; its name is its key until JSZ reports one. NULL without memory. */
@@ -89,7 +89,10 @@ bool setup_is_work_queue(const struct ready_stream *stream);
 /* Is it a work queue or an interest stream? */
 bool setup_is_queue(const struct ready_stream *stream);
 
-/* Would gates save the origin's unreplicated messages, so that a tail mirror is optional? */
+/* Take the watchers' replies, one on each line. A region's gates count only if all its servers have one. */
+void setup_take_watchers(struct setup_facts *facts, const char *replies);
+
+/* Would gates and watchers save the origin's unreplicated messages, so that a tail mirror is optional? */
 bool setup_is_gated(const struct setup_facts *facts, const struct ready_stream *origin);
 
 /* Does the stream mirror the stream of its own account that has this name? */

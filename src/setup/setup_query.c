@@ -14,6 +14,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/jsz.h"
+#include "farshore/core/watcher_report.h"
 #include "farshore/feeds/survey.h"
 
 #define JSZ_BODY "{\"accounts\":true,\"streams\":true,\"limit\":20000}"
@@ -146,6 +147,22 @@ static void list_consumers(struct api *api, struct ready_facts *inventory)
     }
 }
 
+/* A login that may not ask learns of no watcher, and setup then advises tail mirrors. */
+static void query_watchers(struct api *api, struct setup_facts *facts)
+{
+    struct api_reply reply = {0};
+    const struct api_request request = {.region = facts->region,
+                                        .is_system = true,
+                                        .subject = WATCHER_STATUS_SUBJECT,
+                                        .wait_ns = JSZ_FIRST_NS,
+                                        .is_gathered = true};
+    if (facts->primary_has_gates || facts->standby_has_gates) {
+        bool is_read = api_read(api, &request, &reply, NULL) == ST_OK && reply.body.length > 0;
+        setup_take_watchers(facts, is_read ? reply.body.text : "");
+    }
+    api_reply_end(&reply);
+}
+
 static enum fs_status query_system(struct api *api, struct setup_facts *facts, struct err *err)
 {
     /* A server that is only slow must not lower the number of replicas. */
@@ -155,6 +172,7 @@ static enum fs_status query_system(struct api *api, struct setup_facts *facts, s
     }
     if (status == ST_OK) {
         query_system_account(api, facts);
+        query_watchers(api, facts);
     }
     return status;
 }

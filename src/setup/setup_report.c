@@ -216,7 +216,8 @@ static void report_tails(const struct setup_state *state, struct strbuf *out)
     }
     if ((state->wants_tails || state->erases_origins) && optional > 0) {
         strbuf_printf(out,
-                      LINE "a tail mirror is optional for %zu %s on disk in a region with gates\n",
+                      LINE "a tail mirror is optional for %zu %s on disk in a region with gates "
+                           "and watchers\n",
                       "ok", optional, optional == 1 ? "stream" : "streams");
     }
     if (state->wants_tails && tails->existing + tails->count == 0) {

@@ -92,6 +92,13 @@ struct ready_consumer {
     bool is_paced; /* priority groups or the replay policy original decide when it delivers */
 };
 
+/* What a server's watcher reported (watcher_report.h). A problem is NULL if there is none. */
+struct ready_watcher {
+    enum tri is_running; /* UNKNOWN: no login may ask, or the request was not sent */
+    const char *region, *store_problem, *login_problem, *server_problem;
+    int64_t self_fence_ns, released_early_bytes;
+};
+
 struct ready_server {
     const char *name, *region;
     const char *version, *domain; /* NULL unless has_listed */
@@ -99,6 +106,7 @@ struct ready_server {
     int64_t meta_size;            /* the servers in its meta group; 0 or -1 unknown */
     bool has_jetstream, has_store, has_clock, has_listed; /* has_listed: all its streams */
     bool has_gate;                /* it declares that it starts through `farshore gate` */
+    struct ready_watcher watcher;
     int64_t offset_ns;            /* its clock minus ours */
     int64_t error_ns;             /* half the round trip: the offset may be off by this much */
     struct server_space space[2]; /* on disk, and in memory */
@@ -169,7 +177,7 @@ struct ready_facts {
     int64_t mono_ns; /* when the survey ended; 0 never */
     /* From the configuration; borrowed. */
     const char *lock_region;
-    int64_t lag_warn_ns, stream_rto_ns;
+    int64_t lag_warn_ns, stream_rto_ns, self_fence_ns;
     struct stream_priority priority;
     struct stream_priority archives; /* copies.archives */
     struct accept_list accept;

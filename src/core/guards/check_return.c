@@ -6,6 +6,7 @@
  *        (nats-server 2.12.15), so its progress is compared with its origin's.
  * See:   include/farshore/core/tail_mirror.h; tests/unit/core/readiness/test_readiness_names.c
  */
+#include "check_watchers.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
@@ -13,12 +14,13 @@
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/view_return.h"
 #include "farshore/core/wide.h"
-#include "readiness_impl.h"
 
-/* A source has a heartbeat each second, and reconnects after 10 s without one. */
+#define RATE_WINDOW_NS NS_PER_MINUTE
+#define ADVISED_COVER_NS (15 * NS_PER_MINUTE) /* what `setup` sizes a tail mirror for */
 
 struct tail_counts {
-    uint32_t origins, missing, broken, impossible, held, gated, cleared;
+    uint32_t origins, missing, broken, impossible, held, gated, cleared, unwatched, small;
+    int64_t least_cover_ns; /* -1: no origin is written to */
 };
 
 /* ---- gates ---- */
@@ -113,8 +115,7 @@ static void list_single_replicas(struct ready_ctx *ctx, const struct ready_strea
     }
 }
 
-/* The origin that a failover would delete, and re-create under its name. */
-static bool is_replaced(const struct ready_ctx *ctx, const struct ready_stream *stream)
+bool ready_is_replaced(const struct ready_ctx *ctx, const struct ready_stream *stream)
 {
     const struct ready_stream *mirror = ready_any_mirror(ctx, stream);
     return mirror != NULL && ready_keeps_name(ctx, stream, mirror) &&
@@ -144,7 +145,7 @@ static void check_gate(struct ready_ctx *ctx)
     }
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *stream = &ctx->facts->streams[i];
-        if (is_replaced(ctx, stream) && !has_gates(ctx, stream->region)) {
+        if (ready_is_replaced(ctx, stream) && !has_gates(ctx, stream->region)) {
             list_single_replicas(ctx, stream);
         }
     }
@@ -177,6 +178,58 @@ static int64_t lag_ns(const struct ready_stream *origin, const struct ready_stre
                : 0;
 }
 
+/* The origin's rate of the last minute, or the tail mirror's own average if that is higher. */
+static int64_t bytes_per_s(const struct ready_ctx *ctx, const struct ready_stream *origin,
+                           const struct ready_stream *tail)
+{
+    const struct model *model = ctx->model;
+    const struct ready_stream *sample = tail->msgs > 0 ? tail : origin;
+    uint32_t row = model_find_stream(model, ready_account_name(ctx, origin->account), origin->name);
+    int64_t rate = row != ROW_NONE ? history_rate(&model->streams[row].history, RATE_WINDOW_NS) : 0;
+    int64_t span_ns =
+        wide_later(wide_minus(model->at_ns, wide_count(tail->first_ns)), RATE_WINDOW_NS);
+    return wide_later(wide_scale(rate, sample->bytes, sample->msgs),
+                      tail->first_ns > 0 ? wide_scale(tail->bytes, NS_PER_S, span_ns) : 0);
+}
+
+/* Are its files set aside, however the region returns? */
+static enum tri is_preserved(const struct ready_ctx *ctx, const struct ready_stream *origin)
+{
+    return !text_equal(origin->storage, "memory") && has_gates(ctx, origin->region)
+               ? ready_has_watchers(ctx, origin->region)
+               : TRI_NO;
+}
+
+/* A tail mirror discards its oldest messages, so it saves only the end of a longer outage. */
+static void judge_cover(struct ready_ctx *ctx, const char *name, const struct ready_stream *origin,
+                        const struct ready_stream *tail, struct tail_counts *counts)
+{
+    struct ready_number bytes, cover, needed;
+    int64_t rate = bytes_per_s(ctx, origin, tail);
+    if (rate == 0 || tail->limits.bytes <= 0) {
+        ITEM(ctx, READY_GO, name, tail->name, " is replicating, and has ",
+             ready_print_bytes(&bytes, tail->bytes));
+        return;
+    }
+    int64_t cover_s = tail->limits.bytes / rate, cover_ns = wide_scale(cover_s, NS_PER_S, 1);
+    int64_t needed_ns = wide_later(ctx->facts->lag_warn_ns, ctx->model->hold_ns);
+    if (counts->least_cover_ns < 0 || cover_ns < counts->least_cover_ns) {
+        counts->least_cover_ns = cover_ns;
+    }
+    if (cover_ns >= needed_ns || is_preserved(ctx, origin) == TRI_YES) {
+        ITEM(ctx, READY_GO, name, tail->name, " is replicating, and has ",
+             ready_print_bytes(&bytes, tail->bytes), "; it covers ", ready_print(&cover, cover_s),
+             " s of writes at today's rate");
+        return;
+    }
+    counts->small++;
+    ITEM(ctx, READY_WARN, name, tail->name, " covers only ", ready_print(&cover, cover_s),
+         " s of writes at today's rate, so a lag or an outage of ",
+         ready_print_time(&needed, needed_ns), " would lose messages; it needs ",
+         ready_print_bytes(&bytes,
+                           wide_scale(rate, wide_later(needed_ns, ADVISED_COVER_NS), NS_PER_S)));
+}
+
 /* Returns whether it follows. */
 static bool judge_existing(struct ready_ctx *ctx, const char *name,
                            const struct ready_stream *origin, const struct ready_stream *tail)
@@ -201,8 +254,6 @@ static bool judge_existing(struct ready_ctx *ctx, const char *name,
              " is not replicating: the origin's last message is ",
              ready_print_time(&number, lag_ns(origin, tail)), " newer than its own");
     } else {
-        ITEM(ctx, READY_GO, name, tail->name, " is replicating, and has ",
-             ready_print_bytes(&number, tail->bytes));
         return true;
     }
     return false;
@@ -222,12 +273,22 @@ static void judge_origin(struct ready_ctx *ctx, const struct ready_stream *origi
         return; /* the held one has an item of its own */
     }
     ready_name_item(ctx, name, origin->account, origin->name);
-    if (tail != NULL) {
-        counts->broken += judge_existing(ctx, name, origin, tail) ? 0 : 1;
-    } else if (!text_equal(origin->storage, "memory") && has_gates(ctx, origin->region)) {
+    enum tri is_saved = is_preserved(ctx, origin);
+    if (tail != NULL && judge_existing(ctx, name, origin, tail)) {
+        judge_cover(ctx, name, origin, tail, counts);
+    } else if (tail != NULL) {
+        counts->broken++;
+    } else if (is_saved != TRI_NO) {
         counts->gated++;
-        ITEM(ctx, READY_GO, name, "needs no tail mirror: the gates of ", origin->region,
-             " set its files aside");
+        ctx->check->is_unchecked = ctx->check->is_unchecked || is_saved == TRI_UNKNOWN;
+        ITEM(ctx, READY_GO, name, "needs no tail mirror: the gates and watchers of ",
+             origin->region, " set its files aside",
+             is_saved == TRI_UNKNOWN ? ", provided that the watchers run" : "");
+    } else if (!text_equal(origin->storage, "memory") && has_gates(ctx, origin->region)) {
+        counts->unwatched++;
+        ITEM(ctx, READY_WARN, name, "no tail mirror, and not every server of ", origin->region,
+             " has a working watcher: a network outage or a frozen machine would erase the "
+             "messages that its mirror lacks");
     } else if (ready_is_cleared(ctx, origin, "G33", "no-tail")) {
         counts->cleared++;
         ITEM(ctx, READY_GO, name, "has no tail mirror, and a failover needs no waiver for that");
@@ -270,6 +331,22 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
     } else {
         EVIDENCE(ctx, "not needed: keep_names is off");
     }
+    if (ctx->check->is_unchecked) {
+        EVIDENCE(ctx, "; the gates' watchers could not be asked");
+    }
+    if (counts->least_cover_ns >= 0) {
+        EVIDENCE(ctx, "; the shortest cover is ",
+                 ready_print(&all, counts->least_cover_ns / NS_PER_S), " s at today's rate");
+    }
+    if (counts->small > 0) {
+        ADD_REMEDY(ctx,
+                   "enlarge the small ones: `nats stream edit " TAIL_MIRROR_PREFIX
+                   "NAME --max-bytes SIZE`; or, for streams on disk, install gates and watchers");
+    }
+    if (counts->unwatched > 0) {
+        ADD_REMEDY(ctx, "run a watcher beside each server: `farshore setup gate`; or create tail "
+                        "mirrors: `farshore setup --tail-mirrors`");
+    }
     if (counts->held > 0) {
         EVIDENCE(ctx, "; held since a failover: ", ready_print(&all, counts->held));
         ADD_REMEDY(ctx,
@@ -292,7 +369,7 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
 
 static void check_tail_mirrors(struct ready_ctx *ctx)
 {
-    struct tail_counts counts = {0};
+    struct tail_counts counts = {.least_cover_ns = -1};
     bool is_needed = strategy_erases_origins(ctx->strategy);
     if ((is_needed || !ready_knows_streams(ctx)) && !ready_need_region(ctx, ctx->primary)) {
         return;
@@ -307,7 +384,7 @@ static void check_tail_mirrors(struct ready_ctx *ctx)
         if (stream->tail.is_held) {
             counts.held++;
             judge_held(ctx, stream);
-        } else if (is_replaced(ctx, stream)) {
+        } else if (ready_is_replaced(ctx, stream)) {
             judge_origin(ctx, stream, &counts);
         }
     }

@@ -44,6 +44,7 @@
     X(ready_check_names)                                                                           \
     X(ready_check_tail_mirrors)                                                                    \
     X(ready_check_gate)                                                                            \
+    X(ready_check_watchers)                                                                        \
     X(ready_check_reclaim)                                                                         \
     X(ready_check_logins)                                                                          \
     X(ready_check_clock)                                                                           \

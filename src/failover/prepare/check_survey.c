@@ -181,6 +181,7 @@ static void check_take_config(const struct config *config, struct ready_facts *f
     custom_steps_survey(config, &facts->custom);
     facts->lag_warn_ns = config->objectives.lag_warn_ns;
     facts->stream_rto_ns = config->objectives.stream_rto_ns;
+    facts->self_fence_ns = config->gate.self_fence_ns;
 }
 
 enum fs_status check_survey(const struct config *config, const char *untested,

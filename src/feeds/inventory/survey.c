@@ -21,6 +21,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/permission.h"
+#include "farshore/core/watcher_report.h"
 #include "survey_impl.h"
 
 /* Enough for two servers that accept a connection and stay silent, and then a third. */
@@ -53,6 +54,8 @@ static void take_error(struct survey_link *link, const struct nats_error *error)
         link->has_user = link->is_user_info_denied = true;
     } else if (strcmp(error->denied_subject, ACCOUNT_CONNZ) == 0) {
         link->is_connz_denied = true;
+    } else if (strcmp(error->denied_subject, WATCHER_STATUS_SUBJECT) == 0) {
+        link->is_watchers_denied = true;
     } else if (strcmp(error->denied_subject, CANARY_RESULT_GET) == 0 ||
                strcmp(error->denied_subject, REHEARSAL_RESULT_GET) == 0) { /* also optional */
         link->survey->open_rehearsal_reads -= link->survey->open_rehearsal_reads > 0 ? 1 : 0;
@@ -408,6 +411,7 @@ static void run_rounds(struct survey *survey)
     }
     await_links(survey);
     ping_round(survey);
+    survey_ask_watchers(survey);
     for (size_t i = 0; i < survey->options->region_count; i++) {
         stream_round(survey, i);
     }
@@ -421,6 +425,10 @@ static void run_rounds(struct survey *survey)
         survey_scan_accounts(survey);
     }
     read_rehearsal(survey);
+    while (survey_expects_watchers(survey) && !survey_is_stopping(survey)) {
+        take_events(survey, clock_mono_ns() + STEP_NS);
+    }
+    survey_settle_watchers(survey);
     survey_settle_logins(survey);
 }
 

@@ -32,6 +32,7 @@ enum survey_kind {
     SURVEY_SYS_PING,
     SURVEY_REHEARSAL,         /* the result of the last `drill canary` */
     SURVEY_STREAMS_REHEARSAL, /* of the last `drill streams` */
+    SURVEY_WATCHERS,          /* by the view login */
     SURVEY_INFO,
     SURVEY_NAMES
 };
@@ -61,6 +62,7 @@ struct survey_link {
     unsigned lookups;                /* CONNZ requests sent about it */
     bool is_connz_denied;            /* of a view login */
     bool is_user_info_denied;
+    bool is_watchers_denied, has_no_watchers; /* the latter: no responders */
     struct survey_answer user, info, names;
     const char *publish, *usage; /* from USER.INFO and $JS.API.INFO; owned by the facts */
 };
@@ -70,7 +72,8 @@ struct survey_ping {
     uint64_t tried;          /* a bit for the view link of each region */
     struct survey_link *way; /* brought the first reply; NULL if none yet */
     int64_t sent_mono_ns, last_mono_ns;
-    int64_t trip_ns; /* the longest round trip */
+    int64_t trip_ns;          /* the longest round trip */
+    int64_t watchers_mono_ns; /* when its watchers were asked, over `way` */
 };
 
 /* What the servers of the region whose streams are read next hold. */
@@ -124,6 +127,20 @@ void survey_look_up_accounts(struct survey *survey, bool again);
 
 /* Is there no login whose replies are still to come? */
 bool survey_have_logins_answered(const struct survey *survey);
+
+/* ---- survey_watchers.c ---- */
+
+/* Ask for the watchers' reports, once the servers are known. The replies arrive during later rounds. */
+void survey_ask_watchers(struct survey *survey);
+
+void survey_take_watcher(struct survey_link *link, size_t region,
+                         const struct nats_message *message);
+
+/* True while a server with a gate may still get its watcher's report. */
+bool survey_expects_watchers(const struct survey *survey);
+
+/* After the last reply: a watcher that was asked and is silent does not run. */
+void survey_settle_watchers(struct survey *survey);
 
 /* ---- survey_account.c ---- */
 

@@ -172,6 +172,9 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
     case SURVEY_STREAMS_REHEARSAL:
         take_streams_rehearsal(link->survey, message);
         return;
+    case SURVEY_WATCHERS:
+        survey_take_watcher(link, tag.region, message);
+        return;
     case SURVEY_INFO:
         link->has_info = true;
         survey_decode_api(message->data, message->length, &link->info);

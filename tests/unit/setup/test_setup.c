@@ -301,7 +301,19 @@ static void keep_names_without_the_option_is_only_a_warning(void **state)
     strbuf_reset(&out);
     setup_report(&setup, &out);
     assert_null(strstr(out.text, "no tail mirror"));
-    expect_text("ok       a tail mirror is optional for 1 stream on disk in a region with gates\n");
+    expect_text("ok       a tail mirror is optional for 1 stream on disk in a region with gates "
+                "and watchers\n");
+}
+
+static void gates_count_only_with_a_working_watcher_on_each_server(void **state)
+{
+    (void)state;
+    setup.facts.standby_has_gates = true;
+    setup_take_watchers(&setup.facts, json("{`server`:`w1`}\n{`server`:`w2`}\n"));
+    assert_true(setup.facts.standby_has_gates);
+    setup_take_watchers(&setup.facts,
+                        json("{`server`:`w1`}\n{`server`:`w2`,`store_problem`:`full`}"));
+    assert_false(setup.facts.standby_has_gates);
 }
 
 /* ---- space ---- */
@@ -684,6 +696,7 @@ int main(void)
         TEST(a_work_queue_with_unknown_consumers_is_unknown),
         TEST(one_server_before_2_10_rules_out_tail_mirrors),
         TEST(keep_names_without_the_option_is_only_a_warning),
+        TEST(gates_count_only_with_a_working_watcher_on_each_server),
         TEST(a_tail_mirror_holds_15_minutes_within_its_origins_limits),
         TEST(tail_mirrors_share_half_of_what_a_failover_leaves),
         TEST(a_short_tail_mirror_says_what_it_would_need),

@@ -270,6 +270,14 @@ static void install_gates(unsigned count)
     }
 }
 
+static void run_watchers(enum tri is_running)
+{
+    for (unsigned i = 0; i < 6; i++) {
+        facts.servers[i].watcher =
+            (struct ready_watcher){.is_running = is_running, .region = facts.servers[i].region};
+    }
+}
+
 static void one_replica_without_gates_is_a_warning_where_the_name_is_kept(void **state)
 {
     (void)state;
@@ -289,6 +297,63 @@ static void one_replica_without_gates_is_a_warning_where_the_name_is_kept(void *
     expect_text("gate", READY_GO, "3 of 3 in rg1");
 }
 
+static void a_tag_without_a_watcher_protects_from_no_network_outage(void **state)
+{
+    (void)state;
+    remove_stream("FARSHORE_TAIL_AGENTESE");
+    install_gates(6);
+    run_watchers(TRI_YES);
+    facts.servers[1].watcher.is_running = TRI_NO;
+    expect_text("watchers", READY_WARN, "5 of 6 servers have a working watcher");
+    expect_text("watchers", READY_WARN, "in a network outage or on a frozen machine");
+    expect_text("tails", READY_WARN, "not every server of rg1 has a working watcher");
+    run_watchers(TRI_UNKNOWN);
+    expect_text("watchers", READY_GO, "`farshore setup users`");
+    assert_true(judge("watchers")->is_unchecked);
+    assert_true(judge("tails")->is_unchecked);
+}
+
+static void each_problem_of_a_watcher_is_named(void **state)
+{
+    struct ready_watcher *watcher = &facts.servers[4].watcher;
+    (void)state;
+    install_gates(6);
+    run_watchers(TRI_YES);
+    expect_text("watchers", READY_GO, "without self-fencing, a network outage can give a lock two");
+    watcher->store_problem = "no links";
+    watcher->login_problem = "no login";
+    watcher->server_problem = "no process";
+    watcher->released_early_bytes = 1;
+    watcher->region = "rg1";
+    watcher->self_fence_ns = 10 * NS_PER_S;
+    facts.servers[4].has_gate = false;
+    expect_text("watchers", READY_WARN, "cannot preserve the store: no links");
+    expect_text("watchers", READY_WARN, "cannot query the other regions: no login");
+    expect_text("watchers", READY_WARN, "cannot stop the server: no process");
+    expect_text("watchers", READY_WARN, "of removed files early");
+    expect_text("watchers", READY_WARN, "runs for region rg1, but the server is in rg2");
+    expect_text("watchers", READY_WARN, "in its watcher, but off in this configuration");
+    expect_text("watchers", READY_WARN, "has a watcher, but not the tag");
+}
+
+static void a_tail_mirror_must_cover_lag_warn_unless_watchers_do(void **state)
+{
+    (void)state;
+    facts.lag_warn_ns = 180 * NS_PER_S;
+    TAIL->msgs = 1000;
+    TAIL->bytes = 60000000; /* 1 MB/s */
+    TAIL->first_ns = world.model->at_ns - 60 * NS_PER_S;
+    TAIL->limits.bytes = 64000000;
+    expect_text("tails", READY_WARN, "s of writes at today's rate, so a lag or an outage of 3m");
+    expect_text("tails", READY_WARN, "--max-bytes");
+    TAIL->limits.bytes *= 1000;
+    expect_text("tails", READY_GO, "the shortest cover is ");
+    TAIL->limits.bytes /= 1000;
+    install_gates(6);
+    run_watchers(TRI_YES);
+    expect("tails", READY_GO);
+}
+
 static void a_consumer_with_one_replica_is_named(void **state)
 {
     (void)state;
@@ -305,10 +370,12 @@ static void with_gates_only_a_stream_in_memory_needs_a_tail_mirror(void **state)
 {
     (void)state;
     remove_stream("FARSHORE_TAIL_AGENTESE");
-    install_gates(3);
+    install_gates(6);
+    run_watchers(TRI_YES);
     expect_text("tails", READY_GO, "needs no tail mirror");
     ORIGIN->storage = "memory";
     expect_text("tails", READY_WARN, "--tail-mirrors");
+    expect_text("watchers", READY_GO, "not saved, in memory without a tail mirror: AGENTESE");
 }
 
 #define WITHOUT(name) cmocka_unit_test_setup_teardown(name, without, end)
@@ -330,6 +397,9 @@ int main(void)
         WITH(a_standby_that_has_mirrored_origins_needs_a_mirror_of_each),
         WITH(the_second_copy_must_fit_each_server_and_the_account),
         WITH(one_replica_without_gates_is_a_warning_where_the_name_is_kept),
+        WITH(a_tag_without_a_watcher_protects_from_no_network_outage),
+        WITH(each_problem_of_a_watcher_is_named),
+        WITH(a_tail_mirror_must_cover_lag_warn_unless_watchers_do),
         WITH(a_consumer_with_one_replica_is_named),
         WITH(with_gates_only_a_stream_in_memory_needs_a_tail_mirror),
     };
