@@ -4,7 +4,7 @@
  * Rules: the number of threads is bounded, because each holds a block of the store in memory beside
  *        a running server. A transfer sends each chunk once and in order, so a replayed request
  *        does not disturb it.
- * See:   gate_folders.h; tests/unit/gate/test_gate_service.c
+ * See:   gate_folders.h; tests/unit/gate/test_gate_folders.c
  */
 #include <malloc.h>
 #include <stdlib.h>

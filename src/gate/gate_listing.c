@@ -3,7 +3,7 @@
  *
  * How:   each folder is exported into a filter that keeps the head, the end, and the position of the
  *        last message. A console repeats its request every second, so the results are cached.
- * See:   gate_folders.h; tests/unit/gate/test_gate_service.c
+ * See:   gate_folders.h; tests/unit/gate/test_gate_folders.c
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -38,7 +38,7 @@ struct gate_service {
     char list_subject[WATCHER_SUBJECT_BYTES], fetch_subject[WATCHER_SUBJECT_BYTES];
     atomic_size_t max_payload;
     int cancel_fd;
-    struct login login; /* of the login thread, and then of the connection */
+    struct login_renewal renewal;
     pthread_t login_thread;
     bool has_login_thread;
     int64_t login_due_ns; /* monotonic */
@@ -135,25 +135,6 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
 
 /* ---- the login ---- */
 
-static enum fs_status fetch_login(void *context, struct nats_login *out, struct err *err)
-{
-    struct gate_service *service = context;
-    service->login = (struct login){.region = service->region, .cancel_fd = service->cancel_fd};
-    login_resolve(&service->login, service->options.config->path);
-    *out = service->login.login;
-    enum fs_status status = service->login.status;
-    if (status != ST_OK) {
-        (void)err_set(err, status, "%s", service->login.err.text);
-        login_forget(&service->login);
-    }
-    return status;
-}
-
-static void forget_login(void *context)
-{
-    login_forget(&((struct gate_service *)context)->login);
-}
-
 static void *open_connection(void *context)
 {
     struct gate_service *service = context;
@@ -162,29 +143,30 @@ static void *open_connection(void *context)
                                                  {WATCHER_FOLDERS_SUBJECT, MAX_MSGS, MAX_BYTES},
                                                  {service->list_subject, MAX_MSGS, MAX_BYTES},
                                                  {service->fetch_subject, MAX_MSGS, MAX_BYTES}};
-    struct err err = {0};
-    struct login login;
-    struct nats_conn_options options = {.name = "farshore watcher",
-                                        .source = {service, fetch_login, forget_login},
-                                        .subscriptions = requests,
-                                        .subscription_count = ARRAY_COUNT(requests),
-                                        .handler = {.context = service,
-                                                    .on_state = on_state,
-                                                    .on_message = on_message,
-                                                    .on_trouble = on_trouble}};
-    enum fs_status status = fetch_login(service, &options.login, &err);
-    if (status == ST_OK) {
-        login_take(&login, &service->login); /* the connection may fetch the next one at once */
+    const char *path = service->options.config->path;
+    struct login login = {.region = service->region, .cancel_fd = service->cancel_fd};
+    struct nats_conn_options options = {
+        .name = "farshore watcher",
+        .source = login_renewal_begin(&service->renewal, service->region, path, service->cancel_fd),
+        .subscriptions = requests,
+        .subscription_count = ARRAY_COUNT(requests),
+        .handler = {.context = service,
+                    .on_state = on_state,
+                    .on_message = on_message,
+                    .on_trouble = on_trouble}};
+    login_resolve(&login, path);
+    if (login.status == ST_OK) {
+        options.login = login.login;
         options.urls = login.urls;
         options.url_count = login.url_count;
         pthread_mutex_lock(&service->mutex);
-        status = nats_conn_open(&service->conn, &options, &err);
+        login.status = nats_conn_open(&service->conn, &options, &login.err);
         pthread_mutex_unlock(&service->mutex);
-        login_forget(&login);
     }
-    if (status != ST_OK) {
-        set_text(service, service->problem, err.text);
+    if (login.status != ST_OK) {
+        set_text(service, service->problem, login.err.text);
     }
+    login_forget(&login);
     return NULL;
 }
 

@@ -4,7 +4,7 @@
  * Why:   any user of the system account may be able to send the requests and to read the replies.
  * Rules: the export is encrypted only to a key that the server's own meta state shows in the metadata
  *        of a mirror of that stream. Whoever can put it there can read the stream anyway.
- * See:   gate_folders.h; tests/unit/gate/test_gate_service.c
+ * See:   gate_folders.h; tests/unit/gate/test_gate_folders.c
  */
 #include <stdio.h>
 #include <string.h>
@@ -51,7 +51,7 @@ static enum fs_status check_key(struct gate_store *store, const char *store_key,
     return grant.mirror[0] != '\0'
                ? ST_OK
                : err_set(err, ST_AGAIN,
-                         "its server's meta state does not have the run's key%s%.300s",
+                         "its server has not stored the run's key, and may be down%s%.300s",
                          status != ST_OK ? ": " : "", status != ST_OK ? why.text : "");
 }
 

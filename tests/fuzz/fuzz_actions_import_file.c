@@ -1,5 +1,5 @@
 /*
- * fuzz_actions_import_file.c - any bytes as a file of `gate export`.
+ * fuzz_actions_import_file.c - any bytes as a file of `gate export`, and as a watcher's listed folder.
  */
 #include <stdint.h>
 #include <stdlib.h>
@@ -18,6 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (void)tail_imports_scan(&imports, file, "file", NULL);
         (void)fclose(file);
     }
+    (void)tail_imports_add_listed(&imports, "n1", json_span((const char *)data, size), NULL);
     tail_imports_end(&imports);
     free(copy);
     return 0;

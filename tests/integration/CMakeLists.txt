@@ -161,6 +161,7 @@ fs_lab_test(keep_names_unrecovered keep_names/unrecovered.py 150 RUNS farshore P
 fs_lab_test(keep_names_clients keep_names/clients.py 330 RUNS farshore TIMEOUT 1800)
 fs_lab_test(keep_names_consumers keep_names/consumers.py 90 RUNS farshore)
 fs_lab_test(keep_names_gate_tags keep_names/gate_tags.py 45 RUNS farshore)
+fs_lab_test(keep_names_gate_fetch keep_names/gate_fetch.py 90 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_export keep_names/gate_export.py 30 RUNS farshore PARTS)
 
 fs_lab_test(check_flip dns/check_flip.py 40 RUNS farshore EXTENDED asan tsan)

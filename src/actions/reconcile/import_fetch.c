@@ -4,7 +4,7 @@
  * Why:   the system account's users may read its subjects, but not the accounts' messages. So the
  *        key is stored where only a login that may change the stream's mirror can put it.
  * Rules: nothing of a transfer outlives the process. A resumed run fetches again, with a new key.
- * See:   import_fetch.h; src/gate/gate_transfer.c; tests/integration/gate/fetch.py
+ * See:   import_fetch.h; src/gate/gate_transfer.c; tests/integration/keep_names/gate_fetch.py
  */
 #include "import_fetch.h"
 
@@ -270,6 +270,7 @@ enum fs_status import_fetch(struct import_spool **out, const struct import_fetch
     (void)snprintf(quoted, sizeof(quoted), "\"%s\"", key);
     enum fs_status status = store_key(&fetcher, quoted, err);
     if (status == ST_OK) {
+        *options->was_sent = true;
         status = fetch_all(&fetcher, folders, spool, err);
         (void)store_key(&fetcher, NULL,
                         NULL); /* if it stays, it opens nothing without the private key */

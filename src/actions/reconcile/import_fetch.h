@@ -15,6 +15,7 @@ struct import_fetch_options {
     struct api *api;
     const struct api_right *right;
     const struct plan_step *step;
+    bool *was_sent;                                     /* set once the key is stored */
     const char *dir;                                    /* for the files */
     const atomic_bool *is_stopping;                     /* may be NULL */
     void (*on_status)(void *context, const char *text); /* may be NULL */

@@ -205,7 +205,7 @@ enum fs_status tail_export(struct api *api, const struct plan_step *step,
         *count = 0;
         return err_set(
             err, ST_UNSUPPORTED,
-            "watchers send their messages only to a run; to export those of %.100s, give "
+            "watchers send their messages only to a confirmed run; to export those of %.100s, give "
             "the servers' `farshore gate export` files with --import",
             step->expect);
     }

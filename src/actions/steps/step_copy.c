@@ -176,6 +176,7 @@ static enum fs_status fetch_folders(struct step_ctx *ctx, struct err *err)
     const struct import_fetch_options options = {.api = ctx->api,
                                                  .right = &ctx->right,
                                                  .step = ctx->step,
+                                                 .was_sent = &ctx->was_sent,
                                                  .dir = dir,
                                                  .is_stopping = ctx->is_stopping,
                                                  .on_status = ctx->on_status,

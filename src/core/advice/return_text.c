@@ -199,8 +199,8 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
         STRBUF_PUT(out, "nothing is left to do here: each server ",
                    proof_of(&view, "shows the fence"), ", and clients may return. Next: ",
                    return_has_exports(&view)
-                       ? "`farshore gate export --store DIR > FILE` on each server, then `farshore "
-                         "plan reconcile --import FILE` with every file"
+                       ? "`farshore plan reconcile`. For a server without a watcher, add its "
+                         "`farshore gate export --store DIR > FILE` with --import FILE"
                        : "`farshore plan reconcile`");
         break;
     }
@@ -281,8 +281,9 @@ static void put_gated_procedure(const struct return_view *view, struct strbuf *o
         " that is frozen or cut off and has no watcher: it would pass no gate.\n",
         "2. Start the servers, in any order. Their gates set the old streams aside.\n",
         return_has_exports(view)
-            ? "3. Run `farshore gate export` on each server, and give every file to\n"
-              "   `farshore plan reconcile` with --import. An encrypted store needs its key.\n"
+            ? "3. Run `farshore plan reconcile`. The run fetches the messages from the watchers.\n"
+              "   On a server without one, run `farshore gate export`, and add the file with\n"
+              "   --import, as the commands below do. An encrypted store needs its key.\n"
             : "3. Run `farshore plan reconcile`.\n");
 }
 

@@ -1,7 +1,7 @@
 /*
  * watcher_fetch.c - write and parse the requests for a watcher's set-aside folders.
  *
- * See:   include/farshore/core/watcher_fetch.h; tests/unit/gate/test_gate_service.c
+ * See:   include/farshore/core/watcher_fetch.h; tests/unit/gate/test_gate_folders.c
  */
 #include "farshore/core/watcher_fetch.h"
 

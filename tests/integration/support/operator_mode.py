@@ -62,11 +62,12 @@ class Account:
         self.jwt = signer.claim(identity, name, {"limits": limits, "signing_keys": [self.signer.public]})
         self.creds = self.user("app")
 
-    def user(self, name, allow_publish=(), deny_publish=(), allow_subscribe=(), deny_subscribe=()):
+    def user(self, name, allow_publish=(), deny_publish=(), allow_subscribe=(), deny_subscribe=(), responds=False):
         """Makes a user with the account's signing key; returns the path of the creds file."""
         key = Key(self.folder, "user", "user")
         claims = {**NO_LIMITS, "issuer_account": self.key,
-                  "pub": permission(allow_publish, deny_publish), "sub": permission(allow_subscribe, deny_subscribe)}
+                  "pub": permission(allow_publish, deny_publish), "sub": permission(allow_subscribe, deny_subscribe),
+                  **({"resp": {"max": 1}} if responds else {})}
         return write_private(os.path.join(self.folder, name + ".creds"),
                              creds(self.signer.claim(key, name, claims), key.seed))
 

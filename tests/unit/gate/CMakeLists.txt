@@ -1,1 +1,2 @@
 fs_test(gate ONE_THREAD WRAP rename store_read_streams)
+fs_test(gate_folders WRAP store_read_streams store_export_folder)

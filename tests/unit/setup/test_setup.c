@@ -622,6 +622,7 @@ static void nsc_commands_quote_names_and_subjects(void **state)
     setup_advise_users(&setup.facts, &out);
     expect_text("nsc add user --account 'my sys' --name farshore-view \\\n");
     expect_text("nsc add user --account 'R&D'\\''s' --name farshore-observe-rds \\\n");
+    expect_text("--name farshore-gate --allow-pub-response \\\n");
     expect_text("--allow-pub a.farshore-probe \\\n");
     expect_text("--allow-pub '\"b,\"\"$(c)\"' \\\n");
     expect_text("--target-account " SYSTEM_KEY);

@@ -71,6 +71,46 @@ static void a_cut_or_malformed_file_is_refused_with_its_line(void **state)
     assert_int_equal(tail_imports_add(&imports, ".", &err), ST_IO);
 }
 
+#define LISTED(end)                                                                                \
+    "{\"stamp\":\"T-1\",\"newest_seq\":13,\"newest_ns\":5,\"head\":" HEAD ",\"end\":" end "}"
+
+static void a_watchers_folder_is_listed_like_a_files(void **state)
+{
+    static const char *const malformed[] = {"", LISTED("{}"),
+                                            "{\"stamp\":\"T-1\",\"problem\":\"x\"}"};
+    (void)state;
+    for (size_t i = 0; i < sizeof(malformed) / sizeof(malformed[0]); i++) {
+        assert_int_equal(
+            tail_imports_add_listed(&imports, "n1", json_span_text(malformed[i]), &err),
+            ST_CORRUPT);
+    }
+    struct json_span listed = json_span_text(LISTED("{\"messages\":2,\"incomplete\":true}"));
+    assert_int_equal(tail_imports_add_listed(&imports, "n1", listed, &err), ST_OK);
+    const struct plan_import *row = imports.rows;
+    assert_true(imports.count == 1 && row->path == NULL && row->is_incomplete);
+    assert_true(row->messages == 2 && row->last_seq == 13 && row->replicas == 3);
+    assert_string_equal(row->server, "n1");
+}
+
+static bool matches(const char *listed)
+{
+    return import_file_check(path, json_span_text(listed), &err) == ST_OK;
+}
+
+static void a_fetched_folder_must_be_the_one_that_was_planned(void **state)
+{
+    (void)state;
+    assert_false(matches("{\"messages\":0,\"last_seq\":12}"));
+    assert_int_equal(add(HEAD MESSAGE(11, 1, "a") END(1)), ST_OK);
+    assert_true(matches("{\"messages\":1,\"last_seq\":12}"));
+    assert_false(matches("{\"messages\":2,\"last_seq\":12}"));
+    assert_false(matches("{\"messages\":1,\"last_seq\":11}"));
+    assert_false(matches("{\"messages\":1,\"last_seq\":12,\"id\":7}"));
+    (void)add(HEAD MESSAGE(11, 1, "a") "{\"end\":1,\"messages\":1,\"incomplete\":true}\n");
+    assert_false(matches("{\"messages\":1,\"last_seq\":12}"));
+    assert_true(matches("{\"messages\":1,\"last_seq\":12,\"incomplete\":true}"));
+}
+
 static enum fs_status open_both(struct import_reader **reader)
 {
     static const struct stream_range range = {.stream = "X", .first = 11, .last = 14};
@@ -117,6 +157,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_cut_or_malformed_file_is_refused_with_its_line, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_watchers_folder_is_listed_like_a_files, begin, end),
+        cmocka_unit_test_setup_teardown(a_fetched_folder_must_be_the_one_that_was_planned, begin,
                                         end),
         cmocka_unit_test_setup_teardown(replicas_are_merged_in_order, begin, end),
     };

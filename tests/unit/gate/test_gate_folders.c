@@ -1,0 +1,296 @@
+/*
+ * test_gate_folders.c - what a watcher lists, and to whom it sends its set-aside messages.
+ */
+#include "support/cmocka_all.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/array.h"
+#include "farshore/base/file.h"
+#include "farshore/core/watcher_fetch.h"
+#include "farshore/net/sealing.h"
+#include "gate/gate_folders.h"
+
+#define MAX_PAYLOAD 1024
+#define MESSAGES 100
+#define MIRROR(name, mirror, metadata)                                                             \
+    "{\"stream\":{\"name\":\"" name "\",\"mirror\":{" mirror "},\"metadata\":{" metadata "}}}"
+#define OF_ORDERS "\"name\":\"ORDERS\""
+#define WITH_KEY "\"farshore.fetch\":\"KEY\""
+#define GRANT MIRROR("COPY", OF_ORDERS, WITH_KEY)
+
+static struct {
+    char dir[64];
+    struct gate_folders *folders;
+    struct sealing_keys keys;
+    struct watcher_fetch fetch;
+    struct strbuf meta_state, reply;
+    bool has_reply;
+} scene;
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t replied = PTHREAD_COND_INITIALIZER;
+static atomic_int exports;
+
+typedef void take_stream(void *context, const char *account, const char *stream,
+                         struct json_span assignment);
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+enum fs_status __wrap_store_read_streams(const char *folder, const char *key, take_stream *take,
+                                         void *context, struct err *err);
+enum fs_status __wrap_store_read_streams(const char *folder, const char *key, take_stream *take,
+                                         void *context, struct err *err)
+{
+    char name[64];
+    (void)folder;
+    (void)key;
+    (void)err;
+    for (struct json_list rows = json_list(json_span_buf(&scene.meta_state), "");
+         json_list_object(&rows);) {
+        (void)json_get_text(rows.item, "stream.name", name, sizeof(name));
+        take(context, "SHOP", name, rows.item);
+    }
+    return ST_OK;
+}
+
+enum fs_status __wrap_store_export_folder(const char *aside, const char *const *names,
+                                          const char *key, FILE *out, struct err *err);
+enum fs_status __wrap_store_export_folder(const char *aside, const char *const *names,
+                                          const char *key, FILE *out, struct err *err)
+{
+    (void)aside;
+    (void)key;
+    exports++;
+    if (strcmp(names[1], "LOCKED") == 0) {
+        return err_set(err, ST_REFUSED, "it is encrypted");
+    }
+    (void)fprintf(out, "{\"folder\":1,\"stream\":\"%s\",\"consumers\":[]}\n", names[1]);
+    for (int i = 1; i <= MESSAGES; i++) {
+        (void)fprintf(out, "{\"seq\":%d,\"time\":\"1970-01-01T00:00:01Z\",\"data\":\"secret\"}\n",
+                      i);
+    }
+    (void)fprintf(out, "{\"end\":1,\"messages\":%d}\n", MESSAGES);
+    return ST_OK;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+static void take_reply(void *context, const char *subject, const struct strbuf *body)
+{
+    (void)context;
+    (void)subject;
+    pthread_mutex_lock(&mutex);
+    strbuf_reset(&scene.reply);
+    strbuf_put_bytes(&scene.reply, body->text, body->length);
+    scene.has_reply = true;
+    pthread_cond_signal(&replied);
+    pthread_mutex_unlock(&mutex);
+}
+
+static struct json_span ask(void (*serve)(struct gate_folders *, const struct gate_request *),
+                            const char *body)
+{
+    serve(scene.folders, &(struct gate_request){json_span_text(body), "reply", MAX_PAYLOAD});
+    pthread_mutex_lock(&mutex);
+    while (!scene.has_reply) {
+        pthread_cond_wait(&replied, &mutex);
+    }
+    scene.has_reply = false;
+    pthread_mutex_unlock(&mutex);
+    assert_in_range(scene.reply.length, 1, MAX_PAYLOAD);
+    assert_null(memmem(scene.reply.text, scene.reply.length, "secret", 6));
+    return json_span_buf(&scene.reply);
+}
+
+static struct json_span ask_for_chunk(uint64_t chunk)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    scene.fetch.chunk = chunk;
+    watcher_fetch_put(&scene.fetch, &body);
+    struct json_span reply = ask(gate_folders_fetch, body.text);
+    strbuf_destroy(&body);
+    return reply;
+}
+
+static void make_folder(const char *below)
+{
+    char path[FILE_PATH_BYTES];
+    assert_int_equal(path_join(path, sizeof(path), scene.dir, below, NULL), ST_OK);
+    assert_true(dir_make_all(path));
+}
+
+/* KEY in the assignments stands for the run's. */
+static void assign(const char *assignments)
+{
+    char key[2 * WATCHER_KEY_BYTES + 1];
+    const char *at = strstr(assignments, "KEY");
+    watcher_key_print(scene.keys.public_key, key);
+    strbuf_reset(&scene.meta_state);
+    strbuf_printf(&scene.meta_state, "[%.*s%s%s]", (int)(at - assignments), assignments, key,
+                  at + 3);
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    text_copy(scene.dir, sizeof(scene.dir), "/tmp/farshore-folders-XXXXXX");
+    assert_non_null(mkdtemp(scene.dir));
+    make_folder("jetstream/SYS/_js_/_meta_/msgs");
+    make_folder("set-aside/streams/SHOP/ORDERS/T-1");
+    strbuf_init(&scene.meta_state, alloc_heap());
+    strbuf_init(&scene.reply, alloc_heap());
+    assert_true(sealing_make_keys(&scene.keys));
+    scene.fetch = (struct watcher_fetch){.account_key = "SHOP", .stream = "ORDERS", .stamp = "T-1"};
+    memcpy(scene.fetch.key, scene.keys.public_key, sizeof(scene.fetch.key));
+    scene.folders = gate_folders_open(
+        &(struct gate_folders_options){.server = "n1", .store = scene.dir, .send = take_reply});
+    exports = 0;
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    gate_folders_close(scene.folders);
+    strbuf_destroy(&scene.meta_state);
+    strbuf_destroy(&scene.reply);
+    return dir_remove_tree("/tmp", path_name(scene.dir), NULL) == ST_OK ? 0 : -1;
+}
+
+static void a_listing_comes_in_pages_and_reads_each_folder_once(void **state)
+{
+    char text[64];
+    (void)state;
+    for (int i = 0; i < 20; i++) {
+        (void)snprintf(text, sizeof(text), "set-aside/streams/SHOP/S%d/T-1", i);
+        make_folder(text);
+    }
+    for (int round = 0; round < 2; round++) {
+        uint64_t count = 0, next = 0;
+        do {
+            (void)snprintf(text, sizeof(text), "{\"skip\":%d}", (int)next);
+            struct json_span page = ask(gate_folders_list, text);
+            for (struct json_list list = json_list(page, "folders"); json_list_object(&list);) {
+                assert_true(json_has(list.item, "head.stream") &&
+                            !json_has(list.item, "head.consumers"));
+                assert_int_equal(json_u64(list.item, "newest_seq"), MESSAGES);
+                count++;
+            }
+            next = json_u64(page, "next");
+        } while (next > 0);
+        assert_true(count == 21 && exports == 21);
+    }
+    make_folder("set-aside/streams/SHOP/ORDERS/T-1/raft");
+    (void)ask(gate_folders_list, "");
+    assert_int_equal(exports, 22);
+}
+
+static void a_folder_that_cannot_be_read_is_listed_with_its_problem(void **state)
+{
+    (void)state;
+    make_folder("set-aside/streams/SHOP/LOCKED/T-1");
+    struct json_list list = json_list(ask(gate_folders_list, ""), "folders");
+    assert_true(json_list_object(&list) && json_is_text(list.item, "problem", "it is encrypted"));
+    assert_true(json_list_object(&list) && json_is_text(list.item, "stream", "ORDERS"));
+}
+
+static void a_transfer_is_whole_although_its_requests_are_repeated(void **state)
+{
+    struct sealing sealing = {0};
+    struct strbuf plain, all;
+    (void)state;
+    strbuf_init(&plain, alloc_heap());
+    strbuf_init(&all, alloc_heap());
+    assign(MIRROR("COPY", OF_ORDERS, "") "," GRANT "," MIRROR("OTHER", OF_ORDERS, ""));
+    while (!sealing.has_ended) {
+        (void)ask_for_chunk(sealing.number);
+        assert_true(
+            sealing_open(&sealing, &scene.keys, "n1/SHOP/ORDERS/T-1", &scene.reply, &plain));
+        strbuf_put(&all, plain.text);
+        assert_true(json_has(ask_for_chunk(sealing.number - 1), "problem"));
+    }
+    assert_true(sealing.number > 4 && exports == 1);
+    assert_non_null(strstr(all.text, "secret\"}\n{\"end\":1,\"messages\":100}\n"));
+    strbuf_destroy(&all);
+    strbuf_destroy(&plain);
+}
+
+static void expect_refusal(void)
+{
+    struct json_span reply = ask_for_chunk(0);
+    while (json_is_text(reply, "retry", "busy")) { /* the threads of earlier refusals are ending */
+        reply = ask_for_chunk(0);
+    }
+    assert_true(json_is_text(reply, "retry", "key"));
+    assert_int_equal(exports, 0);
+}
+
+static void only_a_key_on_a_mirror_of_the_stream_gets_messages(void **state)
+{
+    static const char *const others[] = {
+        MIRROR("COPY", "\"name\":\"JOBS\"", WITH_KEY),
+        MIRROR("COPY", OF_ORDERS ",\"external\":{\"api\":\"a\"}", WITH_KEY),
+        "{\"stream\":{\"name\":\"OWN\",\"metadata\":{" WITH_KEY "}}}",
+        GRANT "," MIRROR("COPY", OF_ORDERS, ""),
+    };
+    (void)state;
+    expect_refusal();
+    for (size_t i = 0; i < ARRAY_COUNT(others); i++) {
+        assign(others[i]);
+        expect_refusal();
+    }
+    assign(GRANT);
+    scene.fetch.key[0] ^= 1;
+    expect_refusal();
+    scene.fetch.key[0] ^= 1;
+    text_copy(scene.fetch.account_key, sizeof(scene.fetch.account_key), "BANK");
+    expect_refusal();
+}
+
+static void a_request_cannot_leave_its_folder(void **state)
+{
+    static const char *const stamps[] = {"", ".", "..", "../../JOBS/T-1", "T-1/../../JOBS/T-1"};
+    (void)state;
+    assign(GRANT);
+    for (size_t i = 0; i < ARRAY_COUNT(stamps); i++) {
+        text_copy(scene.fetch.stamp, sizeof(scene.fetch.stamp), stamps[i]);
+        assert_true(json_is_text(ask_for_chunk(0), "problem", "the request is malformed"));
+    }
+    assert_int_equal(exports, 0);
+}
+
+static void transfers_beyond_the_limit_have_to_wait(void **state)
+{
+    (void)state;
+    assign(GRANT);
+    for (char number = '1'; number <= '5'; number++) {
+        scene.fetch.stamp[2] = number;
+        assert_int_equal(json_is_text(ask_for_chunk(0), "retry", "busy"), number == '5');
+    }
+}
+
+static void a_servers_name_becomes_one_token(void **state)
+{
+    char subject[WATCHER_SUBJECT_BYTES];
+    (void)state;
+    assert_string_equal(watcher_subject("a.b", "n-1.x*>% y", subject), "a.b.n-1%2ex%2a%3e%25%20y");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_listing_comes_in_pages_and_reads_each_folder_once),
+        TEST(a_folder_that_cannot_be_read_is_listed_with_its_problem),
+        TEST(a_transfer_is_whole_although_its_requests_are_repeated),
+        TEST(only_a_key_on_a_mirror_of_the_stream_gets_messages),
+        TEST(a_request_cannot_leave_its_folder),
+        TEST(transfers_beyond_the_limit_have_to_wait),
+        cmocka_unit_test(a_servers_name_becomes_one_token),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
