@@ -216,7 +216,7 @@ def count_harm(evidence):
     for books in (Books(evidence, entry) for entry in evidence.streams):
         harm["Consume loops ended" if books.consumers else "KV watchers ended"] += len(books.events["ended"])
         harm["grants of a held lock"] += len(list(find_second_holders(books)))
-        for consumer in books.consumers if books.retention != "limits" else ():
+        for consumer in books.consumers if books.retention == "workqueue" else ():
             harm["jobs run again"] += len({delivery["id"] for delivery, _ in find_repeats(books, consumer)})
     return harm
 

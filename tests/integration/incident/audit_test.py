@@ -167,6 +167,7 @@ class Doctored(unittest.TestCase):
         self.isolate()
         self.add(140, "ended", "ORDERS", loop="the Consume of a")
         self.add(127, "locked", "KV_LOCKS", until=130, by="east")
+        self.evidence.streams[1]["config"]["retention"] = "workqueue"
         self.expect()
         self.assertEqual(count_harm(self.evidence),
                          {"Consume loops ended": 1, "KV watchers ended": 0, "grants of a held lock": 1, "jobs run again": 2})

@@ -51,8 +51,10 @@ class BorderRelay(Relay):
         """A handshake needs both directions, so until then the caller does not even learn whether the port is open."""
         with near, contextlib.suppress(OSError):
             forth, back = self.find_events(near)
+            hangup = select.poll()
+            hangup.register(near, select.POLLRDHUP)
             while not (forth.wait(1) and back.wait(1)):
-                if select.select([near], [], [], 0)[0] and not near.recv(1, socket.MSG_PEEK):
+                if hangup.poll(0):
                     return
             with socket.create_connection(("127.0.0.1", self.find_target())) as far:
                 replies = threading.Thread(target=self.carry, args=(far, near, back), daemon=True)
