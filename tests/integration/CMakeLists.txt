@@ -160,6 +160,7 @@ fs_lab_test(keep_names_restored keep_names/restored.py 150 RUNS farshore PARTS T
 fs_lab_test(keep_names_unrecovered keep_names/unrecovered.py 150 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_clients keep_names/clients.py 330 RUNS farshore TIMEOUT 1800)
 fs_lab_test(keep_names_consumers keep_names/consumers.py 90 RUNS farshore)
+fs_lab_test(keep_names_watcher keep_names/watcher.py 60 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_tags keep_names/gate_tags.py 45 RUNS farshore)
 fs_lab_test(keep_names_gate_fetch keep_names/gate_fetch.py 90 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_export keep_names/gate_export.py 30 RUNS farshore PARTS)

@@ -221,6 +221,17 @@ static void dead_peers_are_not_awaited(void **state)
     assert_true(gate_replies_are_complete(&scene->replies, false));
 }
 
+static void a_running_region_without_a_meta_leader_awaits_the_server(void **state)
+{
+    struct scene *scene = *state;
+    reply(scene, "judge-1", "", "", "");
+    assert_false(gate_replies_await_server(&scene->replies));
+    reply(scene, "east-2", "", "", "");
+    assert_true(gate_replies_await_server(&scene->replies));
+    reply(scene, "west-1", "west-2", "", "");
+    assert_false(gate_replies_await_server(&scene->replies));
+}
+
 static void mirrors_moves_and_the_own_region_supersede_nothing(void **state)
 {
     struct scene *scene = *state;
@@ -503,6 +514,7 @@ int main(void)
         TEST(all_servers_but_one_are_enough_without_a_leader),
         TEST(a_peer_in_contact_with_the_leader_is_awaited),
         TEST(dead_peers_are_not_awaited),
+        TEST(a_running_region_without_a_meta_leader_awaits_the_server),
         TEST(another_domain_supersedes_nothing),
         TEST(a_super_cluster_may_have_a_domain),
         TEST(mirrors_moves_and_the_own_region_supersede_nothing),

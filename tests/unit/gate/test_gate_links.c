@@ -1,0 +1,428 @@
+/*
+ * test_gate_links.c - which files the links keep, when they release them, and what becomes of the links
+ * of a stream that the server has removed.
+ */
+#include "support/cmocka_all.h"
+
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "farshore/base/array.h"
+#include "farshore/base/clock.h"
+#include "gate/gate_removed.h"
+#include "gate/gate_server_name.h"
+
+#define OLD "2026-01-01T00:00:00Z"
+#define NEW "2026-02-01T00:00:00Z"
+#define ORDERS "SHOP/streams/ORDERS"
+#define LINKED "set-aside/links/now/"
+#define KEPT "set-aside/streams/SHOP/ORDERS/*/"
+#define ASSIGNED(name, created, region, config)                                                    \
+    "{\"created\":\"" created "\",\"group\":{\"cluster\":\"" region "\"},"                         \
+    "\"stream\":{\"name\":\"" name "\"" config "}}"
+#define ORIGIN ASSIGNED("ORDERS", OLD, "east", "")
+#define SUCCESSOR ASSIGNED("ORDERS", NEW, "west", "")
+#define MIRROR(created, more)                                                                      \
+    ASSIGNED("ORDERS_MIRROR", created, "west", ",\"mirror\":{\"name\":\"ORDERS\"}" more)
+#define TAIL ",\"metadata\":{\"farshore.tail\":\"{\\\"after_seq\\\":41}\"}"
+/* Lists SHOP/ORDERS of east. */
+#define RECORD                                                                                     \
+    ASSIGNED("FARSHORE_JOURNAL", OLD, "west", ",\"metadata\":{\"farshore.replaced\":\"v9hOwY\"}")
+
+struct scene {
+    char dir[64];
+    struct gate_links links;
+    FILE *log;
+};
+
+static const char *meta_state; /* a JSON array of SHOP's assignments; NULL if it is encrypted */
+
+typedef void take_stream(void *context, const char *account, const char *stream,
+                         struct json_span assignment);
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+enum fs_status __wrap_store_read_streams(const char *folder, const char *key, take_stream *take,
+                                         void *context, struct err *err);
+enum fs_status __wrap_store_read_streams(const char *folder, const char *key, take_stream *take,
+                                         void *context, struct err *err)
+{
+    char name[64];
+    (void)folder;
+    (void)key;
+    (void)err;
+    for (struct json_list rows = json_list(json_span_text(meta_state), "");
+         json_list_object(&rows);) {
+        assert_true(json_get_text(rows.item, "stream.name", name, sizeof(name)));
+        take(context, "SHOP", name, rows.item);
+    }
+    return meta_state != NULL ? ST_OK : ST_REFUSED;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+/* As a new file, which is how the server rewrites one. */
+static void put(const struct scene *scene, const char *path, const char *text)
+{
+    char whole[FILE_PATH_BYTES], folder[FILE_PATH_BYTES];
+    (void)snprintf(whole, sizeof(whole), "%s/jetstream/%s", scene->dir, path);
+    path_parent(folder, whole);
+    assert_true(dir_make_all(folder));
+    assert_int_equal(dir_write(folder, path_name(whole), text, strlen(text), NULL), ST_OK);
+}
+
+static void erase(const struct scene *scene, const char *path)
+{
+    char root[FILE_PATH_BYTES];
+    (void)snprintf(root, sizeof(root), "%s/jetstream", scene->dir);
+    assert_int_equal(dir_remove_tree(root, path, NULL), ST_OK);
+}
+
+/* The text of the one file that matches; "none" or "several" otherwise. */
+static const char *text_of(const struct scene *scene, const char *pattern)
+{
+    static char text[128];
+    char whole[FILE_PATH_BYTES];
+    size_t length = 0;
+    glob_t found = {0};
+    (void)snprintf(whole, sizeof(whole), "%s/%s", scene->dir, pattern);
+    (void)glob(whole, 0, NULL, &found); /* NOLINT(concurrency-mt-unsafe) */
+    text_copy(text, sizeof(text), found.gl_pathc == 0 ? "none" : "several");
+    if (found.gl_pathc == 1) {
+        path_parent(whole, found.gl_pathv[0]);
+        assert_int_equal(
+            dir_read(whole, path_name(found.gl_pathv[0]), text, sizeof(text), &length, NULL),
+            ST_OK);
+    }
+    globfree(&found);
+    return text;
+}
+
+static void fill_stream(const struct scene *scene)
+{
+    put(scene, ORDERS "/meta.inf", "{\"Created\":\"" OLD "\"}");
+    put(scene, ORDERS "/msgs/1.blk", "one");
+    put(scene, ORDERS "/msgs/2.blk", "two");
+    put(scene, ORDERS "/msgs/index.db", "index");
+}
+
+static struct gate_store *locate(const struct scene *scene, struct gate_store *store)
+{
+    assert_int_equal(gate_store_locate(store, scene->dir, NULL), ST_OK);
+    return store;
+}
+
+static int begin(void **state)
+{
+    struct gate_store store;
+    struct scene *scene = calloc(1, sizeof(*scene));
+    assert_non_null(scene);
+    text_copy(scene->dir, sizeof(scene->dir), "/tmp/farshore-links-XXXXXX");
+    assert_non_null(mkdtemp(scene->dir));
+    scene->log = tmpfile();
+    fill_stream(scene);
+    put(scene, "SYS/_js_/_meta_/msgs/1.blk", "log");
+    put(scene, "SYS/_js_/S-R3F-old/msgs/1.blk", "log");
+    put(scene, "SYS/_js_/C-R3F-old/msgs/1.blk", "log");
+    meta_state = "[" ORIGIN "]";
+    assert_int_equal(gate_links_open(&scene->links, locate(scene, &store), NULL), ST_OK);
+    gate_store_end(&store);
+    scene->links.is_proven = true;
+    gate_links_update(&scene->links, "");
+    *state = scene;
+    return 0;
+}
+
+static int end(void **state)
+{
+    struct scene *scene = *state;
+    gate_links_close(&scene->links);
+    assert_int_equal(dir_remove_tree("/tmp", path_name(scene->dir), NULL), ST_OK);
+    (void)fclose(scene->log);
+    free(scene);
+    return 0;
+}
+
+/* Returns how many streams are still held. */
+static size_t judge(struct scene *scene, bool has_proof)
+{
+    struct gate_judging judging = {.store = scene->dir,
+                                   .region = "east",
+                                   .before_ns = has_proof ? clock_mono_ns() : 0,
+                                   .out = scene->log};
+    assert_int_equal(gate_judge_removed(&judging, NULL), ST_OK);
+    return judging.left;
+}
+
+static void streams_and_their_raft_logs_are_linked(void **state)
+{
+    struct scene *scene = *state;
+    put(scene, ORDERS "/msgs/3.blk", "three");
+    put(scene, ORDERS "/msgs/3.blk.tmp", "");
+    gate_links_update(&scene->links, ORDERS "/msgs/3.blk");
+    gate_links_update(&scene->links, ORDERS "/msgs/3.blk.tmp");
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/3.*"), "three");
+    assert_string_equal(text_of(scene, LINKED "SYS/_js_/?-R3F-old/msgs/1.blk"), "log");
+    assert_int_equal(scene->links.streams, 1);
+    assert_int_equal(scene->links.problem.status, ST_OK);
+}
+
+static void only_a_later_proof_releases_a_removed_block(void **state)
+{
+    struct scene *scene = *state;
+    int64_t earlier_ns = clock_mono_ns();
+    erase(scene, ORDERS "/msgs/1.blk");
+    erase(scene, "SYS/_js_/S-R3F-old");
+    gate_links_update(&scene->links, "");
+    gate_links_release(&scene->links, earlier_ns);
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/1.blk"), "one");
+    assert_true(scene->links.held_bytes > 0);
+    gate_links_release(&scene->links, clock_mono_ns());
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/*.blk"), "two");
+    assert_string_equal(text_of(scene, LINKED "SYS/_js_/S-*"), "none");
+    assert_int_equal(scene->links.held_bytes, 0);
+}
+
+static void a_rewritten_block_is_followed_at_once_and_an_index_after_a_proof(void **state)
+{
+    struct scene *scene = *state;
+    put(scene, ORDERS "/msgs/2.blk", "compacted");
+    put(scene, ORDERS "/msgs/index.db", "emptied");
+    gate_links_update(&scene->links, ORDERS "/msgs");
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/2.blk"), "compacted");
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/index.db"), "index");
+    gate_links_release(&scene->links, clock_mono_ns());
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/index.db"), "emptied");
+}
+
+static void a_pending_change_does_not_follow_the_erase_of_its_stream(void **state)
+{
+    struct scene *scene = *state;
+    put(scene, ORDERS "/meta.inf", "{}");
+    erase(scene, ORDERS "/msgs/1.blk");
+    gate_links_update(&scene->links, ORDERS);
+    erase(scene, ORDERS);
+    gate_links_release(&scene->links, clock_mono_ns());
+    assert_string_equal(text_of(scene, "set-aside/links/removed/*/" ORDERS "/msgs/1.blk"), "one");
+    assert_string_equal(text_of(scene, "set-aside/links/removed/*/" ORDERS "/meta.inf"),
+                        "{\"Created\":\"" OLD "\"}");
+}
+
+static void a_new_stream_at_the_same_path_replaces_no_link(void **state)
+{
+    struct scene *scene = *state;
+    erase(scene, ORDERS);
+    put(scene, ORDERS "/meta.inf", "{\"Created\":\"" NEW "\"}");
+    put(scene, ORDERS "/msgs/2.blk", "another");
+    gate_links_update(&scene->links, ORDERS "/msgs/2.blk");
+    assert_string_equal(text_of(scene, "set-aside/links/removed/*/" ORDERS "/msgs/2.blk"), "two");
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/*.blk"), "another");
+    assert_string_equal(text_of(scene, LINKED ORDERS "/meta.inf"), "{\"Created\":\"" NEW "\"}");
+}
+
+static void a_short_disk_costs_the_oldest_removed_blocks_and_leaves_a_mark(void **state)
+{
+    struct scene *scene = *state;
+    put(scene, ORDERS "/msgs/3.blk", "three");
+    erase(scene, ORDERS "/msgs/1.blk");
+    erase(scene, ORDERS "/msgs/2.blk");
+    gate_links_update(&scene->links, "");
+    gate_links_update(&scene->links, ""); /* which must not count them twice */
+    gate_links_trim(&scene->links, UINT64_MAX, INT64_MAX);
+    assert_string_equal(text_of(scene, LINKED ORDERS "/released-early"), "none");
+    uint64_t half = scene->links.held_bytes / 2;
+    gate_links_trim(&scene->links, half, INT64_MAX);
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/[12].blk"), "two");
+    assert_string_equal(text_of(scene, LINKED ORDERS "/released-early"), "");
+    assert_int_equal(scene->links.released_early_bytes, half);
+    gate_links_trim(&scene->links, 0, INT64_MAX);
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/*.blk"), "three");
+}
+
+static void consumers_are_linked_only_without_a_proof(void **state)
+{
+    struct scene *scene = *state;
+    put(scene, ORDERS "/obs/worker/o.dat", "first");
+    gate_links_update_consumers(&scene->links);
+    assert_string_equal(text_of(scene, LINKED ORDERS "/obs/*/o.dat"), "none");
+    scene->links.is_proven = false;
+    gate_links_update_consumers(&scene->links);
+    put(scene, ORDERS "/obs/worker/o.dat", "second");
+    gate_links_update_consumers(&scene->links);
+    assert_string_equal(text_of(scene, LINKED ORDERS "/obs/*/o.dat"), "second");
+    scene->links.is_proven = true;
+    gate_links_update_consumers(&scene->links);
+    gate_links_release(&scene->links, clock_mono_ns());
+    assert_string_equal(text_of(scene, LINKED ORDERS "/obs"), "none");
+}
+
+static void a_removed_stream_is_kept_if_a_failover_may_have_deleted_it(void **state)
+{
+    static const struct {
+        const char *meta_state;
+        bool was_proven, is_kept;
+    } rows[] = {
+        {"[" ORIGIN "]", true, false},
+        {"[" ORIGIN "]", false, false},
+        {"[" ORIGIN "," RECORD "]", true, true},
+        {"[" SUCCESSOR "]", true, false}, /* its owner has created it again */
+        {"[" SUCCESSOR "]", false, true},
+        {"[" ASSIGNED("ORDERS", OLD, "west", "") "]", false, false}, /* it was moved */
+        {NULL, true, false},
+        {NULL, false, true},
+    };
+    struct scene *scene = *state;
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
+        meta_state = rows[i].meta_state;
+        scene->links.is_proven = rows[i].was_proven;
+        erase(scene, ORDERS);
+        gate_links_update(&scene->links, ORDERS);
+        assert_int_equal(judge(scene, false), !rows[i].is_kept);
+        assert_int_equal(judge(scene, true), 0);
+        assert_string_equal(text_of(scene, KEPT "stream/msgs/2.blk"),
+                            rows[i].is_kept ? "two" : "none");
+        assert_string_equal(text_of(scene, "set-aside/links/removed/*"), "none");
+        assert_int_equal(dir_remove_tree(scene->dir, "set-aside/streams", NULL), ST_OK);
+        fill_stream(scene);
+        gate_links_update(&scene->links, ORDERS);
+    }
+}
+
+static void a_server_without_a_meta_state_has_nothing_released(void **state)
+{
+    struct scene *scene = *state;
+    meta_state = "[]";
+    erase(scene, ORDERS);
+    gate_links_update(&scene->links, ORDERS);
+    assert_int_equal(judge(scene, true), 1);
+    meta_state = "[" SUCCESSOR "," MIRROR(NEW, TAIL) "," RECORD "]";
+    assert_int_equal(judge(scene, true), 0);
+    assert_string_equal(text_of(scene, KEPT "replaced.json"), "{\"version\":1,\"after_seq\":41}");
+}
+
+static void a_folder_that_the_gate_has_set_aside_is_not_kept_twice(void **state)
+{
+    struct scene *scene = *state;
+    char from[FILE_PATH_BYTES], to[FILE_PATH_BYTES];
+    meta_state = "[" RECORD "]";
+    (void)snprintf(to, sizeof(to), "%s/set-aside/streams/SHOP/ORDERS/1", scene->dir);
+    assert_true(dir_make_all(to));
+    (void)snprintf(from, sizeof(from), "%s/jetstream/" ORDERS, scene->dir);
+    (void)snprintf(to, sizeof(to), "%s/set-aside/streams/SHOP/ORDERS/1/stream", scene->dir);
+    assert_int_equal(rename(from, to), 0);
+    gate_links_update(&scene->links, ORDERS);
+    assert_int_equal(judge(scene, false), 0);
+    assert_string_equal(text_of(scene, KEPT "stream/msgs/2.blk"), "two");
+}
+
+static void a_gate_leaves_a_watchers_links_and_removes_its_own(void **state)
+{
+    struct scene *scene = *state;
+    struct gate_judging judging = {.store = scene->dir, .out = scene->log};
+    assert_int_equal(gate_tend_links(&judging, true, false, NULL), ST_OK);
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/2.blk"), "two");
+    gate_links_close(&scene->links);
+    assert_int_equal(gate_tend_links(&judging, true, false, NULL), ST_OK);
+    assert_string_equal(text_of(scene, LINKED "*"), "none");
+    assert_int_equal(gate_tend_links(&judging, false, true, NULL), ST_OK);
+    erase(scene, ORDERS);
+    meta_state = "[" ORIGIN "," RECORD "]";
+    assert_int_equal(gate_tend_links(&judging, false, false, NULL), ST_OK); /* as the export does */
+    assert_string_equal(text_of(scene, KEPT "stream/msgs/2.blk"), "two");
+}
+
+static bool may_be_failed_over(const struct scene *scene, const char *region)
+{
+    struct gate_store store;
+    assert_int_equal(gate_store_read(locate(scene, &store), NULL, NULL), ST_OK);
+    bool is_possible = gate_store_may_be_failed_over(&store, region);
+    gate_store_end(&store);
+    return is_possible;
+}
+
+static void only_a_region_with_mirrors_elsewhere_can_be_failed_over(void **state)
+{
+    struct scene *scene = *state;
+    meta_state = "[" ORIGIN "," MIRROR(OLD, "") "]";
+    assert_true(may_be_failed_over(scene, "east"));
+    assert_false(may_be_failed_over(scene, "west"));
+    assert_true(may_be_failed_over(scene, "misspelled"));
+    meta_state = "[" ORIGIN "," SUCCESSOR "," MIRROR(NEW, TAIL) "]";
+    assert_false(may_be_failed_over(scene, "west"));
+    meta_state = NULL;
+    assert_true(may_be_failed_over(scene, "west"));
+}
+
+static bool is_unknown(const struct scene *scene)
+{
+    struct gate_store store;
+    assert_int_equal(gate_store_read(locate(scene, &store), NULL, NULL), ST_OK);
+    bool result = store.is_unknown;
+    gate_store_end(&store);
+    return result;
+}
+
+static void other_configs_or_another_layout_make_the_format_unknown(void **state)
+{
+    struct scene *scene = *state;
+    assert_false(is_unknown(scene));
+    put(scene, ORDERS "/meta.inf", "\x08\x96\x01");
+    assert_true(is_unknown(scene));
+    erase(scene, "SHOP");
+    erase(scene, "SYS");
+    put(scene, "lost+found/1", "");
+    assert_false(is_unknown(scene));
+    put(scene, "v2/segments/1", "");
+    assert_true(is_unknown(scene));
+}
+
+static void the_servers_name_is_read_from_its_configuration_or_arguments(void **state)
+{
+    static const char *const rows[][2] = {
+        {"server_name: n1\n", "n1"},
+        {"port: 4222, server_name = \"n 1\" # the first", "n 1"},
+        {"{\n  \"server_name\": $POD,\n}", "nats-0"},
+        {"server_name 'n1'\r\n# server_name: old\n  // server_name: older", "n1"},
+        {"my_server_name: n1\nserver_names: n2", ""},
+        {"server_name: $MISSING", ""},
+    };
+    static const char words[] = "nats-server\0--name=n2\0-c\0a.conf\0PODS=x\0POD=nats-0";
+    char name[32];
+    struct strbuf list;
+    (void)state;
+    strbuf_init(&list, alloc_heap());
+    strbuf_put_bytes(&list, words, sizeof(words));
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
+        assert_int_equal(gate_parse_server_name(rows[i][0], &list, name, sizeof(name)),
+                         rows[i][1][0] != '\0');
+        assert_string_equal(name, rows[i][1]);
+    }
+    assert_string_equal(gate_find_option(&list, TEXT_PARTS("n", "name")), "n2");
+    assert_string_equal(gate_find_option(&list, TEXT_PARTS("c", "config")), "a.conf");
+    assert_null(gate_find_option(&list, TEXT_PARTS("POD")));
+    strbuf_destroy(&list);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(streams_and_their_raft_logs_are_linked),
+        TEST(only_a_later_proof_releases_a_removed_block),
+        TEST(a_rewritten_block_is_followed_at_once_and_an_index_after_a_proof),
+        TEST(a_pending_change_does_not_follow_the_erase_of_its_stream),
+        TEST(a_new_stream_at_the_same_path_replaces_no_link),
+        TEST(a_short_disk_costs_the_oldest_removed_blocks_and_leaves_a_mark),
+        TEST(consumers_are_linked_only_without_a_proof),
+        TEST(a_removed_stream_is_kept_if_a_failover_may_have_deleted_it),
+        TEST(a_server_without_a_meta_state_has_nothing_released),
+        TEST(a_folder_that_the_gate_has_set_aside_is_not_kept_twice),
+        TEST(a_gate_leaves_a_watchers_links_and_removes_its_own),
+        TEST(only_a_region_with_mirrors_elsewhere_can_be_failed_over),
+        TEST(other_configs_or_another_layout_make_the_format_unknown),
+        cmocka_unit_test(the_servers_name_is_read_from_its_configuration_or_arguments),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
