@@ -254,6 +254,11 @@ static void publish_report(struct gate_linker *linker)
     pthread_mutex_unlock(&linker->mutex);
 }
 
+static bool is_proven(struct gate_linker *linker, int64_t now_ns)
+{
+    return now_ns - atomic_load(&linker->proof_ns) < GATE_PROOF_NS;
+}
+
 static void *follow_store(void *context)
 {
     struct gate_linker *linker = context;
@@ -269,7 +274,7 @@ static void *follow_store(void *context)
             return NULL;
         }
         int64_t now_ns = clock_mono_ns();
-        links->is_proven = now_ns - atomic_load(&linker->proof_ns) < GATE_PROOF_NS;
+        links->is_proven = is_proven(linker, now_ns);
         if (fds[1].revents != 0) {
             take_events(linker);
         }
@@ -319,6 +324,11 @@ void gate_linker_stop(struct gate_linker *linker)
     if (linker != NULL) {
         (void)eventfd_write(linker->stop_fd, 1);
         pthread_join(linker->thread, NULL);
+        if (linker->inotify >= 0) {
+            linker->links.is_proven =
+                is_proven(linker, clock_mono_ns()) && !linker->links.has_removed;
+            gate_links_leave(&linker->links);
+        }
         close_links(linker);
         free(linker->folders);
         file_close(linker->stop_fd);

@@ -293,7 +293,7 @@ static void update_entry(void *context)
         } else {
             note_change(unit, &linked, false);
         }
-    } else if (!is_live && is_linked) {
+    } else if (is_linked && (!is_live || unit->links->is_leaving)) {
         note_change(unit, &linked, true);
     }
 }
@@ -363,7 +363,7 @@ void gate_links_update_consumers(struct gate_links *links)
 
 /* ---- releasing ---- */
 
-/* Returns whether that freed the file's space. */
+/* Returns whether that may have lost the file. */
 static bool carry_out(struct gate_links *links, const char *path, ino_t inode, bool is_removed)
 {
     struct unit unit;
@@ -383,7 +383,7 @@ static bool carry_out(struct gate_links *links, const char *path, ino_t inode, b
         }
     }
     file_close(unit.fd);
-    return is_due && linked.st_nlink == 1;
+    return is_due && (linked.st_nlink == 1 || links->is_leaving);
 }
 
 /* The oldest file first; of equal entries, the one that was noted first. */
@@ -473,6 +473,20 @@ uint64_t gate_links_bound(const struct gate_links *links, uint64_t held_bytes)
 {
     int64_t free_bytes = dir_free_bytes(links->folder);
     return ((uint64_t)(free_bytes > 0 ? free_bytes : 0) + held_bytes) / FREE_SHARE;
+}
+
+void gate_links_leave(struct gate_links *links)
+{
+    if (links->is_proven) {
+        (void)dir_remove_tree(links->folder, GATE_CURRENT_TREE, &links->problem);
+        return;
+    }
+    gate_links_update(links, "");
+    settle_changes(links);
+    uint64_t most_bytes = gate_links_bound(links, links->held_bytes);
+    links->is_leaving = true;
+    gate_links_update(links, "");
+    gate_links_trim(links, most_bytes, INT64_MAX);
 }
 
 /* ---- the folder ---- */

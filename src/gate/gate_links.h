@@ -29,6 +29,7 @@ struct gate_links {
     void (*on_folder)(void *context, const char *path);
     void *context;
 
+    bool is_leaving;
     struct gate_change *changes;
     size_t change_count;
     bool has_removed;              /* a stream's folder is gone; the caller resets this */
@@ -60,5 +61,11 @@ uint64_t gate_links_bound(const struct gate_links *links, uint64_t held_bytes);
 
 /* Release the oldest files, of those noted before that time, until at most most_bytes are held. */
 void gate_links_trim(struct gate_links *links, uint64_t most_bytes, int64_t before_ns);
+
+/*
+ * Before the links are left alone, when nothing releases them any more. With is_proven it removes them.
+ * Otherwise it keeps the newest blocks, as many as the links could hold if the server removed them all.
+ */
+void gate_links_leave(struct gate_links *links);
 
 #endif

@@ -207,14 +207,12 @@ enum fs_status gate_tend_links(struct gate_judging *judging, bool is_proven, boo
         judging->before_ns = is_own && is_proven ? clock_mono_ns() : 0;
         status = gate_judge_removed(judging, err);
     }
-    if (is_own && is_proven && status == ST_OK) {
-        status = dir_remove_tree(links.folder, GATE_CURRENT_TREE, err);
-    } else if (is_own && status == ST_OK) {
-        gate_links_trim(&links, UINT64_MAX, 0);
-        gate_links_trim(&links, gate_links_bound(&links, links.held_bytes), INT64_MAX);
-        if (links.problem.status != ST_OK) {
-            status = err_set(err, links.problem.status, "%s", links.problem.text);
-        }
+    if (is_own && status == ST_OK) {
+        links.is_proven = is_proven;
+        gate_links_leave(&links);
+        status = links.problem.status == ST_OK
+                     ? ST_OK
+                     : err_set(err, links.problem.status, "%s", links.problem.text);
     }
     gate_links_close(&links);
     gate_store_end(&store);

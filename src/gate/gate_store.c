@@ -171,8 +171,8 @@ static enum fs_status take_account(struct listing *listing, const char *folder)
     if (strcmp(path_name(folder), "lost+found") == 0) {
         return ST_OK; /* the root may be a file system of its own */
     }
-    listing->has_layout =
-        listing->has_layout || dir_has(folder, "streams") || dir_has(folder, "_js_");
+    listing->has_layout = listing->has_layout || modified_ns(folder, "streams") != 0 ||
+                          modified_ns(folder, "_js_") != 0;
     listing->has_other_entries = listing->has_other_entries || !dir_is_empty_but(folder, NULL);
     listing->account = ready_text(&store->texts, path_name(folder));
     if (listing->account == NULL) {

@@ -192,7 +192,6 @@ static void end_round(struct watcher *watcher, int64_t now_ns)
     watcher->round_ns = 0;
     gate_replies_end(replies);
     forget_store(watcher);
-    (void)malloc_trim(0);
 }
 
 static void resolve_doubt(struct watcher *watcher, int64_t now_ns)
@@ -325,6 +324,7 @@ static void take_step(struct watcher *watcher)
     bool is_calm = !watcher->is_in_doubt && began_ns - contact->relayed_ns < 3 * CALM_STEP_NS / 2;
     if (began_ns >= watcher->connect_ns) {
         gate_query_connect(watcher->query);
+        (void)malloc_trim(0);
         watcher->connect_ns = clock_mono_ns() + CONNECT_NS;
     }
     if (watcher->round_ns == 0 && watcher->pid == 0) {

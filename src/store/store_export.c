@@ -423,11 +423,12 @@ static void write_stream(struct stream_export *export)
 static void export_stream(struct stream_export *export)
 {
     list_groups(export);
-    if (!dir_has(export->path, "stream") && export->group_count == 0) {
-        return; /* a gate was stopped before it had moved anything here */
-    }
     enum fs_status status =
         path_join(export->stream_path, FILE_PATH_BYTES, export->path, "stream", &export->err);
+    struct stat entry; /* it may be a symbolic link to another file system */
+    if (lstat(export->stream_path, &entry) != 0 && errno == ENOENT && export->group_count == 0) {
+        return; /* a gate was stopped before it had moved anything here */
+    }
     status = status == ST_OK ? read_settings(export) : status;
     note(export, status);
     if (status == ST_OK) {

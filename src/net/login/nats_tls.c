@@ -51,6 +51,27 @@ static void send_server_name(const SSL *seen, int where, int result)
     }
 }
 
+/* The bundle takes 0.8 MB once it is parsed, so it is added only if the other sources do not suffice. */
+static int verify_with_bundle(X509_STORE_CTX *check, void *context)
+{
+    X509_STORE *store = X509_STORE_CTX_get0_store(check);
+    X509_STORE_CTX *trial = X509_STORE_CTX_new();
+    (void)context;
+    (void)ERR_set_mark();
+    bool is_trusted = trial != NULL &&
+                      X509_STORE_CTX_init(trial, store, X509_STORE_CTX_get0_cert(check),
+                                          X509_STORE_CTX_get0_untrusted(check)) == 1 &&
+                      X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(trial),
+                                             X509_STORE_CTX_get0_param(check)) == 1 &&
+                      X509_verify_cert(trial) == 1;
+    X509_STORE_CTX_free(trial);
+    (void)ERR_pop_to_mark();
+    if (!is_trusted) {
+        nats_trust_add_bundle(store);
+    }
+    return X509_verify_cert(check) == 1;
+}
+
 /*
  * Replaces libssl's function, which nats.c calls on each new TLS context: the dynamic linker
  * prefers the program's definition. It adds the same three sources of trust, but the default file
@@ -71,7 +92,7 @@ __attribute__((weak)) int SSL_CTX_set_default_verify_paths(SSL_CTX *ctx)
     if (folder == NULL || uri == NULL) {
         return 0;
     }
-    nats_trust_add_bundle(store);
+    SSL_CTX_set_cert_verify_callback(ctx, verify_with_bundle, NULL);
     (void)X509_LOOKUP_add_dir(folder, NULL, X509_FILETYPE_DEFAULT);
     (void)X509_LOOKUP_add_store(uri, NULL);
     ERR_clear_error();

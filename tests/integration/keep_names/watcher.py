@@ -110,6 +110,7 @@ def releases(farshore):
         retry("new links after the folder's deletion", lambda: blocks(site, "set-aside/links/now", "ORDERS"))
         watcher.terminate()
         check("the watcher ends on SIGTERM, and its server never got a signal", watcher.wait(30) == 0 and site.servers.running[EAST].poll() is None)
+        check("it leaves no links behind", not blocks(site, "set-aside/links/now", "ORDERS"))
 
 
 def strand_frozen(site, watcher):

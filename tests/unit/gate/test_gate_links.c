@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 #include <unistd.h>
 
 #include "farshore/base/array.h"
@@ -40,6 +41,8 @@ struct scene {
 
 static const char *meta_state; /* a JSON array of SHOP's assignments; NULL if it is encrypted */
 
+static int64_t free_bytes = INT64_C(1) << 30;
+
 typedef void take_stream(void *context, const char *account, const char *stream,
                          struct json_span assignment);
 
@@ -59,6 +62,13 @@ enum fs_status __wrap_store_read_streams(const char *folder, const char *key, ta
         take(context, "SHOP", name, rows.item);
     }
     return meta_state != NULL ? ST_OK : ST_REFUSED;
+}
+
+int64_t __wrap_dir_free_bytes(const char *dir);
+int64_t __wrap_dir_free_bytes(const char *dir)
+{
+    (void)dir;
+    return free_bytes;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
@@ -332,6 +342,23 @@ static void a_gate_leaves_a_watchers_links_and_removes_its_own(void **state)
     assert_string_equal(text_of(scene, KEPT "stream/msgs/2.blk"), "two");
 }
 
+static void links_that_are_left_alone_cannot_fill_the_disk(void **state)
+{
+    struct scene *scene = *state;
+    char path[FILE_PATH_BYTES];
+    struct stat block;
+    (void)snprintf(path, sizeof(path), "%s/jetstream/" ORDERS "/msgs/1.blk", scene->dir);
+    assert_int_equal(utimes(path, (struct timeval[2]){{1, 0}, {1, 0}}), 0);
+    assert_int_equal(stat(path, &block), 0);
+    free_bytes = block.st_blocks * 512 * 5 * 4; /* a quarter of it takes five of the six files */
+    scene->links.is_proven = false;
+    gate_links_leave(&scene->links);
+    free_bytes = INT64_C(1) << 30;
+    assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/*.blk"), "two");
+    assert_string_equal(text_of(scene, LINKED ORDERS "/released-early"), "");
+    assert_string_equal(text_of(scene, "jetstream/" ORDERS "/msgs/1.blk"), "one");
+}
+
 static bool may_be_failed_over(const struct scene *scene, const char *region)
 {
     struct gate_store store;
@@ -420,6 +447,7 @@ int main(void)
         TEST(a_server_without_a_meta_state_has_nothing_released),
         TEST(a_folder_that_the_gate_has_set_aside_is_not_kept_twice),
         TEST(a_gate_leaves_a_watchers_links_and_removes_its_own),
+        TEST(links_that_are_left_alone_cannot_fill_the_disk),
         TEST(only_a_region_with_mirrors_elsewhere_can_be_failed_over),
         TEST(other_configs_or_another_layout_make_the_format_unknown),
         cmocka_unit_test(the_servers_name_is_read_from_its_configuration_or_arguments),
