@@ -47,7 +47,7 @@ static bool awaits_snapshot(const struct gate *gate)
         is_recent =
             is_recent || replies->mirrors[i].created_ns > replies->leader_time_ns - SNAPSHOT_NS;
     }
-    return is_recent && gate_replies_replay_log(replies) &&
+    return is_recent && replies->has_old_server &&
            clock_mono_ns() - gate->stale_mono_ns < SNAPSHOT_NS;
 }
 

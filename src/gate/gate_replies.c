@@ -137,7 +137,7 @@ static void take_leader(struct gate_replies *replies, const struct jsz_server *s
     char *text = strndup(peers.length > 0 ? peers.text : "", peers.length);
     replies->others.has_failed = replies->others.has_failed || text == NULL;
     replies->leader = keep(replies, server->name);
-    replies->leader_version = keep(replies, server->version);
+
     replies->leader_peers = keep(replies, text);
     replies->leader_time_ns = server->time_ns;
     free(text);
@@ -200,6 +200,8 @@ void gate_replies_take(struct gate_replies *replies, const char *text, size_t le
     rows[replies->server_count++] =
         (struct gate_server){keep(replies, reply.server.name), keep(replies, reply.server.cluster),
                              keep(replies, summary.meta.leader)};
+    replies->has_old_server =
+        replies->has_old_server || strverscmp(reply.server.version, STAGES_CATCH_UP) < 0;
     if (summary.meta.size > replies->meta_size) {
         replies->meta_size = summary.meta.size;
     }
@@ -307,7 +309,8 @@ bool gate_replies_are_complete(const struct gate_replies *replies, bool is_final
     if (others == 0 || replies->others.has_failed) {
         return false;
     }
-    if ((int64_t)replies->server_count >= replies->meta_size - 1) {
+    bool is_running = gate_replies_find(replies, replies->name) != NULL;
+    if ((int64_t)replies->server_count >= replies->meta_size - (is_running ? 0 : 1)) {
         return true;
     }
     if (replies->leader != NULL) {
@@ -323,10 +326,9 @@ bool gate_replies_have_quorum(const struct gate_replies *replies)
            count_others(replies, replies->leader) > replies->meta_size / 2;
 }
 
-bool gate_replies_replay_log(const struct gate_replies *replies)
+bool gate_replies_have_majority(const struct gate_replies *replies)
 {
-    return replies->leader_version == NULL ||
-           strverscmp(replies->leader_version, STAGES_CATCH_UP) < 0;
+    return gate_replies_count_others(replies) > replies->meta_size / 2;
 }
 
 bool gate_replies_await_server(const struct gate_replies *replies)

@@ -57,8 +57,10 @@ struct gate_replies {
     const char **records; /* each replica's record of replaced origins (core/replaced.h) */
     size_t server_count, mirror_count, replica_count, record_count;
     int64_t meta_size;
+    bool
+        has_old_server; /* one would apply the meta log entry by entry, and start old streams again */
     /* From the meta leader's own reply. */
-    const char *leader, *leader_version;
+    const char *leader;
     const char *leader_peers; /* a JSON array */
     int64_t leader_time_ns;
 };
@@ -96,8 +98,8 @@ int64_t gate_replies_count_others(const struct gate_replies *replies);
  */
 bool gate_replies_are_complete(const struct gate_replies *replies, bool is_final);
 
-/* Would a server that returns apply the meta log entry by entry, and start the old streams once more? */
-bool gate_replies_replay_log(const struct gate_replies *replies);
+/* Are the responding servers of the other regions a majority, with or without a leader? */
+bool gate_replies_have_majority(const struct gate_replies *replies);
 
 /* Does the own region run already, while the meta group lacks a leader that one more server allows? */
 bool gate_replies_await_server(const struct gate_replies *replies);

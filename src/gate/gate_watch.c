@@ -136,7 +136,7 @@ static void restart_server(struct watcher *watcher)
         return;
     }
     /* The gate knows how long an older server must wait. */
-    bool is_due = !gate_replies_replay_log(&watcher->replies);
+    bool is_due = !watcher->replies.has_old_server;
     enum fs_status status =
         is_due ? gate_set_aside(&watcher->store, options->key, &are_groups_known, &err) : ST_OK;
     kill_server(watcher);
@@ -158,7 +158,7 @@ static void begin_round(struct watcher *watcher, int64_t now_ns)
         watcher->next_round_ns = now_ns + CONNECT_NS;
         return;
     }
-    gate_replies_begin(&watcher->replies, watcher->options->region, NULL);
+    gate_replies_begin(&watcher->replies, watcher->options->region, watcher->report.server);
     watcher->replies.own_peers = watcher->store.are_peers_known ? &watcher->store.peers : NULL;
     watcher->round_ns = now_ns;
     gate_query_begin(watcher->query, watcher->round_limit_ns);
@@ -175,8 +175,9 @@ static void end_round(struct watcher *watcher, int64_t now_ns)
         text_copy(watcher->finding, sizeof(watcher->finding),
                   "the servers that respond share no stream with this store; check the gate's "
                   "configuration");
-    } else if (is_stale && gate_replies_have_quorum(replies) && watcher->pid != 0 &&
+    } else if (is_stale && gate_replies_have_majority(replies) && watcher->pid != 0 &&
                !watcher->has_acted) {
+        /* The returning servers force an election, and erase their streams as soon as it ends. */
         restart_server(watcher);
     } else if (!is_stale && is_complete && contact->since_ns <= watcher->round_ns &&
                now_ns - contact->relayed_ns < GATE_PROOF_NS) {

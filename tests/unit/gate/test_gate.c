@@ -212,6 +212,20 @@ static void a_peer_in_contact_with_the_leader_is_awaited(void **state)
     assert_true(gate_replies_have_quorum(&scene->replies));
 }
 
+static void a_running_server_does_not_stand_in_for_another(void **state)
+{
+    struct scene *scene = *state;
+    reply(scene, "east-1", "", "", "");
+    reply(scene, "east-2", "", "", "");
+    reply(scene, "west-1", "", "", "");
+    reply(scene, "judge-1", "", "", "");
+    assert_false(gate_replies_are_complete(&scene->replies, false));
+    assert_false(gate_replies_have_majority(&scene->replies));
+    reply(scene, "west-2", "", "", "");
+    assert_true(gate_replies_are_complete(&scene->replies, false));
+    assert_true(gate_replies_have_majority(&scene->replies));
+}
+
 static void dead_peers_are_not_awaited(void **state)
 {
     struct scene *scene = *state;
@@ -513,6 +527,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(all_servers_but_one_are_enough_without_a_leader),
         TEST(a_peer_in_contact_with_the_leader_is_awaited),
+        TEST(a_running_server_does_not_stand_in_for_another),
         TEST(dead_peers_are_not_awaited),
         TEST(a_running_region_without_a_meta_leader_awaits_the_server),
         TEST(another_domain_supersedes_nothing),
