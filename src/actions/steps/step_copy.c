@@ -447,13 +447,10 @@ static enum fs_status copy_and_record(struct step_ctx *ctx, struct copying_state
         status = save_refused(ctx, err);
     } else if (is_refused) {
         const struct err cause = *err;
-        status = err_set(err, status, "%.250s; the remaining messages stay in %s%.100s", cause.text,
-                         plan_step_value(ctx->step, PLAN_IMPORTS) != NULL && !delivers(ctx)
-                             ? "the set-aside folders of "
-                             : "",
-                         plan_step_value(ctx->step, PLAN_IMPORTS) != NULL && !delivers(ctx)
-                             ? ctx->step->expect
-                             : ctx->step->stream);
+        bool is_in_folders = plan_step_value(ctx->step, PLAN_IMPORTS) != NULL && !delivers(ctx);
+        *err = (struct err){0};
+        status = err_set(err, status, "%.250s; the remaining messages stay in %.100s", cause.text,
+                         is_in_folders ? "the set-aside folders" : ctx->step->stream);
     }
     if (is_refused && status == ST_OK && step_own_value(ctx, STEP_REFUSED_KEPT) != NULL) {
         state->record = state->goal; /* the source has nothing else to give */

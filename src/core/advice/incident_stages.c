@@ -323,7 +323,8 @@ static void sweep(struct model *model)
     bool has_work = open != ROW_NONE;
     struct situation now;
 
-    if (!has_work && model->incident_count > 0 && model->incidents[0].ended.mono_ns != NEVER &&
+    if (!has_work && model->incident_count > 0 && has_settled(model) &&
+        model->incidents[0].ended.mono_ns != NEVER &&
         model_age(model, model->incidents[0].ended.mono_ns) < INCIDENT_SHOWN_NS) {
         /* The rest can be recovered after the incident's end. */
         follow_reconcile(&(struct stage_ctx){.model = model, .row = &model->incidents[0]});

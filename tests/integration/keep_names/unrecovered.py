@@ -135,7 +135,7 @@ def refused(farshore):
         check("the run says where the messages are", result["result"] == "DONE" and "wait in FARSHORE_REFUSED_" in result["text"], result)
         advice = site.json("status")["next"]
         check("NEXT does not loop", advice["step"] not in ("reconcile", "failback"), advice)
-        result = site.act("reconcile", retry_on=AFTER_RESTART)
+        result = site.json(*site.run_words("reconcile", site.plan("reconcile", retry_on=AFTER_RESTART)))
         check("they stay while the limit does", result["result"] != "DONE" and "stay in FARSHORE_REFUSED_" in json.dumps(result), result)
         limit(-1)
         site.finish("reconcile", retry_on=AFTER_RESTART)
