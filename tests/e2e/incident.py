@@ -110,6 +110,11 @@ class Incident(unittest.TestCase):
         self.addCleanup(screen.tmux, "kill-server")
         return screen
 
+    def command(self, line):
+        self.console.press(":")
+        self.console.tmux("send-keys", "-l", line)
+        self.console.press("Enter")
+
     def open_next(self, advice, title):
         """Just after a return, NEXT can change between the look and the key."""
         console = self.console

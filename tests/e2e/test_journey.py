@@ -1,16 +1,20 @@
 """From the death of a region to the finished failback, in an 80x24 tmux, with the next-step key and the forms' phrases alone.
 
-The lab kills the region and starts it again. Stream names are kept, as by default. The streams are replicated, and
-have tail mirrors, so the reconcile needs no files from the servers' hosts.
+It follows docs/TUTORIAL.md, whose `:lab` commands it types: the link is cut before the kill, while the workload writes.
+The reconcile gets no file from the servers' hosts.
 """
 
 import glob
 import os
+import pathlib
+import re
 import subprocess
 import unittest
 
 import incident
 from incident import TIME
+
+FAULTS = re.findall(r"`:(lab fault [^`]+)`", (pathlib.Path(__file__).parents[2] / "docs/TUTORIAL.md").read_text(encoding="utf-8"))
 
 
 class Journey(incident.Incident):
@@ -27,7 +31,11 @@ class Journey(incident.Incident):
 
     def test_keys_alone(self):
         console, wall = self.console, self.wall
-        self.kill_with_a_tail()
+        cut, kill, heal, start = FAULTS
+        console.wait("all 3 regions are OK for 00:(0[6-9]|[1-5])")  # enough samples for the loss
+        self.command(cut)
+        console.wait("mirrors are stalled")
+        self.command(kill)
         for screen in (console, wall):
             screen.wait(rf"{TIME} of RTO {TIME} +down {TIME} +\[failover\] +apps +back +reconciled +protected")
         self.fail_over()
@@ -35,11 +43,14 @@ class Journey(incident.Incident):
         for screen in (console, wall):
             screen.wait(rf"down {TIME} +failover {TIME} +apps {TIME} +\[return\]")
         console.press("Escape")
-        self.lab.fault("start", "rg1")
+        self.command(heal)
+        console.wait("healed")
+        self.command(start)
         console.wait(rf"back {TIME} +\[reconcile\]")
         self.open_next(r"\[n\] reconcile", "RECONCILE rg1")
         console.wait(r"To copy +[1-9]\d* message")
         self.confirm("reconcile")
+        self.expect_nothing_missing()
         console.press("Escape")
         console.wait(rf"reconciled {TIME} +\[protect\]")
         self.open_next(r"\[n\] fail back", "FAILBACK of rg1")

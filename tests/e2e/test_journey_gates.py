@@ -27,11 +27,6 @@ class Gates(incident.Incident):
                                stdout=file, check=True, timeout=60)
         return ",".join(names)
 
-    def command(self, line):
-        self.console.press(":")
-        self.console.tmux("send-keys", "-l", line)
-        self.console.press("Enter")
-
     def test_import_and_wait(self):
         console = self.console
         self.kill_with_a_tail()
