@@ -16,6 +16,7 @@ import sys
 from deployment import ORIGINS, Deployment, check
 from guards import AFTER_LOSS
 from operator_mode import retry, write_private
+from servers import die_with_parent
 
 
 class Tagged(Deployment):
@@ -91,6 +92,25 @@ def check_sidecar(site):
     check("the sidecar outlives a watcher that fails, and ends on SIGTERM", shell.returncode == 0, shell)
 
 
+def check_watchers(site):
+    def judged(name):
+        checks = {row["id"]: row for row in site.json("check")["checks"]}
+        return "2 of 2" in checks["watchers"]["evidence"] and checks[name]
+
+    watchers = [subprocess.Popen([site.program, "gate", "watch", "--config", os.path.join(site.dir, "gate", "gate.yaml"), "--store",
+                                  os.path.join(site.dir, f"{region}-n1"), "--region", region], env=site.env, preexec_fn=die_with_parent)
+                for region in ("east", "west")]
+    try:
+        found = retry("two working watchers", lambda: judged("watchers"), 60)
+        check("a watcher without the tag is reported", found["result"] == "WARN" and "but not the tag" in json.dumps(found), found)
+        check("with watchers, no tail mirror is asked for", (found := judged("tails"))["result"] == "GO", found)
+        check("and setup calls it optional", "is optional" in (text := site.farshore("setup").stdout), text)
+    finally:
+        for watcher in watchers:
+            watcher.terminate()
+            watcher.wait()
+
+
 def check_commands(site, commands):
     """Pastes them into a shell in which `gate export` ends with each of its exit codes."""
     for host, text in commands.items():
@@ -118,7 +138,9 @@ def main():
         site.wait_until_mirrored()
         checks = {row["id"]: row for row in site.json("check")["checks"]}
         check("check counts the gates", "1 of 1 in east, 0 of 1 in west" in checks["gate"]["evidence"], checks["gate"])
-        check("no tail mirror is asked for", checks["gate"]["result"] == checks["tails"]["result"] == "GO", checks["tails"])
+        check("a tag alone replaces no tail mirror", checks["watchers"]["result"] == checks["tails"]["result"] == "WARN", checks["tails"])
+        check("nor does it in setup", "is optional" not in (text := site.farshore("setup").stdout), text)
+        check_watchers(site)
         site.wait_until_observed()
         site.lose("east")
 
@@ -126,6 +148,7 @@ def main():
         check("a new process has the tags from the observer", plan["streams"][0]["tail_mirror"] == "gate", plan["streams"])
         check("G33 needs no waiver", "G33" not in plan["confirm"], plan["confirm"])
         check("the plan names the gates", "through its gates" in (text := site.farshore("plan", "failover").stdout), text)
+        check("and that self-fencing is off", "no self-fencing" in text and plan["self_fence_ms"] is None, text)
         done = site.farshore(*site.run_words("failover", plan))
         check("the failover ends with the gates", done.returncode == 0 and "through their gates" in done.stdout, done)
         back = site.json("plan", "return")
