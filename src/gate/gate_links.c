@@ -139,15 +139,18 @@ static bool is_same_unit(const struct unit *unit)
 static void forget_changes(struct gate_links *links, const char *below)
 {
     size_t kept = 0, length = strlen(below);
+ uint64_t held_bytes = 0;
     for (size_t i = 0; i < links->change_count; i++) {
         char *path = links->changes[i].path;
         if (length == 0 || (strncmp(path, below, length) == 0 && path[length] == '/')) {
             free(path);
         } else {
-            links->changes[kept++] = links->changes[i];
+            held_bytes += links->changes[i].bytes;
+ links->changes[kept++] = links->changes[i];
         }
     }
     links->change_count = kept;
+    links->held_bytes = held_bytes;
 }
 
 /* Move the links of a stream that is gone into a tree of their own, where they await a judgement. */
@@ -442,20 +445,22 @@ static void release(struct gate_links *links, int64_t before_ns, bool is_early, 
     settle_changes(links);
     struct gate_change *changes = links->changes;
     size_t count = links->change_count, kept = 0;
+    uint64_t held_bytes = links->held_bytes;
     links->change_count = 0;
     for (size_t i = 0; i < count; i++) {
         const struct gate_change change = changes[i];
         if (change.noted_ns >= before_ns ||
-            (is_early && (links->held_bytes <= most_bytes || !is_large(&change)))) {
+            (is_early && (held_bytes <= most_bytes || !is_large(&change)))) {
             changes[kept++] = change;
             continue;
         }
         if (carry_out(links, change.path, change.inode, change.is_removed) && is_early) {
             mark_released_early(links, &change);
         }
-        links->held_bytes -= change.bytes;
+        held_bytes -= change.bytes;
         free(change.path);
     }
+    links->held_bytes = held_bytes;
     links->change_count = kept;
 }
 

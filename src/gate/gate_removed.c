@@ -147,7 +147,7 @@ static enum fs_status judge_tree(struct gate_judging *judging, const struct gate
         /* A time in the future is from before the machine's restart. */
         is_over = judging->before_ns > 0 &&
                   (removed_ns < judging->before_ns || removed_ns > clock_mono_ns()) &&
-                  (live->assigned_count > 0 || live->is_meta_unreadable);
+                  (live->assigned_count > 0 || live->is_meta_unreadable || !live->has_raft_folder);
     }
     /* Another process may be about to rename a stream into a tree that is still empty. */
     if (is_over && (tree.stream_count > 0 || removed_ns < judging->before_ns)) {

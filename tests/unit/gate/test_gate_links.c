@@ -214,6 +214,7 @@ static void a_pending_change_does_not_follow_the_erase_of_its_stream(void **stat
     gate_links_update(&scene->links, ORDERS);
     erase(scene, ORDERS);
     gate_links_release(&scene->links, clock_mono_ns());
+    assert_int_equal(scene->links.held_bytes, 0); /* the removed tree is counted apart */
     assert_string_equal(text_of(scene, "set-aside/links/removed/*/" ORDERS "/msgs/1.blk"), "one");
     assert_string_equal(text_of(scene, "set-aside/links/removed/*/" ORDERS "/meta.inf"),
                         "{\"Created\":\"" OLD "\"}");
