@@ -6,6 +6,8 @@
  *        does not disturb it.
  * See:   gate_folders.h; tests/unit/gate/test_gate_folders.c
  */
+#include "gate_folders.h"
+
 #include <malloc.h>
 #include <stdlib.h>
 #include <string.h>

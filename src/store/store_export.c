@@ -351,7 +351,7 @@ static void export_proposed(void *context, const struct store_record *record)
     export_record(export, record, export->dest);
 }
 
-/* Tells the folder from those of other servers, which have the same path. */
+/* Distinguishes the folder from those of other servers, which have the same path. */
 static uint64_t folder_id(const struct stream_export *export)
 {
     char config[FILE_PATH_BYTES];

@@ -324,7 +324,7 @@ uint32_t plan_find_unrecovered(const struct plan_ctx *ctx, const struct stream_r
 /* The folders of --import, and then the watchers'. NULL after the last. */
 const struct plan_import *plan_import_at(const struct plan_ctx *ctx, size_t index);
 int64_t plan_count_responding(const struct plan_ctx *ctx);
-/* Note what the watchers could not list, if a stream still awaits folders. */
+/* Note what the watchers could not list, if messages may still be missing. */
 void plan_note_watchers(struct plan_ctx *ctx);
 
 /* Note the imported folders that belong to no stream of the plan. */

@@ -131,7 +131,7 @@ struct plan_recovery plan_total_recovery(const struct plan *plan, bool awaits_im
 void plan_tails_text(const struct plan *plan, struct strbuf *out)
 {
     if (plan->import_notes != NULL) {
-        strbuf_printf(out, "\nIMPORTED FILES\n%s", plan->import_notes);
+        strbuf_printf(out, "\nSET-ASIDE FOLDERS\n%s", plan->import_notes);
     }
     for (size_t i = 0; i < plan->tail_count; i++) {
         const struct plan_tail *tail = &plan->tails[i];

@@ -32,17 +32,18 @@ class Site(Deployment):
         super().__init__(farshore, servers=2, origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False,
                          jetstream=f'cipher: chachapoly, key: "{key}"' if key else "")
         self.env["JS_KEY"], self.key_options, self.watchers = key or "", ["--key-env", "JS_KEY"] if key else [], {}
-        script = self.farshore("setup", "users").stdout
-        self.users = {name: self.printed_user(script, name) for name in ("view", "gate", "operator-sys")}
+        self.script = self.farshore("setup", "users").stdout
+        self.users = {name: self.printed_user(name) for name in ("gate", "operator-sys")}
         with open(self.config, encoding="utf-8") as file:
             self.settings = json.load(file)
         self.settings["nats"]["operator"]["sys"] = {"creds_file": self.users["operator-sys"]}
         write_private(self.config, json.dumps(self.settings))
 
-    def printed_user(self, script, name):
-        words = shlex.split(script.partition(f"--name farshore-{name} ")[2].partition("nsc generate")[0].replace("\\\n", ""))
+    def printed_user(self, name, deny_publish=()):
+        """Writes its creds file, which has the same path each time."""
+        words = shlex.split(self.script.partition(f"--name farshore-{name} ")[2].partition("nsc generate")[0].replace("\\\n", ""))
         publish, subscribe = ([words[at + 1] for at, word in enumerate(words) if word == flag] for flag in ("--allow-pub", "--allow-sub"))
-        return self.accounts["SYS"].user(name, allow_publish=publish, allow_subscribe=subscribe, responds="--allow-pub-response" in words)
+        return self.accounts["SYS"].user(name, publish, deny_publish, subscribe, responds="--allow-pub-response" in words)
 
     def gate_words(self, name, *verb, port=None):
         regions = [{**region, "nats": {"urls": [f"tls://127.0.0.1:{port}"]}} if port and region["name"] == "east" else region
@@ -71,7 +72,8 @@ class Site(Deployment):
         self.kill("east")
         self.start("west")
         self.wait_for_meta_leader()
-        self.finish("failover", waive=["G4", "G7", "G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)  # the observer lost west too
+        # G7: the observer could not save while west was down
+        self.finish("failover", waive=["G4", "G7", "G33:ORDERS"], retry_on=[*AFTER_LOSS, *AFTER_RESTART, "G7"])
         for name in self.regions["east"]:
             subprocess.run(self.gate_words(name), env=self.env, check=True, timeout=300)
         self.start("east")
@@ -186,11 +188,28 @@ def dying_watcher(farshore):
         check("both replicas count as read", json.loads(site.mirror_metadata()["farshore.tail"]).get("imported"), site.mirror_metadata())
 
 
+def after_failback(farshore):
+    """Until then, the operator's system user has no subject of the watchers, as earlier releases printed it."""
+    with Site(farshore) as site:
+        site.printed_user("operator-sys", deny_publish=["farshore.gate.>"])
+        site.strand_and_return(SMALL)
+        for name in site.regions["east"]:
+            site.watch(name)
+            site.wait_for_watcher(name)
+        plan = site.plan("reconcile", retry_on=AFTER_RESTART)
+        check("the plan names the missing permission", "may not ask the watchers" in plan["import_notes"], plan)
+        site.finish("failback", waive=["G13", "G48"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        check("the mirror is in west, and nothing was copied", site.region_of("ORDERS_MIRROR") == "west" and len(site.payloads("ORDERS")) == 1)
+        site.printed_user("operator-sys")
+        site.finish("reconcile", retry_on=AFTER_RESTART)
+        site.check_recovered(SMALL)
+
+
 def main():
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    for part in parts.select([without_files, dying_watcher]):
+    for part in parts.select([without_files, dying_watcher, after_failback]):
         part(sys.argv[1])
 
 
