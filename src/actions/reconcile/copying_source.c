@@ -97,16 +97,19 @@ static enum fs_status put_awaited(const struct copying *copying, struct json_out
                                   struct err *err)
 {
     const struct copying_options *options = &copying->options;
+    bool is_named = false; /* a consumer without a leader has no config, and counts too */
     struct strbuf listed;
     strbuf_init(&listed, alloc_heap());
     enum fs_status status = api_list_consumers(options->api, options->successor_region,
-                                               options->successor, &listed, NULL, err);
+                                               options->successor, &listed, &is_named, err);
     for (struct json_list rows = json_list(json_span_buf(&listed), "");
          status == ST_OK && json_list_object(&rows);) {
-        if (json_has(rows.item, "config.durable_name") && json_has(rows.item, "name")) {
+        struct json_span config = json_get(rows.item, "config");
+        if ((config.length == 0 || json_has(config, "durable_name")) &&
+            json_has(rows.item, "name")) {
             json_open(out, NULL, '{');
             json_raw_span(out, "name", json_get(rows.item, "name"));
-            json_raw_span(out, "config", json_get(rows.item, "config"));
+            json_raw_span(out, "config", config.length > 0 ? config : json_span_text("{}"));
             json_close(out, '}');
         }
     }
