@@ -3,7 +3,7 @@
  *
  * Facts: o.dat is 22, 2, then varints: the ack floor and the last delivery (consumer and stream
  *        sequence each), the count of pending messages, a time, and for each its stream sequence less
- *        the floor, its consumer sequence and a time. The file lags behind the server, so it shows too
+ *        the floor, its consumer sequence and a time. The server writes it late, so it shows too
  *        few acknowledgements and never too many.
  * See:   tests/unit/store/test_store.c; tests/fuzz/fuzz_store_files.c
  */
