@@ -1,6 +1,7 @@
 """The console reconciles from the files of `gate export`, and explains why a stream waits before it fails back."""
 
 import os
+import signal
 import subprocess
 import unittest
 
@@ -8,13 +9,12 @@ import incident
 
 
 class Gates(incident.Incident):
-    """Without tail mirrors, only the gates' folders have the last messages. max_msg_size makes EVENTS wait for a compaction."""
+    """Without tail mirrors and watchers, only exports have the last messages. max_msg_size makes EVENTS wait for a compaction."""
+
+    lab_options = ("--keep-names", "--no-tail-mirrors")
 
     def prepare_streams(self):
         client = self.client()
-        for name in client.request("$JS.API.STREAM.NAMES", {})["streams"]:
-            if name.startswith("FARSHORE_TAIL_"):
-                self.assertNotIn("error", client.request("$JS.API.STREAM.DELETE." + name, {}))
         config = client.request("$JS.API.STREAM.INFO.EVENTS", {})["config"]
         self.assertNotIn("error", client.request("$JS.API.STREAM.UPDATE.EVENTS", {**config, "max_msg_size": 65536}))
 
@@ -33,6 +33,9 @@ class Gates(incident.Incident):
         self.fail_over()
         console.press("Escape")
         self.lab.fault("start", "rg1")
+        for node in self.lab.status()["nodes"]:
+            if node["region"] == "rg1":
+                os.kill(node["watcher_pid"], signal.SIGKILL)
         console.wait(r"NEXT +\[n\] reconcile", 60)
         self.assertGreater(self.audit()["missing"], 0)
         self.open_next(r"\[n\] reconcile", "RECONCILE rg1")
