@@ -87,8 +87,9 @@ class Books:
 
     def is_unreplicated(self, name):
         event = self.written[name]
-        is_inside = self.isolation and event["by"].startswith(self.isolation.inside) and event["sent"] < self.isolation.rejoined_at
-        return bool(self.outage) and name not in self.replicated and (event["sent"] < self.outage.at or is_inside)
+        if isolation := self.isolation:  # while the network flaps, applications outside write to the primary too
+            return name not in self.replicated and (event["at"] < isolation.planned_at or event["by"].startswith(isolation.inside))
+        return bool(self.outage) and name not in self.replicated and event["sent"] < self.outage.at
 
     def lacked(self):
         """What was acknowledged when the failover of an isolated region was planned, and not in the mirror."""

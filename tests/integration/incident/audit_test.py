@@ -135,11 +135,11 @@ class Doctored(unittest.TestCase):
         self.expect("lock KV_LOCKS")
 
     def isolate(self, **fields):
-        """East was only cut off. The plan was made at 110, and an application inside wrote m5 before that and m6 after it."""
+        """East was only cut off. The plan was made at 110, m5 was written from outside before that, and m6 from inside after it."""
         self.outage = self.evidence.outage = Isolation(**vars(self.outage), inside=("east",), planned_at=110, **fields)
         self.outage.loss["ORDERS"] = 2
-        for seq, at in ((5, 105), (6, 125)):
-            self.add(at, "written", "ORDERS", id=f"m{seq}", seq=seq, sent=at, by="east")
+        for seq, at, by in ((5, 105, "west"), (6, 125, "east")):
+            self.add(at, "written", "ORDERS", id=f"m{seq}", seq=seq, sent=at, by=by)
 
     def test_bound_covers_what_an_isolated_region_wrote_until_the_plan(self):
         self.isolate()
