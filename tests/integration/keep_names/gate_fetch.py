@@ -199,7 +199,8 @@ def after_failback(farshore):
         plan = site.plan("reconcile", retry_on=AFTER_RESTART)
         check("the plan names the missing permission", "may not ask the watchers" in plan["import_notes"], plan)
         site.finish("failback", waive=["G13", "G48"], retry_on=AFTER_RESTART + BEFORE_MOVE)
-        check("the mirror is in west, and nothing was copied", site.region_of("ORDERS_MIRROR") == "west" and len(site.payloads("ORDERS")) == 1)
+        check("the mirror is in west, and nothing was copied",
+              site.region_of("ORDERS_MIRROR") == "west" and len(site.payloads("ORDERS")) == 1)
         site.printed_user("operator-sys")
         site.finish("reconcile", retry_on=AFTER_RESTART)
         site.check_recovered(SMALL)
