@@ -97,7 +97,7 @@ static enum fs_status put_awaited(const struct copying *copying, struct json_out
                                   struct err *err)
 {
     const struct copying_options *options = &copying->options;
-    bool is_named = false; /* a consumer without a leader has no config, and counts too */
+    bool is_named = false; /* a consumer without a leader is listed without its filter */
     struct strbuf listed;
     strbuf_init(&listed, alloc_heap());
     enum fs_status status = api_list_consumers(options->api, options->successor_region,
@@ -105,11 +105,10 @@ static enum fs_status put_awaited(const struct copying *copying, struct json_out
     for (struct json_list rows = json_list(json_span_buf(&listed), "");
          status == ST_OK && json_list_object(&rows);) {
         struct json_span config = json_get(rows.item, "config");
-        if ((config.length == 0 || json_has(config, "durable_name")) &&
-            json_has(rows.item, "name")) {
+        if (json_has(config, "durable_name")) {
             json_open(out, NULL, '{');
-            json_raw_span(out, "name", json_get(rows.item, "name"));
-            json_raw_span(out, "config", config.length > 0 ? config : json_span_text("{}"));
+            json_raw_span(out, "name", json_get(config, "durable_name"));
+            json_raw_span(out, "config", config);
             json_close(out, '}');
         }
     }
