@@ -126,7 +126,7 @@ enum fs_status domain_watcher_run(const struct domain_watcher_options *options, 
             "region; `farshore setup gate` prints such a configuration",
             config.path, options->region);
     }
-    config.has_no_system_account = true; /* these servers tell a login its account */
+    config.has_no_system_account = true; /* USER.INFO is enough to identify the accounts */
     (void)gethostname(watcher.host, sizeof(watcher.host) - 1);
     enum fs_status status = operator_open(&link, &servers, &why) == ST_OK
                                 ? watch(&watcher, operator_api(link), err)

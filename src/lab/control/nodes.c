@@ -83,8 +83,8 @@ static enum fs_status spawn_nats(struct supervisor *supervisor, int index, bool 
     return status == ST_OK ? process_spawn(&spawn, name, &node->process, err) : status;
 }
 
-/* The wait is short, and keeps the watcher out of a store that is wiped or watched anew. The loop
- * reaps it. */
+/* The wait is short, and ends before the store is wiped or gets another watcher. The loop reaps the
+ * process. */
 static void kill_watcher(struct supervised_node *node)
 {
     if (process_signal(&node->watcher, SIGKILL)) {

@@ -16,7 +16,7 @@ import sys
 
 import parts
 from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
-from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, other_of, require_domains
+from leaf_deployment import ACCOUNT, ORIGINS, Domains, check, require_domains
 from operator_mode import retry, write_private
 from servers import die_with_parent
 
@@ -74,7 +74,7 @@ def fence_each_return(farshore, servers):
         watchers = Watchers(site)
         for region in ("east", "west"):
             watchers.start(region)
-            retry("the watchers", lambda region=region: watchers.log(region).count(f"watching for a failover to {other_of(region)}") >= servers)
+            retry("the watchers", lambda region=region: watchers.log(region).count("watching for a failover") >= servers)
         site.publish("orders.x", [1, 2], "east")
         site.wait_until_mirrored()
         check("idle watchers write nothing", not watchers.journals("east") + watchers.journals("west"))
@@ -83,11 +83,13 @@ def fence_each_return(farshore, servers):
         fail_over(site, "east")
         watchers.start("east")
         site.bring_back("east")
-        check("watchers that start with their servers fence the origins", retry("the fences", lambda: fenced_in(site, "east") == set(STREAMS)))
+        check("watchers that start with their servers fence the origins",
+              retry("the fences", lambda: fenced_in(site, "east") == set(STREAMS)))
         check("the fences are journaled", "$JS.API.STREAM.UPDATE.ORDERS" in watchers.journals("east"))
         site.ask("STREAM.UPDATE.ORDERS", {**site.info("ORDERS", "east")["config"], **STREAMS["ORDERS"]}, "east")
         check("they restore a fence that an application has undone", retry("the fence", lambda: "ORDERS" in fenced_in(site, "east")))
-        check("they may reserve its subjects", retry("the reservation", lambda: "orders." in json.dumps(site.info("FARSHORE_PAIRS", "east"))))
+        check("they may reserve its subjects",
+              retry("the reservation", lambda: "orders." in json.dumps(site.info("FARSHORE_PAIRS", "east"))))
 
         site.finish("failback", waive=["G13", "G37:*", "G63"], retry_on=AFTER_RESTART + BEFORE_MOVE)
         site.publish("orders.x", [3], "east")

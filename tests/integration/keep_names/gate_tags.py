@@ -37,7 +37,8 @@ def check_setup(site):
     check("the gate's configuration reaches every region", verdicts == ["OK"] * 3, done)
 
     secret = write_private(os.path.join(folder, "secret.yaml"), json.dumps({
-        "version": 1, "gate": {"self_fence": "90s"}, "verdict": {"hold": "2m"}, "nats": {"view": {"user": "viewer", "password": "hunter2"}, "operator": {"sys": {"token": "hunter3"}}},
+        "version": 1, "gate": {"self_fence": "90s"}, "verdict": {"hold": "2m"},
+        "nats": {"view": {"user": "viewer", "password": "hunter2"}, "operator": {"sys": {"token": "hunter3"}}},
         "regions": [{"name": "no", "role": "primary", "nats": {"urls": site.urls("east")}},
                     {"name": "1.0", "role": "standby",
                      "nats": {"urls": site.urls("west"), "view": {"user": "viewer", "password": "hunter4"}}}]}))
@@ -82,11 +83,12 @@ def check_sidecar(site):
           spec["shareProcessNamespace"] and spec["initContainers"][0]["args"] == sidecar["args"], pod)
     folder = pathlib.Path(site.dir, "sidecar")
     folder.mkdir()
+    (folder / "calls").touch()
     (folder / "farshore").write_text(f'#!/bin/sh\necho "$*" >> {folder}/calls\nexit 78\n', encoding="utf-8")
     (folder / "farshore").chmod(0o700)
     with subprocess.Popen([*sidecar["command"], "--region=east"], env={"PATH": f"{folder}:/usr/bin:/bin"}) as shell:
         try:
-            retry("two starts", lambda: (folder / "calls").exists() and (folder / "calls").read_text().count("gate watch --region=east") > 1)
+            retry("two starts", lambda: (folder / "calls").read_text(encoding="utf-8").count("gate watch --region=east") > 1)
         finally:
             shell.terminate()
     check("the sidecar outlives a watcher that fails, and ends on SIGTERM", shell.returncode == 0, shell)
