@@ -139,14 +139,14 @@ static bool is_same_unit(const struct unit *unit)
 static void forget_changes(struct gate_links *links, const char *below)
 {
     size_t kept = 0, length = strlen(below);
- uint64_t held_bytes = 0;
+    uint64_t held_bytes = 0;
     for (size_t i = 0; i < links->change_count; i++) {
         char *path = links->changes[i].path;
         if (length == 0 || (strncmp(path, below, length) == 0 && path[length] == '/')) {
             free(path);
         } else {
             held_bytes += links->changes[i].bytes;
- links->changes[kept++] = links->changes[i];
+            links->changes[kept++] = links->changes[i];
         }
     }
     links->change_count = kept;
