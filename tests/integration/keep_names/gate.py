@@ -295,8 +295,9 @@ def cold_start(farshore):
         check("--strict waits, and says why", "waiting: no other region responds" in strict.stdout.readline())
         strict.kill()
         strict.wait()
-        outputs = start_after_gates(site, site.ports, "--wait", "3s")
-        check("a cold start needs no person", any("starts unchecked" in text for text in outputs.values()), outputs)
+        outputs = start_after_gates(site, site.ports, "--wait", "1h")
+        check("a cold start needs no person: the standby starts first, and the primary is checked",
+              "has a mirror in another" in outputs["west-n1"] and "no stream of this server was superseded" in outputs["east-n1"], outputs)
         site.wait_for_meta_leader()
         check_tail(site)
 
