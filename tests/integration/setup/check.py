@@ -345,7 +345,7 @@ def servers(checker, lab, say):
     # Its version the observer remembers, and so whether a promotion needs room here, unless the
     # bucket's leader died with it and the answer comes too late for this look.
     wanted = {"places": GO + UNKNOWN, "regions": WARN, "complete": UNKNOWN, "subjects": UNKNOWN, "promotion": UNKNOWN,
-              "copies": UNKNOWN, "retention": UNKNOWN, "clock": UNKNOWN, "limits": UNKNOWN}
+              "copies": UNKNOWN, "retention": UNKNOWN, "clock": UNKNOWN, "limits": UNKNOWN, "watchers": UNKNOWN}
 
     def is_settled():
         by = checker.json("--for", "4s")["by"]
@@ -423,7 +423,7 @@ def broken(checker, lab, say):
     by = checker.expect("a dead primary", {
         **buckets_stop, "regions": WARN + STOP + UNKNOWN, "quorum": WARN + UNKNOWN,
         "coverage": UNKNOWN, "complete": UNKNOWN, "fresh": UNKNOWN, "lag": UNKNOWN,
-        "subjects": UNKNOWN, "retention": UNKNOWN, "names": UNKNOWN, "copies": UNKNOWN, "gate": UNKNOWN,
+        "subjects": UNKNOWN, "retention": UNKNOWN, "names": UNKNOWN, "copies": UNKNOWN, "gate": UNKNOWN, "watchers": UNKNOWN,
         "consumers": UNKNOWN, "fit": UNKNOWN, "logins": UNKNOWN, "clock": UNKNOWN, "limits": GO + UNKNOWN},
         None, (2,))
     stores = {name: result for name, (result, _) in items(by["limits"]).items() if name in lab.nodes}
