@@ -100,13 +100,14 @@ static int run_acknowledge(const struct options *options)
 const struct command cmd_acknowledge = {
     .name = "acknowledge",
     .summary = "end the alarms about a return's harm",
-    .details =
-        "Lists the alarms TWO WRITERS, WRITES ERASED, WRITES UNKNOWN and CONSUMER STOPPED, and ends\n"
-        "them on every machine (docs/RETURN.md). Later harm is an alarm again. It needs the observe\n"
-        "login. Exit codes:\n"
-        "  0  the acknowledgement is stored\n"
-        "  2  unknown: the state bucket did not respond\n"
-        "  3  nothing was stored\n",
+    .details = "Lists the alarms TWO WRITERS, WRITES ERASED, WRITES UNKNOWN and CONSUMER STOPPED, "
+               "and ends\n"
+               "them on every machine (docs/RETURN.md). Later harm is an alarm again. It needs the "
+               "observe\n"
+               "login. Exit codes:\n"
+               "  0  the acknowledgement is stored\n"
+               "  2  unknown: the state bucket did not respond\n"
+               "  3  nothing was stored\n",
     .needs_config_file = true,
     .run = run_acknowledge,
 };

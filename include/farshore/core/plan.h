@@ -88,7 +88,7 @@ struct plan_request {
     bool omits_consumers; /* for a preview (preview.h): they are slow to plan, and never a STOP */
     struct repair_request repair;
     uint32_t parallel_moves; /* 0: the default */
-    int64_t self_fence_ns; /* gate.self_fence; 0: off */
+    int64_t self_fence_ns;   /* gate.self_fence; 0: off */
 };
 
 /* What an earlier run left of a stream. All zero if the plan is based on the model alone. */
@@ -171,7 +171,7 @@ struct plan {
     struct plan_repair repair;
     struct plan_rates rates;
     uint32_t parallel_moves; /* at most so many streams move at a time */
-    int64_t self_fence_ns; /* after which watchers stop cut-off servers; 0 never */
+    int64_t self_fence_ns;   /* after which watchers stop cut-off servers; 0 never */
     bool is_without_dns, is_without_kubernetes, keeps_names;
     bool assumes_death, omits_consumers; /* as requested */
 

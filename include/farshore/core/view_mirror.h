@@ -42,9 +42,9 @@ struct loss_view {
     int64_t low, high;        /* messages; high < 0: unknown. low also holds if !is_known */
     struct shortfall missing; /* of those, what is not lag */
     int64_t growing_per_s;    /* 0 unless is_growing */
-    int64_t may_grow_per_s; /* by which `high` rises while the silent origin may be up; else 0 */
-    int64_t in_silence; /* the part of `high` for that, which no record holds */
-    int64_t sample_age_ns; /* of the origin's last sample; -1 never */
+    int64_t may_grow_per_s;   /* by which `high` rises while the silent origin may be up; else 0 */
+    int64_t in_silence;       /* the part of `high` for that, which no record holds */
+    int64_t sample_age_ns;    /* of the origin's last sample; -1 never */
     int64_t rpo_ns;           /* age, at the last contact, of the first message lost; -1 unknown */
     bool is_rpo_at_least;     /* older than the history reaches: rpo_ns is a lower bound */
 };

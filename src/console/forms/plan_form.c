@@ -260,7 +260,7 @@ static void add_summary_row(void *context, const struct summary_row *row)
 
     /* 80x24 has no row to spare, but with gates the recovery of messages depends on this one. */
     if ((row->kind == SUMMARY_AFTERWARDS && !plan->has_gates) || row->kind == SUMMARY_IN_PHRASE ||
- (row->kind == SUMMARY_IF_ALIVE && plan->loss.may_grow_per_s == 0)) {
+        (row->kind == SUMMARY_IF_ALIVE && plan->loss.may_grow_per_s == 0)) {
         return;
     }
     if (is_check && !summary->has_checks && plan_is_only_dns(plan)) {

@@ -121,7 +121,8 @@ static void put_ready(const struct return_view *view, struct strbuf *out)
     } else if (view->has_quorum == TRI_YES) {
         STRBUF_PUT(
             out,
-            "start the servers, in any order: each has a gate. Stop frozen or cut-off ones that " "have no watcher");
+            "start the servers, in any order: each has a gate. Stop frozen or cut-off ones that "
+            "have no watcher");
     } else {
         STRBUF_PUT(out,
                    "restore the meta quorum before you start the servers: their gates need it");

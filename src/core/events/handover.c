@@ -136,8 +136,11 @@ static void emit_return(const struct model *model, const struct stream_row *row,
                           .stale_at_ns = harm->stale_at_ns,
                           .first_seq = writes > 0 ? harm->last_seq - writes + 1 : 0,
                           .last_seq = writes > 0 ? harm->last_seq : 0,
- .past_region = row->past_harm.region, .past_first_ns = row->past_harm.first_ns, .past_last_ns = row->past_harm.last_ns,
- .past_writes = row->past_harm.writes, .past_written_ns = row->past_harm.written_ns}};
+                          .past_region = row->past_harm.region,
+                          .past_first_ns = row->past_harm.first_ns,
+                          .past_last_ns = row->past_harm.last_ns,
+                          .past_writes = row->past_harm.writes,
+                          .past_written_ns = row->past_harm.written_ns}};
     emit(model, out, &event);
 }
 
@@ -187,10 +190,11 @@ static void emit_streams(const struct model *model, const struct event_sink *out
             event.u.past_stream.moved_at_ns = row->moved_at_ns;
         }
         emit(model, out, &event);
-        }
+    }
     for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->region != ROW_NONE && (row->harm.region != NULL || row->past_harm.region != NULL)) {
+        if (row->region != ROW_NONE &&
+            (row->harm.region != NULL || row->past_harm.region != NULL)) {
             emit_return(model, row, out);
         }
     }

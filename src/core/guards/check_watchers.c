@@ -203,9 +203,9 @@ static void check_watchers(struct ready_ctx *ctx)
         return;
     }
     if (ctx->standby != NULL) {
- (void)ready_need_region(ctx, ctx->standby);
- }
- ready_note_age(ctx, ctx->facts_age_ns);
+        (void)ready_need_region(ctx, ctx->standby);
+    }
+    ready_note_age(ctx, ctx->facts_age_ns);
     for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
         const struct ready_server *server = &ctx->facts->servers[i];
         if (is_in(server, ctx->primary) || is_in(server, ctx->standby)) {
@@ -214,7 +214,6 @@ static void check_watchers(struct ready_ctx *ctx)
     }
     report(ctx, &counts);
     list_memory_streams(ctx);
-    
 }
 
 const struct ready_check_def ready_check_watchers = {

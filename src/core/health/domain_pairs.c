@@ -19,12 +19,12 @@
 #include "farshore/core/mqtt.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/promoted.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/wide.h"
+#include "harm.h"
 #include "judge.h"
 #include "stream_alarms.h"
-#include "harm.h"
-#include "farshore/core/stream_limits.h"
 
 #define OVERLAP_NS (250 * NS_PER_MS) /* a leader applies a change a moment after it was accepted */
 #define START_NS (30 * NS_PER_S)     /* time for all servers of a region to list their streams */

@@ -50,7 +50,8 @@ void harm_note_consumer(const struct model *model, struct consumer_row *row,
         take_handover(model, row, event);
         return;
     }
-    if (stream->former_region == NULL && harm_last_return(stream).region == NULL && pulls->at_ns == 0) {
+    if (stream->former_region == NULL && harm_last_return(stream).region == NULL &&
+        pulls->at_ns == 0) {
         return;
     }
     bool has_moved = row->mono_ns != NEVER &&
@@ -82,13 +83,12 @@ static bool has_stopped(const struct model *model, const struct consumer_row *ro
     const struct stream_row *stream = &model->streams[row->stream];
     const struct past_harm back = harm_last_return(stream);
     const struct consumer_pulls *pulls = &row->pulls;
-    if (back.region == NULL || pulls->at_ns <= 0 || row->mono_ns == NEVER ||
-        !row->is_from_leader) {
+    if (back.region == NULL || pulls->at_ns <= 0 || row->mono_ns == NEVER || !row->is_from_leader) {
         return false;
     }
     int64_t round_ns = wide_later(ROUND_NS, judge_streams_interval(model, stream->region));
     int64_t pause_ns = wide_clamp(pulls->pause_ns, 0, PAUSE_MOST_NS);
-    
+
     bool is_at_return = time_between(pulls->at_ns, back.first_ns) <= round_ns * 3 / 2 + pause_ns &&
                         time_between(back.last_ns, pulls->at_ns) <= BLAMED_NS;
     int64_t quiet_ns = time_between(pulls->at_ns, sampled_at(model, row));

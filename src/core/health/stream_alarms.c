@@ -18,12 +18,12 @@
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/wide.h"
+#include "harm.h"
 #include "judge.h"
 #include "moved.h"
 #include "refused_writes.h"
 #include "stream_life.h"
 #include "stream_quorum.h"
-#include "harm.h"
 
 #define RUN_DELAY_NS (5 * NS_PER_S)        /* time for another process's run to become known */
 #define MOVE_SHOWN_NS (60 * NS_PER_MINUTE) /* longer only while the stream is unprotected */
@@ -354,7 +354,8 @@ static bool read_of_consumer(const struct model *model, enum alarm_kind kind,
 {
     const struct stream_row *stream = &model->streams[row->stream];
     const char *back = harm_last_return(stream).region;
- bool is_raised = kind == ALARM_WAITING ? row->is_stranded : row->pulls.is_stopped && back != NULL;
+    bool is_raised =
+        kind == ALARM_WAITING ? row->is_stranded : row->pulls.is_stopped && back != NULL;
     if (is_raised) {
         *out = alarm_of(model, stream, kind);
         out->consumer = row->name;
@@ -399,7 +400,8 @@ static bool is_raised_by(const struct model *model, enum alarm_kind kind,
     if (kind == ALARM_MOVED) {
         return row->is_move_raised && row->moved_from != NULL;
     }
-    return kind == ALARM_UNPROTECTED ? row->is_unprotected : alarms_kind_of_harm(model, row) == kind;
+    return kind == ALARM_UNPROTECTED ? row->is_unprotected
+                                     : alarms_kind_of_harm(model, row) == kind;
 }
 
 static bool read_of_stream(const struct model *model, enum alarm_kind kind,
@@ -533,10 +535,10 @@ const char *alarm_remedy(const struct alarm_view *alarm)
     static const char *const remedies[ALARM_KINDS + 1] = {
         [ALARM_TWO_WRITERS] =
             "restart the applications that hold locks there, check what they wrote, and run "
-"`farshore acknowledge`",
+            "`farshore acknowledge`",
         [ALARM_STOPPED] = "restart the consumer's application",
         [ALARM_ERASED] = "reconcile, have the publishers resend what is still missing, and run "
-"`farshore acknowledge`",
+                         "`farshore acknowledge`",
         [ALARM_UNSURE] = "compare the stream with what its clients wrote during the return",
     };
     if (alarm->cause != WRITERS_NO_CAUSE) {

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "core/health/loss.h"
 #include "core/health/origin_break.h"
 #include "core/health/stream_quorum.h"
 #include "core/util/versions.h"
@@ -16,7 +17,6 @@
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/wide.h"
 #include "plan_unseen.h"
-#include "core/health/loss.h"
 
 #define CONSUMERS_NAMED 8
 #define LENT_SUBJECT "_SOURCING."
@@ -232,7 +232,7 @@ static int64_t count_unreplicated(const struct plan_ctx *ctx, const struct plan_
     /* The origin may have accepted writes for one more polling interval after its last sample. */
     int64_t unsampled = origin->peak_per_s * (ctx->model->interval_ns / NS_PER_S + 1);
     return wide_add(wide_signed(origin->last_seq > replicated ? origin->last_seq - replicated : 0),
- wide_add(unsampled, loss_in_silence(ctx->model, origin)));
+                    wide_add(unsampled, loss_in_silence(ctx->model, origin)));
 }
 
 /* Has the tail mirror kept everything that it was offered after that sequence of its origin? */
@@ -332,8 +332,8 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
                                     reaches_back(tail, config, plan_replicated_seq(ctx, stream)));
     /* The tail mirror's state decides about a waiver, so it must not change as time passes. */
     int64_t in_silence = all < 0 || origin == NULL ? 0
-                         : stream->is_promoted ? loss_in_silence(ctx->model, origin)
-                                               : stream->loss.in_silence;
+                         : stream->is_promoted     ? loss_in_silence(ctx->model, origin)
+                                                   : stream->loss.in_silence;
     naming->has_tail_mirror = name != NULL;
     naming->tail = plan_is_saved_by_gates(ctx, stream) ? PLAN_TAIL_GATE
                    : name != NULL ? evaluate_tail(origin, tail, config, all - in_silence, sampled)

@@ -35,9 +35,9 @@ enum state_key {
     STATE_CONSUMERS,
     STATE_APPLICATIONS,
     STATE_SERVERS,
-    STATE_KUBERNETES, /* the workloads; only where Kubernetes is configured */
-    STATE_VERDICTS,   /* the history */
-    STATE_STANDBY,    /* the heartbeat of an observer that stands by */
+    STATE_KUBERNETES,   /* the workloads; only where Kubernetes is configured */
+    STATE_VERDICTS,     /* the history */
+    STATE_STANDBY,      /* the heartbeat of an observer that stands by */
     STATE_ACKNOWLEDGED, /* any process may write it, and all poll it */
     STATE_KEYS,
 };
@@ -125,9 +125,9 @@ struct state_store {
     int64_t run_ns,
         applications_ns; /* when a run was last seen to end; when to reread them; 0 never */
     struct state_want wants[STATE_KEYS];
-    int64_t acknowledged_ns; /* when that key was last polled */
+    int64_t acknowledged_ns;        /* when that key was last polled */
     enum fs_status acknowledgement; /* of our own put; ST_AGAIN until it is answered */
-    int64_t read_ns; /* earliest next read, or the last poll of the heartbeat */
+    int64_t read_ns;                /* earliest next read, or the last poll of the heartbeat */
 
     /* writing: a round puts the heartbeat, and then the other keys if they are due */
     size_t limit; /* of a value */

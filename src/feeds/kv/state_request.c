@@ -39,11 +39,11 @@
 static const char *state_key_name(enum state_key key)
 {
     static const char *const names[STATE_KEYS] = {
-        [STATE_OBSERVER] = "observer",     [STATE_STREAMS] = "streams",
-        [STATE_CONSUMERS] = "consumers",   [STATE_SERVERS] = "servers",
-        [STATE_VERDICTS] = "verdicts",     [STATE_STANDBY] = "standby",
-        [STATE_KUBERNETES] = "kubernetes", [STATE_APPLICATIONS] = "applications",
-[STATE_ACKNOWLEDGED] = "acknowledged",
+        [STATE_OBSERVER] = "observer",         [STATE_STREAMS] = "streams",
+        [STATE_CONSUMERS] = "consumers",       [STATE_SERVERS] = "servers",
+        [STATE_VERDICTS] = "verdicts",         [STATE_STANDBY] = "standby",
+        [STATE_KUBERNETES] = "kubernetes",     [STATE_APPLICATIONS] = "applications",
+        [STATE_ACKNOWLEDGED] = "acknowledged",
     };
     return names[key];
 }

@@ -207,8 +207,10 @@ void state_store_confirm_role(struct state_store *store)
 
 void state_store_acknowledge(struct state_store *store, const char *by, int64_t until_ns)
 {
-    struct state_head head = {.format = STATE_FORMAT, .at_ns = clock_wall_ns(), .started_ns = store->started_ns};
-    const struct event event = {.type = EVT_ACKNOWLEDGED, .at_ns = head.at_ns, .u.acknowledged = {by, until_ns}};
+    struct state_head head = {
+        .format = STATE_FORMAT, .at_ns = clock_wall_ns(), .started_ns = store->started_ns};
+    const struct event event = {
+        .type = EVT_ACKNOWLEDGED, .at_ns = head.at_ns, .u.acknowledged = {by, until_ns}};
     struct strbuf text;
     text_copy(head.writer, sizeof(head.writer), store->host);
     strbuf_init(&text, alloc_heap());

@@ -26,7 +26,8 @@ static void put_recovery(const struct plan_naming *naming, struct strbuf *out)
                    "keeps its name; its unreplicated messages are copied from the origin first");
         return;
     }
-    if ((has_gates && !is_emptied) || (naming->tail == PLAN_TAIL_FOLLOWING && naming->unrecoverable == 0)) {
+    if ((has_gates && !is_emptied) ||
+        (naming->tail == PLAN_TAIL_FOLLOWING && naming->unrecoverable == 0)) {
         strbuf_put(out, has_gates
                             ? "keeps its name; the gates will set its unreplicated messages aside ("
                             : "keeps its name; its tail mirror has the unreplicated messages (");

@@ -239,9 +239,11 @@ static void put_duration(const struct plan *plan, struct strbuf *out)
         const struct deleted deleted = count_deleted(plan);
         strbuf_printf(out,
                       deleted.gated == 0 ? ", which can be recovered if %s returns%s"
-                      : plan->loss.may_grow_per_s > 0 ? ", recoverable if %s has watchers, or restarts through its gates%s"
-                      : ", recoverable if %s returns through its gates%s",
-                      plan->from, deleted.count > deleted.gated ? ", except perhaps the newest" : "");
+                      : plan->loss.may_grow_per_s > 0
+                          ? ", recoverable if %s has watchers, or restarts through its gates%s"
+                          : ", recoverable if %s returns through its gates%s",
+                      plan->from,
+                      deleted.count > deleted.gated ? ", except perhaps the newest" : "");
     }
 }
 
@@ -348,11 +350,15 @@ static void add_if_alive(struct summary *summary)
     }
     if (plan->self_fence_ns > 0) {
         (void)duration_print_exact(text, plan->self_fence_ns);
-        strbuf_printf(out, "self-fencing is on: the servers of %s stop %s after they are cut off, "
-                           "provided that their watchers run", plan->from, text);
+        strbuf_printf(out,
+                      "self-fencing is on: the servers of %s stop %s after they are cut off, "
+                      "provided that their watchers run",
+                      plan->from, text);
     } else {
-        strbuf_printf(out, "no self-fencing: a cut-off %s goes on, and a lock can have two holders "
-                           "until the network heals", plan->from);
+        strbuf_printf(out,
+                      "no self-fencing: a cut-off %s goes on, and a lock can have two holders "
+                      "until the network heals",
+                      plan->from);
     }
     end_row(summary, SUMMARY_IF_ALIVE, SEV_INFO, label);
     if (count_deleted(plan).gated > 0) {
@@ -383,7 +389,8 @@ static void add_frozen(struct summary *summary)
                       plan->from);
         end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
     } else if (!verb_has(plan->verb, VERB_RECLAIMS)) {
-        strbuf_printf(&summary->text, "stop frozen or cut-off servers of %s, unless watchers run there",
+        strbuf_printf(&summary->text,
+                      "stop frozen or cut-off servers of %s, unless watchers run there",
                       plan->from);
         end_row(summary, SUMMARY_AFTERWARDS, SEV_INFO, "You must");
     }

@@ -15,7 +15,7 @@ enum summary_kind {
     SUMMARY_NAMES,      /* the fact that depends on keep_names */
     SUMMARY_IN_PHRASE,  /* a fact that a form says beside its confirmation phrase instead */
     SUMMARY_AFTERWARDS, /* what to do after the run, which NEXT repeats then */
-    SUMMARY_IF_ALIVE, /* what the silent region does if it is only cut off */
+    SUMMARY_IF_ALIVE,   /* what the silent region does if it is only cut off */
     SUMMARY_FINDING,
     SUMMARY_PASSED,
     SUMMARY_ESTIMATE,

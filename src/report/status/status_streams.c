@@ -269,7 +269,7 @@ static void json_loss(const struct status_input *in, struct json_out *out)
     json_age(out, "rpo_ms", loss.rpo_ns);
     json_bool(out, "rpo_at_least", loss.is_rpo_at_least);
     json_bool(out, "own_estimate", loss.is_own_estimate);
- json_int_or_null(out, "may_grow_per_s", is_known, loss.may_grow_per_s);
+    json_int_or_null(out, "may_grow_per_s", is_known, loss.may_grow_per_s);
     json_close(out, '}');
     put_coverage(out, model);
 }

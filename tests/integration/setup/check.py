@@ -392,7 +392,7 @@ def broken(checker, lab, say):
     api_of_rg2 = GO + UNKNOWN + WARN
     wanted = {**buckets_stop, "complete": STOP, "fresh": STOP, "lag": STOP,
               "regions": WARN + UNKNOWN, "quorum": api_of_rg2, "logins": GO + UNKNOWN,
-              "limits": GO + UNKNOWN}
+              "limits": GO + UNKNOWN, "watchers": WARN + GO + UNKNOWN}  # their connections time out during the stall
     by = None
 
     def is_stalled():
@@ -412,7 +412,7 @@ def broken(checker, lab, say):
     say.wait("all but the buckets is well again", is_healed, 120)
     lab.fault("cut", "here-rg1")
     by = checker.expect("a region out of reach", {**buckets_stop, "regions": WARN + STOP + UNKNOWN,
-                                                  "logins": UNKNOWN}, None, (2,))
+                                                  "logins": UNKNOWN, "watchers": GO + WARN}, None, (2,))
     say.check(items(by["regions"])["rg1"][0] != "GO", "rg1: %s" % (items(by["regions"])["rg1"],))
     say.check(items(by["logins"])["rg1/operator.app"][0] == "UNKNOWN", "its login is not known")
     lab.fault("heal", "here-rg1")
