@@ -195,6 +195,21 @@ static bool delivers(const struct step_ctx *ctx)
     return plan_step_value(ctx->step, PLAN_DELIVERS) != NULL;
 }
 
+/* What follows the copy itself. False, with nothing appended, if that is done. */
+static bool append_unfinished(struct step_ctx *ctx, const struct copying_state *state)
+{
+    size_t length = strlen(ctx->text);
+    const char *left =
+        state->is_record_stale || state->is_progress_stale   ? "the copy is not recorded"
+        : delivers(ctx) && state->has_holder                 ? "their stream is not deleted"
+        : reads_tail_mirror(ctx) && state->held.messages > 0 ? "the tail mirror is not purged"
+                                                             : NULL;
+    if (left != NULL) {
+        (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, "; %s yet", left);
+    }
+    return left != NULL;
+}
+
 /* Journal what is left for the run's result, and the record for a mirror that is created again. */
 static enum fs_status keep_result(struct step_ctx *ctx, const struct copying_state *state,
                                   struct err *err)
@@ -251,9 +266,7 @@ static enum step_check check_copied(struct step_ctx *ctx)
     if (status == ST_OK) {
         describe_copy(ctx, &state);
         if ((state.counts.missing > 0 && !state_of(ctx)->has_saved_refused) ||
-            state.is_record_stale || state.is_progress_stale ||
-            (delivers(ctx) && state.has_holder) ||
-            (reads_tail_mirror(ctx) && state.held.messages > 0)) {
+            append_unfinished(ctx, &state)) {
             return STEP_CHECK_NO;
         }
         status = keep_result(ctx, &state, &err);
