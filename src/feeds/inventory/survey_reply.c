@@ -121,6 +121,23 @@ static void take_streams_rehearsal(struct survey *survey, const struct nats_mess
     }
 }
 
+/* The reply is empty before 2.10, which has no responder. */
+static void take_user(struct survey_link *link, const struct nats_message *message)
+{
+    struct account_id account;
+    const struct json_span body = json_span(message->data, message->length);
+    if (account_is_from_other_server(message->data, message->length, link->server_id)) {
+        return;
+    }
+    link->has_user = true;
+    (void)json_get_text(body, "server.cluster", link->cluster, sizeof(link->cluster));
+    survey_decode_user(message->data, message->length, &link->user);
+    link->publish = survey_copy_json(link->survey->facts, permission_read(body));
+    if (account_read_user_info(message->data, message->length, &account)) {
+        link->account = account;
+    }
+}
+
 void survey_take_reply(struct survey_link *link, const struct nats_request *request,
                        const struct nats_message *message)
 {
@@ -143,17 +160,8 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
     case SURVEY_VARZ:
         take_sizes(link->survey, &tag, body);
         return;
-    case SURVEY_USER: /* empty before 2.10, which has no responder */
-        if (account_is_from_other_server(message->data, message->length, link->server_id)) {
-            return;
-        }
-        link->has_user = true;
-        (void)json_get_text(body, "server.cluster", link->cluster, sizeof(link->cluster));
-        survey_decode_user(message->data, message->length, &link->user);
-        link->publish = survey_copy_json(link->survey->facts, permission_read(body));
-        if (account_read_user_info(message->data, message->length, &account)) {
-            link->account = account;
-        }
+    case SURVEY_USER:
+        take_user(link, message);
         return;
     case SURVEY_CONNZ:
         if (account_read_connz(message->data, message->length, tag.about->server_id,

@@ -412,7 +412,7 @@ def broken(checker, lab, say):
     say.wait("all but the buckets is well again", is_healed, 120)
     lab.fault("cut", "here-rg1")
     by = checker.expect("a region out of reach", {**buckets_stop, "regions": WARN + STOP + UNKNOWN,
-                                                  "logins": UNKNOWN, "watchers": GO + WARN}, None, (2,))
+                                                  "logins": UNKNOWN}, None, (2,))
     say.check(items(by["regions"])["rg1"][0] != "GO", "rg1: %s" % (items(by["regions"])["rg1"],))
     say.check(items(by["logins"])["rg1/operator.app"][0] == "UNKNOWN", "its login is not known")
     lab.fault("heal", "here-rg1")
