@@ -223,7 +223,8 @@ class IsolationStory(Story):
     def fail_over(self):
         site, schedule = self.site, self.schedule
         self.outage = Isolation(time.time(), inside=INSIDE, is_fenced=schedule.self_fence and schedule.outage != "frozen")
-        site.cut([schedule.blocked] if schedule.outage == "one_way" else BOTH_WAYS)
+        blocked = [schedule.blocked] if schedule.outage == "one_way" else BOTH_WAYS
+        site.cut(blocked)
         if schedule.outage == "flapping":
             self.flap()
         elif schedule.outage == "frozen":
@@ -232,7 +233,7 @@ class IsolationStory(Story):
         self.responder.follow(FAILED_OVER)
         self.outage.failed_over_at = time.time()
         evidence = self.check("after the failover", "west", deferred=("bound", "lock"))  # so that the loss is known too
-        if not any(Books(evidence, entry).lacked() for entry in site.streams):
+        if "outbound" in blocked and not any(Books(evidence, entry).lacked() for entry in site.streams):
             sys.exit("the mirrors lacked nothing, so the incident proves nothing")
 
     def check_supervisor(self):
