@@ -13,11 +13,12 @@ import time
 
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
-from gate import gate
+from gate import gate, gate_command
 from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 from operator_mode import retry, write_private
 from reclaim import wait_for_return
 from restored import Gated
+from servers import die_with_parent
 
 LOG = [f"{number} " + "x" * 60000 for number in range(90)]  # three blocks of an encrypted store
 JOBS = [f"job-{number}" for number in range(10)]
@@ -110,8 +111,8 @@ def late(farshore):
         site.ask("STREAM.PURGE.LOG")
         for _ in range(2):
             site.finish("reconcile", *second, retry_on=AFTER_RESTART)
-            check("only what no run had read is added", bodies(site, "LOG") == LOG[second_seq - 1:first_seq - 1] and bodies(site, "JOBS") == left,
-                  (len(bodies(site, "LOG")), bodies(site, "JOBS")))
+            got = bodies(site, "LOG"), bodies(site, "JOBS")
+            check("only what no run had read is added", got == (LOG[second_seq - 1:first_seq - 1], left), (len(got[0]), got[1]))
         status = site.json("status")
         check("the late reconcile raises nothing", status["next"]["step"] in ("nothing", "move-leader", advice["step"]), status["next"])
         text = " ".join(site.farshore("plan", "reconcile").stdout.split())
@@ -158,8 +159,9 @@ def interest(farshore):
         fail_over(site, write)
         check("the server passes its gate", gate(site, "east-n1").returncode == 0)
         wait_for_return(site)
-        site.children.append(subprocess.Popen([site.program, "--config", site.config, "gate", "watch", "--region", "east", "--name", "east-n1",
-                                               "--store", os.path.join(site.dir, "east-n1")], env=site.env))
+        watch = gate_command(site, "east-n1")
+        watch.insert(watch.index("gate") + 1, "watch")
+        site.children.append(subprocess.Popen(watch, env=site.env, preexec_fn=die_with_parent))
         retry("the watcher's folder", lambda: not site.plan("reconcile", retry_on=AFTER_RESTART)["tails"][0]["awaits_import"])
         result = site.act("reconcile", retry_on=AFTER_RESTART)
         check("the run counts the finished messages", "4 left out, their consumers had acknowledged" in json.dumps(result)
