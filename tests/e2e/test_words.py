@@ -24,8 +24,9 @@ class Words(unittest.TestCase):
     def test_help_is_complete_and_the_man_page_says_the_same(self):
         """Each option and sentence of every help is in the man page."""
         commands = re.findall(r"^  farshore ([a-z]+)", run("help").stdout, flags=re.M)
-        self.assertEqual(commands, ["wall", "setup", "observe", "notify", "status", "check", "plan", "run", "approve", "acknowledge", "keep",
-                                    "gate", "lab", "drill", "replay", "verify", "export", "config", "keymap", "theme", "completion", "help"])
+        self.assertEqual(commands, ["wall", "setup", "observe", "notify", "status", "check", "plan", "run", "approve", "acknowledge",
+                                    "keep", "gate", "lab", "drill", "replay", "verify", "export", "config", "keymap", "theme",
+                                    "completion", "help"])
         for command in commands:
             self.assertEqual(run(command, "--help").stdout, run("help", command).stdout)
         done = subprocess.run([os.path.join(SOURCE, "scripts", "man.py"), PROGRAM, "--check"], capture_output=True, text=True,
