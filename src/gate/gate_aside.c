@@ -59,7 +59,7 @@ static bool exists(const char *path)
     return lstat(path, &info) == 0;
 }
 
-/* A folder on another file system, behind a symbolic link, stays there: beside the folder that the
+/* A folder that a symbolic link puts on another file system stays there: beside the folder that the
  * server lists, under a hidden name. */
 static bool hide_and_point(const char *from, const char *to)
 {

@@ -44,7 +44,7 @@ enum fs_status gate_links_open(struct gate_links *links, const struct gate_store
                                struct err *err);
 void gate_links_close(struct gate_links *links);
 
-/* False once somebody has deleted the links' folder. */
+/* False once the links' folder has been deleted. */
 bool gate_links_exist(const struct gate_links *links);
 
 /* Compare a file or folder with its links. path is below the root; "" is everything. */

@@ -3,7 +3,7 @@
  * on proof of one, or when its lease ends.
  *
  * How:   one small request a second shows that another region responds through this one. After any
- *        gap the watcher is in doubt, and asks what the gate asks until the answer is complete.
+ *        gap, the watcher asks what the gate asks until the answer is complete.
  * Rules: the server gets a signal only on evidence from replies, so a watcher that cannot log in does
  *        nothing. The store is set aside while the server is stopped, and the kill follows, because a
  *        supervisor may start the server again at once and without the gate.
@@ -52,7 +52,7 @@ struct watcher {
     pid_t pid;               /* 0: no server was found */
     int64_t lease_ns;        /* when the lease last began */
 
-    bool is_in_doubt, has_acted; /* has_acted: since the doubt began */
+    bool is_unchecked, has_acted; /* has_acted: since the last check that found no failover */
     struct gate_replies replies;
     int64_t round_ns; /* when the open round began; 0 if none is open */
     int64_t round_limit_ns, next_round_ns;
@@ -71,7 +71,7 @@ static void find_server(struct watcher *watcher)
     if (watcher->pid == 0) {
         return;
     }
-    watcher->is_in_doubt = true;
+    watcher->is_unchecked = true;
     watcher->lease_ns = clock_mono_ns();
     if (watcher->report.server[0] == '\0') {
         (void)gate_read_server_name(watcher->pid, watcher->report.server, WATCHER_NAME_BYTES);
@@ -181,7 +181,7 @@ static void end_round(struct watcher *watcher, int64_t now_ns)
         restart_server(watcher);
     } else if (!is_stale && is_complete && contact->since_ns <= watcher->round_ns &&
                now_ns - contact->relayed_ns < GATE_PROOF_NS) {
-        watcher->is_in_doubt = watcher->has_acted = false;
+        watcher->is_unchecked = watcher->has_acted = false;
     }
     bool is_slow = !is_complete && gate_replies_count_others(replies) > 0;
     watcher->round_limit_ns = !is_slow ? FIRST_ROUND_NS
@@ -195,20 +195,20 @@ static void end_round(struct watcher *watcher, int64_t now_ns)
     forget_store(watcher);
 }
 
-static void resolve_doubt(struct watcher *watcher, int64_t now_ns)
+static void look_for_failover(struct watcher *watcher, int64_t now_ns)
 {
     const struct gate_contact *contact = gate_query_contact(watcher->query);
     if (now_ns - contact->relayed_ns >= GATE_PROOF_NS) {
-        watcher->is_in_doubt = true;
+        watcher->is_unchecked = true;
     }
     if (watcher->round_ns != 0 && (gate_replies_are_complete(&watcher->replies, false) ||
                                    now_ns >= watcher->round_ns + watcher->round_limit_ns)) {
         end_round(watcher, now_ns);
-    } else if (watcher->round_ns == 0 && watcher->is_in_doubt &&
+    } else if (watcher->round_ns == 0 && watcher->is_unchecked &&
                now_ns - contact->replied_ns < URGENT_STEP_NS && now_ns >= watcher->next_round_ns) {
         begin_round(watcher, now_ns);
     }
-    if (!watcher->is_in_doubt) {
+    if (!watcher->is_unchecked) {
         gate_linker_prove(watcher->linker, contact->relayed_ns);
     }
 }
@@ -232,7 +232,7 @@ static void check_lease(struct watcher *watcher, int64_t now_ns)
     const struct gate_options *options = watcher->options;
     const struct gate_contact *contact = gate_query_contact(watcher->query);
     char lease[DURATION_TEXT_BYTES];
-    bool is_marked = watcher->is_in_doubt && gate_is_marked_fenced(&watcher->store);
+    bool is_marked = watcher->is_unchecked && gate_is_marked_fenced(&watcher->store);
     if (is_marked && now_ns - contact->replied_ns < URGENT_STEP_NS) {
         gate_mark_fenced(&watcher->store, false);
         is_marked = false;
@@ -322,7 +322,7 @@ static void take_step(struct watcher *watcher)
 {
     const struct gate_contact *contact = gate_query_contact(watcher->query);
     int64_t began_ns = clock_mono_ns();
-    bool is_calm = !watcher->is_in_doubt && began_ns - contact->relayed_ns < 3 * CALM_STEP_NS / 2;
+    bool is_calm = !watcher->is_unchecked && began_ns - contact->relayed_ns < 3 * CALM_STEP_NS / 2;
     if (began_ns >= watcher->connect_ns) {
         gate_query_connect(watcher->query);
         (void)malloc_trim(0);
@@ -338,8 +338,8 @@ static void take_step(struct watcher *watcher)
     while (now_ns < end_ns) {
         gate_query_wait(watcher->query, end_ns, watcher->round_ns != 0 ? &watcher->replies : NULL);
         now_ns = clock_mono_ns();
-        resolve_doubt(watcher, now_ns);
-        if (!watcher->is_in_doubt && contact->relayed_ns >= began_ns) {
+        look_for_failover(watcher, now_ns);
+        if (!watcher->is_unchecked && contact->relayed_ns >= began_ns) {
             end_ns = began_ns + CALM_STEP_NS;
         }
     }
@@ -353,7 +353,7 @@ enum fs_status gate_watch(const struct gate_options *options,
 {
     struct watcher watcher = {.options = options,
                               .report.self_fence_ns = options->config->gate.self_fence_ns,
-                              .is_in_doubt = true,
+                              .is_unchecked = true,
                               .round_limit_ns = FIRST_ROUND_NS};
     text_copy(watcher.report.region, WATCHER_NAME_BYTES, options->region);
     text_copy(watcher.report.server, WATCHER_NAME_BYTES,

@@ -147,7 +147,7 @@ static bool fits_queue_stays(const struct step_region *region)
 }
 
 /* Held tail mirrors and set-aside folders outlast a reconcile. Only its run shows one, and only the
- * records show that it has not read everything. */
+ * records show that it read only a part. */
 static bool fits_held(const struct step_region *region)
 {
     bool is_due = region->held.count + region->set_aside.count > 0 && !region->now->is_reconciled;

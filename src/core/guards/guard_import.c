@@ -32,7 +32,7 @@ const struct guard guard_imported = {
     .accepts = "that messages stay missing until their folders are imported",
     .remedy =
         "Start the watcher of each returned server, or give the file of its `farshore gate "
-        "export` with --import. Or go on with --waive G48: `farshore run reconcile` can still "
+        "export` with --import. Or continue with --waive G48: `farshore run reconcile` can still "
         "import the folders, until the next failover.",
     .go = "No folder is left to import. Nothing is printed.",
     .warn = "The failover counted on gates, and the folders of a stream's replicas were not all "

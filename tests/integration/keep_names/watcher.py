@@ -105,11 +105,13 @@ def releases(farshore):
             check("the report counts them", report_of(site)["held_bytes"] > 400000, report_of(site))
         retry("their release once no failover is found", are_equal)
         site.ask("STREAM.DELETE.SMALL")
-        retry("the release of a deleted stream", lambda: not glob.glob(os.path.join(site.dir, EAST, "set-aside/**/SMALL"), recursive=True))
+        retry("the release of a deleted stream",
+              lambda: not glob.glob(os.path.join(site.dir, EAST, "set-aside/**/SMALL"), recursive=True))
         shutil.rmtree(os.path.join(site.dir, EAST, "set-aside"))
         retry("new links after the folder's deletion", lambda: blocks(site, "set-aside/links/now", "ORDERS"))
         watcher.terminate()
-        check("the watcher ends on SIGTERM, and its server never got a signal", watcher.wait(30) == 0 and site.servers.running[EAST].poll() is None)
+        check("the watcher ends on SIGTERM, and its server never got a signal",
+              watcher.wait(30) == 0 and site.servers.running[EAST].poll() is None)
         check("it leaves no links behind", not blocks(site, "set-aside/links/now", "ORDERS"))
 
 
@@ -171,7 +173,8 @@ def self_fence(farshore):
         fencing = with_config(site, gate={"self_fence": "3s"})
         watch(site, EAST, *fencing)
         watch(site, "west-n1", *fencing)
-        retry("both watchers", lambda: all(os.path.isdir(os.path.join(site.dir, name, "set-aside/links/now")) for name in (EAST, "west-n1")))
+        retry("both watchers",
+              lambda: all(os.path.isdir(os.path.join(site.dir, name, "set-aside/links/now")) for name in (EAST, "west-n1")))
         with frozen(site.servers.running["arbiter-n1"], site.servers.running["west-n1"]):
             check("a cut-off primary is stopped", site.servers.running.pop(EAST).wait(60) == -signal.SIGKILL)
             site.servers.start(EAST)
@@ -195,9 +198,10 @@ def misconfigured(farshore):
     with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
         fence = {"self_fence": "2s"}
         no_system = {"tls": {"ca": site.ca}, "view": {"creds_file": site.accounts["SHOP"].creds}}
-        for options, problem in (((*with_config(site, gate=fence, nats=no_system),), "not in the system account"),
-                                 ((*with_config(site, gate=fence), "--region", "west"), "correct --region"),
-                                 ((*with_config(site, gate=fence), "--pid-file", os.path.join(site.dir, "missing")), "no nats-server process")):
+        fencing = with_config(site, gate=fence)
+        for options, problem in ((with_config(site, gate=fence, nats=no_system), "not in the system account"),
+                                 ((*fencing, "--region", "west"), "correct --region"),
+                                 ((*fencing, "--pid-file", os.path.join(site.dir, "missing")), "no nats-server process")):
             watcher = watch(site, EAST, *options)
             retry(f"the warning {problem!r}", lambda problem=problem: problem in log_of(site, EAST))
             with frozen(*others(site)):
@@ -228,7 +232,8 @@ def unchecked_start(farshore):
 def survivors(farshore):
     """One region is dead, and the quorum needs the server that restarts in the other."""
     with Deployment(farshore, origins=ORDERS, has_tails=False, servers=2) as site:
-        for dead, names, reason in (("west", ["east-n2"], "needs it for a quorum"), ("east", ["west-n1", "west-n2"], "has a mirror in another")):
+        for dead, names, reason in (("west", ["east-n2"], "needs it for a quorum"),
+                                    ("east", ["west-n1", "west-n2"], "has a mirror in another")):
             site.lose(dead)
             for name in names:
                 site.servers.signal(name, TERM)
@@ -255,7 +260,8 @@ def other_stores(farshore):
         os.chmod(store, 0o555)
         stack.callback(os.chmod, store, 0o755)
         done = gate(site, EAST)
-        check("the gate sets the stream aside", done.returncode == 0 and "is now in " + store + "/jetstream/.set-aside" in done.stdout, done)
+        check("the gate sets the stream aside",
+              done.returncode == 0 and "is now in " + store + "/jetstream/.set-aside" in done.stdout, done)
         site.start("east")
         site.wait_for_meta_leader()
         site.finish("reconcile", *export(site), retry_on=AFTER_RESTART)
