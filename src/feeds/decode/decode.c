@@ -170,7 +170,8 @@ static void read_server(struct json_reader *in, void *target)
         in->has_failed = true; /* stops the reader: the rest may be megabytes */
         return;
     }
-    envelope->is_wanted = true;
+    envelope->is_wanted = context->is_current == NULL ||
+                          context->is_current(context->wanted_context, &result->server);
     put_server(&envelope->decode);
 }
 

@@ -39,6 +39,8 @@ struct decode_context {
     void *origin_context;
     /* Filters a server's reply before the sink gets any of it. NULL accepts all. */
     bool (*is_wanted)(void *context, const struct jsz_server *server);
+    /* The same for its body alone, so that the server still counts as alive. */
+    bool (*is_current)(void *context, const struct jsz_server *server);
     void *wanted_context;
     /* Replaces the server's cluster by its region, where that is a tag or a single server; false if
      * it is in no region, and so unwanted. NULL: the cluster is the region. */

@@ -290,6 +290,8 @@ bool feed_on_result(void *context, const struct nats_result *result);
 
 /* feed_seen.c: any thread */
 bool feed_is_new_push(struct nats_feed *feed, const char *server_id, uint64_t seq);
+/* False if the server has since listed its streams on another route, as when a network heals. */
+bool feed_is_latest_listing(void *feed, const struct jsz_server *server);
 bool feed_is_new_advisory(struct nats_feed *feed, uint64_t identity);
 void feed_add_origin(struct nats_feed *feed, const char *account, const char *stream);
 bool feed_is_origin(void *feed, const char *account, const char *stream);

@@ -69,6 +69,10 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
         .asked_leaders_only = request.is_leaders_only,
         .asked_consumers = request.has_consumers,
         .keeps_raw = !request.is_leaders_only,
+        .is_current = request.kind == ASK_STREAMS || request.kind == ASK_CONFIGS
+                          ? feed_is_latest_listing
+                          : NULL,
+        .wanted_context = feed,
         .is_origin = feed_is_origin,
         .origin_context = feed,
         .place = feed_place_server,

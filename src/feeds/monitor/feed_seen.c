@@ -15,13 +15,10 @@
 #define ORIGINS_MIN 64
 #define ORIGINS_MAX 65536
 
-/*
- * A server numbers its messages: an equal or lower number is a duplicate from another connection.
- */
-bool feed_is_new_push(struct nats_feed *feed, const char *server_id, uint64_t seq)
+/* A server numbers its messages. Returns the highest number before this one; 0 if there is none. */
+static uint64_t note_number(struct nats_feed *feed, uint64_t series, uint64_t seq)
 {
-    uint64_t hash = hash_finish(hash_text(HASH_SEED, server_id)) | 1;
-    bool is_new = true;
+    uint64_t hash = hash_finish(series) | 1, before = 0;
     pthread_mutex_lock(&feed->mutex);
     for (size_t i = 0; i < FEED_PUSHERS; i++) {
         struct pusher *pusher = &feed->pushers[(hash + i) % FEED_PUSHERS];
@@ -30,8 +27,8 @@ bool feed_is_new_push(struct nats_feed *feed, const char *server_id, uint64_t se
             break;
         }
         if (pusher->server == hash) {
-            is_new = seq > pusher->seq;
-            pusher->seq = is_new ? seq : pusher->seq;
+            before = pusher->seq;
+            pusher->seq = seq > before ? seq : before;
             break;
         }
         if (i + 1 == FEED_PUSHERS) { /* full of dead servers' ids: start over */
@@ -39,7 +36,20 @@ bool feed_is_new_push(struct nats_feed *feed, const char *server_id, uint64_t se
         }
     }
     pthread_mutex_unlock(&feed->mutex);
-    return is_new;
+    return before;
+}
+
+/* An equal or lower number is a duplicate from another connection. */
+bool feed_is_new_push(struct nats_feed *feed, const char *server_id, uint64_t seq)
+{
+    uint64_t before = note_number(feed, hash_text(HASH_SEED, server_id), seq);
+    return before == 0 || seq > before;
+}
+
+bool feed_is_latest_listing(void *feed, const struct jsz_server *server)
+{
+    uint64_t series = hash_text(hash_text(HASH_SEED, "streams"), server->id);
+    return server->seq >= note_number(feed, series, server->seq);
 }
 
 bool feed_is_new_advisory(struct nats_feed *feed, uint64_t identity)

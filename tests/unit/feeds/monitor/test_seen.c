@@ -36,6 +36,17 @@ static void a_push_counts_once_however_many_ways_it_came(void **state)
     assert_true(feed_is_new_push(feed, "NA", 6));
 }
 
+/* Its older sequences would look like a stream that was reset. */
+static void a_listing_that_a_later_one_has_overtaken_is_not_the_latest(void **state)
+{
+    struct nats_feed *feed = *state;
+    assert_true(feed_is_new_push(feed, "NA", 9));
+    assert_true(feed_is_latest_listing(feed, &(struct jsz_server){.id = "NA", .seq = 7}));
+    assert_false(feed_is_latest_listing(feed, &(struct jsz_server){.id = "NA", .seq = 6}));
+    assert_true(feed_is_latest_listing(feed, &(struct jsz_server){.id = "NB", .seq = 1}));
+    assert_true(feed_is_latest_listing(feed, &(struct jsz_server){.id = "NA", .seq = 8}));
+}
+
 static void more_servers_than_places_begin_anew(void **state)
 {
     struct nats_feed *feed = *state;
@@ -92,6 +103,7 @@ int main(void)
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         CASE(a_push_counts_once_however_many_ways_it_came),
+        CASE(a_listing_that_a_later_one_has_overtaken_is_not_the_latest),
         CASE(more_servers_than_places_begin_anew),
         CASE(an_advisory_counts_once_and_one_without_identity_always),
         CASE(a_complaint_is_said_once),
