@@ -338,6 +338,19 @@ static bool is_harmless(void *context, struct json_span seen)
            (moved.length == 0 || json_is_text(moved, "state", "FENCED"));
 }
 
+/* The servers cannot list the streams while one that its watcher has restarted catches up. */
+static enum fs_status audit_returned(struct drill *drill, struct json_span *audit, struct err *err)
+{
+    int64_t until_ns = clock_mono_ns() + MIRRORS_NS;
+    enum fs_status status = drill_lab(drill, "audit", audit, err);
+    while (status == ST_IO && clock_mono_ns() < until_ns) {
+        err_reset(err);
+        drill_pause(&drill->runner, BETWEEN_NS);
+        status = drill_lab(drill, "audit", audit, err);
+    }
+    return status;
+}
+
 static enum fs_status reconnect(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     struct drill_messages *messages = &drill->report->messages;
@@ -349,7 +362,7 @@ static enum fs_status reconnect(struct drill *drill, struct drill_phase *phase, 
                  ? drill_await(&drill->runner, "the old region is not OK, or has its old streams",
                                is_harmless, drill, HEAL_NS, err)
                  : status;
-    status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
+    status = status == ST_OK ? audit_returned(drill, &audit, err) : status;
     if (status != ST_OK) {
         return status;
     }
