@@ -47,6 +47,8 @@ struct step_view {
     const char *run;    /* the run to resume, or NULL */
     const char *plan;   /* else the verb that its text names, or NULL */
     const char *setup;  /* else the option of `farshore setup` that does it, or NULL */
+    bool
+        acknowledges; /* else its command is `farshore acknowledge`, after what its text asks for */
     bool is_returning;  /* there is nothing to run, but `plan return` shows the progress */
     bool is_for_later;  /* its command can run only after what its text asks for */
     bool has_to;        /* its command needs --to with the region */

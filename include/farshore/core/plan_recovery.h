@@ -16,7 +16,7 @@
 /* Named values of COPY steps. */
 #define PLAN_RECORDED_IN "recorded_in" /* the mirror whose metadata has the record of the tail */
 #define PLAN_IMPORTS                                                                               \
-    "imports" /* [{its source, last_seq, replicas, gaps}]: read these, not `stream` */
+    "imports" /* [{its source, last_seq, replicas, gaps, written}]: read these, not `stream` */
 #define PLAN_CONTINUED "continued" /* the next step reads the tail mirror, and reports the loss */
 #define PLAN_DELIVERS "delivers"   /* `stream` keeps refused messages: read those, then delete it */
 
@@ -43,6 +43,10 @@ bool plan_import_needs_fetch(struct json_span folders, struct json_span folder);
 
 /* The most messages in one such folder; 0 if nothing is to be fetched. folders may be NULL. */
 uint64_t plan_import_unfetched(const char *folders);
+
+/* Follows the name of a bucket whose folders have messages from after the failover. */
+#define PLAN_TWO_WRITERS                                                                           \
+    " stored writes in both regions after the failover, so a lock may have had two holders"
 
 /* What will still be missing after a plan or a step. */
 struct plan_recovery {

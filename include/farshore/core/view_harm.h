@@ -15,7 +15,7 @@
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
 
-/* The worst is last. Snapshots store the names. */
+/* Up to HARM_WRITES, each is worse than the one before. Snapshots store the names. */
 enum harm_state {
     HARM_NONE,          /* the stream was not failed over, or its old region is still away */
     HARM_NO_STALE_COPY, /* the return was watched, and no server listed the old stream */
@@ -24,6 +24,7 @@ enum harm_state {
     HARM_UNKNOWN,       /* the stale copy was seen too briefly */
     HARM_AMBIGUOUS,     /* the stale copy grew, but the server itself writes to such a stream */
     HARM_WRITES,        /* the stale copy accepted writes */
+    HARM_RECOVERED,     /* it accepted writes, and a reconcile has copied them from its folders */
     HARM_STATES,
 };
 extern const struct name_table names_harm_state; /* "NOT WATCHED" */
@@ -32,7 +33,7 @@ struct harm_view {
     enum harm_state state;
     const char *account, *stream;
     const char *region; /* that returned */
-    int64_t writes;     /* at least so many; -1 unless the state is HARM_WRITES */
+    int64_t writes;     /* at least so many; -1 unless HARM_WRITES or HARM_RECOVERED */
     int64_t back_at_ns; /* UTC; 0 unknown */
 };
 

@@ -145,6 +145,11 @@ static void describe_copy(struct step_ctx *ctx, const struct copying_state *stat
                        state->boundary.seq);
     }
     append_loss(ctx, &state->recovery);
+    if (state->goal.written_ns > 0 && plan_step_value(ctx->step, PLAN_IMPORTS) != NULL) {
+        size_t length = strlen(ctx->text);
+        (void)snprintf(ctx->text + length, sizeof(ctx->text) - length,
+                       "; BUT the bucket" PLAN_TWO_WRITERS);
+    }
 }
 
 /* Warn about messages that were already missing at the promotion; those are not copied. */

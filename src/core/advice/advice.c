@@ -71,6 +71,8 @@ void step_command(const struct step_view *step, char out[ADVICE_BYTES])
         line_add(out, ADVICE_BYTES, verb);
     } else if (step->setup != NULL) {
         LINE_ADD(out, ADVICE_BYTES, "setup ", step->setup);
+    } else if (step->acknowledges) {
+        line_add(out, ADVICE_BYTES, "acknowledge");
     }
     if (step->run == NULL && (step_names_from(step) || step->has_to) && step->region != NULL) {
         LINE_ADD(out, ADVICE_BYTES, step->has_to ? " --to " : " --from ",

@@ -151,6 +151,7 @@ void step_text_harm(const struct step_region *region, struct step_view *out)
     const struct situation *now = region->now;
     char text[ALARM_TEXT_BYTES];
     enum alarm_kind kind = now->alarms.worst;
+    out->acknowledges = alarm_can_be_acknowledged(&now->alarms.first[kind]);
     alarms_print_brief(text, &now->alarms, kind);
     LINE_ADD(out->text, ADVICE_BYTES, text, ": ", alarm_remedy(&now->alarms.first[kind]));
     alarm_print(text, &now->alarms.first[kind], now->alarms.counts[kind] - 1);

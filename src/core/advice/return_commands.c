@@ -295,13 +295,13 @@ static void put_kubernetes(const struct command_ctx *ctx)
 
 /* ---- with gates ---- */
 
-/* Export from each server in $servers; `export` is the command for the server $s. */
+/* Export from each server in $unwatched; `export` is the command for the server $s. */
 static void put_exports(const struct command_ctx *ctx, const char *export)
 {
     if (!return_has_exports(&ctx->view)) {
         return;
     }
-    PUT(ctx, "bad=; set --\nfor s in $servers; do\n    ", export, " > $s.jsonl\n",
+    PUT(ctx, "bad=; set --\nfor s in $unwatched; do\n    ", export, " > $s.jsonl\n",
         "    case $? in\n"
         "    0) set -- \"$@\" --import $s.jsonl ;;\n"
         "    1) echo \"NO EXPORT FROM $s: right only if it set no stream aside\" ;;\n"
@@ -311,14 +311,19 @@ static void put_exports(const struct command_ctx *ctx, const char *export)
         IF_NO_FAILURES "farshore plan reconcile \"$@\"\n");
 }
 
-/* A restart also sends a server that still runs through its gate. */
+/*
+ * A watcher stops its own server and sends its messages, so only the other servers need a restart,
+ * which sends them through their gates, and an export. A silent region does not say which they are.
+ */
 static void put_gated(const struct command_ctx *ctx, enum return_host host)
 {
+    if (host == RETURN_SYSTEMD || return_has_exports(&ctx->view)) {
+        PUT(ctx, ": list the servers that have no watcher\nunwatched=\"\"\n");
+    }
     if (host == RETURN_KUBERNETES) {
         PUT(ctx, "ns=nats store=/data ");
         put_pods(ctx);
-        PUT(ctx, "servers=$(for i in $pods; do echo $sts-$i; done)\n"
-                 "kubectl -n $ns scale statefulset $sts --replicas=");
+        PUT(ctx, "kubectl -n $ns scale statefulset $sts --replicas=");
         strbuf_put_u64(ctx->out, ctx->view.servers);
         PUT(ctx, "\nkubectl -n $ns rollout status statefulset $sts\n");
         put_exports(ctx,
@@ -328,14 +333,16 @@ static void put_gated(const struct command_ctx *ctx, enum return_host host)
     explain_placeholders(ctx);
     PUT(ctx, "store=/var/lib/nats servers=\"");
     put_names(ctx);
-    PUT(ctx, "\"\nfor s in $servers; do ");
+    PUT(ctx, "\"\n");
     if (host == RETURN_SYSTEMD) {
-        PUT(ctx, "ssh $s sudo systemctl restart nats-server; done\n");
+        PUT(ctx, "for s in $unwatched; do ssh $s sudo systemctl restart nats-server; done\n"
+                 "for s in $servers; do ssh $s sudo systemctl start nats-server; done\n");
         put_exports(ctx, "ssh $s sudo farshore gate export --store $store");
         return;
     }
     PUT(ctx,
-        "ssh $s \"farshore gate --config /etc/farshore-gate/gate.yaml --store $store --region ",
+        "for s in $servers; do ssh $s \"pgrep -x nats-server >/dev/null && exit\n"
+        "    farshore gate --config /etc/farshore-gate/gate.yaml --store $store --region ",
         shell_word_is_plain(ctx->view.region) ? ctx->view.region : "REGION",
         " &&\n    { nohup nats-server -c /etc/nats/nats.conf >/dev/null 2>&1 & }\"; done\n");
     put_exports(ctx, "ssh $s farshore gate export --store $store");

@@ -115,11 +115,15 @@ uint64_t tail_record_add_replicas(struct tail_record *record, struct json_span f
     uint64_t unnamed = 0; /* an older export may be of any replica that was read in another way */
     for (struct json_list list = json_list(folders, ""); json_list_object(&list);) {
         char server[STREAM_NAME_BYTES];
+        int64_t written_ns = 0;
         uint64_t id = json_u64(list.item, "id");
         bool is_watched = json_get_text(list.item, "server", server, sizeof(server));
         const struct tail_replica replica = {id != 0 ? (uint32_t)(id ^ id >> 32) | 1 : 0,
                                              is_watched ? hash_server(server) : 0};
         record->replicas = larger(record->replicas, json_u64(list.item, "replicas"));
+        if (json_get_time(list.item, "written", &written_ns) && written_ns > record->written_ns) {
+            record->written_ns = written_ns;
+        }
         if (!json_is_true(list.item, "incomplete")) {
             add_replica(record, replica);
             add_replica(&exported, is_watched ? (struct tail_replica){0} : replica);
@@ -156,6 +160,7 @@ bool tail_record_parse(struct json_span object, struct tail_record *out)
         {"mirrored_first", JSON_AS_U64(struct tail_record, mirrored_first)},
         {"mirrored_last", JSON_AS_U64(struct tail_record, mirrored_last)},
         {"replicas", JSON_AS_U64(struct tail_record, replicas)},
+        {"written", JSON_AS_TIME(struct tail_record, written_ns)},
         {0}};
     *out = (struct tail_record){0};
     if (json_has(object, "after_seq") && json_decode_strict(object, fields, out) &&
@@ -216,6 +221,9 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
     if (record->mirrored_last > 0) {
         json_uint(&json, "mirrored_first", record->mirrored_first);
         json_uint(&json, "mirrored_last", record->mirrored_last);
+    }
+    if (record->written_ns > 0) {
+        json_time(&json, "written", record->written_ns);
     }
     if (record->gaps.count > 0) {
         tail_gaps_put(&record->gaps, &json);

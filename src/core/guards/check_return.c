@@ -327,7 +327,7 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
     if (strategy_erases_origins(ctx->strategy)) {
         EVIDENCE(ctx, ready_print(&good, ready_count(ctx, READY_GO) - counts->cleared), " of ",
                  ready_print(&all, counts->origins), " origins have ",
-                 counts->gated > 0 ? "gates or " : "", "a working tail mirror");
+                 counts->gated > 0 ? "gates with watchers, or " : "", "a working tail mirror");
     } else {
         EVIDENCE(ctx, "not needed: keep_names is off");
     }

@@ -69,7 +69,8 @@ static void judge_problems(struct ready_ctx *ctx, const struct ready_server *ser
     const struct ready_watcher *watcher = &server->watcher;
     struct ready_number bytes;
     if (watcher->store_problem != NULL) {
-        WARN_OF(ctx, server, "run the watcher as the server's user, with its store as --store",
+        WARN_OF(ctx, server,
+                "run the watcher as the server's user, with that server's --store and --region",
                 "its watcher cannot preserve the store: ", watcher->store_problem);
     }
     if (watcher->login_problem != NULL) {
@@ -124,8 +125,10 @@ static void judge_server(struct ready_ctx *ctx, const struct ready_server *serve
         counts->unknown++;
         break;
     case TRI_NO:
-
-        WARN_OF(ctx, server, "run `farshore gate watch` beside each server: `farshore setup gate`",
+        WARN_OF(ctx, server,
+                "run `farshore gate watch` beside each server: `farshore setup gate`; if one "
+                "already runs, read its log, and check that it logs in as the gate's user of "
+                "`farshore setup users`",
                 server->has_gate ? "has a gate, but no watcher responds" : "no watcher responds");
         break;
     case TRI_YES:

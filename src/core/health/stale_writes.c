@@ -4,18 +4,22 @@
  * Why:   the servers erase the stale copy within seconds, and nothing else records what it held.
  * How:   the stream that took the name was created after the delete. So a stale copy's message with a
  *        later time is a write after the failover, and so is every message after that one.
-  * Rules: writes are an alarm until an operator acknowledges them. The count is a lower bound. The last sequence seen before the outage is not the origin's
- *        end, because the unreplicated tail follows it: only the stale copy's leader knows the end.
+ * Rules: writes are an alarm until an operator acknowledges them, or a reconcile has recovered them.
+ *        A bucket had two writers all the same. The count is a lower bound. The last sequence seen
+ *        before the outage is not the origin's end, because the unreplicated tail follows it: only
+ *        the stale copy's leader knows the end.
  * See:   include/farshore/core/view_harm.h; tests/unit/core/harm/test_harm.c
  */
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/wide.h"
 #include "harm.h"
 #include "judge.h"
 #include "moved.h"
 #include "stream_alarms.h"
+#include "unrecovered.h"
 
 #define SHOWN_NS (60 * NS_PER_MINUTE)
 #define SAMPLED_INTERVALS 2 /* a stale copy that is listed for less was seen too briefly */
@@ -28,6 +32,7 @@ static const char *const state_names[] = {
     [HARM_UNKNOWN] = "SEEN TOO BRIEFLY",
     [HARM_AMBIGUOUS] = "WRITER UNKNOWN",
     [HARM_WRITES] = "WRITES",
+    [HARM_RECOVERED] = "WRITES RECOVERED",
 };
 const struct name_table names_harm_state = {state_names, HARM_STATES};
 
@@ -124,6 +129,9 @@ void harm_acknowledge(struct model *model, const struct evt_acknowledged *event)
 static void add_writes(struct return_harm *harm, uint64_t first_seq, uint64_t last_seq)
 {
     if (first_seq > 0 && first_seq <= last_seq) {
+        if (harm->state == HARM_RECOVERED && last_seq > harm->last_seq) {
+            harm->state = HARM_WRITES;
+        }
         bool is_earlier = harm->first_seq == 0 || first_seq < harm->first_seq;
         harm->first_seq = is_earlier ? first_seq : harm->first_seq;
         harm->last_seq = last_seq > harm->last_seq ? last_seq : harm->last_seq;
@@ -190,12 +198,28 @@ static bool is_listed(const struct model *model, const struct return_harm *harm,
            time_since(model, harm->stale_at_ns) <= MISSES * judge_streams_interval(model, region);
 }
 
+/*
+ * A gate's folder can be older than what its server wrote afterwards, so it must reach the last write
+ * that was seen. A failback removes a whole record, so the result is kept.
+ */
+static bool is_recovered(const struct model *model, const struct stream_row *row, uint32_t region)
+{
+    struct tail_record record;
+    return row->harm.state == HARM_RECOVERED ||
+           (!stream_is_bucket(row->stream) && !is_listed(model, &row->harm, region) &&
+            unrecovered_read_record(model, row, &record) && record.is_imported &&
+            record.imported_seq >= row->harm.last_seq && tail_record_state(&record) == TAIL_WHOLE &&
+            unrecovered_refused(model, row->account, row->stream) == ROW_NONE);
+}
+
 static enum harm_state state_of(const struct model *model, const struct stream_row *row,
                                 uint32_t region)
 {
     const struct return_harm *harm = &row->harm;
     if (harm_writes(harm) > 0) {
-        return may_server_write(row) ? HARM_AMBIGUOUS : HARM_WRITES;
+        return is_recovered(model, row, region) ? HARM_RECOVERED
+               : may_server_write(row)          ? HARM_AMBIGUOUS
+                                                : HARM_WRITES;
     }
     if (harm->stale_at_ns == 0) {
         return HARM_NO_STALE_COPY;
@@ -230,6 +254,21 @@ static void note_return(struct model *model, struct stream_row *row, uint32_t fo
     }
 }
 
+/* Watchers can stop a stale bucket before any sample shows it. True if only its folders show the writes. */
+static bool note_folder_writes(struct model *model, struct stream_row *row)
+{
+    struct tail_record record;
+    if (!stream_is_bucket(row->stream) || harm_writes(&row->harm) > 0 ||
+        harm_past_writes(model, row) > 0 || !unrecovered_read_record(model, row, &record) ||
+        record.written_ns <= model->acknowledged_ns || may_server_write(row)) {
+        return false;
+    }
+    keep_past(model, row,
+              &(struct past_harm){
+                  .region = row->former_region, .writes = 1, .written_ns = record.written_ns});
+    return true;
+}
+
 /* True if the log should have a line: when the alarm begins, and once more with the final count. */
 static bool evaluate_stream(struct model *model, struct stream_row *row)
 {
@@ -237,21 +276,28 @@ static bool evaluate_stream(struct model *model, struct stream_row *row)
     uint32_t former = moved_former_region(model, row);
     if (former != ROW_NONE && !coverage_is_own(row->stream)) {
         note_return(model, row, former);
+        if (note_folder_writes(model, row)) {
+            return true;
+        }
     }
     if (harm->region == NULL) {
         return false;
     }
     uint32_t region = model_find_region(model, harm->region);
+    enum harm_state before = harm->state;
+    harm->state = region != ROW_NONE ? state_of(model, row, region) : before;
+    if (harm->state == HARM_RECOVERED && before != HARM_RECOVERED && harm->is_raised) {
+        CHANGE(model, SEV_OK, "the writes to the stale copy of ", row->stream, " are recovered");
+    }
     bool is_old = time_since(model, wide_later(harm->back_at_ns, harm->stale_at_ns)) > SHOWN_NS;
     if (region == ROW_NONE || row->gone_mono_ns != NEVER || has_copy_in(model, row, region) ||
         (is_old && former == ROW_NONE)) {
         harm_end_return(model, row);
         return false;
     }
-    enum harm_state before = harm->state;
-    harm->state = state_of(model, row, region);
     harm->is_raised =
-        harm->state >= HARM_UNKNOWN && harm->stale_at_ns > model->acknowledged_ns &&
+        harm->state >= HARM_UNKNOWN && harm->state <= HARM_WRITES &&
+        harm->stale_at_ns > model->acknowledged_ns &&
         (harm->state == HARM_WRITES || time_since(model, harm->stale_at_ns) <= SHOWN_NS);
     bool has_final_count = harm->state == HARM_WRITES && !is_listed(model, harm, region) &&
                            harm->logged_writes != harm_writes(harm);
@@ -301,6 +347,7 @@ bool view_harm(const struct model *model, size_t *at, struct harm_view *out)
         const struct return_harm *harm = &row->harm;
         uint32_t former = moved_former_region(model, row);
         bool is_known = harm->region != NULL && harm->state != HARM_NONE;
+        bool has_count = harm->state == HARM_WRITES || harm->state == HARM_RECOVERED;
         bool is_missed = harm->region == NULL && !harm->is_away && former != ROW_NONE &&
                          judge_answers(model, former) && !has_copy_in(model, row, former) &&
                          !coverage_is_own(row->stream);
@@ -309,7 +356,7 @@ bool view_harm(const struct model *model, size_t *at, struct harm_view *out)
                                       .account = row->account,
                                       .stream = row->stream,
                                       .region = is_known ? harm->region : row->former_region,
-                                      .writes = harm->state == HARM_WRITES ? harm_writes(harm) : -1,
+                                      .writes = has_count ? harm_writes(harm) : -1,
                                       .back_at_ns = harm->back_at_ns};
             return true;
         }

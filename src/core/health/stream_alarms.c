@@ -536,10 +536,13 @@ const char *alarm_remedy(const struct alarm_view *alarm)
         [ALARM_TWO_WRITERS] =
             "restart the applications that hold locks there, check what they wrote, and run "
             "`farshore acknowledge`",
-        [ALARM_STOPPED] = "restart the consumer's application",
+        [ALARM_STOPPED] = "restart the consumer's application, or run `farshore acknowledge` if it "
+                          "should be idle",
         [ALARM_ERASED] = "reconcile, have the publishers resend what is still missing, and run "
                          "`farshore acknowledge`",
-        [ALARM_UNSURE] = "compare the stream with what its clients wrote during the return",
+        [ALARM_UNSURE] =
+            "compare the stream with what its clients wrote during the return, and run "
+            "`farshore acknowledge`",
     };
     if (alarm->cause != WRITERS_NO_CAUSE) {
         return "fence the loser with `farshore run fence --from LOSER --streams STREAM`; `demote` "

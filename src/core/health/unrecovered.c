@@ -30,6 +30,25 @@ uint32_t unrecovered_holder(const struct model *model, const struct stream_row *
     return marker != ROW_NONE && is_open(&model->streams[marker]) ? marker : ROW_NONE;
 }
 
+static bool read_record(const struct stream_row *holder, struct tail_record *out)
+{
+    return holder->gone_mono_ns == NEVER && holder->tail_state != TAIL_NO_RECORD &&
+           tail_record_read_any(json_span_text(holder->raw_config), out);
+}
+
+bool unrecovered_read_record(const struct model *model, const struct stream_row *stream,
+                             struct tail_record *out)
+{
+    for (uint32_t m = stream->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        if (!model->mirrors[m].is_gone &&
+            read_record(&model->streams[model->mirrors[m].stream], out)) {
+            return true;
+        }
+    }
+    uint32_t marker = moved_marker_of(model, stream);
+    return marker != ROW_NONE && read_record(&model->streams[marker], out);
+}
+
 uint32_t unrecovered_refused(const struct model *model, const char *account, const char *stream)
 {
     char name[STREAM_NAME_BYTES];

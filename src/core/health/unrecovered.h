@@ -10,6 +10,10 @@
 /* The row of the stream's mirror or home marker whose record is not whole; ROW_NONE. */
 uint32_t unrecovered_holder(const struct model *model, const struct stream_row *stream);
 
+/* Read the record of the stream's mirror or home marker. False if neither has one. */
+bool unrecovered_read_record(const struct model *model, const struct stream_row *stream,
+                             struct tail_record *out);
+
 /* The row of the stream that keeps what this one has refused; ROW_NONE. */
 uint32_t unrecovered_refused(const struct model *model, const char *account, const char *stream);
 

@@ -14,6 +14,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/mqtt.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
 #include "plan_impl.h"
@@ -106,6 +107,15 @@ static const char *find_mismatch(const struct plan_ctx *ctx, const struct plan_s
                : NULL;
 }
 
+/* The bucket that took the name was created after the failover's delete, so both were written to. */
+static bool had_two_writers(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                            const struct plan_import *folder)
+{
+    const struct stream_row *successor = row_of(ctx, stream->account, stream->origin);
+    return stream_is_bucket(stream->origin) && successor != NULL && successor->created_ns > 0 &&
+           folder->newest_ns > successor->created_ns;
+}
+
 /* List the stream's folders as a JSON array, and add what they cover to the record. */
 static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *stream,
                                 struct tail *tail, uint64_t *count)
@@ -136,6 +146,9 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
         json_uint(&out, "replicas", folder->replicas);
         if (folder->gaps.count > 0) {
             tail_gaps_put(&folder->gaps, &out);
+        }
+        if (had_two_writers(ctx, stream, folder)) {
+            json_time(&out, "written", folder->newest_ns);
         }
         json_close(&out, '}');
         if (!tail->has_record && tail->mirror == NULL && folder->after_seq > record->after_seq) {
@@ -184,6 +197,10 @@ static void add_import(struct plan_ctx *ctx, const struct plan_stream *stream, s
     plan_add_value(step, PLAN_IMPORTS, folders);
     if (tail->mirror != NULL) {
         plan_add_value(step, PLAN_CONTINUED, "true");
+    }
+    if (tail->record.written_ns > 0) {
+        plan->import_notes = JOIN(plan, plan->import_notes != NULL ? plan->import_notes : "",
+                                  stream->name, PLAN_TWO_WRITERS "\n");
     }
     if (count < tail->record.replicas) {
         char unread[256] = "";

@@ -35,6 +35,7 @@ static void text_returns(const struct status_input *in, struct strbuf *out)
     static const char *const meanings[HARM_STATES] = {
         [HARM_NO_STALE_COPY] = "no stale copy was seen",
         [HARM_NO_WRITE] = "none until the last sample",
+        [HARM_RECOVERED] = "recovered by a reconcile",
         [HARM_NOT_WATCHED] = "unknown: the return was not watched",
         [HARM_UNKNOWN] = "unknown: the stale copies were seen too briefly",
         [HARM_AMBIGUOUS] = "unknown: the new messages may be the server's own",
@@ -50,9 +51,9 @@ static void text_returns(const struct status_input *in, struct strbuf *out)
         view_region(in->model, i, &region);
         for (size_t at = 0; view_harm(in->model, &at, &harm);) {
             bool is_here = text_equal(harm.region, region.name);
+            bool is_counted = is_here && harm.state == HARM_WRITES;
             streams[harm.state] += is_here ? 1 : 0;
-            writes +=
-                is_here && harm.writes > 0 && harm.writes <= INT64_MAX - writes ? harm.writes : 0;
+            writes += is_counted && harm.writes <= INT64_MAX - writes ? harm.writes : 0;
         }
         for (unsigned state = HARM_STATES; state-- > HARM_NO_STALE_COPY;) {
             char count[NUMBER_TEXT_BYTES];

@@ -43,15 +43,7 @@ def restart_server(responder, step, line):
     return line
 
 
-def acknowledge_harm(responder, step, line):
-    """The auditor judges the harm itself, from the ledger."""
-    if not line and (advice := re.search(r"`(farshore acknowledge[^`]*)`", step["text"])):
-        responder.site.note("NEXT: " + step["text"])
-        return advice[1]
-    return line
-
-
-CHORES = (import_exports, restart_server, acknowledge_harm)  # each gets NEXT and its command, and returns the command to paste
+CHORES = (import_exports, restart_server)  # each gets NEXT and its command, and returns the command to paste
 
 
 class Responder:

@@ -116,9 +116,11 @@ def check_watchers(site):
 def check_commands(site, commands):
     """Pastes them into a shell in which `gate export` ends with each of its exit codes."""
     for host, text in commands.items():
-        for code, wanted in ((0, "plan reconcile --import "), (1, "NO EXPORT FROM"), (2, "NOTHING RECONCILED")):
+        for unwatched, code, wanted in (("", 2, "plan reconcile\n"), ("east-n1", 0, "plan reconcile --import "),
+                                        ("east-n1", 1, "NO EXPORT FROM"), ("east-n1", 2, "NOTHING RECONCILED")):
+            script = text.replace('unwatched=""', f'unwatched="{unwatched}"')
             tools = "".join(f'{tool}() {{ case "$*" in *export*) return {code};; esac; }}\n' for tool in ("ssh", "kubectl"))
-            done = subprocess.run(["sh"], input=tools + 'farshore() { echo "$*"; }\n' + text, cwd=site.dir,
+            done = subprocess.run(["sh"], input=tools + 'farshore() { echo "$*"; }\n' + script, cwd=site.dir,
                                   capture_output=True, text=True, check=False)
             check(f"{host}: export exits with {code}", wanted in done.stdout and ("--import" in done.stdout) == (code == 0), done)
 

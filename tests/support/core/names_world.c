@@ -223,7 +223,7 @@ void reclaim_name(unsigned seconds)
 }
 
 /* KV_LOCKS and its mirror, as the same failover left them, and its old self in rg1. */
-static void add_failed_over_bucket(void)
+void add_failed_over_bucket(void)
 {
     streams[EXTRA] = streams[RECLAIMED];
     streams[EXTRA_STALE] = streams[ORIGIN];

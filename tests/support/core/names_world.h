@@ -66,6 +66,9 @@ void post_run(const char *verb, enum act_state state, const char *const *steps);
 void promote_mirror(unsigned seconds);
 void reclaim_name(unsigned seconds);
 
+/* KV_LOCKS as a failover has left it, in the EXTRA slots. */
+void add_failed_over_bucket(void);
+
 /* A failover and a return in which ORDERS takes 14 writes, KV_LOCKS takes 2, and a consumer stops. */
 void play_harmful_return(void);
 

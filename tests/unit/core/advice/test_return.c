@@ -360,7 +360,9 @@ static void with_gates_the_servers_start_in_any_order(void **state)
     promote();
     says(return_advice, "in any order");
     says(return_text, "frozen or cut off");
-    commands_say(RETURN_SYSTEMD, "do ssh $s sudo systemctl restart nats-server; done\n");
+    commands_say(RETURN_SYSTEMD,
+                 "$unwatched; do ssh $s sudo systemctl restart nats-server; done\n");
+    commands_say(RETURN_SYSTEMD, "$servers; do ssh $s sudo systemctl start nats-server; done\n");
     commands_say(RETURN_PROCESSES, "--region rg1 &&");
     start_one(0);
     start_one(1);

@@ -3,8 +3,10 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/core/handover.h"
 #include "farshore/core/view_harm.h"
 #include "support/core/names_world.h"
@@ -225,6 +227,80 @@ static void a_demote_ends_the_report_but_not_the_alarm(void **state)
     expect_alarm_until_acknowledged();
 }
 
+#define RECORDED(members)                                                                          \
+    ",\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\"}\",\"farshore.tail\":"        \
+    "\"{\\\"after_seq\\\":107,\\\"reconciled\\\":true" members "}\"}"
+#define READ_TO(seq) ",\\\"gates\\\":true,\\\"imported_seq\\\":" #seq
+#define ALL_REPLICAS ",\\\"imported\\\":true"
+
+static void only_a_whole_reconcile_ends_the_alarm(void **state)
+{
+    static const char *const partial[] = {
+        RECORDED(",\\\"mirrored_first\\\":108,\\\"mirrored_last\\\":157"), /* no folders */
+        RECORDED(READ_TO(157)),
+        RECORDED(READ_TO(156) ALL_REPLICAS), /* the server wrote on after its gate */
+        RECORDED(READ_TO(157) ALL_REPLICAS ",\\\"gaps\\\":[{\\\"first\\\":152,\\\"last\\\":152}]"),
+    };
+    (void)state;
+    fail_over();
+    return_and_write();
+    for (size_t i = 0; i < sizeof(partial) / sizeof(*partial); i++) {
+        streams[MIRROR].more = partial[i];
+        pass(2);
+        assert_int_equal(alarms().counts[ALARM_ERASED], 1);
+    }
+    streams[MIRROR].more = RECORDED(READ_TO(157) ALL_REPLICAS);
+    pass(2);
+    assert_int_equal(alarms_of_writes(), 0);
+    start_with_handover(2);
+    assert_int_equal(harm().state, HARM_RECOVERED);
+    streams[MIRROR].more = HOME_RG1; /* a failback removes the record */
+    pass(2);
+    streams[RECLAIMED].servers = RG1;
+    streams[RECLAIMED].leader = 0;
+    pass(10);
+    start_with_handover(2);
+    assert_int_equal(alarms_of_writes(), 0);
+}
+
+static void a_reconcile_does_not_undo_two_writers(void **state)
+{
+    (void)state;
+    play_harmful_return();
+    streams[EXTRA_MIRROR].more = RECORDED(READ_TO(9999) ALL_REPLICAS);
+    pass(2);
+    assert_int_equal(alarms().counts[ALARM_TWO_WRITERS], 1);
+}
+
+static void a_bucket_s_folders_show_two_writers_that_no_sample_did(void **state)
+{
+    char command[ADVICE_BYTES], written[DURATION_TEXT_BYTES], config[512];
+    (void)state;
+    fail_over();
+    add_failed_over_bucket();
+    (void)time_print_iso(written, world.at_ns);
+    streams[ORIGIN].name = streams[EXTRA_STALE].name = NULL;
+    start_rg1();
+    pass(70);
+    assert_int_equal(alarms_of_writes(), 0);
+    (void)snprintf(config, sizeof(config),
+                   RECORDED(READ_TO(157) ALL_REPLICAS ",\\\"written\\\":\\\"%s\\\""), written);
+    streams[EXTRA_MIRROR].more = config;
+    pass(2);
+    assert_true(world_has_change(&world, "KV_LOCKS had two writers"));
+    streams[RECLAIMED].servers = streams[EXTRA].servers = RG1;
+    streams[RECLAIMED].leader = streams[EXTRA].leader = 0;
+    streams[MIRROR].more = streams[EXTRA_MIRROR].more = NULL;
+    pass(70);
+    assert_int_equal(alarms().counts[ALARM_TWO_WRITERS], 1);
+    const struct step_view next = step();
+    step_command(&next, command);
+    assert_string_equal(command, "acknowledge");
+    acknowledge();
+    pass(2);
+    assert_int_equal(alarms_of_writes(), 0);
+}
+
 static void stop_pulling_at_the_return(void)
 {
     fail_over();
@@ -359,6 +435,9 @@ int main(void)
         TEST(a_gate_raises_nothing_and_a_missed_return_is_unknown),
         TEST(a_failback_ends_the_report_but_not_the_alarm),
         TEST(a_demote_ends_the_report_but_not_the_alarm),
+        TEST(only_a_whole_reconcile_ends_the_alarm),
+        TEST(a_reconcile_does_not_undo_two_writers),
+        TEST(a_bucket_s_folders_show_two_writers_that_no_sample_did),
         TEST(a_stopped_consumer_is_an_alarm_until_it_is_pulled),
         TEST(a_later_process_has_it_all_from_the_handover),
         TEST(a_consumer_that_stopped_just_before_a_failback_is_an_alarm),

@@ -497,6 +497,38 @@ static void a_replica_counts_once_whether_a_watcher_or_a_file_has_it(void **stat
     assert_true(awaits_more_than(WATCHED("n1", .id = 1), WATCHED("n2", .is_incomplete = true)));
 }
 
+/* Returns the plan's notes on a folder whose newest message has this time. */
+static const char *notes_on_bucket(int64_t newest_ns)
+{
+    const struct plan_import folder = {
+        "/a", "APP", "KV_A", .newest_ns = newest_ns, .after_seq = 7, .last_seq = 10, .replicas = 1};
+    make_from(&(struct plan_request){.verb = VERB_RECONCILE, .imports = &folder, .import_count = 1},
+              &plan_world_told);
+    assert_string_equal(plan_world_ids(plan), "import.KV_A");
+    return plan->import_notes;
+}
+
+static void a_bucket_s_folder_with_a_write_after_the_failover_means_two_writers(void **state)
+{
+    (void)state;
+    struct tail_record record = {0};
+    struct strbuf text;
+    struct event event = world_stream("APP", "KV_A", RG2, 10);
+    const int64_t created_ns = event.u.stream.created_ns = world.at_ns;
+    put_stream("COPY", RG2, "KV_A", RECORDED("true"));
+    world_post(&world, &event);
+    plan_world_config("KV_A", world_server_name(RG2), NULL, NULL,
+                      "{\"name\":\"KV_A\",\"subjects\":[\"$KV.A.>\"]," IN_RG2 "}");
+    assert_null(notes_on_bucket(created_ns - NS_PER_S));
+    assert_non_null(strstr(notes_on_bucket(created_ns + NS_PER_S), "KV_A" PLAN_TWO_WRITERS));
+    (void)tail_record_add_replicas(&record,
+                                   json_span_text(plan_step_value(&plan->steps[0], PLAN_IMPORTS)));
+    strbuf_init(&text, alloc_heap());
+    tail_record_put(&record, &text);
+    assert_true(tail_record_parse(json_span_buf(&text), &record) && record.written_ns > created_ns);
+    strbuf_destroy(&text);
+}
+
 static void the_watchers_folders_are_not_imported_a_second_time(void **state)
 {
     (void)state;
@@ -757,6 +789,7 @@ int main(void)
         TEST(a_reconcile_after_the_failback_finds_unread_folders_and_refused_messages),
         TEST(a_demote_warns_until_the_folders_of_all_replicas_are_imported),
         TEST(a_replica_counts_once_whether_a_watcher_or_a_file_has_it),
+        TEST(a_bucket_s_folder_with_a_write_after_the_failover_means_two_writers),
         TEST(the_watchers_folders_are_not_imported_a_second_time),
         TEST(a_switchover_swaps_the_placements_origin_first),
         TEST(an_interest_stream_moves_under_the_retention_limits),
