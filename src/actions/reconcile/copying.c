@@ -115,7 +115,7 @@ void copying_report_progress(struct copying *copying, const char *what, uint64_t
     }
     copying->reported_ns = now_ns;
     number_print_grouped(first, (int64_t)done);
-    number_print_grouped(second, (int64_t)all);
+    number_print_grouped(second, (int64_t)(done > all ? done : all));
     (void)snprintf(text, sizeof(text), "%s of %s %s", first, second, what);
     copying->options.on_status(copying->options.context, text);
 }
@@ -276,7 +276,7 @@ static enum fs_status scan_range(struct copying *copying, const struct scan *sca
                                 range->last - range->first + 1);
     }
     copy_reader_close(&reader);
-    *scan->read = status == ST_END ? range->last : *scan->read;
+    *scan->read = status == ST_END && *scan->read < range->last ? range->last : *scan->read;
     return status == ST_END ? ST_OK : status;
 }
 
@@ -508,6 +508,7 @@ static enum fs_status read_new(struct copying *copying, uint64_t successor_last,
                                              .stream = options->successor,
                                              .first = copying->successor_read + 1,
                                              .last = successor_last,
+                                             .catches_up = copying->filter.keeps_newest,
                                              .is_bare = true},
                                    .what = "messages compared",
                                    .take = take_successors,

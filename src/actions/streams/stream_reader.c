@@ -33,6 +33,7 @@
 #define PULL_BYTES ((size_t)8 << 20) /* per request; doubled for a larger message */
 #define QUIET_NS NS_PER_S            /* after this much silence, check for the end */
 #define QUIET_MOST 8
+#define CATCH_UP_MOST 100000 /* sequences */
 #define RETRY_NS (20 * NS_PER_MS)
 #define DELETE_NS NS_PER_S
 #define NAME_BYTES 128
@@ -51,6 +52,7 @@ struct stream_reader {
     char name[NAME_BYTES]; /* the consumer's */
     uint64_t first;        /* earlier messages are skipped */
     uint64_t seq, last;    /* the last sequence received, and the range's end */
+    uint64_t least;        /* it may end here once it has caught up */
     uint64_t consumed, pending;
     size_t wanted;            /* messages requested but not received yet */
     size_t batch, pull_bytes; /* of one request */
@@ -214,7 +216,9 @@ static struct stream_reader *new_reader(struct api *api, const struct stream_ran
     reader->api = api;
     reader->stream = strdup(range->stream);
     reader->first = range->first;
-    reader->last = range->last;
+    reader->least = range->last;
+    reader->last =
+        range->last + (range->catches_up && range->first <= range->last ? CATCH_UP_MOST : 0);
     reader->is_bare = range->is_bare;
     reader->is_queue = range->is_queue;
     strbuf_init(&reader->fetched, alloc_heap());
@@ -357,7 +361,7 @@ static bool is_end(const struct stream_reader *reader)
 static enum fs_status take_silence(struct stream_reader *reader, struct err *err)
 {
     reader->wanted = 0;
-    if (reader->pending == 0 && is_end(reader)) {
+    if (reader->seq >= reader->least || (reader->pending == 0 && is_end(reader))) {
         return ST_END;
     }
     return ++reader->quiet < QUIET_MOST
@@ -432,7 +436,7 @@ enum fs_status stream_reader_next(struct stream_reader *reader, struct stream_me
         struct ack_subject ack;
         free(reader->part);
         reader->part = NULL;
-        if (reader->seq >= reader->last) {
+        if (reader->seq >= reader->last || (reader->seq >= reader->least && reader->pending == 0)) {
             return ST_END;
         }
         if (reader->pending == 0 && !reader->has_asked_early) {

@@ -21,10 +21,13 @@
 struct stream_range {
     const char *region; /* whose connection to use */
     const char *stream;
-    uint64_t first, last;        /* inclusive; deleted messages are skipped */
-    int64_t after_ns;            /* if not 0, start at about this time instead */
-    bool is_bare;                /* without payloads */
-    bool is_queue;               /* one STREAM.MSG.GET for each message, instead of a consumer */
+    uint64_t first, last; /* inclusive; deleted messages are skipped */
+    int64_t after_ns;     /* if not 0, start at about this time instead */
+    bool is_bare;         /* without payloads */
+    bool is_queue;        /* one STREAM.MSG.GET for each message, instead of a consumer */
+    /* Continue after `last` until the reader has caught up, within a bound. A bucket's key that is
+     * rewritten meanwhile is otherwise in no range. */
+    bool catches_up;
     struct json_span filters_of; /* optional consumer config whose subject filters apply */
 };
 

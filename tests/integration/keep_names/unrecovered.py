@@ -9,6 +9,7 @@ import json
 import os
 import subprocess
 import sys
+import threading
 import time
 
 import parts
@@ -170,8 +171,32 @@ def interest(farshore):
         wait_for_next(site, "failback")
 
 
+def busy_key(farshore):
+    """A client rewrites a key faster than the comparison can begin, so the key is never in the range that was planned."""
+    bucket = {**ORIGINS["KV_PREFS"], "max_msgs_per_subject": 1}
+    with Deployment(farshore, origins={"KV_PREFS": bucket}) as site:
+        fail_over(site, lambda: [site.publish("$KV.PREFS." + key, ["stranded"], "east") for key in ("busy", "quiet")])
+        for name in site.regions["east"]:
+            check("the gate passes", gate(site, name).returncode == 0)
+        site.start("east")
+        wait_for_return(site)
+        is_over = threading.Event()
+
+        def rewrite():
+            with contextlib.closing(site.client(ACCOUNT, "west")) as client:
+                while not is_over.is_set():
+                    client.request("$KV.PREFS.busy", "new")
+
+        writer = threading.Thread(target=rewrite, daemon=True)
+        writer.start()
+        site.finish("reconcile", retry_on=AFTER_RESTART)
+        is_over.set()
+        writer.join()
+        check("only the quiet key has its old value", sorted(bodies(site, "KV_PREFS")) == ["new", "stranded"], bodies(site, "KV_PREFS"))
+
+
 def main():
-    for play in parts.select([late, refused, interest]):
+    for play in parts.select([late, refused, interest, busy_key]):
         if server_version() < (2, 10):
             print("keeping names needs nats-server 2.10: skipped")
             sys.exit(77)
