@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "core/health/unrecovered.h"
 #include "core/util/line.h"
 
 #include "farshore/base/duration.h"
@@ -537,6 +538,9 @@ void step_text_move(const struct step_region *region, struct step_view *out)
 
 void step_text_healthy(const struct step_region *region, struct step_view *out)
 {
-    (void)region;
     step_say(out, "nothing to do");
+    if (region->now->model != NULL && unrecovered_has_unread(region->now->model)) {
+        step_cost(out, "but some set-aside folders were never read: until the next failover, "
+                       "`farshore plan reconcile` can recover their messages");
+    }
 }

@@ -10,7 +10,7 @@
 #include "next_step.h"
 
 /* A server that wakes passes no gate, and serves its old streams at once. */
-#define ADVICE_STOP_FROZEN "; stop frozen or cut-off servers before they wake"
+#define ADVICE_STOP_FROZEN "; stop frozen or cut-off servers that have no watcher"
 
 /* Used instead of advice to start a run while another run is in progress. */
 void step_text_acting(const struct situation *now, struct step_view *out);

@@ -104,7 +104,7 @@ void step_text_held(const struct step_region *region, struct step_view *out)
     LINE_ADD(out->text, ADVICE_BYTES, " may lack messages that only ", region->name, " has");
     LINE_ADD(out->cost, ADVICE_BYTES,
              folders.count > 0
-                 ? "its servers' watchers supply them; for a server without one, give the file of "
+                 ? "running watchers supply them; for a server without one, give the file of "
                    "its `farshore gate export` with --import"
                  : "those messages are in its tail mirrors: delete nothing there by hand");
 }

@@ -615,7 +615,7 @@ void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uin
         break;
     case ALARM_ERASED:
         LINE_ADD(out, ALARM_TEXT_BYTES, "stream ", alarm->stream,
-                 " lacks acknowledged writes: its ");
+                 " may lack acknowledged writes: its ");
         print_writes(out, alarm);
         break;
     case ALARM_UNSURE:

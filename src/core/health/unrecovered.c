@@ -57,6 +57,18 @@ uint32_t unrecovered_refused(const struct model *model, const char *account, con
     return at != ROW_NONE && model->streams[at].gone_mono_ns == NEVER ? at : ROW_NONE;
 }
 
+bool unrecovered_has_unread(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->stream != NULL && row->gone_mono_ns == NEVER &&
+            row->tail_state == TAIL_AWAITS_FOLDERS && !row->is_home_retired) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool unrecovered_since(const struct model *model, int64_t at_ns)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {

@@ -17,6 +17,9 @@ bool unrecovered_read_record(const struct model *model, const struct stream_row 
 /* The row of the stream that keeps what this one has refused; ROW_NONE. */
 uint32_t unrecovered_refused(const struct model *model, const char *account, const char *stream);
 
+/* True if a stream's folders were not all read, and `retire` has not given them up. */
+bool unrecovered_has_unread(const struct model *model);
+
 /* True if a failover or reconcile since this UTC time has left messages unrecovered, or may have. */
 bool unrecovered_since(const struct model *model, int64_t at_ns);
 

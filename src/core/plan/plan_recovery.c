@@ -179,9 +179,7 @@ static void add_import(struct plan_ctx *ctx, const struct plan_stream *stream, s
     char given[NUMBER_TEXT_BYTES], all[NUMBER_TEXT_BYTES];
     uint64_t count = 0;
     const char *folders = take_folders(ctx, stream, tail, &count);
-    bool is_reported =
-        tail_record_missing(&tail->record) + tail_record_unknown(&tail->record) > 0 ||
-        (plan->verb == VERB_RECONCILE && tail_record_awaits_import(&tail->record));
+    bool is_reported = tail_record_state(&tail->record) != TAIL_WHOLE;
     if (!tail->has_folders && (tail->mirror != NULL || !is_reported)) {
         return;
     }

@@ -537,7 +537,8 @@ void plan_take_streams(struct plan_ctx *ctx)
     if (plan->stream_count == 0 && plan->lack == NULL && !plan_has_cancels(ctx)) {
         plan->lack = verb_has(plan->verb, VERB_AFTER_FAILOVER)
                          ? JOIN(plan, "no stream of ", plan->from, " was failed over to ", plan->to,
-                                ": there is nothing to fail back")
+                                ": there is nothing to ",
+                                plan->verb == VERB_RECONCILE ? "reconcile" : "fail back")
                          : JOIN(plan, "no stream of ", plan->from, " has a mirror in ", plan->to);
     }
     plan_check_mirrors(ctx);

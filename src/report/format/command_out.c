@@ -22,7 +22,9 @@ void command_put_advice(const char *config_path, const char *text, struct strbuf
             break;
         }
         strbuf_put_bytes(out, text, (size_t)(end - text));
-        command_put_config(config_path, out);
+        /* The gate's commands run on a server, which does not have this machine's file. */
+        bool is_gate = strncmp(begin, "`farshore gate ", strlen("`farshore gate ")) == 0;
+        command_put_config(is_gate ? NULL : config_path, out);
         strbuf_put_char(out, '`');
         text = end + 1;
     }

@@ -144,9 +144,11 @@ void plan_tails_text(const struct plan *plan, struct strbuf *out)
         number_print_grouped(all, (int64_t)tail->messages);
         if (tail->is_unfetched) {
             strbuf_printf(out,
-                          "\nTO COPY FROM THE WATCHERS OF %s: %s messages, which the run fetches "
-                          "and compares",
+                          "\nTO COPY FROM THE WATCHERS OF %s: up to %s messages, which the run "
+                          "fetches and compares",
                           tail->name, all);
+        } else if (tail->is_import && !tail->is_refused && tail->messages == 0) {
+            strbuf_printf(out, "\nTO COPY TO %s: no message was found in a folder", tail->name);
         } else {
             strbuf_printf(out, "\nTO COPY FROM %s%s: %s of %s messages",
                           tail->is_refused  ? "THE REFUSED MESSAGES OF "

@@ -106,7 +106,8 @@ def late(farshore):
         check("only the open jobs are back", bodies(site, "JOBS") == left, bodies(site, "JOBS"))
         wait_for_next(site, "reconcile", "the folders of 1 of 2 replicas were not read")
 
-        site.finish("failback", waive=["G13", "G37:*", "G48"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        result = site.finish("failback", waive=["G13", "G37:*", "G48"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+        check("the failback says what it left behind", "2 STREAMS ARE NOT FULLY" in result["text"], result)
         advice = site.json("status")["next"]
         check("NEXT does not ask for what was waived", advice["step"] not in ("reconcile", "failback"), advice)
         site.ask("STREAM.PURGE.LOG")

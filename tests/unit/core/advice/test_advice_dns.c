@@ -95,7 +95,7 @@ static void who_is_led_home_need_not_be(void **state)
                         "repair rg1; `farshore plan return` shows how to start its servers");
     assert_string_equal(step_of(now).cost,
                         "rg2 serves the streams since 13:00Z, and DNS points there; stop frozen or "
-                        "cut-off servers before they wake");
+                        "cut-off servers that have no watcher");
 }
 
 /* After a switchover rg1 is well, and stands by. */

@@ -130,7 +130,7 @@ static void after_a_failover_clients_are_led_to_the_one_that_took_over(void **st
         step_of(now).text,
         "point clients and DNS to rg2; `farshore plan return` shows how to start rg1");
     assert_string_equal(step_of(now).cost, "rg2 serves the streams since 13:05Z; repair rg1 next; "
-                                           "stop frozen or cut-off servers before they wake");
+                                           "stop frozen or cut-off servers that have no watcher");
     RG1.successor_at_ns = 0;
     assert_non_null(strstr(step_of(now).cost, "rg2 serves the streams; repair"));
 }

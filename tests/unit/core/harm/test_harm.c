@@ -263,6 +263,18 @@ static void only_a_whole_reconcile_ends_the_alarm(void **state)
     assert_int_equal(alarms_of_writes(), 0);
 }
 
+static void folders_that_a_failback_left_unread_are_noted(void **state)
+{
+    (void)state;
+    pass(70);
+    assert_string_equal(step().cost, "");
+    streams[MIRROR].more = ",\"metadata\":{\"farshore.unrecovered\":"
+                           "\"{\\\"after_seq\\\":107,\\\"gates\\\":true}\"}";
+    pass(2);
+    assert_int_equal(step().kind, STEP_NOTHING);
+    assert_non_null(strstr(step().cost, "never read"));
+}
+
 static void a_reconcile_does_not_undo_two_writers(void **state)
 {
     (void)state;
@@ -436,6 +448,7 @@ int main(void)
         TEST(a_failback_ends_the_report_but_not_the_alarm),
         TEST(a_demote_ends_the_report_but_not_the_alarm),
         TEST(only_a_whole_reconcile_ends_the_alarm),
+        TEST(folders_that_a_failback_left_unread_are_noted),
         TEST(a_reconcile_does_not_undo_two_writers),
         TEST(a_bucket_s_folders_show_two_writers_that_no_sample_did),
         TEST(a_stopped_consumer_is_an_alarm_until_it_is_pulled),

@@ -237,7 +237,7 @@ static void only_streams_that_moved_are_copied_home(void **state)
     plan_world_begin("2.15.2", 7);
     struct plan *plan = plan_world_make(VERB_RECONCILE, NULL);
     assert_string_equal(plan->lack,
-                        "no stream of rg1 was failed over to rg2: there is nothing to fail back");
+                        "no stream of rg1 was failed over to rg2: there is nothing to reconcile");
     plan_destroy(plan);
     plan_world_kill(false);
     plan_world_config("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", PLAN_OWN);

@@ -458,6 +458,7 @@ static void a_demote_warns_until_the_folders_of_all_replicas_are_imported(void *
     (void)state;
     put_pair(RG2, JOBS(IN_RG2), RG2, RECORDED("true"));
     assert_true(demote_warns(0));
+    assert_non_null(strstr(plan_world_ids(plan), "copy.JOBS")); /* reports the unread folders */
     assert_true(demote_warns(1) && plan->streams[0].recovery.missing == 1);
     assert_non_null(strstr(plan->import_notes, "only 1 of its 2 replicas"));
     put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, HELD);
