@@ -125,7 +125,10 @@ static void report_wait(const struct gate *gate, const char *obstacle, int64_t l
     if (!is_strict(gate)) {
         (void)duration_print_clock(left, left_ns);
     }
-    gate_print(gate->options->out, "waiting%s%s: %s%s%s%s", left[0] != '\0' ? " at most " : "",
+    gate_print(gate->options->out, "waiting%s%s: %s%s%s%s",
+               left[0] != '\0'            ? " at most "
+               : gate->options->is_strict ? ""
+                                          : " without a limit (gate.self_fence)",
                left, obstacle, has_problem ? " (" : "", has_problem ? problem : "",
                has_problem ? ")" : "");
 }

@@ -36,6 +36,7 @@ struct mover {
     const struct gate_store *store;
     bool (*place)(const char *from, const char *to);
     bool wants_replaced, wants_unsure; /* unsure: fenced streams that may be deleted */
+    bool may_grow;                     /* the server will go on writing to what is linked */
     char **folders;                    /* of each wanted stream: where it goes; else NULL */
     enum fs_status status;
     struct err *err;
@@ -218,6 +219,9 @@ static void place_streams(struct mover *mover, const char *stamp)
         if (mover->folders[i] != NULL) {
             place(mover, PATH(from, store->root, account, "streams", name),
                   PATH(to, mover->folders[i], "stream"));
+            if (mover->may_grow) {
+                gate_mark_unattended(to);
+            }
         } else if (store->streams[i].fate == GATE_FENCED && !store->streams[i].may_be_deleted &&
                    stamp != NULL) {
             place(mover, PATH(from, store->root, account, "streams", name, "meta.inf"),
@@ -267,6 +271,7 @@ enum fs_status gate_link_aside(const struct gate_store *store, const char *key, 
                           .place = link_tree,
                           .wants_replaced = true,
                           .wants_unsure = true,
+                          .may_grow = true,
                           .err = err};
     return place_all(&mover, key, NULL, &are_groups_known);
 }

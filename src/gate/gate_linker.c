@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/inotify.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
@@ -106,12 +107,20 @@ static void watch_folder(void *context, const char *path)
     }
 }
 
+/* For when events may have been missed. */
+static void update_all(struct gate_linker *linker)
+{
+    linker->links.is_attended = false;
+    gate_links_update(&linker->links, "");
+    linker->links.is_attended = true;
+}
+
 static void take_event(struct gate_linker *linker, const struct inotify_event *event)
 {
     char path[FILE_PATH_BYTES];
     struct watched_folder *folder = find_folder(linker, event->wd);
     if ((event->mask & IN_Q_OVERFLOW) != 0) {
-        gate_links_update(&linker->links, "");
+        update_all(linker);
     } else if (folder != NULL && event->len > 0) {
         (void)snprintf(path, sizeof(path), "%s%s%s", folder->path,
                        folder->path[0] != '\0' ? "/" : "", event->name);
@@ -130,14 +139,19 @@ static void take_event(struct gate_linker *linker, const struct inotify_event *e
     }
 }
 
+/* All that is queued now, because a removed stream's later events may show that it lacks a block. */
 static void take_events(struct gate_linker *linker)
 {
     _Alignas(struct inotify_event) char bytes[8192];
-    ssize_t length = read(linker->inotify, bytes, sizeof(bytes));
-    for (ssize_t at = 0; at < length;) {
-        const struct inotify_event *event = (const void *)(bytes + at);
-        take_event(linker, event);
-        at += (ssize_t)(sizeof(*event) + event->len);
+    int queued = 0;
+    (void)ioctl(linker->inotify, FIONREAD, &queued);
+    for (ssize_t length = 1; queued > 0 && length > 0; queued -= (int)length) {
+        length = read(linker->inotify, bytes, sizeof(bytes));
+        for (ssize_t at = 0; at < length;) {
+            const struct inotify_event *event = (const void *)(bytes + at);
+            take_event(linker, event);
+            at += (ssize_t)(sizeof(*event) + event->len);
+        }
     }
 }
 
@@ -177,7 +191,7 @@ static void open_links(struct gate_linker *linker)
     }
     linker->links.on_folder = watch_folder;
     linker->links.context = linker;
-    gate_links_update(&linker->links, "");
+    update_all(linker);
     linker->links.has_removed = true; /* perhaps by an earlier process */
 }
 
@@ -212,7 +226,7 @@ static void tend_links(struct gate_linker *linker, int64_t now_ns, bool was_prov
     struct gate_links *links = &linker->links;
     int64_t before_ns = atomic_load(&linker->proof_ns) - SETTLE_NS;
     if (links->problem.status != ST_OK && now_ns >= linker->repair_ns) {
-        gate_links_update(links, "");
+        update_all(linker);
         linker->repair_ns = next_turn(now_ns, REPAIR_NS);
     }
     if (links->is_proven ? !was_proven : now_ns >= linker->consumers_ns) {

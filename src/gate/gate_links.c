@@ -24,6 +24,7 @@
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
+#include "store/store_export.h"
 
 #define UNIT_DEPTH 3
 #define DEEPEST 6        /* ACCOUNT/streams/NAME/obs/CONSUMER/o.dat */
@@ -153,6 +154,33 @@ static void forget_changes(struct gate_links *links, const char *below)
     links->held_bytes = held_bytes;
 }
 
+void gate_mark_unattended(const char *folder)
+{
+    char mark[FILE_PATH_BYTES];
+    if (path_join(mark, sizeof(mark), folder, STORE_UNATTENDED, NULL) == ST_OK) {
+        file_close(file_create(mark, O_WRONLY));
+    }
+}
+
+/* A block was reported that is neither in the store nor linked. Was it of a stream that is gone? */
+static void note_missed_block(const struct unit *unit)
+{
+    char path[3 * FILE_PATH_BYTES];
+    (void)snprintf(path, sizeof(path), "%s/" GATE_REMOVED_TREES, unit->links->folder);
+    size_t length = strlen(path);
+    DIR *dir = opendir(path);
+    for (const struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
+        (void)snprintf(path + length, sizeof(path) - length, "/%s/%s", entry->d_name, unit->path);
+        if (entry->d_name[0] != '.' && access(path, F_OK) != 0) {
+            path[strlen(path) - strlen(unit->path) + unit->length] = '\0';
+            gate_mark_unattended(path);
+        }
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+}
+
 /* Move the links of a stream that is gone into a tree of their own, where they await a judgement. */
 static bool retire_stream(const struct unit *unit)
 {
@@ -168,6 +196,9 @@ static bool retire_stream(const struct unit *unit)
     if (!dir_make_all(parent) || rename(own, to) != 0) {
         note_failure(links, "keep the links of", unit->path);
         return false;
+    }
+    if (!links->is_attended || links->problem.status != ST_OK) {
+        gate_mark_unattended(to);
     }
     forget_changes(links, unit->path);
     links->has_removed = true;
@@ -298,6 +329,8 @@ static void update_entry(void *context)
         }
     } else if (is_linked && (!is_live || unit->links->is_leaving)) {
         note_change(unit, &linked, true);
+    } else if (!is_live && matches("*/streams/*/msgs/*.blk", unit->path)) {
+        note_missed_block(unit);
     }
 }
 
@@ -427,7 +460,7 @@ static void mark_released_early(struct gate_links *links, const struct gate_chan
     links->released_early_bytes += change->bytes;
     path_parent(own, link_path(links, change->path, own));
     if (matches("*/streams/*/msgs", change->path) &&
-        path_sibling(mark, sizeof(mark), own, "released-early")) {
+        path_sibling(mark, sizeof(mark), own, STORE_RELEASED_EARLY)) {
         file_close(file_create(mark, O_WRONLY));
     }
 }

@@ -24,7 +24,8 @@ struct gate_links {
     int lock;
 
     /* Set by the caller. */
-    bool is_proven; /* no failover can have happened: the consumers' state is then not needed */
+    bool is_proven;   /* no failover can have happened: the consumers' state is then not needed */
+    bool is_attended; /* each new file has been reported since everything was updated */
     /* May be NULL. Called before a folder is listed, with its path below the root. */
     void (*on_folder)(void *context, const char *path);
     void *context;
@@ -43,6 +44,9 @@ struct gate_links {
 enum fs_status gate_links_open(struct gate_links *links, const struct gate_store *store,
                                struct err *err);
 void gate_links_close(struct gate_links *links);
+
+/* Note in a stream's folder of links that the server may have added blocks that it lacks. */
+void gate_mark_unattended(const char *folder);
 
 /* False once the links' folder has been deleted. */
 bool gate_links_exist(const struct gate_links *links);

@@ -17,12 +17,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/replaced.h"
 #include "gate_aside.h"
 #include "gate_print.h"
+#include "store/store_export.h"
 
 #define SKEW_NS (5 * NS_PER_S) /* each replica dates a stream by its own clock */
 
@@ -32,7 +34,8 @@ static int is_block(const struct dirent *entry)
     return dot != NULL && strcmp(dot, ".blk") == 0;
 }
 
-/* Has the gate set this very folder aside, up to its newest block? A folder without one is useless. */
+/* Has the gate set this very folder aside, up to its newest block? The gate's links are then known to
+ * be whole if these are. A folder without a block is useless. */
 static bool is_needless(const struct gate_store *tree, const struct gate_stream *stream)
 {
     char folder[2 * FILE_PATH_BYTES], path[3 * FILE_PATH_BYTES];
@@ -41,7 +44,8 @@ static bool is_needless(const struct gate_store *tree, const struct gate_stream 
     (void)snprintf(folder, sizeof(folder), "%s/%s/streams/%s/msgs", tree->root, stream->account,
                    stream->name);
     int count = scandir(folder, &blocks, is_block, versionsort);
-    bool is_found = count == 0;
+    (void)snprintf(path, sizeof(path), "%s/../" STORE_UNATTENDED, folder);
+    bool is_found = count == 0, is_attended = access(path, F_OK) != 0;
     if (count > 0) {
         const char *newest = blocks[count - 1]->d_name;
         (void)snprintf(path, sizeof(path), "%s/%s", folder, newest);
@@ -50,8 +54,11 @@ static bool is_needless(const struct gate_store *tree, const struct gate_stream 
         DIR *dir = stat(path, &own) == 0 ? opendir(folder) : NULL;
         for (const struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
             (void)snprintf(path, sizeof(path), "%s/stream/msgs/%s", entry->d_name, newest);
-            is_found = is_found ||
-                       (fstatat(dirfd(dir), path, &other, 0) == 0 && other.st_ino == own.st_ino);
+            if (fstatat(dirfd(dir), path, &other, 0) == 0 && other.st_ino == own.st_ino) {
+                is_found = true;
+                (void)snprintf(path, sizeof(path), "%s/stream/" STORE_UNATTENDED, entry->d_name);
+                (void)(is_attended && unlinkat(dirfd(dir), path, 0));
+            }
         }
         if (dir != NULL) {
             closedir(dir);

@@ -144,8 +144,8 @@ static void restart_server(struct watcher *watcher)
     gate_report_streams(&watcher->store, &watcher->replies, options->out);
     gate_print(options->out,
                "%s was failed over, so the server (process %ld) is killed, to start again without "
-               "its old streams",
-               options->region, (long)watcher->pid);
+               "its old streams; their messages are kept in %s",
+               options->region, (long)watcher->pid, watcher->store.aside);
     if (status != ST_OK) {
         gate_print(options->out, "WARNING: %s", err.text);
     }
@@ -251,7 +251,7 @@ static void check_lease(struct watcher *watcher, int64_t now_ns)
     if (is_marked || may_be_failed_over(watcher)) {
         gate_mark_fenced(&watcher->store, true);
         kill_server(watcher);
-        (void)duration_print_clock(lease, watcher->report.self_fence_ns);
+        (void)duration_print_exact(lease, watcher->report.self_fence_ns);
         gate_print(options->out,
                    "no other region has responded for %s (gate.self_fence), so the server (process "
                    "%ld) is killed; it may start again once one responds",
@@ -267,7 +267,7 @@ static void log_problem(const struct watcher *watcher, struct logged_problem *lo
 {
     if (problem[0] == '\0') {
         if (logged->text[0] != '\0') {
-            gate_print(watcher->options->out, "this has ended: %s", logged->text);
+            gate_print(watcher->options->out, "resolved: %s", logged->text);
         }
         *logged = (struct logged_problem){0};
     } else if (logged->since_ns == 0) {
@@ -312,7 +312,9 @@ static void report(struct watcher *watcher, int64_t now_ns)
     }
     log_problem(watcher, &watcher->logged[1], report->store_problem, now_ns);
     log_problem(watcher, &watcher->logged[2], report->login_problem, now_ns);
-    log_problem(watcher, &watcher->logged[3], report->server_problem, now_ns);
+    if (watcher->pid != 0 || !gate_is_marked_fenced(&watcher->store)) {
+        log_problem(watcher, &watcher->logged[3], report->server_problem, now_ns);
+    }
 }
 
 /* ---- the loop ---- */

@@ -380,8 +380,9 @@ static void put_progress(struct stream_export *export, struct json_out *json)
     extent->stored_seq = export->stored.last_seq;
     extent->deleted = &export->deleted;
     extent->config = config;
-    extent->is_released_early = dir_has(export->stream_path, "released-early");
-    const struct tail_gaps gaps = store_find_gaps(extent);
+    extent->is_released_early = dir_has(export->stream_path, STORE_RELEASED_EARLY);
+    struct tail_gaps gaps = store_find_gaps(extent);
+    gaps.is_open = dir_has(export->stream_path, STORE_UNATTENDED);
     tail_gaps_put(&gaps, json);
 }
 

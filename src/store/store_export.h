@@ -8,6 +8,10 @@
 
 #include "farshore/base/err.h"
 
+/* Empty files that mark a stream's folder of links. */
+#define STORE_RELEASED_EARLY "released-early" /* it may lack its oldest blocks */
+#define STORE_UNATTENDED "unattended"         /* it may lack its newest blocks */
+
 /*
  * Write docs/FORMATS.md "The gate export" for each folder under SET_ASIDE_FOLDER/streams. key is the
  * JetStream encryption key, or NULL.

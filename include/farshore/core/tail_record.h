@@ -35,12 +35,13 @@ struct tail_gap {
 struct tail_gaps {
     struct tail_gap rows[TAIL_GAPS_MOST];
     size_t count;
+    bool is_open; /* later messages may be missing too: no watcher kept the links until the erase */
 };
 
 /* Add a gap after the others. If there is no room, the nearest two become one that is unknown. */
 void tail_gaps_add(struct tail_gaps *gaps, struct tail_gap gap);
 
-/* Write or read an object's member "gaps". False if it is malformed; a missing one is empty. */
+/* Write or read the members "gaps" and "open_ended". False if malformed; missing ones are empty. */
 void tail_gaps_put(const struct tail_gaps *gaps, struct json_out *out);
 bool tail_gaps_read(struct json_span object, struct tail_gaps *out);
 
@@ -123,6 +124,9 @@ uint64_t tail_record_missing(const struct tail_record *record);
 
 /* How many more sequences no source had, although the server may have deleted them itself. */
 uint64_t tail_record_unknown(const struct tail_record *record);
+
+/* True if no source is known to reach the origin's last message. */
+bool tail_record_is_open(const struct tail_record *record);
 
 /* True if the gates' folders may hold messages that no reconcile has read. */
 bool tail_record_awaits_import(const struct tail_record *record);

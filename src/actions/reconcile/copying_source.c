@@ -232,6 +232,7 @@ void copying_account(const struct copying *copying, struct copying_state *out)
         out->recovery =
             (struct plan_recovery){.missing = tail_record_missing(&out->goal),
                                    .unknown = tail_record_unknown(&out->goal),
+                                   .is_open = tail_record_is_open(&out->goal),
                                    .awaits_import = tail_record_awaits_import(&out->goal)};
     }
 }

@@ -46,6 +46,9 @@ void tail_gaps_add(struct tail_gaps *gaps, struct tail_gap gap)
 
 void tail_gaps_put(const struct tail_gaps *gaps, struct json_out *out)
 {
+    if (gaps->is_open) {
+        json_bool(out, "open_ended", true);
+    }
     json_open(out, "gaps", '[');
     for (size_t i = 0; i < gaps->count; i++) {
         json_open(out, NULL, '{');
@@ -62,7 +65,7 @@ void tail_gaps_put(const struct tail_gaps *gaps, struct json_out *out)
 bool tail_gaps_read(struct json_span object, struct tail_gaps *out)
 {
     uint64_t last = 0;
-    *out = (struct tail_gaps){0};
+    *out = (struct tail_gaps){.is_open = json_is_true(object, "open_ended")};
     for (struct json_list list = json_list(object, "gaps"); json_list_next(&list);) {
         const struct tail_gap gap = {json_u64(list.item, "first"), json_u64(list.item, "last"),
                                      json_is_true(list.item, "unknown")};
@@ -225,7 +228,7 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
     if (record->written_ns > 0) {
         json_time(&json, "written", record->written_ns);
     }
-    if (record->gaps.count > 0) {
+    if (record->gaps.count > 0 || record->gaps.is_open) {
         tail_gaps_put(&record->gaps, &json);
     }
     if (record->replicas > 0) {
@@ -317,6 +320,8 @@ void tail_record_add_import(struct tail_record *record, uint64_t last_seq,
         }
     }
     record->has_gates = true;
+    left.is_open =
+        gaps != NULL && gaps->is_open && (record->imported_seq == 0 || record->gaps.is_open);
     record->gaps = left;
     record->imported_seq = end;
 }
@@ -361,11 +366,18 @@ uint64_t tail_record_unknown(const struct tail_record *record)
     return count_gaps(record, true);
 }
 
+bool tail_record_is_open(const struct tail_record *record)
+{
+    return record->gaps.is_open && record->mirrored_last == 0;
+}
+
 enum tail_state tail_record_state(const struct tail_record *record)
 {
-    return tail_record_awaits_import(record)                               ? TAIL_AWAITS_FOLDERS
-           : tail_record_missing(record) + tail_record_unknown(record) > 0 ? TAIL_SHORT
-                                                                           : TAIL_WHOLE;
+    return tail_record_awaits_import(record) ? TAIL_AWAITS_FOLDERS
+           : tail_record_missing(record) + tail_record_unknown(record) > 0 ||
+                   tail_record_is_open(record)
+               ? TAIL_SHORT
+               : TAIL_WHOLE;
 }
 
 bool tail_record_awaits_import(const struct tail_record *record)

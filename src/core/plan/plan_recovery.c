@@ -23,7 +23,8 @@
 
 bool plan_recovery_is_short(const struct plan_recovery *recovery)
 {
-    return recovery->missing > 0 || recovery->unknown > 0 || recovery->awaits_import;
+    return recovery->missing > 0 || recovery->unknown > 0 || recovery->is_open ||
+           recovery->awaits_import;
 }
 
 void plan_recovery_put(const struct plan_recovery *recovery, struct strbuf *out)
@@ -45,6 +46,10 @@ void plan_recovery_put(const struct plan_recovery *recovery, struct strbuf *out)
         STRBUF_PUT(out, recovery->missing > 0 ? ", and " : "", "the folders lack up to ", count,
                    recovery->missing > 0 ? " more" : " messages",
                    ": it is unknown whether the old stream had deleted them");
+    }
+    if (recovery->is_open && !recovery->awaits_import) {
+        STRBUF_PUT(out, recovery->missing + recovery->unknown > 0 ? "; " : "",
+                   "later messages may be lost: no watcher ran while the old stream was erased");
     }
 }
 
@@ -144,7 +149,7 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
         plan_import_put_source(folder, &out);
         json_uint(&out, "last_seq", folder->last_seq);
         json_uint(&out, "replicas", folder->replicas);
-        if (folder->gaps.count > 0) {
+        if (folder->gaps.count > 0 || folder->gaps.is_open) {
             tail_gaps_put(&folder->gaps, &out);
         }
         if (had_two_writers(ctx, stream, folder)) {
@@ -291,6 +296,7 @@ void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
     stream->recovery = (struct plan_recovery){
         .missing = tail.mirror == NULL ? missing : 0,
         .unknown = tail.mirror == NULL ? tail_record_unknown(&tail.record) : 0,
+        .is_open = tail.mirror == NULL && tail_record_is_open(&tail.record),
         .awaits_import = tail_record_awaits_import(&tail.record),
         .is_uncounted = tail.mirror != NULL && missing > 0,
         .reads_folders = tail.has_folders,

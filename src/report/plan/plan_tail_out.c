@@ -41,6 +41,9 @@ void plan_tails_json(const struct plan *plan, struct json_out *out)
         json_int_or_null(out, "unaccounted", is_known && !tail->is_continued,
                          (int64_t)tail->recovery.unknown);
         json_int_or_null(out, "finished", is_compared, (int64_t)tail->finished);
+        if (tail->recovery.is_open) {
+            json_bool(out, "open_ended", true);
+        }
         json_bool(out, "refused", tail->is_refused);
         json_bool(out, "awaits_import", tail->recovery.awaits_import);
         json_int_or_null(out, "by_server", is_compared, (int64_t)tail->by_server);
@@ -121,6 +124,7 @@ struct plan_recovery plan_total_recovery(const struct plan *plan, bool awaits_im
         if (own->awaits_import == awaits_import) {
             total.missing += own->missing;
             total.unknown += own->unknown;
+            total.is_open = total.is_open || own->is_open;
             total.awaits_import = awaits_import;
             total.is_uncounted = total.is_uncounted || own->is_uncounted;
         }

@@ -85,7 +85,8 @@ static void print_verdict(const struct plan *plan, const struct guard_report *re
         strbuf_put(out, ", but it LEAVES OUT gates' folders that no watcher or --import supplies");
     } else if (plan_total_recovery(plan, false).missing > 0) {
         strbuf_put(out, ", but some messages are LOST");
-    } else if (plan_total_recovery(plan, false).unknown > 0) {
+    } else if (plan_total_recovery(plan, false).unknown > 0 ||
+               plan_total_recovery(plan, false).is_open) {
         strbuf_put(out, ", but some messages MAY BE LOST");
     }
     strbuf_put(out, "\n");

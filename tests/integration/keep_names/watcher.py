@@ -145,7 +145,7 @@ def server_wakes_first(farshore):
         retry("the erase", lambda: not blocks(site, "jetstream", "ORDERS"))
         watcher.send_signal(signal.SIGCONT)
         retry("the kept folder", lambda: "has erased" in log_of(site, EAST))
-        site.finish("reconcile", *export(site, "--key-env", "JS_KEY"), retry_on=AFTER_RESTART)
+        check("the folder counts as whole", "NOT FULLY" not in site.finish("reconcile", retry_on=AFTER_RESTART)["text"])
         check_tail(site)
         check("a server that has caught up is not restarted", server.poll() is None, log_of(site, EAST))
 
@@ -222,8 +222,11 @@ def unchecked_start(farshore):
             site.start("east")
         retry("the erase", lambda: not blocks(site, "jetstream", "ORDERS"))
         site.wait_for_meta_leader()
-        site.finish("reconcile", *export(site), retry_on=AFTER_RESTART)
+        files = export(site)
+        check("the run does not call such links whole", "NOT FULLY" in site.finish("reconcile", *files, retry_on=AFTER_RESTART)["text"])
+        check("and the plan says why", "later messages may be lost" in " ".join(site.farshore("plan", "reconcile", *files).stdout.split()))
         check_tail(site)
+        retry("NEXT, which moves on", lambda: site.json("status")["next"]["step"] == "failback")
         site.servers.signal(EAST, TERM)
         check("the next checked start releases the links",
               gate(site, EAST).returncode == 0 and not os.path.exists(os.path.join(site.dir, EAST, "set-aside/links/now")))

@@ -251,6 +251,25 @@ static void a_short_disk_costs_the_oldest_removed_blocks_and_leaves_a_mark(void 
     assert_string_equal(text_of(scene, LINKED ORDERS "/msgs/*.blk"), "three");
 }
 
+static void links_that_may_lack_the_newest_blocks_are_marked(void **state)
+{
+    static const char mark[] = "set-aside/links/removed/*/" ORDERS "/unattended";
+    struct scene *scene = *state;
+    scene->links.is_attended = true;
+    erase(scene, ORDERS);
+    gate_links_update(&scene->links, ORDERS "/msgs/2.blk");
+    assert_string_equal(text_of(scene, mark), "none");
+    gate_links_update(&scene->links, ORDERS "/msgs/3.blk"); /* an event that came too late */
+    assert_string_equal(text_of(scene, mark), "");
+    assert_int_equal(judge(scene, true), 0);
+    fill_stream(scene);
+    gate_links_update(&scene->links, ORDERS);
+    erase(scene, ORDERS);
+    scene->links.is_attended = false;
+    gate_links_update(&scene->links, "");
+    assert_string_equal(text_of(scene, mark), "");
+}
+
 static void consumers_are_linked_only_without_a_proof(void **state)
 {
     struct scene *scene = *state;
@@ -443,6 +462,7 @@ int main(void)
         TEST(a_pending_change_does_not_follow_the_erase_of_its_stream),
         TEST(a_new_stream_at_the_same_path_replaces_no_link),
         TEST(a_short_disk_costs_the_oldest_removed_blocks_and_leaves_a_mark),
+        TEST(links_that_may_lack_the_newest_blocks_are_marked),
         TEST(consumers_are_linked_only_without_a_proof),
         TEST(a_removed_stream_is_kept_if_a_failover_may_have_deleted_it),
         TEST(a_server_without_a_meta_state_has_nothing_released),

@@ -81,8 +81,8 @@ static struct tail_record stored(const struct tail_record *record)
 
 static void a_gap_is_missing_until_another_source_has_it(void **state)
 {
-    const struct tail_gaps first = {{{1, 20, false}, {31, 40, true}}, 2};
-    const struct tail_gaps second = {{{11, 14, false}}, 1};
+    const struct tail_gaps first = {{{1, 20, false}, {31, 40, true}}, 2, false};
+    const struct tail_gaps second = {{{11, 14, false}}, 1, false};
     struct tail_record record = {.after_seq = 10, .is_imported = true};
     (void)state;
     tail_record_add_import(&record, 50, &first);
@@ -153,6 +153,26 @@ static void only_a_record_that_is_not_whole_outlives_the_failback(void **state)
     }
 }
 
+static void only_a_source_that_saw_the_end_closes_an_open_tail(void **state)
+{
+    const struct tail_gaps open = {.is_open = true}, closed = {0};
+    struct tail_record record = {.after_seq = 10, .is_imported = true}, again;
+    struct strbuf text;
+    (void)state;
+    strbuf_init(&text, alloc_heap());
+    tail_record_add_import(&record, 50, &open);
+    tail_record_add_import(&record, 51, &open);
+    tail_record_put(&record, &text);
+    assert_true(tail_record_parse(json_span_buf(&text), &again));
+    assert_int_equal(tail_record_state(&again), TAIL_SHORT);
+    tail_record_add_mirrored(&again, 11, 90);
+    assert_int_equal(tail_record_state(&again), TAIL_WHOLE);
+    tail_record_add_import(&record, 90, &closed);
+    tail_record_add_import(&record, 50, &open);
+    assert_int_equal(tail_record_state(&record), TAIL_WHOLE);
+    strbuf_destroy(&text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -160,6 +180,7 @@ int main(void)
         cmocka_unit_test(a_missing_or_malformed_record_is_none),
         cmocka_unit_test(missing_are_the_known_sequences_that_nothing_covered),
         cmocka_unit_test(a_gap_is_missing_until_another_source_has_it),
+        cmocka_unit_test(only_a_source_that_saw_the_end_closes_an_open_tail),
         cmocka_unit_test(too_many_gaps_become_unknown_and_none_is_dropped),
         cmocka_unit_test(replicas_of_different_runs_add_up_once_each),
         cmocka_unit_test(only_a_record_that_is_not_whole_outlives_the_failback),
