@@ -29,7 +29,7 @@ const struct guard guard_imported = {
     .judge = check_imported,
     .verbs = VERB_DEMOTES,
     .waiver = WAIVE_WARN,
-    .accepts = "that messages stay missing until their folders are imported",
+    .accepts = "that messages stay missing until they are imported",
     .remedy =
         "Start the watcher of each returned server, or give the file of its `farshore gate "
         "export` with --import. Or continue with --waive G48: `farshore run reconcile` can still "
