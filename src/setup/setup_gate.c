@@ -294,7 +294,8 @@ static void put_unit_word(const char *text, struct strbuf *out)
 static void put_command(const struct setup_gate *gate, const char *words, const char *region,
                         struct strbuf *out)
 {
-    STRBUF_PUT(out, gate->program, " ", words, " --config ", CONFIG_FILE, " --store ");
+    STRBUF_PUT(out, gate->program, " ", words);
+    strbuf_put(out, " --config " CONFIG_FILE " --store ");
     put_unit_word(gate->store, out);
     strbuf_put(out, " --region ");
     put_unit_word(region, out);

@@ -266,8 +266,8 @@ static void transfers_beyond_the_limit_have_to_wait(void **state)
 {
     (void)state;
     assign(GRANT);
-    for (char number = '1'; number <= '5'; number++) {
-        scene.fetch.stamp[2] = number;
+    for (int number = '1'; number <= '5'; number++) {
+        scene.fetch.stamp[2] = (char)number;
         assert_int_equal(json_is_text(ask_for_chunk(0), "retry", "busy"), number == '5');
     }
 }

@@ -551,8 +551,8 @@ static void a_reconcile_after_the_failback_finds_unread_folders_and_refused_mess
     put_pair(RG1, JOBS(IN_RG1), RG2,
              COPY(IN_RG2 ",\"metadata\":{\"farshore.unrecovered\":"
                          "\"{\\\"after_seq\\\":7,\\\"gates\\\":true}\"}"));
-    assert_false(awaits_more_than(WATCHED("n1", .id = 1, .gaps = {{{8, 9, false}}, 1}),
-                                  WATCHED("n2", .id = 2, .gaps = {{{8, 8, false}}, 1})));
+    assert_false(awaits_more_than(WATCHED("n1", .id = 1, .gaps = {{{8, 9, false}}, 1, false}),
+                                  WATCHED("n2", .id = 2, .gaps = {{{8, 8, false}}, 1, false})));
     assert_string_equal(plan_world_ids(plan), "import.JOBS deliver.JOBS");
     assert_int_equal(plan->streams[0].recovery.missing, 1);
 }
