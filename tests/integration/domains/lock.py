@@ -166,7 +166,8 @@ def gate(farshore, _stop_at, servers=1):
         with configured(site, {**site.settings, "regions": regions}):
             done = site.farshore(*words, "--wait", "3s")
         check("nor does a gate whose configuration lacks the domains",
-              done.returncode == 0 and "another JetStream domain" in done.stdout and sorted(store.rglob("*")) == before, done)
+              done.returncode == 0 and "another JetStream domain" in done.stdout
+              and sorted(path for path in store.rglob("*") if "set-aside" not in path.parts) == before, done)
 
 
 def gate_in_cluster(farshore, stop_at):

@@ -261,6 +261,11 @@ class Deployment(SuperCluster):
             return all(wanted in text for wanted in (*subjects, *durables, *texts))
         retry("the observer's copy of the configs", stored)
 
+    def wait_until_saving(self):
+        """Waits until the observer writes again, after its bucket was down."""
+        saved = self.info("KV_FARSHORE_STATE")["state"]["last_seq"]
+        retry("the observer's next writes", lambda: self.info("KV_FARSHORE_STATE")["state"]["last_seq"] > saved + 2)
+
     def wait_for_ack_floors(self):
         """Waits until the observer has stored an ack floor above 0 for each consumer."""
         def stored():

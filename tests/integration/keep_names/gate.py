@@ -301,6 +301,7 @@ def cold_start(farshore):
         site.wait_for_meta_leader()
         check_tail(site)
 
+        site.wait_until_saving()
         site.lose("east")
         site.finish("failover", waive=["G4", "G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
         site.kill("arbiter")

@@ -72,8 +72,8 @@ class Site(Deployment):
         self.kill("east")
         self.start("west")
         self.wait_for_meta_leader()
-        # G7: the observer could not save while west was down
-        self.finish("failover", waive=["G4", "G7", "G33:ORDERS"], retry_on=[*AFTER_LOSS, *AFTER_RESTART, "G7"])
+        self.wait_until_saving()  # otherwise the plan asks a restarted meta leader for the configs
+        self.finish("failover", waive=["G4", "G33:ORDERS"], retry_on=[*AFTER_LOSS, *AFTER_RESTART])
         for name in self.regions["east"]:
             subprocess.run(self.gate_words(name), env=self.env, check=True, timeout=300)
         self.start("east")

@@ -60,6 +60,8 @@ class Release:
             text = re.sub(r'(?<=\\"at\\\\\\":)\d+', str(time.time_ns()), text)  # in the record of a promotion
             line = json.loads(text)
             lines.append(text.replace(line["at"], f"{datetime.datetime.now(datetime.UTC):%FT%T.%f}"[:-3] + "Z", 1))
+            if line.get("subject", "").endswith(".KV_FARSHORE_LOCK"):
+                continue  # today's `setup` has closed the release's lock bucket
             if line["kind"] == "intent" and is_answered[line["request"]]:
                 self.site.ask(line["subject"].removeprefix("$JS.API."), json.loads(line["body"]) if line.get("body") else None)
             elif line["kind"] == "intent":  # for a dead stream: the meta group applies it, and no server responds
