@@ -281,8 +281,8 @@ static void put_gated_procedure(const struct return_view *view, struct strbuf *o
         out, "\n1. Stop each server of ", view->region,
         " that is frozen or cut off and has no watcher: it would pass no gate.\n",
         "2. Start the servers that are down, in any order.",
-" Their gates set the old streams aside.\n",
-"   A running server with a watcher needs nothing.\n",
+        " Their gates set the old streams aside.\n",
+        "   A running server with a watcher needs nothing.\n",
         return_has_exports(view)
             ? "3. Run `farshore plan reconcile`. The run fetches the messages from the watchers.\n"
               "   On a server without one, run `farshore gate export`, and add the file with\n"
