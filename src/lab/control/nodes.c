@@ -3,7 +3,7 @@
  *
  * Why:   `lab status` must distinguish an injected fault from a crash, so is_ending records that an
  *        exit was requested.
- * How:   a server's gate stands in for the server until it exits, so every fault reaches it. Its
+ * How:   a server's gate counts as the server until it exits, so every fault reaches it. Its
  *        watcher shares its machine, and so its faults.
  * Rules: a server is a child of this process, and dies with it (process.h).
  */

@@ -334,7 +334,7 @@ static void add_loss(struct summary *summary)
     end_row(summary, SUMMARY_FACT, has_loss ? SEV_WARN : SEV_INFO, "You lose");
 }
 
-/* A region that has lost only its network cannot be told from a dead one, nor reached to stop it. */
+/* A region that has lost only its network looks like a dead one, and cannot be reached. */
 static void add_if_alive(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
