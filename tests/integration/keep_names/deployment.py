@@ -129,10 +129,10 @@ class Deployment(SuperCluster):
         """A subclass may change farshore's configuration before its first use."""
         return settings
 
-    def start_observer(self):
+    def start_observer(self, config=None):
         with open(os.path.join(self.dir, "observer.log"), "a", encoding="utf-8") as log:
-            self.observer = subprocess.Popen([self.program, "--config", self.config, "observe"], env=self.env, stdout=log, stderr=log,
-                                             preexec_fn=die_with_parent)
+            self.observer = subprocess.Popen([self.program, "--config", config or self.config, "observe"], env=self.env, stdout=log,
+                                             stderr=log, preexec_fn=die_with_parent)
         self.children.append(self.observer)
 
     def __exit__(self, kind, value, trace):
