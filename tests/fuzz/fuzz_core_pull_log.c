@@ -34,7 +34,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (struct json_list rows = json_list(all, "pulls"); pull_next(&rows, "A", "S", &pull);) {
         check_stored(&pull);
     }
-    (void)pull_state_of(&pull, all);
+    FS_ASSERT(pull_doubt_ns(&pull, all) <= 1000000000);
+    struct strbuf repeated;
+    strbuf_init(&repeated, alloc_heap());
+    (void)pull_put_repeated("_INBOX.a", all, &repeated);
+    strbuf_destroy(&repeated);
     char *subject = strndup(size > 0 ? (const char *)data : "", size);
     FS_ASSERT(subject != NULL);
     char *reply = strchr(subject, '\n');

@@ -4,6 +4,7 @@
  * A client's pull request is lost when its consumer is created again or moves, and no server reports
  * the request's inbox. So an observer listens to pull requests during an outage or a move, and
  * stores their inboxes in FARSHORE_STATE. The step WAKE_CLIENTS reads them (docs/CLIENTS.md).
+ * If the step has `expect`, it wakes the clients of `stream` through that stream's consumers.
  *
  *   pulls.status   {"since_ms":N,"at_ms":N}, rewritten while the observer listens; "denied" if it may not
  *   pulls.0 - .63  {"since_ms":N,"pulls":[{"account","stream","consumer","inbox","batch","max_bytes"}]}
@@ -60,21 +61,27 @@ void pull_shard_put(const struct pull_shard *shard, const char *const *accounts,
  * matches every account. */
 bool pull_next(struct json_list *rows, const char *account, const char *stream, struct pull *out);
 
-enum pull_state {
-    PULL_LEAVE,   /* the client may be working, or a status could harm it */
-    PULL_IS_LOST, /* no client has a request or a message */
-    /* No client has a request, and few messages are unacknowledged: lost if that does not change. */
-    PULL_MAY_BE_LOST,
-};
-
 /* False for a consumer whose clients are always left alone. info: its CONSUMER.INFO. */
 bool pull_can_wake(struct json_span info);
 
-/* Has this client lost its request? info: its consumer's CONSUMER.INFO. */
-enum pull_state pull_state_of(const struct pull *pull, struct json_span info);
+#define PULL_LEAVE (-1)
+
+/*
+ * For how long must the consumer stay as it is to prove that this client has lost its request?
+ *
+ * info     its consumer's CONSUMER.INFO.
+ * Returns  nanoseconds, at most a second; 0 if the request is lost; PULL_LEAVE if the client may be
+ *          working, or a status could harm it.
+ */
+int64_t pull_doubt_ns(const struct pull *pull, struct json_span info);
 
 /* Append a pull request that has expired on arrival. It gets no message, only the status
  * "408 Request Timeout" with the client's whole batch as unused. */
 void pull_put_expired(const struct pull *pull, struct strbuf *out);
+
+/* Append the body with which the bridge repeats a client's pull request. It is marked, so that
+ * pull_parse() does not take it for another client's. False, and nothing is appended, for a request
+ * of farshore's own, which must not be repeated. */
+bool pull_put_repeated(const char *reply, struct json_span body, struct strbuf *out);
 
 #endif

@@ -5,6 +5,7 @@
  * How:   for each inbox that the observer saw, send the consumer a pull request that has already
  *        expired. The server answers the client "408 Request Timeout", as at the end of any request.
  * Rules: no message is delivered for such a request, so the steps change nothing and may be repeated.
+ *        A client that was woken has a request or a message, so a later step leaves it alone.
  *        They never fail: a problem is only reported in the step's text.
  * See:   include/farshore/core/pull_log.h; tests/integration/keep_names/pull_again.py
  */
@@ -22,7 +23,6 @@
 #define GET_PREFIX "$JS.API.DIRECT.GET.KV_FARSHORE_STATE." PULL_KEY_PREFIX
 #define READ_NS NS_PER_S
 #define POLL_NS (250 * NS_PER_MS)
-#define SECOND_LOOK_NS NS_PER_S    /* a client that works acknowledges a message in this time */
 #define DENIAL_NS (20 * NS_PER_MS) /* for the server's report of a missing permission */
 #define OBSERVER_NS (8 * NS_PER_S) /* for the observer to notice the run */
 #define PERIOD_MS 32000            /* by default, clients repeat their requests within 30 s */
@@ -51,10 +51,11 @@ static bool read_shard(struct step_ctx *ctx, const char *stream, struct api_repl
 
 struct wake_ctx {
     struct step_ctx *ctx;
+    const char *target; /* the stream whose consumers serve the clients */
     struct json_span shard;
     struct bulk *bulk; /* NULL until a request is sent */
     size_t woken;
-    bool needs_second_look;
+    int64_t doubt_ns; /* the longest that the first look left */
     struct err err;
 };
 
@@ -86,7 +87,7 @@ static enum fs_status send_expired(struct wake_ctx *wake, const struct pull *pul
     pull_put_expired(pull, &body);
     if (status == ST_OK) {
         status = body.has_failed ? err_set(&wake->err, ST_NO_MEMORY, "out of memory")
-                                 : bulk_pull_to(wake->bulk, pull->stream, pull->consumer,
+                                 : bulk_pull_to(wake->bulk, wake->target, pull->consumer,
                                                 pull->inbox, body.text, &wake->err);
     }
     wake->woken += status == ST_OK ? 1 : 0;
@@ -102,18 +103,18 @@ static enum fs_status look(struct wake_ctx *wake, const struct strbuf *before, s
     struct pull pull;
     bool is_named = false; /* a consumer without a leader is left alone */
     enum fs_status status =
-        api_list_consumers(ctx->api, step->region, step->stream, now, &is_named, &wake->err);
+        api_list_consumers(ctx->api, step->region, wake->target, now, &is_named, &wake->err);
     for (struct json_list rows = json_list(wake->shard, "pulls");
          status == ST_OK && pull_next(&rows, plan_step_key(step), step->stream, &pull);) {
         struct json_span info = find_consumer(now, pull.consumer);
         struct json_span first = before != NULL ? find_consumer(before, pull.consumer) : info;
-        enum pull_state state = pull_state_of(&pull, info);
-        if (before == NULL ? state == PULL_IS_LOST
-                           : state == PULL_MAY_BE_LOST && pull_state_of(&pull, first) == state &&
+        int64_t doubt_ns = pull_doubt_ns(&pull, first);
+        if (before == NULL ? doubt_ns == 0
+                           : doubt_ns > 0 && pull_doubt_ns(&pull, info) != PULL_LEAVE &&
                                  !has_progress(first, info)) {
             status = send_expired(wake, &pull);
         }
-        wake->needs_second_look = wake->needs_second_look || state == PULL_MAY_BE_LOST;
+        wake->doubt_ns = doubt_ns > wake->doubt_ns ? doubt_ns : wake->doubt_ns;
     }
     return status;
 }
@@ -125,8 +126,8 @@ static enum fs_status wake_clients(struct wake_ctx *wake)
     strbuf_init(&first, alloc_heap());
     strbuf_init(&second, alloc_heap());
     enum fs_status status = look(wake, NULL, &first);
-    if (status == ST_OK && wake->needs_second_look) {
-        clock_sleep_ns(SECOND_LOOK_NS);
+    if (status == ST_OK && wake->doubt_ns > 0) {
+        clock_sleep_ns(wake->doubt_ns);
         status = look(wake, &first, &second);
     }
     if (status == ST_OK && wake->bulk != NULL) {
@@ -146,7 +147,10 @@ static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply
     struct pull pull;
     (void)err;
     bool is_read = read_shard(ctx, ctx->step->stream, &shard);
-    struct wake_ctx wake = {.ctx = ctx, .shard = json_span_buf(&shard.body)};
+    struct wake_ctx wake = {.ctx = ctx,
+                            .target =
+                                ctx->step->expect != NULL ? ctx->step->expect : ctx->step->stream,
+                            .shard = json_span_buf(&shard.body)};
     struct json_list rows = json_list(wake.shard, "pulls");
     reply->outcome = OUTCOME_OK;
     if (!is_read) {

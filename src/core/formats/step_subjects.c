@@ -193,8 +193,9 @@ DECLARE(kick,
 #define READS_PULLS                                                                                \
     OWN(SOMETIMES, "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.pulls.*")
 DECLARE(listen, LIST(READS_PULLS, LISTS(SOMETIMES, "{stream}")));
-DECLARE(wake_clients, LIST(READS_PULLS, LISTS(SOMETIMES, "{stream}"),
-                           CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.*")));
+DECLARE(wake_clients,
+        LIST(READS_PULLS, LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.*"),
+             LISTS(SOMETIMES, "{expect}"), CONSUMER(SOMETIMES, "MSG.NEXT.{expect}.*")));
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
 DECLARE(create, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "CREATE.{stream}")));
 DECLARE(activate, LIST(UPDATES));

@@ -16,12 +16,21 @@
 #include "farshore/core/permission.h"
 
 #define INBOX_PREFIX "_INBOX"
+#define REPEATED_KEY "farshore" /* servers ignore the unknown members of a pull request */
+#define EXPIRED_NS 1
+#define ACK_NS NS_PER_S           /* a client that works acknowledges a message in this time */
+#define PULL_NS (250 * NS_PER_MS) /* and pulls again in this time after its last ack */
 #define BATCH_MOST                                                                                 \
     INT32_MAX /* servers reject a number that overflows, which ends a client's loop */
 
 size_t pull_shard_of(const char *stream)
 {
     return (size_t)(hash_finish(hash_text(HASH_SEED, stream)) % PULL_SHARDS);
+}
+
+static bool is_own_inbox(const char *inbox)
+{
+    return strstr(inbox, "." OPERATOR_INBOX_TOKEN ".") != NULL;
 }
 
 /* The prefix keeps a forged row from sending a status to an application's ordinary subject. */
@@ -32,8 +41,7 @@ static bool is_client_inbox(const char *inbox)
         length++;
     }
     return inbox[length] == '\0' && length < PULL_INBOX_BYTES &&
-           strncmp(inbox, INBOX_PREFIX, strlen(INBOX_PREFIX)) == 0 &&
-           strstr(inbox, "." OPERATOR_INBOX_TOKEN ".") == NULL;
+           strncmp(inbox, INBOX_PREFIX, strlen(INBOX_PREFIX)) == 0 && !is_own_inbox(inbox);
 }
 
 static bool read_sizes(struct json_span from, struct pull *out)
@@ -66,7 +74,7 @@ bool pull_parse(const char *subject, const char *reply, struct json_span body, s
     text_copy(out->inbox, sizeof(out->inbox), reply);
     return dot != NULL && copy_name(out->stream, stream, (size_t)(dot - stream)) &&
            copy_name(out->consumer, dot + 1, strlen(dot + 1)) && read_sizes(body, out) &&
-           json_u64(body, "expires") > (uint64_t)NS_PER_MS &&
+           json_u64(body, "expires") > (uint64_t)NS_PER_MS && !json_has(body, REPEATED_KEY) &&
            (!json_has(body, "group") || json_is_text(body, "group", ""));
 }
 
@@ -153,18 +161,36 @@ bool pull_can_wake(struct json_span info)
            !json_has(info, "config.priority_groups") && !json_has(info, "config.deliver_subject");
 }
 
-enum pull_state pull_state_of(const struct pull *pull, struct json_span info)
+/* The time since the last delivery or ack, by the server's clock; -1 if it reports neither. */
+static int64_t quiet_ns(struct json_span info)
+{
+    int64_t now_ns = 0, delivered_ns = 0, acked_ns = 0;
+    (void)json_get_time(info, "delivered.last_active", &delivered_ns);
+    (void)json_get_time(info, "ack_floor.last_active", &acked_ns);
+    int64_t last_ns = delivered_ns > acked_ns ? delivered_ns : acked_ns;
+    if (last_ns <= 0 || !json_get_time(info, "ts", &now_ns)) {
+        return -1;
+    }
+    return now_ns > last_ns ? now_ns - last_ns : 0;
+}
+
+int64_t pull_doubt_ns(const struct pull *pull, struct json_span info)
 {
     uint64_t waiting = 0, unacked = 0;
-    if (!pull_can_wake(info) || !json_get_u64(info, "num_waiting", &waiting) ||
+    if (!pull_can_wake(info) || json_is_true(info, "paused") ||
+        !json_get_u64(info, "num_waiting", &waiting) ||
         !json_get_u64(info, "num_ack_pending", &unacked) || waiting > 0) {
         return PULL_LEAVE;
     }
-    if (unacked == 0) {
-        return PULL_IS_LOST;
-    }
     /* A working client pulls again when half of its batch is left. */
-    return pull->max_bytes == 0 && unacked < pull->batch / 2 ? PULL_MAY_BE_LOST : PULL_LEAVE;
+    if (unacked > 0 && (pull->max_bytes > 0 || unacked >= pull->batch / 2)) {
+        return PULL_LEAVE;
+    }
+    int64_t needed_ns = unacked > 0 ? ACK_NS : PULL_NS, passed_ns = quiet_ns(info);
+    if (passed_ns < 0) {
+        return unacked > 0 ? needed_ns : 0;
+    }
+    return passed_ns < needed_ns ? needed_ns - passed_ns : 0;
 }
 
 void pull_put_expired(const struct pull *pull, struct strbuf *out)
@@ -172,6 +198,23 @@ void pull_put_expired(const struct pull *pull, struct strbuf *out)
     struct json_out json = json_out_object(out);
     json_uint(&json, "batch", pull->batch);
     json_uint(&json, "max_bytes", pull->max_bytes);
-    json_uint(&json, "expires", 1);
+    json_uint(&json, "expires", EXPIRED_NS);
     json_close(&json, '}');
+}
+
+bool pull_put_repeated(const char *reply, struct json_span body, struct strbuf *out)
+{
+    uint64_t expires_ns = json_u64(body, "expires");
+    if (reply == NULL || is_own_inbox(reply) || expires_ns == EXPIRED_NS ||
+        json_has(body, REPEATED_KEY)) {
+        return false;
+    }
+    /* Only a request that expires is logged, and such a request is an object with a member. */
+    const char *brace = expires_ns > 0 ? memchr(body.text, '{', body.length) : NULL;
+    size_t skipped = brace != NULL ? (size_t)(brace + 1 - body.text) : 0;
+    strbuf_put(out, brace != NULL ? "{\"" REPEATED_KEY "\":true," : "");
+    if (body.length > skipped) {
+        strbuf_put_bytes(out, body.text + skipped, body.length - skipped);
+    }
+    return true;
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/core/pull_log.h"
 
 #define SUBJECT PULL_SUBJECT_PREFIX "ORDERS.worker"
@@ -114,17 +115,57 @@ static void a_full_shard_reports_that_it_drops_its_oldest_inbox(void **state)
 static void a_client_that_may_be_working_is_left_alone(void **state)
 {
     (void)state;
-    assert_int_equal(pull_state_of(&pull, INFO(ACKS, 0, 0)), PULL_IS_LOST);
-    assert_int_equal(pull_state_of(&pull, INFO(ACKS, 0, 3)), PULL_MAY_BE_LOST);
-    assert_int_equal(pull_state_of(&pull, INFO(ACKS, 1, 0)), PULL_LEAVE);
-    assert_int_equal(pull_state_of(&pull, INFO(ACKS, 0, 250)), PULL_LEAVE);
-    assert_int_equal(pull_state_of(&pull, INFO("\"ack_policy\":\"none\"", 0, 0)), PULL_LEAVE);
-    assert_int_equal(pull_state_of(&pull, INFO(ACKS ",\"priority_groups\":[\"g\"]", 0, 0)),
+    assert_int_equal(pull_doubt_ns(&pull, INFO(ACKS, 0, 0)), 0);
+    assert_int_equal(pull_doubt_ns(&pull, INFO(ACKS, 0, 3)), NS_PER_S);
+    assert_int_equal(pull_doubt_ns(&pull, INFO(ACKS, 1, 0)), PULL_LEAVE);
+    assert_int_equal(pull_doubt_ns(&pull, INFO(ACKS, 0, 250)), PULL_LEAVE);
+    assert_int_equal(pull_doubt_ns(&pull, INFO("\"ack_policy\":\"none\"", 0, 0)), PULL_LEAVE);
+    assert_int_equal(pull_doubt_ns(&pull, INFO(ACKS ",\"priority_groups\":[\"g\"]", 0, 0)),
                      PULL_LEAVE);
-    assert_int_equal(pull_state_of(&pull, json_span_text("{\"config\":{" ACKS "}}")), PULL_LEAVE);
-    assert_int_equal(pull_state_of(&pull, json_span_text(NULL)), PULL_LEAVE);
+    assert_int_equal(pull_doubt_ns(&pull, json_span_text("{\"config\":{" ACKS "}}")), PULL_LEAVE);
+    assert_int_equal(pull_doubt_ns(&pull, json_span_text(NULL)), PULL_LEAVE);
     pull.max_bytes = 1024;
-    assert_int_equal(pull_state_of(&pull, INFO(ACKS, 0, 3)), PULL_LEAVE);
+    assert_int_equal(pull_doubt_ns(&pull, INFO(ACKS, 0, 3)), PULL_LEAVE);
+}
+
+static int64_t doubt_after(const char *last_ack, int unacked, const char *more)
+{
+    char info[512];
+    (void)snprintf(info, sizeof(info),
+                   "{\"config\":{" ACKS "},\"num_waiting\":0,\"num_ack_pending\":%d,%s"
+                   "\"delivered\":{\"last_active\":\"2026-01-01T00:00:01Z\"},"
+                   "\"ack_floor\":{\"last_active\":\"2026-01-01T00:00:%sZ\"},"
+                   "\"ts\":\"2026-01-01T00:00:10Z\"}",
+                   unacked, more, last_ack);
+    return pull_doubt_ns(&pull, json_span_text(info));
+}
+
+static void only_a_consumer_that_has_just_worked_needs_a_second_look(void **state)
+{
+    (void)state;
+    assert_int_equal(doubt_after("02", 3, ""), 0);
+    assert_int_equal(doubt_after("09.6", 3, ""), 600 * NS_PER_MS);
+    assert_int_equal(doubt_after("09.6", 0, ""), 0);
+    assert_int_equal(doubt_after("09.9", 0, ""), 150 * NS_PER_MS);
+    assert_int_equal(doubt_after("02", 0, "\"paused\":true,"), PULL_LEAVE);
+}
+
+static void a_repeated_request_is_neither_stored_nor_repeated_again(void **state)
+{
+    (void)state;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    assert_true(pull_put_repeated("_INBOX.a", json_span_text(" " REQUEST), &body));
+    assert_true(json_is_valid(json_span_buf(&body)));
+    assert_int_equal(json_u64(json_span_buf(&body), "batch"), 500);
+    assert_false(accepts("_INBOX.a", body.text));
+    assert_false(pull_put_repeated("_INBOX.a", json_span_buf(&body), &body));
+    strbuf_reset(&body);
+    assert_false(pull_put_repeated("_INBOX.farshore.a.0", json_span_text(REQUEST), &body));
+    assert_false(pull_put_repeated("_INBOX.a", json_span_text("{\"expires\":1}"), &body));
+    assert_true(pull_put_repeated("_INBOX.a", json_span_text("5"), &body));
+    assert_string_equal(body.text, "5");
+    strbuf_destroy(&body);
 }
 
 #define TEST(name) cmocka_unit_test_setup(name, begin)
@@ -139,6 +180,8 @@ int main(void)
         TEST(a_client_that_fetches_displaces_only_its_own_consumers_inboxes),
         TEST(a_full_shard_reports_that_it_drops_its_oldest_inbox),
         TEST(a_client_that_may_be_working_is_left_alone),
+        TEST(only_a_consumer_that_has_just_worked_needs_a_second_look),
+        TEST(a_repeated_request_is_neither_stored_nor_repeated_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
