@@ -221,6 +221,18 @@ class Deployment(SuperCluster):
         client.close()
         return ack
 
+    def fill(self, subject, count, size):
+        """Quickly publishes so many messages in east. {} in the subject stands for their number, from 0."""
+        body, batch = os.urandom(size), max(1, min(5000, 4 * 10**6 // size))
+        client = self.client(ACCOUNT, "east")
+        for first in range(0, count, batch):
+            *others, last = (subject.format(number) for number in range(first, min(first + batch, count)))
+            client.socket.settimeout(60)
+            client.socket.sendall(b"".join(b"PUB %s %d\r\n%s\r\n" % (other.encode(), size, body) for other in others))
+            if "error" in (ack := client.request(last, "x" * (size - 2)) or {}):  # without a response, the servers are only slow
+                sys.exit(f"cannot fill {subject}: {ack}")
+        client.close()
+
     def info(self, stream, region="west"):
         return self.ask("STREAM.INFO." + stream, region=region)
 

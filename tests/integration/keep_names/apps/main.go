@@ -6,7 +6,7 @@
 // A CLIENT is publish:SUBJECT, consume:STREAM:DURABLE, messages:STREAM:DURABLE, push:STREAM:DURABLE, ordered:STREAM,
 // kv:BUCKET, watch:BUCKET or object:BUCKET. "consume-5s" and, in nats.js, "ordered-5s" let their pull requests expire
 // after 5 s, and "consume-bytes" limits them by size. Each result is one
-// line of JSON; the id "ended" says that the library has given up.
+// line of JSON; the id "ended" says that the library has given up. bulk.go has the clients for large streams.
 package main
 
 import (
@@ -214,7 +214,7 @@ func (c client) start() error {
 	case len(words) == 2 && words[0] == "object":
 		return c.object(ctx, words[1])
 	}
-	return fmt.Errorf("unknown client %q", c.name)
+	return c.startBulk(ctx)
 }
 
 func main() {
