@@ -31,13 +31,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct json_span all = json_span((const char *)data, size);
     struct pull pull = {0};
-    for (struct json_list rows = json_list(all, "pulls"); pull_next(&rows, "A", "S", &pull);) {
+    struct pull_shard *shard = calloc(1, sizeof(*shard));
+    FS_ASSERT(shard != NULL);
+    pull_shard_read(all, "A", "S", shard);
+    for (size_t i = 0; i < shard->count; i++) {
+        pull = shard->rows[i];
         check_stored(&pull);
     }
+    free(shard);
     FS_ASSERT(pull_doubt_ns(&pull, all) <= 1000000000);
     struct strbuf repeated;
     strbuf_init(&repeated, alloc_heap());
     (void)pull_put_repeated("_INBOX.a", all, &repeated);
+    pull_put_expired(&pull, all, &repeated);
     strbuf_destroy(&repeated);
     char *subject = strndup(size > 0 ? (const char *)data : "", size);
     FS_ASSERT(subject != NULL);

@@ -8,6 +8,7 @@
  *
  *   pulls.status   {"since_ms":N,"at_ms":N}, rewritten while the observer listens; "denied" if it may not
  *   pulls.0 - .63  {"since_ms":N,"pulls":[{"account","stream","consumer","inbox","batch","max_bytes"}]}
+ *                  A row is one client, with its newest inbox, and "counts":true if it numbers its requests.
  */
 #ifndef FARSHORE_CORE_PULL_LOG_H
 #define FARSHORE_CORE_PULL_LOG_H
@@ -25,13 +26,15 @@
 #define PULL_STATUS_KEY "status"
 #define PULL_SHARDS 64
 #define PULL_SHARD_ROWS 256
-#define PULL_CONSUMER_ROWS 32 /* a client that fetches uses a new inbox each time */
+#define PULL_CONSUMER_ROWS 32 /* the inboxes of stopped clients must not fill a shard */
 #define PULL_NAME_BYTES 256
 #define PULL_INBOX_BYTES 128
 
 struct pull {
     char stream[PULL_NAME_BYTES], consumer[PULL_NAME_BYTES], inbox[PULL_INBOX_BYTES];
     uint64_t batch, max_bytes; /* the largest that the client requested */
+    bool is_fetch;             /* it lacks the heartbeat of a consume loop */
+    bool counts;               /* the client was seen with several numbered reply subjects */
     size_t login;              /* in a shard: which of the observer's logins saw it */
     uint64_t order;            /* in a shard: higher for a later request */
 };
@@ -50,16 +53,17 @@ size_t pull_shard_of(const char *stream);
  * group or to farshore, or if its reply subject (may be NULL) does not begin with _INBOX. */
 bool pull_parse(const char *subject, const char *reply, struct json_span body, struct pull *out);
 
-/* Add or refresh an inbox. False if the shard was full, and its oldest inbox was dropped. */
+/* Add or refresh a client. False if the shard was full, and its oldest client was dropped. */
 bool pull_shard_add(struct pull_shard *shard, const struct pull *pull);
 
 /* Append the shard's stored value. accounts: the key of each login's account, or "" if unknown. */
 void pull_shard_put(const struct pull_shard *shard, const char *const *accounts, int64_t since_ms,
                     struct strbuf *out);
 
-/* Advance json_list(value, "pulls") to the stream's next valid row. A row of an unknown account
- * matches every account. */
-bool pull_next(struct json_list *rows, const char *account, const char *stream, struct pull *out);
+/* Add the stream's valid rows of a stored value to `out`. A row of an unknown account matches every
+ * account. Earlier releases stored a row for each inbox, and those of one client are merged. */
+void pull_shard_read(struct json_span value, const char *account, const char *stream,
+                     struct pull_shard *out);
 
 /* False for a consumer whose clients are always left alone. info: its CONSUMER.INFO. */
 bool pull_can_wake(struct json_span info);
@@ -76,8 +80,8 @@ bool pull_can_wake(struct json_span info);
 int64_t pull_doubt_ns(const struct pull *pull, struct json_span info);
 
 /* Append a pull request that has expired on arrival. It gets no message, only the status
- * "408 Request Timeout" with the client's whole batch as unused. */
-void pull_put_expired(const struct pull *pull, struct strbuf *out);
+ * "408 Request Timeout" with the client's whole batch as unused. info: as above. */
+void pull_put_expired(const struct pull *pull, struct json_span info, struct strbuf *out);
 
 /* Append the body with which the bridge repeats a client's pull request. It is marked, so that
  * pull_parse() does not take it for another client's. False, and nothing is appended, for a request

@@ -2,7 +2,7 @@
  * step_pulls.c - LISTEN and WAKE_CLIENTS: make clients whose pull requests were lost pull again.
  *
  * Why:   a client notices a lost request only when heartbeats are missing, by default after 30 s.
- * How:   for each inbox that the observer saw, send the consumer a pull request that has already
+ * How:   for each client that the observer saw, send the consumer a pull request that has already
  *        expired. The server answers the client "408 Request Timeout", as at the end of any request.
  * Rules: no message is delivered for such a request, so the steps change nothing and may be repeated.
  *        A client that was woken has a request or a message, so a later step leaves it alone.
@@ -40,11 +40,22 @@ static bool read_key(struct step_ctx *ctx, const char *key, struct api_reply *re
            (reply->outcome == OUTCOME_OK || reply->status == NOT_FOUND);
 }
 
-static bool read_shard(struct step_ctx *ctx, const char *stream, struct api_reply *reply)
+/* The known clients of a stream, which the caller frees. NULL if they cannot be read: see reply. */
+static struct pull_shard *read_clients(struct step_ctx *ctx, const char *account,
+                                       const char *stream, struct api_reply *reply)
 {
     char key[NUMBER_TEXT_BYTES];
     number_print_u64(key, pull_shard_of(stream));
-    return read_key(ctx, key, reply);
+    if (!read_key(ctx, key, reply)) {
+        return NULL;
+    }
+    struct pull_shard *clients = calloc(1, sizeof(*clients));
+    if (clients != NULL) {
+        pull_shard_read(json_span_buf(&reply->body), account, stream, clients);
+    } else {
+        (void)snprintf(reply->text, sizeof(reply->text), "out of memory");
+    }
+    return clients;
 }
 
 /* ---- WAKE_CLIENTS ---- */
@@ -52,7 +63,7 @@ static bool read_shard(struct step_ctx *ctx, const char *stream, struct api_repl
 struct wake_ctx {
     struct step_ctx *ctx;
     const char *target; /* the stream whose consumers serve the clients */
-    struct json_span shard;
+    struct pull_shard *clients;
     struct bulk *bulk; /* NULL until a request is sent */
     size_t woken;
     int64_t doubt_ns; /* the longest that the first look left */
@@ -76,7 +87,8 @@ static bool has_progress(struct json_span before, struct json_span now)
            json_u64(before, "delivered.consumer_seq") != json_u64(now, "delivered.consumer_seq");
 }
 
-static enum fs_status send_expired(struct wake_ctx *wake, const struct pull *pull)
+static enum fs_status send_expired(struct wake_ctx *wake, const struct pull *pull,
+                                   struct json_span info)
 {
     struct step_ctx *ctx = wake->ctx;
     struct strbuf body;
@@ -84,7 +96,7 @@ static enum fs_status send_expired(struct wake_ctx *wake, const struct pull *pul
                                                                   &wake->bulk, &wake->err)
                                                : ST_OK;
     strbuf_init(&body, alloc_heap());
-    pull_put_expired(pull, &body);
+    pull_put_expired(pull, info, &body);
     if (status == ST_OK) {
         status = body.has_failed ? err_set(&wake->err, ST_NO_MEMORY, "out of memory")
                                  : bulk_pull_to(wake->bulk, wake->target, pull->consumer,
@@ -100,19 +112,18 @@ static enum fs_status look(struct wake_ctx *wake, const struct strbuf *before, s
 {
     struct step_ctx *ctx = wake->ctx;
     const struct plan_step *step = ctx->step;
-    struct pull pull;
     bool is_named = false; /* a consumer without a leader is left alone */
     enum fs_status status =
         api_list_consumers(ctx->api, step->region, wake->target, now, &is_named, &wake->err);
-    for (struct json_list rows = json_list(wake->shard, "pulls");
-         status == ST_OK && pull_next(&rows, plan_step_key(step), step->stream, &pull);) {
-        struct json_span info = find_consumer(now, pull.consumer);
-        struct json_span first = before != NULL ? find_consumer(before, pull.consumer) : info;
-        int64_t doubt_ns = pull_doubt_ns(&pull, first);
+    for (size_t i = 0; status == ST_OK && i < wake->clients->count; i++) {
+        const struct pull *pull = &wake->clients->rows[i];
+        struct json_span info = find_consumer(now, pull->consumer);
+        struct json_span first = before != NULL ? find_consumer(before, pull->consumer) : info;
+        int64_t doubt_ns = pull_doubt_ns(pull, first);
         if (before == NULL ? doubt_ns == 0
-                           : doubt_ns > 0 && pull_doubt_ns(&pull, info) != PULL_LEAVE &&
+                           : doubt_ns > 0 && pull_doubt_ns(pull, info) != PULL_LEAVE &&
                                  !has_progress(first, info)) {
-            status = send_expired(wake, &pull);
+            status = send_expired(wake, pull, info);
         }
         wake->doubt_ns = doubt_ns > wake->doubt_ns ? doubt_ns : wake->doubt_ns;
     }
@@ -144,19 +155,17 @@ static enum fs_status wake_clients(struct wake_ctx *wake)
 static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct api_reply shard = {0};
-    struct pull pull;
+    const struct plan_step *step = ctx->step;
     (void)err;
-    bool is_read = read_shard(ctx, ctx->step->stream, &shard);
     struct wake_ctx wake = {.ctx = ctx,
-                            .target =
-                                ctx->step->expect != NULL ? ctx->step->expect : ctx->step->stream,
-                            .shard = json_span_buf(&shard.body)};
-    struct json_list rows = json_list(wake.shard, "pulls");
+                            .target = step->expect != NULL ? step->expect : step->stream,
+                            .clients =
+                                read_clients(ctx, plan_step_key(step), step->stream, &shard)};
     reply->outcome = OUTCOME_OK;
-    if (!is_read) {
+    if (wake.clients == NULL) {
         (void)snprintf(reply->text, sizeof(reply->text),
                        "WARN: " MAY_PAUSE ": cannot read the clients' inboxes: %.300s", shard.text);
-    } else if (!pull_next(&rows, plan_step_key(ctx->step), ctx->step->stream, &pull)) {
+    } else if (wake.clients->count == 0) {
         (void)snprintf(reply->text, sizeof(reply->text), "no pull client of this stream is known");
     } else if (wake_clients(&wake) != ST_OK) {
         (void)snprintf(reply->text, sizeof(reply->text), "WARN: " MAY_PAUSE ": %.300s",
@@ -165,9 +174,10 @@ static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply
         (void)snprintf(reply->text, sizeof(reply->text),
                        "no client is known to have lost a request");
     } else {
-        (void)snprintf(reply->text, sizeof(reply->text), "ended the lost requests of %zu inbox%s",
-                       wake.woken, wake.woken == 1 ? "" : "es");
+        (void)snprintf(reply->text, sizeof(reply->text), "ended the lost requests of %zu client%s",
+                       wake.woken, wake.woken == 1 ? "" : "s");
     }
+    free(wake.clients);
     api_reply_end(&shard);
     return ST_OK;
 }
@@ -216,21 +226,23 @@ static bool are_known(struct listen_ctx *listen, const char *account, const char
                       const struct strbuf *list)
 {
     struct api_reply shard = {0};
-    struct pull pull;
-    bool is_read = false, is_known = true;
+    struct pull_shard *clients = NULL;
+    bool is_known = true;
     for (struct json_list consumers = json_list(json_span_buf(list), "");
          is_known && json_list_object(&consumers);) {
         if (json_u64(consumers.item, "num_waiting") == 0 || !pull_can_wake(consumers.item)) {
             continue;
         }
-        is_read = is_read || (listen->is_observed && read_shard(listen->ctx, stream, &shard));
-        struct json_list rows = json_list(json_span_buf(&shard.body), "pulls");
+        if (clients == NULL && listen->is_observed) {
+            clients = read_clients(listen->ctx, account, stream, &shard);
+        }
         is_known = false;
-        while (is_read && !is_known && pull_next(&rows, account, stream, &pull)) {
-            is_known = json_is_text(consumers.item, "name", pull.consumer) &&
+        for (size_t i = 0; clients != NULL && !is_known && i < clients->count; i++) {
+            is_known = json_is_text(consumers.item, "name", clients->rows[i].consumer) &&
                        json_u64(json_span_buf(&shard.body), "since_ms") == listen->since_ms;
         }
     }
+    free(clients);
     api_reply_end(&shard);
     return is_known;
 }

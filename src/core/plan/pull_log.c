@@ -1,6 +1,10 @@
 /*
  * pull_log.c - read clients' pull requests, keep their inboxes, and decide who has lost a request.
  *
+ * How:   a request names no client, so clients are recognized by their reply subjects:
+ *          INBOX            the same for each request: nats.go Consume, nats.py, nats.net
+ *          INBOX.NUMBER     nats.java counts its requests, and nats.js keeps its number
+ *          INBOX.NUID, NUID nats.go's legacy and new Fetch take a new NUID for each call
  * Rules: a client that is wrongly told that its request expired asks for a second batch, which may
  *        overflow its buffer. So every doubt leaves the client alone.
  * See:   include/farshore/core/pull_log.h; tests/unit/core/consumer/test_pull_log.c
@@ -18,6 +22,10 @@
 #define INBOX_PREFIX "_INBOX"
 #define REPEATED_KEY "farshore" /* servers ignore the unknown members of a pull request */
 #define EXPIRED_NS 1
+#define NUID_BYTES 22
+#define NUID_PREFIX_BYTES 12 /* random, and the same throughout a process */
+#define HEARTBEAT_MOST_NS (30 * NS_PER_S)
+#define REFILLS_MOST 100          /* nats.java asks for at least 1% of its batch at a time */
 #define ACK_NS NS_PER_S           /* a client that works acknowledges a message in this time */
 #define PULL_NS (250 * NS_PER_MS) /* and pulls again in this time after its last ack */
 #define BATCH_MOST                                                                                 \
@@ -72,10 +80,66 @@ bool pull_parse(const char *subject, const char *reply, struct json_span body, s
     const char *dot = strchr(stream, '.');
     *out = (struct pull){0};
     text_copy(out->inbox, sizeof(out->inbox), reply);
+    uint64_t heartbeat_ns = json_u64(body, "idle_heartbeat");
+    out->is_fetch =
+        heartbeat_ns < json_u64(body, "expires") / 2 && heartbeat_ns < (uint64_t)HEARTBEAT_MOST_NS;
     return dot != NULL && copy_name(out->stream, stream, (size_t)(dot - stream)) &&
            copy_name(out->consumer, dot + 1, strlen(dot + 1)) && read_sizes(body, out) &&
            json_u64(body, "expires") > (uint64_t)NS_PER_MS && !json_has(body, REPEATED_KEY) &&
            (!json_has(body, "group") || json_is_text(body, "group", ""));
+}
+
+static const char *last_token(const char *inbox)
+{
+    const char *dot = strrchr(inbox, '.');
+    return dot != NULL ? dot + 1 : inbox;
+}
+
+static bool is_number(const char *token)
+{
+    return token[0] != '\0' && token[strspn(token, "0123456789")] == '\0';
+}
+
+/* Do the inboxes differ only in a number that follows a random part? */
+static bool are_numbered(const char *one, const char *other)
+{
+    size_t length = (size_t)(last_token(one) - one);
+    return length > NUID_BYTES && strncmp(one, other, length) == 0 && is_number(one + length) &&
+           is_number(other + length);
+}
+
+/* Consume loops of one process share the NUID's prefix too, but each is a client of its own. */
+static bool are_fetches_of_one_process(const struct pull *one, const struct pull *other)
+{
+    const char *nuid = last_token(one->inbox);
+    return one->is_fetch && other->is_fetch && strlen(nuid) == NUID_BYTES &&
+           strlen(one->inbox) == strlen(other->inbox) &&
+           strncmp(one->inbox, other->inbox, (size_t)(nuid - one->inbox) + NUID_PREFIX_BYTES) == 0;
+}
+
+static bool has_higher_number(const char *one, const char *other)
+{
+    return strlen(one) != strlen(other) ? strlen(one) > strlen(other) : strcmp(one, other) > 0;
+}
+
+/* Update the row if the request is its client's. */
+static bool refresh(struct pull_shard *shard, struct pull *row, const struct pull *pull)
+{
+    bool is_new = strcmp(row->inbox, pull->inbox) != 0;
+    bool is_numbered = is_new && are_numbered(row->inbox, pull->inbox);
+    if (is_new && !is_numbered && !are_fetches_of_one_process(row, pull)) {
+        return false;
+    }
+    shard->version +=
+        is_new || pull->batch > row->batch || pull->max_bytes > row->max_bytes ? 1 : 0;
+    if (!is_numbered || has_higher_number(pull->inbox, row->inbox)) {
+        memcpy(row->inbox, pull->inbox, sizeof(row->inbox));
+    }
+    row->counts = row->counts || is_numbered;
+    row->batch = pull->batch > row->batch ? pull->batch : row->batch;
+    row->max_bytes = pull->max_bytes > row->max_bytes ? pull->max_bytes : row->max_bytes;
+    row->order = shard->requests;
+    return true;
 }
 
 static struct pull *older_of(struct pull *oldest, struct pull *row)
@@ -95,11 +159,7 @@ bool pull_shard_add(struct pull_shard *shard, const struct pull *pull)
             strcmp(row->stream, pull->stream) != 0) {
             continue;
         }
-        if (strcmp(row->inbox, pull->inbox) == 0) {
-            shard->version += pull->batch > row->batch || pull->max_bytes > row->max_bytes ? 1 : 0;
-            row->batch = pull->batch > row->batch ? pull->batch : row->batch;
-            row->max_bytes = pull->max_bytes > row->max_bytes ? pull->max_bytes : row->max_bytes;
-            row->order = shard->requests;
+        if (refresh(shard, row, pull)) {
             return true;
         }
         oldest_of_consumer = older_of(oldest_of_consumer, row);
@@ -130,26 +190,31 @@ void pull_shard_put(const struct pull_shard *shard, const char *const *accounts,
         json_text(&json, "inbox", row->inbox);
         json_uint(&json, "batch", row->batch);
         json_uint(&json, "max_bytes", row->max_bytes);
+        if (row->counts) {
+            json_bool(&json, "counts", true);
+        }
         json_close(&json, '}');
     }
     json_close(&json, ']');
     json_close(&json, '}');
 }
 
-bool pull_next(struct json_list *rows, const char *account, const char *stream, struct pull *out)
+void pull_shard_read(struct json_span value, const char *account, const char *stream,
+                     struct pull_shard *out)
 {
-    while (json_list_object(rows)) {
-        struct json_span row = rows->item;
+    struct pull pull = {0};
+    text_copy(pull.stream, sizeof(pull.stream), stream);
+    for (struct json_list rows = json_list(value, "pulls"); json_list_object(&rows);) {
+        struct json_span row = rows.item;
         if (json_is_text(row, "stream", stream) &&
             (json_is_text(row, "account", account) || json_is_text(row, "account", "")) &&
-            json_get_text(row, "consumer", out->consumer, sizeof(out->consumer)) &&
-            json_get_text(row, "inbox", out->inbox, sizeof(out->inbox)) &&
-            is_client_inbox(out->inbox) && read_sizes(row, out)) {
-            text_copy(out->stream, sizeof(out->stream), stream);
-            return true;
+            json_get_text(row, "consumer", pull.consumer, sizeof(pull.consumer)) &&
+            json_get_text(row, "inbox", pull.inbox, sizeof(pull.inbox)) &&
+            is_client_inbox(pull.inbox) && read_sizes(row, &pull)) {
+            pull.counts = json_is_true(row, "counts");
+            (void)pull_shard_add(out, &pull);
         }
     }
-    return false;
 }
 
 /* Without acks, a client's full buffer cannot be seen. A request without its group is a Bad Request,
@@ -193,11 +258,23 @@ int64_t pull_doubt_ns(const struct pull *pull, struct json_span info)
     return passed_ns < needed_ns ? needed_ns - passed_ns : 0;
 }
 
-void pull_put_expired(const struct pull *pull, struct strbuf *out)
+/* A busy nats.java client only refills a part of its batch, and would count the rest as requested for
+ * ever. It never counts below zero, so too high a figure is harmless. nats.js would request that much. */
+static uint64_t unused_of(const struct pull *pull, uint64_t seen, uint64_t limit)
+{
+    uint64_t most = limit > 0 && limit < BATCH_MOST ? limit : BATCH_MOST;
+    if (!pull->counts) {
+        return seen;
+    }
+    return seen * REFILLS_MOST < most ? seen * REFILLS_MOST : most;
+}
+
+void pull_put_expired(const struct pull *pull, struct json_span info, struct strbuf *out)
 {
     struct json_out json = json_out_object(out);
-    json_uint(&json, "batch", pull->batch);
-    json_uint(&json, "max_bytes", pull->max_bytes);
+    json_uint(&json, "batch", unused_of(pull, pull->batch, json_u64(info, "config.max_batch")));
+    json_uint(&json, "max_bytes",
+              unused_of(pull, pull->max_bytes, json_u64(info, "config.max_bytes")));
     json_uint(&json, "expires", EXPIRED_NS);
     json_close(&json, '}');
 }

@@ -14,9 +14,14 @@
 #define INFO(config, waiting, unacked)                                                             \
     json_span_text("{\"config\":{" config "},\"num_waiting\":" #waiting                            \
                    ",\"num_ack_pending\":" #unacked "}")
+#define FETCH "{\"expires\":30000000000,\"batch\":10,\"idle_heartbeat\":5000000000}"
+#define PROCESS "_INBOX.OneProcess12"
+#define ROW(inbox)                                                                                 \
+    "{\"stream\":\"ORDERS\",\"account\":\"\",\"consumer\":\"worker\",\"inbox\":\"" inbox           \
+    "\",\"batch\":1}"
 #define ACKS "\"ack_policy\":\"explicit\""
 
-static struct pull_shard shard;
+static struct pull_shard shard, stored;
 static struct pull pull;
 
 static int begin(void **state)
@@ -29,6 +34,13 @@ static int begin(void **state)
 static bool accepts(const char *reply, const char *body)
 {
     return pull_parse(SUBJECT, reply, json_span_text(body), &pull);
+}
+
+static size_t read_back(const char *value, const char *account, const char *stream)
+{
+    memset(&stored, 0, sizeof(stored));
+    pull_shard_read(json_span_text(value), account, stream, &stored);
+    return stored.count;
 }
 
 static void only_a_waiting_request_with_a_clients_inbox_is_stored(void **state)
@@ -52,7 +64,7 @@ static void the_expired_request_has_the_clients_sizes_and_is_not_stored(void **s
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     pull.max_bytes = 1024;
-    pull_put_expired(&pull, &body);
+    pull_put_expired(&pull, INFO(ACKS, 0, 0), &body);
     assert_string_equal(body.text, "{\"batch\":500,\"max_bytes\":1024,\"expires\":1}");
     assert_false(accepts("_INBOX.a", body.text));
     strbuf_destroy(&body);
@@ -68,28 +80,81 @@ static void a_stored_inbox_has_its_largest_batch_and_its_account(void **state)
     assert_true(pull_shard_add(&shard, &pull));
     assert_int_equal(shard.version, 1);
     pull_shard_put(&shard, (const char *const[]){"SHOP"}, 7, &value);
-    struct json_list rows = json_list(json_span_buf(&value), "pulls");
-    assert_true(pull_next(&rows, "SHOP", "ORDERS", &pull));
-    assert_int_equal(pull.batch, 500);
-    assert_false(pull_next(&rows, "SHOP", "ORDERS", &pull));
-    rows = json_list(json_span_buf(&value), "pulls");
-    assert_false(pull_next(&rows, "BANK", "ORDERS", &pull));
-    rows = json_list(json_span_buf(&value), "pulls");
-    assert_false(pull_next(&rows, "SHOP", "JOBS", &pull));
+    assert_int_equal(read_back(value.text, "SHOP", "ORDERS"), 1);
+    assert_int_equal(stored.rows[0].batch, 500);
+    assert_int_equal(read_back(value.text, "BANK", "ORDERS"), 0);
+    assert_int_equal(read_back(value.text, "SHOP", "JOBS"), 0);
     strbuf_destroy(&value);
 }
 
 static void a_stored_row_with_an_ordinary_subject_is_ignored(void **state)
 {
     (void)state;
-    struct json_list rows =
-        json_list(json_span_text("[{\"stream\":\"ORDERS\",\"account\":\"\",\"consumer\":\"worker\","
-                                 "\"inbox\":\"orders.new\",\"batch\":1}]"),
-                  "");
-    assert_false(pull_next(&rows, "SHOP", "ORDERS", &pull));
+    assert_int_equal(read_back("{\"pulls\":[" ROW("orders.new") "]}", "SHOP", "ORDERS"), 0);
 }
 
-static void a_client_that_fetches_displaces_only_its_own_consumers_inboxes(void **state)
+static void add(const char *reply, const char *body)
+{
+    assert_true(accepts(reply, body));
+    assert_true(pull_shard_add(&shard, &pull));
+}
+
+static void assert_expired(const char *info, const char *expected)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    pull_put_expired(&stored.rows[0], json_span_text(info), &body);
+    assert_string_equal(body.text, expected);
+    strbuf_destroy(&body);
+}
+
+static void a_client_that_numbers_its_requests_is_one_row_and_loses_its_whole_batch(void **state)
+{
+    (void)state;
+    struct strbuf value;
+    strbuf_init(&value, alloc_heap());
+    add(PROCESS "0000000001.9", REQUEST);
+    add(PROCESS "0000000001.10", REQUEST);
+    add(PROCESS "0000000002.10", REQUEST);
+    add("_INBOX.team.1", REQUEST);
+    add("_INBOX.team.2", REQUEST);
+    pull_shard_put(&shard, (const char *const[]){""}, 7, &value);
+    assert_int_equal(read_back(value.text, "SHOP", "ORDERS"), 4);
+    assert_string_equal(stored.rows[0].inbox, PROCESS "0000000001.10");
+    assert_false(stored.rows[1].counts);
+    assert_expired("{}", "{\"batch\":50000,\"max_bytes\":0,\"expires\":1}");
+    assert_expired("{\"config\":{\"max_batch\":600}}",
+                   "{\"batch\":600,\"max_bytes\":0,\"expires\":1}");
+    strbuf_destroy(&value);
+}
+
+static void the_rows_that_earlier_releases_stored_for_one_client_are_merged(void **state)
+{
+    (void)state;
+    const char *value =
+        "{\"pulls\":[" ROW(PROCESS "0000000001.100") "," ROW(PROCESS "0000000001.99") "]}";
+    assert_int_equal(read_back(value, "SHOP", "ORDERS"), 1);
+    assert_string_equal(stored.rows[0].inbox, PROCESS "0000000001.100");
+}
+
+static void the_fetches_of_a_process_are_one_row_but_its_consume_loops_are_not(void **state)
+{
+    (void)state;
+    add(PROCESS "0000000001", FETCH);
+    add(PROCESS "0000000002", REQUEST);
+    add(PROCESS "0000000003", REQUEST);
+    add("_INBOX.AnotherProce0000000004", FETCH);
+    add(PROCESS "0000000005.OneProcess120000000006", FETCH);
+    uint64_t version = shard.version;
+    add(PROCESS "0000000005.OneProcess120000000007", FETCH);
+    add(PROCESS "0000000008", FETCH);
+    assert_int_equal(shard.count, 5);
+    assert_int_equal(shard.version, version + 2);
+    assert_string_equal(shard.rows[0].inbox, PROCESS "0000000008");
+    assert_string_equal(shard.rows[4].inbox, PROCESS "0000000005.OneProcess120000000007");
+}
+
+static void new_inboxes_displace_only_those_of_their_own_consumer(void **state)
 {
     (void)state;
     assert_true(pull_shard_add(&shard, &pull));
@@ -177,7 +242,10 @@ int main(void)
         TEST(the_expired_request_has_the_clients_sizes_and_is_not_stored),
         TEST(a_stored_inbox_has_its_largest_batch_and_its_account),
         TEST(a_stored_row_with_an_ordinary_subject_is_ignored),
-        TEST(a_client_that_fetches_displaces_only_its_own_consumers_inboxes),
+        TEST(a_client_that_numbers_its_requests_is_one_row_and_loses_its_whole_batch),
+        TEST(the_rows_that_earlier_releases_stored_for_one_client_are_merged),
+        TEST(the_fetches_of_a_process_are_one_row_but_its_consume_loops_are_not),
+        TEST(new_inboxes_displace_only_those_of_their_own_consumer),
         TEST(a_full_shard_reports_that_it_drops_its_oldest_inbox),
         TEST(a_client_that_may_be_working_is_left_alone),
         TEST(only_a_consumer_that_has_just_worked_needs_a_second_look),
