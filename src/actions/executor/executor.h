@@ -53,6 +53,7 @@ struct executor {
     atomic_bool
         rereads_origins;       /* resumed run: reread origins' configs, until one does not reply */
     _Atomic int64_t silent_ns; /* see struct step_ctx */
+    atomic_int spare_threads;  /* see step_each.h */
 
     pthread_mutex_t mutex;
     struct run_postponed postponed;
@@ -109,7 +110,12 @@ struct run_step_result {
     char text[ERR_TEXT_BYTES]; /* unless OK: the step's id and the cause */
 };
 
+struct run_group; /* steps that run side by side: run_consumers.c */
+
 void run_step(struct executor *exec, size_t index, struct run_step_result *out);
+/* The same as one step of a group, which may be NULL. */
+void run_step_in(struct executor *exec, struct run_group *group, size_t index,
+                 struct run_step_result *out);
 
 /* Write the step's id and why it failed. With an OK outcome, the cause is err (the journal). */
 void run_describe_failure(const struct step_ctx *ctx, const struct journal_answer *outcome,
@@ -132,6 +138,18 @@ bool run_is_stopping(const struct executor *exec);
 
 /* Withdraw the announcements of dead servers, if there are any. */
 void run_withdraw(struct executor *exec);
+
+/* ---- run_consumers.c ---- */
+
+/* Run the step at *index, and beside it the consumer steps like it that follow before `end`. Returns
+ * the last step that was run. If some failed, *index becomes the first of those, and out its result. */
+size_t run_step_with_alike(struct executor *exec, size_t *index, size_t end,
+                           struct run_step_result *out);
+/* Evaluate the step's guards once, unless they have just passed for its group, which may be NULL. */
+enum fs_status run_judge(const struct executor *exec, struct run_group *group, size_t index,
+                         bool *is_of_stream, struct err *err);
+/* NULL without a group. */
+struct consumer_lists *run_group_lists(struct run_group *group);
 
 /* ---- run_choice.c ---- */
 

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "actions/steps/approval_impl.h"
+#include "actions/steps/step_each.h"
 #include "executor.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
@@ -51,6 +52,7 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
 {
     *exec = (struct executor){
         .options = options, .report = report, .rescue = RUN_NONE, .halted = RUN_NONE};
+    exec->spare_threads = STEP_SPARE_THREADS;
     pthread_mutex_init(&exec->mutex, NULL);
     pthread_mutex_init(&exec->announce_mutex, NULL);
     pthread_mutex_init(&exec->moves_mutex, NULL);

@@ -189,8 +189,9 @@ static bool run_batch(struct executor *exec, const struct run_batch *batch, bool
         bool is_done = run_is_done(exec->options, i), was_sent = false;
         if (admit_step(exec, i, is_halted)) {
             struct run_step_result result;
-            run_step(exec, i, &result);
-            take_result(exec, i, &result);
+            size_t at = i;
+            i = run_step_with_alike(exec, &at, batch->end, &result);
+            take_result(exec, at, &result);
             is_done = result.end == STEP_END_OK;
             was_sent = result.was_sent;
         }

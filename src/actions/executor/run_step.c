@@ -33,6 +33,7 @@
 
 struct attempt {
     struct executor *exec;
+    struct run_group *group; /* NULL if the step runs alone */
     size_t index;
     struct step_ctx ctx;
     struct journal_answer outcome;
@@ -231,6 +232,7 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
         .await_record = run_store_moves,
         .executor = exec,
         .space = exec->space,
+        .spare_threads = options->parallel > 1 ? &exec->spare_threads : NULL,
         .step = step,
         .proof = find_proof(exec, index),
         .values = executor_values_of(exec, index),
@@ -357,13 +359,11 @@ static bool may_wait(const struct attempt *attempt)
 /* Evaluate the step's guards. Retries while they return ST_TIMEOUT and the run may wait. */
 static enum fs_status check_guards(struct attempt *attempt, struct err *err)
 {
-    const struct run_hooks *hooks = &attempt->exec->options->hooks;
     for (bool is_again = false;; is_again = true) {
         hold_quorum(attempt->exec, attempt->index, is_again); /* the rescue may have lapsed early */
         attempt->is_of_stream = false;
-        enum fs_status status = hooks->judge != NULL ? hooks->judge(hooks->context, attempt->index,
-                                                                    &attempt->is_of_stream, err)
-                                                     : ST_OK;
+        enum fs_status status =
+            run_judge(attempt->exec, attempt->group, attempt->index, &attempt->is_of_stream, err);
         if (status != ST_TIMEOUT || !may_wait(attempt)) {
             return status;
         }
@@ -414,6 +414,7 @@ static void try_step(struct attempt *attempt)
         }
     }
     ctx->body = NULL;
+    ctx->lists = NULL; /* they do not show what this attempt has sent */
     strbuf_destroy(&body);
 }
 
@@ -531,9 +532,16 @@ void run_describe_failure(const struct step_ctx *ctx, const struct journal_answe
 
 void run_step(struct executor *exec, size_t index, struct run_step_result *out)
 {
+    run_step_in(exec, NULL, index, out);
+}
+
+void run_step_in(struct executor *exec, struct run_group *group, size_t index,
+                 struct run_step_result *out)
+{
     const struct run_options *options = exec->options;
     const struct plan_step *step = &options->steps[index];
     struct attempt attempt = {.exec = exec,
+                              .group = group,
                               .index = index,
                               .ctx = executor_step_ctx(exec, index),
                               .begin_ns = clock_mono_ns()};
@@ -542,6 +550,7 @@ void run_step(struct executor *exec, size_t index, struct run_step_result *out)
     struct err err = {0};
     ctx->on_status = notify_progress;
     ctx->listener = &attempt;
+    ctx->lists = run_group_lists(group);
     ctx->was_sent = options->logged != NULL && options->logged->steps[index].state == STEP_UNSURE;
     run_notify_step(exec, index, NULL);
     if (step_kind_has(step->kind, STEP_DELETES_ORIGIN)) {

@@ -27,6 +27,7 @@ enum step_check {
 /* A list of named JSON values that steps record for the later steps of their stream. */
 struct step_value;
 
+struct consumer_lists;
 struct move_space;
 struct run_options;
 
@@ -54,7 +55,9 @@ struct step_ctx {
     void *listener;
     enum fs_status (*await_record)(void *executor, struct err *err); /* may be NULL */
     void *executor;
-    struct move_space *space; /* shared by the moves of a run; may be NULL */
+    struct move_space *space;     /* shared by the moves of a run; may be NULL */
+    atomic_int *spare_threads;    /* for step_each.h; may be NULL */
+    struct consumer_lists *lists; /* shared with the steps beside this one; may be NULL */
 };
 
 struct step_ops {

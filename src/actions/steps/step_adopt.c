@@ -11,6 +11,7 @@
  * Rules: a consumer that an application has declared keeps its config, and is moved in place, because
  *        deleting it would end its clients' loops. It is deleted only if it would otherwise skip
  *        messages. No message after the floor is ever acknowledged here.
+ *        The lists (consumer_lists.h) spare the reads of a consumer that is in place or missing.
  * See:   core/plan_step.h; docs/OPERATIONS.md "Keeping stream names"
  */
 #include "step_adopt.h"
@@ -23,6 +24,7 @@
 #include "actions/streams/consumer_start.h"
 #include "actions/streams/stored_message.h"
 #include "actions/streams/stream_reader.h"
+#include "consumer_lists.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -32,6 +34,7 @@
 #include "farshore/core/move.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
+#include "step_each.h"
 #include "step_snapshot.h"
 
 #define MARK "farshore: being moved to its ack floor" /* description while it is closed */
@@ -55,6 +58,24 @@ static enum step_check query_consumer(struct step_ctx *ctx, const char *stream, 
     enum step_check checked = step_query(ctx, subject, NULL, reply);
     return checked == STEP_CHECK_NO && reply->code != NO_CONSUMER ? STEP_CHECK_NO_RESPONSE
                                                                   : checked;
+}
+
+/* The consumer of that name as the shared lists show it; NO_RESPONSE if they do not. */
+static enum step_check find_listed(const struct adoption *adoption, const char *stream,
+                                   struct json_span *info)
+{
+    struct step_ctx *ctx = adoption->ctx;
+    *info = json_span_text(NULL);
+    return ctx->lists != NULL ? consumer_list_find(consumer_lists_of(ctx->lists, ctx, stream),
+                                                   adoption->name, info)
+                              : STEP_CHECK_NO_RESPONSE;
+}
+
+static void note_reader(const struct adoption *adoption)
+{
+    if (adoption->ctx->lists != NULL) {
+        adoption->ctx->lists->has_readers = true;
+    }
 }
 
 /* Send CONSUMER.<verb>. Returns ST_OK only if the servers confirmed it. */
@@ -96,6 +117,7 @@ static enum fs_status put(const struct adoption *adoption, const struct edit *ed
     strbuf_init(&body, alloc_heap());
     struct json_out out = json_out_object(&body);
     json_text(&out, "stream_name", adoption->ctx->step->stream);
+    json_text_if_any(&out, "action", adoption->is_unlisted ? "create" : NULL);
     enum fs_status status = edit_object(adoption->config.text, adoption->config.length, edits,
                                         count, json_out_key(&out, "config"), adoption->err);
     json_close(&out, '}');
@@ -185,6 +207,7 @@ static enum fs_status count_in(const struct adoption *adoption, const char *stre
     if (range.first > adoption->floor) {
         return ST_OK;
     }
+    note_reader(adoption);
     enum fs_status status = stream_reader_count(ctx->api, &range, &all, adoption->err);
     range.first = adoption->floor + 1;
     status =
@@ -346,6 +369,20 @@ static enum fs_status recreate_by_sequence(const struct adoption *adoption)
     return status == ST_OK ? put_by_sequence(adoption) : status;
 }
 
+/* Take a consumer that was just created closed to its floor, and open it. */
+static enum fs_status open_at_floor(const struct adoption *created, bool is_at_start)
+{
+    struct adoption adoption = *created;
+    adoption.is_unlisted = false;
+    enum fs_status status = move_to_floor(&adoption, is_at_start);
+    status = status == ST_OK && must_unpause(&adoption) ? pause_again(&adoption) : status;
+    if (status == ST_END && !adoption.is_queue) { /* a work queue allows only the policy "all" */
+        return recreate_by_sequence(&adoption);
+    }
+    return status == ST_OK || status == ST_END ? put(&adoption, NULL, 0) : status;
+}
+
+/* With ST_OK, the last reply is that of a create or an update. */
 static enum fs_status create(const struct adoption *adoption, bool is_begun)
 {
     enum fs_status status = is_begun ? send_request(adoption, "DELETE", NULL) : ST_OK;
@@ -365,12 +402,7 @@ static enum fs_status create(const struct adoption *adoption, bool is_begun)
         return put(adoption, NULL, 0);
     }
     status = put_closed(adoption);
-    status = status == ST_OK ? move_to_floor(adoption, is_at_start) : status;
-    status = status == ST_OK && must_unpause(adoption) ? pause_again(adoption) : status;
-    if (status == ST_END && !adoption->is_queue) { /* a work queue allows only the policy "all" */
-        return recreate_by_sequence(adoption);
-    }
-    return status == ST_OK || status == ST_END ? put(adoption, NULL, 0) : status;
+    return status == ST_OK ? open_at_floor(adoption, is_at_start) : status;
 }
 
 /* ST_END if the consumer has passed messages after its floor without delivering them. */
@@ -516,16 +548,21 @@ enum fs_status adopt_find_floor(struct adoption *adoption, bool is_of_mirror)
                                    .delivered_seq = json_u64(adoption->start, "delivered_seq"),
                                    .may_be_older = json_is_true(adoption->start, "may_be_older"),
                                    .deliveries = json_u64(adoption->start, "deliveries")};
+    struct json_span info = {0};
     uint64_t done = 0;
-    enum fs_status status =
-        json_get_i64(adoption->start, "created_ns", &start.created_ns) && start.created_ns > 0
-            ? consumer_start_find(ctx->api, &start, &adoption->floor, adoption->err)
-            : ST_OK;
+    enum fs_status status = ST_OK;
+    if (json_get_i64(adoption->start, "created_ns", &start.created_ns) && start.created_ns > 0) {
+        note_reader(adoption);
+        status = consumer_start_find(ctx->api, &start, &adoption->floor, adoption->err);
+    }
     enum step_check checked = is_of_mirror || status != ST_OK
                                   ? STEP_CHECK_NO
-                                  : query_consumer(ctx, adoption->interim, adoption->name, &reply);
-    if (checked == STEP_CHECK_YES && step_read_done(json_span_buf(&reply.body), &done) &&
-        done > adoption->floor) {
+                                  : find_listed(adoption, adoption->interim, &info);
+    if (checked == STEP_CHECK_NO_RESPONSE) {
+        checked = query_consumer(ctx, adoption->interim, adoption->name, &reply);
+        info = json_span_buf(&reply.body);
+    }
+    if (checked == STEP_CHECK_YES && step_read_done(info, &done) && done > adoption->floor) {
         adoption->floor = done;
     }
     api_reply_end(&reply);
@@ -540,8 +577,18 @@ static enum fs_status read_stream(struct adoption *adoption)
 {
     struct step_ctx *ctx = adoption->ctx;
     struct api_reply reply = {0};
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
-    struct json_span info = json_span_buf(&reply.body);
+    /* Where any other policy starts depends on the stream's end at this moment. */
+    bool may_be_old = ctx->lists != NULL && !json_has(adoption->config, "opt_start_time") &&
+                      !json_is_text(adoption->config, "deliver_policy", "new") &&
+                      !json_is_text(adoption->config, "deliver_policy", "last") &&
+                      !json_is_text(adoption->config, "deliver_policy", "last_per_subject");
+    struct json_span info =
+        may_be_old ? consumer_lists_stream(ctx->lists, ctx) : json_span_text(NULL);
+    enum step_check checked = STEP_CHECK_YES;
+    if (info.length == 0) {
+        checked = step_query_stream(ctx, ctx->step->stream, &reply);
+        info = json_span_buf(&reply.body);
+    }
     bool is_known =
         checked == STEP_CHECK_YES && stream_state_read(json_get(info, "state"), &adoption->state);
     adoption->is_queue = json_is_text(info, "config.retention", "workqueue");
@@ -600,41 +647,94 @@ static enum fs_status read_consumer(const struct adoption *adoption, bool may_be
                                                adoption->name, ctx->text);
 }
 
-static enum fs_status place(const struct adoption *adoption, struct api_reply *info)
+static bool is_in_place(const struct adoption *adoption, struct json_span info)
 {
-    enum fs_status status = read_consumer(adoption, true, info);
-    struct json_span found = json_span_buf(&info->body);
-    enum closure closure = closure_of(found);
-    if (status == ST_NOT_FOUND || (status == ST_OK && closure == CLOSED_MOVING)) {
+    return closure_of(info) == NOT_CLOSED && has_fixed_start(adoption) &&
+           position_of(info).delivered >= adoption->floor;
+}
+
+/* Read the consumer into `reply`, unless the list shows it as missing or exactly as it should be. */
+static enum fs_status find_consumer(struct adoption *adoption, struct api_reply *reply,
+                                    struct json_span *info)
+{
+    enum step_check listed = find_listed(adoption, adoption->ctx->step->stream, info);
+    adoption->is_unlisted = listed == STEP_CHECK_NO;
+    if (adoption->is_unlisted) {
+        return ST_NOT_FOUND;
+    }
+    struct adoption found = *adoption;
+    found.config = json_get(*info, "config");
+    if (listed == STEP_CHECK_YES && is_in_place(adoption, *info) && has_fixed_start(&found)) {
+        return ST_OK;
+    }
+    enum fs_status status = read_consumer(adoption, true, reply);
+    *info = json_span_buf(&reply->body);
+    return status;
+}
+
+/* *info receives the consumer's last CONSUMER.INFO, which may be stored in `reply`. */
+static enum fs_status place(struct adoption *adoption, struct api_reply *reply,
+                            struct json_span *info)
+{
+    enum fs_status status = find_consumer(adoption, reply, info);
+    enum closure closure = closure_of(*info);
+    bool is_created = status == ST_NOT_FOUND || (status == ST_OK && closure == CLOSED_MOVING);
+    if (is_created) {
         status = create(adoption, status == ST_OK);
     } else if (status == ST_OK) {
-        status = closure == CLOSED_PRESET ? open_preset(adoption) : move_open(adoption, found);
+        status = closure == CLOSED_PRESET ? open_preset(adoption) : move_open(adoption, *info);
         status = status == ST_OK ? purge_finished(adoption) : status;
-        bool was_in_place = closure == NOT_CLOSED && has_fixed_start(adoption) &&
-                            position_of(found).delivered >= adoption->floor;
-        if (was_in_place) {
+        if (is_in_place(adoption, *info)) {
             return status;
         }
     }
     adoption->ctx->was_sent = adoption->ctx->was_sent || status == ST_OK;
-    return status == ST_OK ? read_consumer(adoption, false, info) : status;
+    *info = json_span_buf(&adoption->reply->body);
+    if (status == ST_OK && !(is_created && json_has(*info, "delivered"))) {
+        status = read_consumer(adoption, false, reply);
+        *info = json_span_buf(&reply->body);
+    }
+    return status;
 }
 
-static enum fs_status adopt(struct adoption *adoption)
+static enum fs_status try_adoption(const struct adoption *planned)
 {
-    struct api_reply info = {0};
-    enum fs_status status = read_stream(adoption);
+    struct adoption adoption = *planned;
+    struct api_reply reply = {0};
+    struct json_span info = {0};
+    enum fs_status status = read_stream(&adoption);
     if (status == ST_OK) {
-        status = adopt_find_floor(adoption, is_reader(adoption->ctx->step, adoption->name));
+        status = adopt_find_floor(&adoption, is_reader(adoption.ctx->step, adoption.name));
     }
-    status = status == ST_OK ? place(adoption, &info) : status;
+    status = status == ST_OK ? place(&adoption, &reply, &info) : status;
     if (status == ST_OK) {
-        adoption->reply->outcome = OUTCOME_OK;
-        adoption->reply->code = 0;
-        adoption->reply->is_unsent = adoption->reply->is_denied = false;
-        describe(adoption, json_span_buf(&info.body));
+        adoption.reply->outcome = OUTCOME_OK;
+        adoption.reply->code = 0;
+        adoption.reply->is_unsent = adoption.reply->is_denied = false;
+        describe(&adoption, info);
     }
-    api_reply_end(&info);
+    api_reply_end(&reply);
+    return status;
+}
+
+/* A refusal may come from a list that is out of date, or from the work on other consumers. Then the
+ * consumer is tried again without either. */
+static enum fs_status adopt(const struct adoption *adoption)
+{
+    struct consumer_lists *lists = adoption->ctx->lists;
+    if (lists == NULL) {
+        return try_adoption(adoption);
+    }
+    pthread_rwlock_rdlock(&lists->turn);
+    enum fs_status status = try_adoption(adoption);
+    pthread_rwlock_unlock(&lists->turn);
+    if (status == ST_REFUSED) {
+        err_reset(adoption->err);
+        adoption->ctx->lists = NULL;
+        (lists->has_readers ? pthread_rwlock_wrlock : pthread_rwlock_rdlock)(&lists->turn);
+        status = try_adoption(adoption);
+        pthread_rwlock_unlock(&lists->turn);
+    }
     return status;
 }
 
@@ -647,40 +747,44 @@ static void read_interim(const struct plan_step *step, char out[STREAM_NAME_BYTE
                         STREAM_NAME_BYTES);
 }
 
-/* Advance to the next listed consumer that outlives its client and is not a mirror's reader. */
-static bool next_follower(const struct plan_step *step, struct json_list *rows,
-                          char name[STREAM_NAME_BYTES])
+/* Adopt a listed consumer of the interim stream, if it outlives its client and is not a mirror's
+ * reader. context counts those. */
+static enum fs_status adopt_listed(struct step_ctx *ctx, struct json_span row, void *context,
+                                   struct err *err)
 {
-    while (json_list_object(rows)) {
-        struct json_span config = json_get(rows->item, "config");
-        if (consumer_outlives_client(config) &&
-            consumer_read_name(config, name, STREAM_NAME_BYTES) && !is_reader(step, name)) {
-            return true;
-        }
+    char name[STREAM_NAME_BYTES];
+    struct api_reply reply = {0};
+    struct adoption adoption = {
+        .ctx = ctx, .name = name, .config = json_get(row, "config"), .reply = &reply, .err = err};
+    if (!consumer_outlives_client(adoption.config) ||
+        !consumer_read_name(adoption.config, name, sizeof(name)) || is_reader(ctx->step, name)) {
+        return ST_OK;
     }
-    return false;
+    atomic_fetch_add((atomic_size_t *)context, 1);
+    read_interim(ctx->step, adoption.interim);
+    enum fs_status status = adopt(&adoption);
+    api_reply_end(&reply);
+    return status;
 }
 
-static enum fs_status adopt_rest(const struct adoption *common)
+static enum fs_status adopt_rest(struct step_ctx *ctx, const char *interim, struct api_reply *reply,
+                                 struct err *err)
 {
-    struct step_ctx *ctx = common->ctx;
-    char name[STREAM_NAME_BYTES];
-    struct strbuf list;
-    size_t count = 0;
-    strbuf_init(&list, alloc_heap());
+    struct consumer_lists lists = CONSUMER_LISTS_UNREAD;
+    atomic_size_t count = 0;
+    const struct consumer_list *list = consumer_lists_of(&lists, ctx, interim);
+    const struct step_rows rows = {
+        .rows = json_span_buf(&list->text), .work = adopt_listed, .context = &count};
+    ctx->lists = &lists;
     enum fs_status status =
-        api_list_consumers(ctx->api, ctx->step->region, common->interim, &list, NULL, common->err);
-    for (struct json_list rows = json_list(json_span_buf(&list), "");
-         status == ST_OK && next_follower(ctx->step, &rows, name); count++) {
-        struct adoption adoption = *common;
-        adoption.name = name;
-        adoption.config = json_get(rows.item, "config");
-        status = adopt(&adoption);
-    }
-    (void)snprintf(common->reply->text, sizeof(common->reply->text),
-                   "%.200s has every consumer of %.200s (%zu)", ctx->step->stream, common->interim,
-                   count);
-    strbuf_destroy(&list);
+        list->err.status != ST_OK ? err_set(err, list->err.status, "%s", list->err.text)
+        : list->has_silent
+            ? err_set(err, ST_TIMEOUT, "some consumers of %.200s do not respond", interim)
+            : step_each_row(ctx, &rows, err);
+    (void)snprintf(reply->text, sizeof(reply->text), "%.200s has every consumer of %.200s (%zu)",
+                   ctx->step->stream, interim, (size_t)count);
+    ctx->lists = NULL;
+    consumer_lists_end(&lists);
     return status;
 }
 
@@ -696,8 +800,29 @@ static enum fs_status execute_adopt(struct step_ctx *ctx, struct api_reply *repl
                                 .reply = reply,
                                 .err = err};
     read_interim(step, adoption.interim);
-    enum fs_status status = step->consumer != NULL ? adopt(&adoption) : adopt_rest(&adoption);
+    enum fs_status status =
+        step->consumer != NULL ? adopt(&adoption) : adopt_rest(ctx, adoption.interim, reply, err);
     reply->outcome = status == ST_OK ? OUTCOME_OK : reply->outcome;
+    return status;
+}
+
+static enum fs_status adopt_recorded(struct step_ctx *ctx, struct json_span row, void *context,
+                                     struct err *err)
+{
+    char name[STREAM_NAME_BYTES] = "";
+    struct api_reply reply = {0};
+    struct adoption adoption = {.ctx = ctx,
+                                .name = name,
+                                .config = json_get(row, "config"),
+                                .start = json_get(row, PLAN_START),
+                                .floor = json_u64(row, "ack_seq"),
+                                .reply = &reply,
+                                .err = err};
+    (void)context;
+    (void)json_get_text(row, "name", name, sizeof(name));
+    text_copy(adoption.interim, sizeof(adoption.interim), ctx->step->stream);
+    enum fs_status status = adopt(&adoption);
+    api_reply_end(&reply);
     return status;
 }
 
@@ -706,26 +831,14 @@ enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct j
 {
     struct plan_step step = *ctx->step;
     struct step_ctx own = *ctx;
-    struct api_reply reply = {0};
-    enum fs_status status = ST_OK;
+    struct consumer_lists lists = CONSUMER_LISTS_UNREAD;
+    const struct step_rows rows = {.rows = consumers, .work = adopt_recorded, .tries_all = true};
     step.stream = stream;
     own.step = &step;
     own.api = api_for_step(ctx->api, DO_ADOPT);
-    for (struct json_list rows = json_list(consumers, ""); json_list_object(&rows);) {
-        char name[STREAM_NAME_BYTES] = "";
-        struct adoption adoption = {.ctx = &own,
-                                    .name = name,
-                                    .config = json_get(rows.item, "config"),
-                                    .start = json_get(rows.item, PLAN_START),
-                                    .floor = json_u64(rows.item, "ack_seq"),
-                                    .reply = &reply,
-                                    .err = status == ST_OK ? err : NULL};
-        (void)json_get_text(rows.item, "name", name, sizeof(name));
-        text_copy(adoption.interim, sizeof(adoption.interim), stream);
-        enum fs_status adopted = adopt(&adoption);
-        status = status == ST_OK ? adopted : status;
-    }
-    api_reply_end(&reply);
+    own.lists = &lists;
+    enum fs_status status = step_each_row(&own, &rows, err);
+    consumer_lists_end(&lists);
     return status;
 }
 

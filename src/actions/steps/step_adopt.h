@@ -21,10 +21,11 @@ struct adoption {
     uint64_t floor;            /* the consumer's ack floor */
     struct stream_state state; /* of the new stream */
     bool is_queue, is_in_memory;
-    bool is_parked; /* the stream has no subjects yet, so no message arrives meanwhile */
-    bool replaces;  /* the stream has max_msgs_per_subject */
-    bool is_open;   /* its clients may be pulling, so it must not be deleted */
-    bool may_reuse; /* sequences may be reused: the newest messages may have expired uncopied */
+    bool is_parked;   /* the stream has no subjects yet, so no message arrives meanwhile */
+    bool replaces;    /* the stream has max_msgs_per_subject */
+    bool is_open;     /* its clients may be pulling, so it must not be deleted */
+    bool is_unlisted; /* a list lacked it, so the servers must refuse the request if it exists */
+    bool may_reuse;   /* sequences may be reused: the newest messages may have expired uncopied */
     struct api_reply *reply;
     struct err *err;
 };

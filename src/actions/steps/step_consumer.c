@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "consumer_lists.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -24,6 +25,8 @@
 
 #define TRIES 10 /* to create a consumer at the right position */
 #define NO_CONSUMER 10014
+#define CONSUMER_EXISTS 10148
+#define MOVED "the consumer resumes at its old position, and the old one is deleted"
 #define RETRY_NS (500 * NS_PER_MS)
 
 /* True if both objects have the same number under this name, or both lack it. */
@@ -116,46 +119,60 @@ static enum fs_status fill_reader(struct step_ctx *ctx, struct strbuf *out, stru
     return plan_fill(step->body, step->values, step->value_count, &start, 1, out, err);
 }
 
-/* True if the CONSUMER.INFO in reply shows a position before the requested start sequence. */
-static bool is_too_early(const struct step_ctx *ctx, const struct api_reply *reply)
+/* True if this CONSUMER.INFO shows a position before the requested start sequence. */
+static bool is_too_early(const struct step_ctx *ctx, struct json_span info)
 {
-    struct json_span info = json_span_buf(&reply->body);
     return json_has(info, "delivered") &&
            json_u64(info, "delivered.stream_seq") + 1 <
                json_u64(json_span_text(ctx->body), "config.opt_start_seq");
 }
 
-/* Does the consumer exist on the new stream with the planned start? After a region's failure, any
- * existing consumer of that name is accepted unchanged (from an earlier failover, or a reader of
- * the mirror), so that the failover does not wait for its owner. */
+/* Does this CONSUMER.INFO show the planned start? After a region's failure, any existing consumer of
+ * that name is accepted unchanged (from an earlier failover, or a reader of the mirror), so that the
+ * failover does not wait for its owner. */
+static enum step_check check_info(struct step_ctx *ctx, struct json_span info)
+{
+    const struct plan_step *step = ctx->step;
+    struct json_span has = json_get(info, "config");
+    struct json_span wants = json_get(json_span_text(ctx->body), "config");
+    bool is_it = has.length > 0 && wants.length > 0 && has_same(has, wants, "opt_start_seq");
+    bool is_kept = !is_it && plan_step_value(step, "ack_seq") != NULL;
+    text_copy(
+        ctx->text, sizeof(ctx->text),
+        is_kept  ? "a consumer with that name already existed and is unchanged: check its position"
+        : !is_it ? "a consumer with that name exists, but starts at a different sequence"
+        : plan_step_value(step, PLAN_FLOOR) != NULL
+            ? "the consumer exists, and starts as set by --unknown-floors"
+        : !json_has(wants, "opt_start_seq") ? "the consumer exists, and starts at the first message"
+        : is_too_early(ctx, info)
+            ? "the consumer exists, but redelivers acknowledged messages: its server had fewer "
+              "messages of the stream"
+            : "the consumer exists, and resumes where the old one stopped");
+    return is_it || is_kept ? STEP_CHECK_YES : STEP_CHECK_NO;
+}
+
+/* Does the consumer exist on the new stream with the planned start? The shared list serves only the
+ * first look, and is enough for a create that the servers refuse if the consumer exists. */
 static enum step_check check_new(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     char subject[NATS_SUBJECT_BYTES];
     struct api_reply reply = {0};
-    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%s.%s", step->stream,
-                   step->consumer);
-    enum step_check checked = step_query(ctx, subject, NULL, &reply);
-    if (checked == STEP_CHECK_YES) {
-        struct json_span has = json_get(json_span_buf(&reply.body), "config");
-        struct json_span wants = json_get(json_span_text(ctx->body), "config");
-        bool is_it = has.length > 0 && wants.length > 0 && has_same(has, wants, "opt_start_seq");
-        bool is_kept = !is_it && plan_step_value(step, "ack_seq") != NULL;
-        checked = is_it || is_kept ? STEP_CHECK_YES : STEP_CHECK_NO;
-        text_copy(
-            ctx->text, sizeof(ctx->text),
-            is_kept
-                ? "a consumer with that name already existed and is unchanged: check its position"
-            : !is_it ? "a consumer with that name exists, but starts at a different sequence"
-            : plan_step_value(step, PLAN_FLOOR) != NULL
-                ? "the consumer exists, and starts as set by --unknown-floors"
-            : !json_has(wants, "opt_start_seq")
-                ? "the consumer exists, and starts at the first message"
-            : is_too_early(ctx, &reply)
-                ? "the consumer exists, but redelivers acknowledged messages: its server had fewer "
-                  "messages of the stream"
-                : "the consumer exists, and resumes where the old one stopped");
+    struct json_span info = {0};
+    enum step_check checked =
+        ctx->lists != NULL && !ctx->was_sent
+            ? consumer_list_find(consumer_lists_of(ctx->lists, ctx, step->stream), step->consumer,
+                                 &info)
+            : STEP_CHECK_NO_RESPONSE;
+    ctx->lists = NULL;
+    if (checked == STEP_CHECK_NO_RESPONSE ||
+        (checked == STEP_CHECK_YES && plan_step_value(step, "origin") != NULL)) {
+        (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%s.%s", step->stream,
+                       step->consumer);
+        checked = step_query(ctx, subject, NULL, &reply);
+        info = json_span_buf(&reply.body);
     }
+    checked = checked == STEP_CHECK_YES ? check_info(ctx, info) : checked;
     api_reply_end(&reply);
     return checked;
 }
@@ -175,8 +192,8 @@ static enum fs_status delete_from(struct step_ctx *ctx, const char *stream, stru
 static enum fs_status create_new(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     enum fs_status status = step_send(ctx, reply, err);
-    for (int i = 1;
-         i < TRIES && status == ST_OK && reply->outcome == OUTCOME_OK && is_too_early(ctx, reply);
+    for (int i = 1; i < TRIES && status == ST_OK && reply->outcome == OUTCOME_OK &&
+                    is_too_early(ctx, json_span_buf(&reply->body));
          i++) {
         status = delete_from(ctx, ctx->step->stream, reply, err);
         if (status == ST_OK && reply->outcome == OUTCOME_OK) {
@@ -191,15 +208,29 @@ static enum fs_status execute_consumer(struct step_ctx *ctx, struct api_reply *r
                                        struct err *err)
 {
     char origin[STREAM_NAME_BYTES];
+    enum fs_status status = ST_OK;
+    bool is_proved = true;
     /* An interrupted run may have sent the create but not the delete. */
     if (!ctx->was_sent || check_new(ctx) != STEP_CHECK_YES) {
-        enum fs_status status = create_new(ctx, reply, err);
+        status = create_new(ctx, reply, err);
+        if (status == ST_OK && reply->code == CONSUMER_EXISTS &&
+            plan_step_value(ctx->step, "ack_seq") != NULL) {
+            reply->outcome = OUTCOME_UNKNOWN; /* it was created since the look: look again */
+            reply->code = 0;
+        }
         if (status != ST_OK || reply->outcome != OUTCOME_OK) {
             return status;
         }
         ctx->was_sent = true; /* pins the start sequence, even if the old consumer advances */
+        struct json_span info = json_span_buf(&reply->body);
+        is_proved = json_has(info, "delivered") && check_info(ctx, info) == STEP_CHECK_YES;
     }
-    return read_origin(ctx->step, origin) ? delete_from(ctx, origin, reply, err) : ST_OK;
+    if (read_origin(ctx->step, origin)) {
+        status = delete_from(ctx, origin, reply, err);
+        text_copy(ctx->text, sizeof(ctx->text), MOVED);
+    }
+    reply->is_confirmed = is_proved && status == ST_OK && reply->outcome == OUTCOME_OK;
+    return status;
 }
 
 static enum step_check check_consumer(struct step_ctx *ctx)
@@ -220,9 +251,7 @@ static enum step_check check_consumer(struct step_ctx *ctx)
     } else if (checked == STEP_CHECK_YES && is_moved) {
         checked = query_old(ctx, &reply) == STEP_CHECK_YES ? STEP_CHECK_NO : STEP_CHECK_YES;
         text_copy(ctx->text, sizeof(ctx->text),
-                  checked == STEP_CHECK_YES
-                      ? "the consumer resumes at its old position, and the old one is deleted"
-                      : "the old consumer still exists");
+                  checked == STEP_CHECK_YES ? MOVED : "the old consumer still exists");
     }
     api_reply_end(&reply);
     return checked;
@@ -263,4 +292,5 @@ const struct step_ops step_ops_consumer = {
     .execute = execute_consumer,
     .render = fill_consumer,
     .timeout_ns = 20 * NS_PER_S,
+    .is_one_request = true,
 };

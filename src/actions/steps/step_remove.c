@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "consumer_lists.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
@@ -248,13 +249,17 @@ static bool is_ephemeral(struct step_ctx *ctx, const char *name)
  * Returns     ST_AGAIN when it may be either. "Consumer not found" does not settle that: a server
  *             that lost a durable's state answers so, too. Only a list without the name does.
  */
-static enum fs_status check_follower(struct step_ctx *ctx, const char *name, bool is_missing,
-                                     struct err *err)
+static enum fs_status check_follower(struct step_ctx *ctx, struct consumer_list *successors,
+                                     const char *name, bool is_missing, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
+    struct json_span info = {0};
+    consumer_list_read(successors, ctx->api, step_expect_region(step), step->expect);
     enum step_check checked =
-        query_consumer(ctx, step_expect_region(step), step->expect, name, &reply);
+        consumer_list_find(successors, name, &info) == STEP_CHECK_YES
+            ? STEP_CHECK_YES
+            : query_consumer(ctx, step_expect_region(step), step->expect, name, &reply);
     api_reply_end(&reply);
     if (checked == STEP_CHECK_YES || (is_missing && is_ephemeral(ctx, name))) {
         return ST_OK;
@@ -284,8 +289,8 @@ static enum fs_status check_follower(struct step_ctx *ctx, const char *name, boo
 }
 
 /* Check one consumer, unless it is ephemeral. starts receives each reader's next sequence. */
-static enum fs_status check_consumer(struct step_ctx *ctx, struct json_span row,
-                                     struct json_out *starts, struct err *err)
+static enum fs_status check_consumer(struct step_ctx *ctx, struct consumer_list *successors,
+                                     struct json_span row, struct json_out *starts, struct err *err)
 {
     char name[NAME_BYTES] = "";
     uint64_t done = 0;
@@ -297,7 +302,7 @@ static enum fs_status check_consumer(struct step_ctx *ctx, struct json_span row,
     }
     /* A reader stays with the mirror that is created. */
     if (!step_lists(json_span_text(plan_step_value(ctx->step, PLAN_READERS_OF)), name)) {
-        return check_follower(ctx, name, !json_has(row, "created"), err);
+        return check_follower(ctx, successors, name, !json_has(row, "created"), err);
     }
     if (!step_read_done(row, &done)) {
         return err_set(err, ST_TIMEOUT, "the ack floor of %s was not reported", name);
@@ -313,6 +318,7 @@ static enum fs_status check_list(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
     struct strbuf list, starts;
+    struct consumer_list successors = CONSUMER_LIST_UNREAD;
     strbuf_init(&list, alloc_heap());
     strbuf_init(&starts, alloc_heap());
     struct json_out out = json_out_object(&starts);
@@ -321,8 +327,9 @@ static enum fs_status check_list(struct step_ctx *ctx, struct err *err)
         api_list_consumers(ctx->api, step->region, step->stream, &list, &is_named, err);
     struct json_list rows = json_list(json_span_buf(&list), "");
     while (status == ST_OK && json_list_object(&rows)) {
-        status = check_consumer(ctx, rows.item, &out, err);
+        status = check_consumer(ctx, &successors, rows.item, &out, err);
     }
+    consumer_list_end(&successors);
     json_close(&out, '}');
     if (status == ST_OK && plan_step_value(step, PLAN_READERS_OF) != NULL) {
         status = starts.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")

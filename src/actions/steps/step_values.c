@@ -20,6 +20,12 @@ struct step_value {
     char name[];
 };
 
+/* The consumer steps of one stream add and read values at the same time. */
+static struct step_value *newest(struct step_value *const *values)
+{
+    return __atomic_load_n(values, __ATOMIC_ACQUIRE);
+}
+
 /* Across domains, the same name in another region is another stream. */
 static bool is_of(const struct step_value *value, const struct plan_step *step)
 {
@@ -40,12 +46,14 @@ bool step_values_add(struct step_value **values, const struct plan_step *step, c
     if (value == NULL) {
         return false;
     }
-    value->next = *values;
     value->step = step;
     value->json = value->name + name_bytes;
     memcpy(value->name, name, name_bytes);
     memcpy(value->json, json, json_bytes);
-    *values = value;
+    value->next = newest(values);
+    while (!__atomic_compare_exchange_n(values, &value->next, value, true, __ATOMIC_RELEASE,
+                                        __ATOMIC_RELAXED)) {
+    }
     return true;
 }
 
@@ -68,7 +76,7 @@ bool step_values_have(const struct step_value *values, const char *name)
 
 const char *step_value(const struct step_ctx *ctx, const char *name)
 {
-    for (const struct step_value *value = *ctx->values; value != NULL; value = value->next) {
+    for (const struct step_value *value = newest(ctx->values); value != NULL; value = value->next) {
         if (strcmp(value->name, name) == 0 && is_of(value, ctx->step)) {
             return value->json;
         }
@@ -84,7 +92,7 @@ const char *step_value_of(const struct step_ctx *ctx, const char *stream, const 
 
 const char *step_own_value(const struct step_ctx *ctx, const char *name)
 {
-    for (const struct step_value *value = *ctx->values; value != NULL; value = value->next) {
+    for (const struct step_value *value = newest(ctx->values); value != NULL; value = value->next) {
         if (strcmp(value->name, name) == 0 && strcmp(value->step->id, ctx->step->id) == 0) {
             return value->json;
         }
@@ -106,7 +114,7 @@ enum fs_status step_fill(struct step_ctx *ctx, struct strbuf *out, struct err *e
     const struct plan_step *step = ctx->step;
     struct plan_value more[VALUES_MOST];
     size_t count = 0;
-    for (const struct step_value *value = *ctx->values; value != NULL && count < VALUES_MOST;
+    for (const struct step_value *value = newest(ctx->values); value != NULL && count < VALUES_MOST;
          value = value->next) {
         if (is_of(value, step)) { /* the list is newest first, and the first match wins */
             more[count++] = (struct plan_value){value->name, value->json};

@@ -94,7 +94,7 @@ DECLARE(source, LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}")));
 DECLARE(open, LIST(UPDATES));
 DECLARE(consumer,
         LIST(CONSUMER(REQUIRED, "INFO.{stream}.{consumer}"), CREATES_CONSUMER,
-             CONSUMER(SOMETIMES, "DELETE.{stream}.{consumer}"),
+             LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "DELETE.{stream}.{consumer}"),
              CONSUMER(REQUIRED, "INFO.{origin}.{consumer}"),
              CONSUMER(REQUIRED, "DELETE.{origin}.{consumer}"),
              STREAM(SOMETIMES, "MSG.GET.{stream}")),
@@ -113,8 +113,8 @@ DECLARE(copy,
         .republishes = true, .any = ORIGIN | MIRROR | TAIL);
 DECLARE(remove,
         LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"), LISTS(REQUIRED, "{stream}"),
-             CONSUMER(SOMETIMES, "INFO.{expect}.*"), PROVES(REQUIRED), JSZ(SOMETIMES),
-             FETCHES("{stream}"), COUNTS("{expect}"), STREAM(SOMETIMES, "MSG.GET.{expect}")),
+             LISTS(SOMETIMES, "{expect}"), PROVES(REQUIRED), JSZ(SOMETIMES), FETCHES("{stream}"),
+             COUNTS("{expect}"), STREAM(SOMETIMES, "MSG.GET.{expect}")),
         .deletes_stream = true, .reclaim = MIRROR);
 DECLARE(mirror, LIST(CREATES_MIRROR, STREAM(SOMETIMES, "DELETE.{stream}"), PROVES(SOMETIMES),
                      JSZ(SOMETIMES), STREAM(SOMETIMES, "MSG.GET.{expect}")));
@@ -167,7 +167,7 @@ DECLARE(relink, LIST(STREAM(REQUIRED, "INFO.{expect}"), STREAM(REQUIRED, "UPDATE
 DECLARE(attach, LIST(UPDATES, STREAM(SOMETIMES, "INFO.{source}"), FETCHES("{expect}")));
 DECLARE(adopt,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), LISTS(SOMETIMES, "{interim}"),
-             CONSUMER(REQUIRED, "INFO.{interim}.{consumer}"),
+             LISTS(SOMETIMES, "{stream}"), CONSUMER(REQUIRED, "INFO.{interim}.{consumer}"),
              CONSUMER(REQUIRED, "INFO.{stream}.{consumer}"), CREATES_CONSUMER,
              CONSUMER(SOMETIMES, "DELETE.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "RESET.{stream}.{consumer}"),

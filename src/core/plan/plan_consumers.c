@@ -233,28 +233,47 @@ static void put_start(const struct consumer_fit *row, int64_t origin_created_ns,
     }
 }
 
+/* What the stream's record says about all of its consumers. */
+struct preset_rule {
+    bool is_possible; /* a preset consumer keeps its position, and fits max_consumers */
+    bool may_replay, may_drop;
+    uint64_t first_seq;
+};
+
 /* Would it do harm if the consumer did not exist from its stream's first moment? An application
  * would create it at the first message, and interest retention would drop its messages. Before 2.12,
  * a restored consumer with several replicas often fails, which is worse than a replay. */
-static bool is_needed_at_once(const struct plan_stream *stream, struct json_span row, bool serves)
+static bool is_needed_at_once(const struct preset_rule *rule, struct json_span row)
+{
+    uint64_t floor = json_u64(row, "ack_seq");
+    bool would_replay = rule->may_replay && floor > 0 && floor >= rule->first_seq;
+    return rule->is_possible && !json_is_true(row, "config.mem_storage") &&
+           (would_replay || rule->may_drop);
+}
+
+static struct preset_rule read_preset_rule(const struct plan_stream *stream, bool serves)
 {
     struct json_span record = json_span_text(stream->record);
-    bool can_keep_position = !json_is_true(row, "config.mem_storage") &&
-                             !json_is_text(record, "config.storage", "memory");
-    uint64_t floor = json_u64(row, "ack_seq");
-    bool would_replay =
-        stream->recipe != RECIPE_RESTORE && floor > 0 && floor >= json_u64(record, "first_seq");
-    return can_keep_position && json_u64(record, "config.max_consumers") == 0 &&
-           (would_replay || (!serves && json_is_text(record, "config.retention", "interest")));
+    uint64_t slots = json_u64(record, "config.max_consumers"), count = 0;
+    for (struct json_list rows = json_list(record, "consumers"); json_list_object(&rows);) {
+        count++;
+    }
+    bool has_slots = slots == 0 || count + 1 < slots; /* some stay free to read the copy */
+    return (struct preset_rule){
+        .is_possible = has_slots && !json_is_text(record, "config.storage", "memory"),
+        .may_replay = stream->recipe != RECIPE_RESTORE,
+        .may_drop = !serves && json_is_text(record, "config.retention", "interest"),
+        .first_seq = json_u64(record, "first_seq")};
 }
 
 const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream, bool serves)
 {
-    struct json_span record = json_span_text(stream->record);
+    const struct preset_rule rule = read_preset_rule(stream, serves);
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
-    for (struct json_list rows = json_list(record, "consumers"); json_list_object(&rows);) {
-        if (json_is_true(rows.item, "is_preset") || is_needed_at_once(stream, rows.item, serves)) {
+    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
+         json_list_object(&rows);) {
+        if (json_is_true(rows.item, "is_preset") || is_needed_at_once(&rule, rows.item)) {
             strbuf_put(&text, text.length == 0 ? "[" : ",");
             strbuf_put_bytes(&text, rows.item.text, rows.item.length);
         }

@@ -336,9 +336,11 @@ const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream
 /* Stop the origin's tail mirror, if it has one. The step's id starts with `id`. */
 void plan_add_hold(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id);
 
-/* Add an ADOPT step for a consumer of the stream's record. The caller sets PLAN_INTERIM. */
+/* Add an ADOPT step for a consumer of the stream's record. readers is the value of
+ * PLAN_READERS_OF, or NULL. The caller sets PLAN_INTERIM. */
 struct plan_step *plan_add_adoption(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                    const char *target, struct json_span row, uint64_t ack_seq);
+                                    const char *target, const char *readers, struct json_span row,
+                                    uint64_t ack_seq);
 /* If the stream is an object store, add a PRUNE step for it. */
 void plan_add_prune(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id);
 

@@ -575,10 +575,9 @@ DEFINE_STEP_KIND(adopt, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_CREATES_CONSUMER | STEP_KEEPS_NAMES);
 
 static struct plan_step *add_adoption(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                      const char *id, const char *title)
+                                      const char *readers, const char *id, const char *title)
 {
     struct plan_step *step = plan_add_step_of(ctx, stream, DO_ADOPT, id, title);
-    const char *readers = plan_list_recorded_readers(ctx->plan, stream, "mirror_consumers");
     step->stream = stream->origin;
     if (versions_all_from(ctx->model, ctx->from, 2, 14, 0) == TRI_YES) {
         plan_add_value(step, PLAN_CAN_RESET, "true");
@@ -591,13 +590,14 @@ static struct plan_step *add_adoption(struct plan_ctx *ctx, const struct plan_st
 }
 
 struct plan_step *plan_add_adoption(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                    const char *target, struct json_span row, uint64_t ack_seq)
+                                    const char *target, const char *readers, struct json_span row,
+                                    uint64_t ack_seq)
 {
     struct plan *plan = ctx->plan;
     const char *name = plan_read_name(plan, row, "name");
     const char *config = plan_read_object(plan, row, "config");
     struct plan_step *step =
-        add_adoption(ctx, stream, "consumer",
+        add_adoption(ctx, stream, readers, "consumer",
                      JOIN(plan, "create consumer ", name, " on ", target, ", at its ack floor",
                           plan_read_name(plan, row, "note")));
     step->id = JOIN(plan, step->id, ".", name);
@@ -653,9 +653,10 @@ static void mark_steps(struct plan *plan, uint32_t first, const struct plan_stre
 
 static void add_recorded_consumers(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
+    const char *readers = plan_list_recorded_readers(ctx->plan, stream, "mirror_consumers");
     for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
          json_list_object(&rows);) {
-        (void)plan_add_adoption(ctx, stream, stream->origin, rows.item,
+        (void)plan_add_adoption(ctx, stream, stream->origin, readers, rows.item,
                                 json_u64(rows.item, "ack_seq"));
     }
 }
@@ -684,9 +685,10 @@ static void add_handover(struct plan_ctx *ctx, const struct plan_stream *stream,
     if (!are_consumers_first) {
         add_recorded_consumers(ctx, stream);
     }
-    (void)add_adoption(ctx, stream, "consumers",
-                       JOIN(ctx->plan, "move consumers that were meanwhile created on ",
-                            stream->mirror, " to ", stream->origin));
+    (void)add_adoption(
+        ctx, stream, plan_list_recorded_readers(ctx->plan, stream, "mirror_consumers"), "consumers",
+        JOIN(ctx->plan, "move consumers that were meanwhile created on ", stream->mirror, " to ",
+             stream->origin));
 }
 
 static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)

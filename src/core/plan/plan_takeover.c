@@ -154,9 +154,9 @@ void takeover_add_unmirror(struct plan_ctx *ctx, const struct plan_stream *strea
 /* ---- consumers ---- */
 
 /* A queue's first sequence is sampled more often than its ack floors, and nothing before it is open. */
-static uint64_t floor_of(const struct plan_stream *stream, struct json_span row)
+static uint64_t floor_of(struct json_span row, uint64_t open)
 {
-    uint64_t floor = json_u64(row, "ack_seq"), open = plan_recorded(stream, "open_seq");
+    uint64_t floor = json_u64(row, "ack_seq");
     return open > floor + 1 ? open - 1 : floor;
 }
 
@@ -164,7 +164,7 @@ static uint64_t floor_of(const struct plan_stream *stream, struct json_span row)
 DEFINE_STEP_KIND(purge, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE, .traits = 0);
 
 static void add_purge(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_span row,
-                      const char *filter, uint64_t index)
+                      uint64_t floor, const char *filter, uint64_t index)
 {
     struct plan *plan = ctx->plan;
     const char *name = plan_read_name(plan, row, "name");
@@ -174,21 +174,22 @@ static void add_purge(struct plan_ctx *ctx, const struct plan_stream *stream, st
         JOIN(plan, "purge the jobs that ", name, " had finished from ", stream->successor));
     step->id = JOIN(plan, step->id, ".", name, index > 0 ? "." : "", index > 0 ? number : "");
     step->body = JOIN(plan, "{\"filter\":", filter, ",\"seq\":{seq}}");
-    plan_add_number(plan, step, "seq", floor_of(stream, row) + 1);
+    plan_add_number(plan, step, "seq", floor + 1);
 }
 
-static void add_purges(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_span row)
+static void add_purges(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_span row,
+                       uint64_t floor)
 {
     struct plan *plan = ctx->plan;
     uint64_t count = 0;
     for (struct json_list filters = json_list(row, "config.filter_subjects");
          json_list_string(&filters);) {
-        add_purge(ctx, stream, row, plan_keep_json(plan, filters.item), count++);
+        add_purge(ctx, stream, row, floor, plan_keep_json(plan, filters.item), count++);
     }
     if (count == 0) {
         const char *filter =
             plan_read_set(plan, plan_read_object(plan, row, "config"), "filter_subject");
-        add_purge(ctx, stream, row, filter != NULL ? filter : "\">\"", 0);
+        add_purge(ctx, stream, row, floor, filter != NULL ? filter : "\">\"", 0);
     }
 }
 
@@ -224,13 +225,19 @@ static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *stream
 {
     struct plan *plan = ctx->plan;
     bool is_queue = json_is_text(json_span_text(raws->copy), "retention", "workqueue");
-    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
-         json_list_object(&rows);) {
-        if (is_queue && !json_is_true(json_span_text(stream->record), "keeps_jobs")) {
-            add_purges(ctx, stream, rows.item);
-        }
-        struct plan_step *step = plan_add_adoption(ctx, stream, stream->successor, rows.item,
-                                                   is_queue ? 0 : floor_of(stream, rows.item));
+    struct json_span record = json_span_text(stream->record);
+    uint64_t open = plan_recorded(stream, "open_seq");
+    bool purges = is_queue && !json_is_true(record, "keeps_jobs");
+    const char *readers = plan_list_recorded_readers(plan, stream, "mirror_consumers");
+    /* Consumer steps run side by side only if no other step is between them. */
+    for (struct json_list rows = json_list(record, "consumers");
+         purges && json_list_object(&rows);) {
+        add_purges(ctx, stream, rows.item, floor_of(rows.item, open));
+    }
+    for (struct json_list rows = json_list(record, "consumers"); json_list_object(&rows);) {
+        struct plan_step *step =
+            plan_add_adoption(ctx, stream, stream->successor, readers, rows.item,
+                              is_queue ? 0 : floor_of(rows.item, open));
         plan_add_value(step, PLAN_INTERIM, plan_quote(plan, stream->successor));
     }
     if (text_equal(stream->retention, "interest") &&

@@ -1,0 +1,128 @@
+/*
+ * step_each.c - a few threads, each of which takes the next item.
+ *
+ * How:   the calling thread works too, so the work ends even if no thread can be started. Before
+ *        each of its items it starts the threads that have become free.
+ * See:   step_each.h; tests/unit/actions/executor/test_run_consumers.c
+ */
+#include "step_each.h"
+
+#include <stdlib.h>
+
+#include "farshore/base/thread.h"
+
+#define OWN_THREADS 3 /* need no spare one, so that a large stream cannot slow the small ones */
+
+struct each {
+    bool (*work)(void *context, size_t item);
+    void *context;
+    size_t count;
+    atomic_size_t next;
+    atomic_bool has_stopped;
+};
+
+/* False if no item is left. */
+static bool do_next(struct each *each)
+{
+    size_t item = each->has_stopped ? each->count : atomic_fetch_add(&each->next, 1);
+    if (item < each->count && !each->work(each->context, item)) {
+        each->has_stopped = true;
+    }
+    return item < each->count;
+}
+
+static void *do_rest(void *each)
+{
+    while (do_next(each)) {
+    }
+    return NULL;
+}
+
+/* Start the call's thread with this number, if the run has one left. */
+static bool start_helper(struct each *each, atomic_int *spare, size_t number, pthread_t *out)
+{
+    int cost = number < OWN_THREADS ? 0 : 1;
+    if ((atomic_fetch_sub(spare, cost) > 0 || cost == 0) &&
+        thread_start(out, do_rest, each, NULL) == ST_OK) {
+        return true;
+    }
+    atomic_fetch_add(spare, cost);
+    return false;
+}
+
+size_t step_each(atomic_int *spare, size_t count, bool (*work)(void *context, size_t item),
+                 void *context)
+{
+    struct each each = {.work = work, .context = context, .count = count};
+    pthread_t threads[OWN_THREADS + STEP_SPARE_THREADS];
+    size_t started = 0;
+    do {
+        while (spare != NULL && started < OWN_THREADS + STEP_SPARE_THREADS &&
+               each.next + 1 < count && started + 1 < count && !each.has_stopped &&
+               start_helper(&each, spare, started, &threads[started])) {
+            started++;
+        }
+    } while (do_next(&each));
+    while (started > 0) {
+        pthread_join(threads[--started], NULL);
+        atomic_fetch_add(spare, started < OWN_THREADS ? 0 : 1);
+    }
+    return each.next < count ? each.next : count;
+}
+
+/* ---- the objects of an array ---- */
+
+struct each_row {
+    const struct step_ctx *ctx;
+    const struct step_rows *rows;
+    struct json_span *items;
+    atomic_bool was_sent;
+    pthread_mutex_t mutex; /* guards the rest */
+    size_t failed;         /* the first row that failed; SIZE_MAX if none */
+    enum fs_status status;
+    struct err err;
+};
+
+static bool do_row(void *context, size_t item)
+{
+    struct each_row *each = context;
+    struct step_ctx ctx = *each->ctx;
+    struct err err = {0};
+    enum fs_status status = each->rows->work(&ctx, each->items[item], each->rows->context, &err);
+    if (ctx.was_sent) {
+        each->was_sent = true;
+    }
+    pthread_mutex_lock(&each->mutex);
+    if (status != ST_OK && item < each->failed) {
+        each->failed = item;
+        each->status = status;
+        each->err = err;
+    }
+    pthread_mutex_unlock(&each->mutex);
+    return status == ST_OK || each->rows->tries_all;
+}
+
+enum fs_status step_each_row(struct step_ctx *ctx, const struct step_rows *rows, struct err *err)
+{
+    size_t count = 0;
+    for (struct json_list list = json_list(rows->rows, ""); json_list_object(&list);) {
+        count++;
+    }
+    struct each_row each = {.ctx = ctx,
+                            .rows = rows,
+                            .items = calloc(count + 1, sizeof(*each.items)),
+                            .mutex = PTHREAD_MUTEX_INITIALIZER,
+                            .failed = SIZE_MAX};
+    if (each.items == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    count = 0;
+    for (struct json_list list = json_list(rows->rows, ""); json_list_object(&list);) {
+        each.items[count++] = list.item;
+    }
+    (void)step_each(ctx->spare_threads, count, do_row, &each);
+    ctx->was_sent = ctx->was_sent || each.was_sent;
+    free(each.items);
+    pthread_mutex_destroy(&each.mutex);
+    return each.failed == SIZE_MAX ? ST_OK : err_set(err, each.status, "%s", each.err.text);
+}
