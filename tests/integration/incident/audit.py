@@ -4,8 +4,11 @@ It sends nothing, so that audit_test.py can give it any ledger. Each event of a 
 
     written     id, seq, sent      a publish or a KV put was acknowledged
     unanswered  id, sent           an attempt had no response, so it may have been stored
-    delivered   consumer, id, seq  a Consume loop got the message
-    acked       consumer, id, seq  the server confirmed its acknowledgement
+    delivered   consumer, id, seq  a Consume loop got the message; `via` names the stream that it came from
+    acked       consumer, id, seq  the server confirmed its acknowledgement; it also has `via`
+    dropped     consumer, id, seq  a Consume loop got the message and ignored it, so it must come again; it also has `via`
+    missed      id                 a KV get returned "key not found"
+    paused      consumer           the consumer is paused, although no run is under way
     locked      until              the process holds the lock from `at` until then
     ended       loop               a Consume loop or a KV watcher has ended
     refused     error              a plain create with the owner's config failed
@@ -14,8 +17,10 @@ import collections
 import dataclasses
 import itertools
 import math
+import time
 
 IN_FLIGHT_S = 1  # a delivery and an acknowledgement may cross
+BALLAST = "ballast."  # starts the id of a message that only makes its stream large
 UNSAVED_S = 2  # a server writes a consumer's state in the background, so a killed one forgets the last acknowledgements
 
 Finding = collections.namedtuple("Finding", "check stream text")
@@ -33,6 +38,7 @@ class Outage:
     floors: dict = dataclasses.field(default_factory=dict)  # by stream and consumer: it continues after this sequence
     redelivery: dict = dataclasses.field(default_factory=dict)  # for a queue, also a number of messages
     copied: dict = dataclasses.field(default_factory=dict)  # the reconcile appends so many, which consumers get as new ones
+    bridged: set = dataclasses.field(default_factory=set)  # the streams whose consumers run on the promoted mirror until a hand-over
 
 
 @dataclasses.dataclass
@@ -70,13 +76,16 @@ class Books:
             if event["stream"] == self.name:
                 self.events[event["event"]].append(event)
         self.is_lock = entry.get("is_lock", False)
-        self.stored = [] if self.is_lock else evidence.stored.get(self.name, [])
+        stored = [] if self.is_lock else evidence.stored.get(self.name, [])
+        self.stored = [name for name in stored if not name.startswith(BALLAST)]
+        self.ballast = collections.Counter(name for name in stored if name.startswith(BALLAST))
+        self.filled = {f"{BALLAST}{number}" for number in range(entry.get("ballast", 0))}  # and replicated before any outage
         self.written = {event["id"]: event for event in self.events["written"] if event["at"] < evidence.read_at}
         self.retention = entry.get("config", {}).get("retention", "limits")
         self.isolation = self.outage if isinstance(self.outage, Isolation) else None
         is_queue = self.retention != "limits"  # it deletes what was delivered
         self.present = {*self.stored, *(event["id"] for event in self.events["delivered"] if is_queue)}
-        self.replicated = set(self.outage.replicated.get(self.name, ())) if self.outage and not self.is_lock else set()
+        self.replicated = set(self.outage.replicated.get(self.name, ())) - self.filled if self.outage and not self.is_lock else set()
         self.missing = set(self.written) - self.present
         # A promotion forgets the message ids (docs/OPERATIONS.md), so it cannot detect the repeat of an unanswered publish.
         promotions = [*evidence.handovers, *([(self.outage.at, self.outage.failed_over_at)] if self.outage else [])]
@@ -104,6 +113,21 @@ def check_used(books):
 def check_replicated(books):
     if lost := books.replicated - books.present:
         yield f"messages that the mirror had are lost: {sample(lost)}"
+
+
+def check_ballast(books):
+    if wrong := {name for name in books.filled if books.ballast[name] != 1}:
+        yield f"old messages are lost or stored twice: {sample(wrong)}"
+
+
+def check_missed(books):
+    """The mirror may have lacked a key before the outage, and an isolated region has its own copies."""
+    def is_false(event):
+        is_after_outage = books.outage and event["at"] > books.outage.at + IN_FLIGHT_S
+        return event["id"] in books.filled or (event["id"] in books.replicated and is_after_outage and not books.isolation)
+    if false := list(filter(is_false, books.events["missed"])):
+        times = " to ".join(time.strftime("%T", time.localtime(false[index]["at"])) for index in (0, -1))
+        yield f'gets returned "key not found" for replicated keys from {times}: {sample({event["id"] for event in false})}'
 
 
 def check_loss(books):
@@ -148,15 +172,35 @@ def find_repeats(books, consumer):
             yield event, earlier[-1]
 
 
+def find_handed_over(books, consumer):
+    """The lowest sequence that the hand-over from a bridge may repeat: the oldest one that was unacknowledged on the promoted mirror.
+
+    The hand-over follows the mirror's last delivery, so a later acknowledgement may have come too late for it.
+    """
+    if not books.outage or books.name not in books.outage.bridged:
+        return math.inf
+    deliveries = [event for kind in ("delivered", "dropped") for event in books.events[kind]
+                  if event["consumer"] == consumer and event["at"] > books.outage.at + IN_FLIGHT_S]
+    ended = max((event["at"] for event in deliveries if event["via"] != books.name), default=-math.inf)
+    settled = {event["seq"] for event in books.events["acked"]
+               if event["consumer"] == consumer and event["via"] != books.name and event["at"] < ended}
+    floor = books.outage.floors.get((books.name, consumer), 0)
+    unsettled = {event["seq"] for event in deliveries if event["via"] == books.name and event["seq"] > floor} - settled
+    return min(unsettled, default=math.inf)
+
+
 def check_redelivery(books):
     outage, name = books.outage, books.name
     for consumer in () if books.isolation else books.consumers:  # both regions have consumed, which count_harm() reports
         replayed, copied, unstated = set(), set(), set()
+        handed_over = find_handed_over(books, consumer)
         for delivery, ack in find_repeats(books, consumer):
             is_from_old_region = outage and ack["at"] < outage.at + IN_FLIGHT_S
             is_tail = is_from_old_region and delivery["id"] not in books.replicated  # its sequence may be used again
             is_second_copy = delivery["id"] in books.resent and (is_tail or delivery["seq"] != ack["seq"])
             if is_second_copy or any(kill - UNSAVED_S < ack["at"] < kill + IN_FLIGHT_S for kill in books.evidence.kills):
+                continue
+            if ack["via"] != name == delivery["via"] and delivery["seq"] >= handed_over:
                 continue
             if not is_from_old_region:
                 unstated.add(delivery["id"])
@@ -182,6 +226,11 @@ def check_ended(books):
         yield f"{event['loop']} in {event['by']} has ended"
 
 
+def check_paused(books):
+    for consumer in sorted({event["consumer"] for event in books.events["paused"]}):
+        yield f"the consumer {consumer} was left paused"
+
+
 def find_second_holders(books):
     """Each grant of the lock while a rival held it, with that rival."""
     until = {}
@@ -202,7 +251,8 @@ def check_config(books):
 
 
 CHECKS = {"used": check_used, "replicated": check_replicated, "loss": check_loss, "bound": check_bound, "twice": check_twice,
-          "skipped": check_skipped, "redelivery": check_redelivery, "ended": check_ended, "lock": check_lock, "config": check_config}
+          "skipped": check_skipped, "redelivery": check_redelivery, "ended": check_ended, "lock": check_lock, "config": check_config,
+          "ballast": check_ballast, "missed": check_missed, "paused": check_paused}
 
 
 def audit(evidence):
@@ -232,5 +282,7 @@ def summarize(evidence):
         yield (f"{books.name} ({entry['declare']}): {len(books.written) or len(books.events['locked'])} written, "
                f"{len(books.missing)} missing, {len(books.stored) - len(set(books.stored))} stored twice, {repeats} delivered again, "
                f"{len(books.events['declared'])} pod starts"
+               + (f"; {sum(event['via'] != books.name for event in books.events['delivered'])} delivered over a bridge"
+                  if books.filled and books.consumers else "")
                + (f"; the mirror lacked {len(books.lacked())}, and the plan stated {books.outage.loss.get(books.name)}"
                   if books.isolation and not books.is_lock else ""))

@@ -30,9 +30,9 @@ class Doctored(unittest.TestCase):
         self.evidence.events.append({"at": at, "by": "west", "event": event, "stream": name, **fields})
         self.evidence.events.sort(key=lambda event: event["at"])
 
-    def deliver(self, at, name, consumer, seq, message=None):
-        for event in ("delivered", "acked"):
-            self.add(at, event, name, consumer=consumer, id=message or f"m{seq}", seq=seq)
+    def deliver(self, at, name, consumer, seq, message=None, via=None, events=("delivered", "acked")):
+        for event in events:
+            self.add(at, event, name, consumer=consumer, id=message or f"m{seq}", seq=seq, via=via or name)
 
     def drop(self, **fields):
         self.evidence.events = [event for event in self.evidence.events if not fields.items() <= event.items()]
@@ -123,6 +123,85 @@ class Doctored(unittest.TestCase):
         self.expect("redelivery ORDERS")
         self.outage.copied["ORDERS"] = 1
         self.expect()
+
+    def bridge(self, dropped=None):
+        """ORDERS got m5 to m8 during the copy, which came from the promoted mirror. One of them may not have been acknowledged."""
+        self.outage.bridged.add("ORDERS")
+        for seq in range(5, 9):
+            self.add(130 + seq, "written", "ORDERS", id=f"m{seq}", seq=seq, sent=130 + seq)
+            self.evidence.stored["ORDERS"].append(f"m{seq}")
+            events = ["dropped"] if seq == dropped else ["delivered", "acked"]
+            self.deliver(130 + seq, "ORDERS", "a", seq, via="ORDERS_MIRROR", events=events)
+        self.drop(stream="ORDERS", consumer="a", id="m4")
+        self.deliver(130, "ORDERS", "a", 4, via="ORDERS_MIRROR")
+        self.drop(stream="ORDERS", at=125)
+
+    def hand_over(self, first, at=150):
+        for seq in range(first, 9):
+            self.deliver(at, "ORDERS", "a", seq)
+
+    def test_redelivery_at_a_hand_over_begins_with_the_oldest_unacknowledged_message(self):
+        self.bridge(dropped=6)
+        self.hand_over(6)
+        self.expect()
+        self.deliver(150, "ORDERS", "a", 5)
+        self.expect("redelivery ORDERS")
+
+    def test_redelivery_at_a_hand_over_fails_if_everything_was_acknowledged(self):
+        self.bridge()
+        self.hand_over(8)  # its acknowledgement may have come too late
+        self.expect()
+        self.deliver(150, "ORDERS", "a", 7)
+        self.expect("redelivery ORDERS")
+
+    def test_redelivery_at_a_hand_over_must_be_stated(self):
+        self.bridge(dropped=6)
+        self.hand_over(6)
+        self.outage.bridged.clear()
+        self.expect("redelivery ORDERS")
+
+    def test_redelivery_at_a_hand_over_is_excused_only_once(self):
+        self.bridge(dropped=6)
+        self.hand_over(6)
+        self.hand_over(7, at=160)
+        self.expect("redelivery ORDERS")
+
+    def test_redelivery_on_the_bridge_itself_fails(self):
+        self.bridge(dropped=6)
+        self.deliver(140, "ORDERS", "a", 7, via="ORDERS_MIRROR")
+        self.hand_over(6)
+        self.expect("redelivery ORDERS")
+
+    def test_skipped_by_a_hand_over_at_the_last_delivery_fails(self):
+        self.bridge(dropped=6)
+        self.expect("skipped ORDERS")
+
+    def test_ballast_must_be_stored_once_and_need_not_be_delivered(self):
+        self.evidence.streams[0]["ballast"] = 2
+        self.outage.replicated["ORDERS"] += ["ballast.0", "ballast.1"]
+        self.evidence.stored["ORDERS"].append("ballast.0")
+        self.expect("ballast ORDERS")
+        self.evidence.stored["ORDERS"].append("ballast.1")
+        self.expect()
+        self.evidence.stored["ORDERS"].append("ballast.1")
+        self.expect("ballast ORDERS")
+
+    def test_missed_keys_fail_once_they_were_replicated(self):
+        self.add(20, "missed", "ORDERS", id="m2")
+        self.add(110, "missed", "ORDERS", id="m3")
+        self.expect()
+        self.add(110, "missed", "ORDERS", id="m2")
+        self.expect("missed ORDERS")
+
+    def test_missed_ballast_fails_at_any_time(self):
+        self.evidence.streams[0]["ballast"] = 1
+        self.evidence.stored["ORDERS"].append("ballast.0")
+        self.add(20, "missed", "ORDERS", id="ballast.0")
+        self.expect("missed ORDERS")
+
+    def test_paused_consumers_fail(self):
+        self.add(190, "paused", "NEWS", consumer="b")
+        self.expect("paused NEWS")
 
     def test_ended_loops_fail(self):
         self.add(140, "ended", "ORDERS", loop="the Consume of a")

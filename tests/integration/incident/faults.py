@@ -23,6 +23,11 @@ def lost_machine(responder, run):
     responder.machine = responder.site.machine()
 
 
+def killed_in_copy(responder, run):
+    """The story first lets the run go on until the copy of the step's stream has begun."""
+    lost_machine(responder, run)
+
+
 def frozen_run(responder, run):
     """For longer than its lock lasts, so the run may wake up beside the one that took over."""
     def thaw():
@@ -61,8 +66,8 @@ def observer_dies(responder, _run):
     responder.site.kill_observer()
 
 
-RUN_FAULTS = {fault.__name__: fault for fault in (killed_run, lost_machine, frozen_run, standby_server, meta_leader, arbiter,
-                                                  second_operator, region_returns, observer_dies)}
+RUN_FAULTS = {fault.__name__: fault for fault in (killed_run, lost_machine, killed_in_copy, frozen_run, standby_server, meta_leader,
+                                                  arbiter, second_operator, region_returns, observer_dies)}
 SEEDED = ("none", "killed_run", "lost_machine", "frozen_run", "standby_server", "second_operator")  # the others have parts of their own
 
 # ---- before the outage ----
@@ -131,6 +136,8 @@ class Schedule:
     early_clients: bool  # across domains, the applications reach the standby while it is failed over, and not by the run's step
     partial: str = "none"  # one of PARTIAL_FAULTS, which comes before the crash
     pods: bool = True  # without the restarting pods, the incident is a control
+    distance: str = "none"  # far puts the regions 80 ms apart and the operators 150 ms away; any lets the seed choose
+    large: bool = False  # adds a stream, a bucket and a work queue of 120 MB each; the fault killed_in_copy implies it
     outage: str = "crash"  # or one of OUTAGES, in which east stays alive and each server has a watcher; any lets the seed choose
     # The other fields are for those outages.
     self_fence: bool = False
@@ -155,7 +162,7 @@ def pick_outage(picked, outage):
         tail_mirrors=False, tail_s=2, dead_observer=False, fault="none")  # a tail mirror would hide what the watchers lose
 
 
-def pick_schedule(seed, topology="gateways", story="outage", outage="crash", **given):
+def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", **given):
     dice, is_gateways = random.Random(f"schedule {seed}"), topology == "gateways"
     picked = Schedule(
         seed, topology, story, meta_leader=dice.choice(("east", "west", "arbiter")), tail_mirrors=dice.random() < 0.3,
@@ -166,4 +173,8 @@ def pick_schedule(seed, topology="gateways", story="outage", outage="crash", **g
         picked = dataclasses.replace(picked, verb="switchover", tail_s=0, dead_observer=False, early_clients=False)
     if outage != "crash":
         picked = pick_outage(picked, outage)
-    return dataclasses.replace(picked, **given)
+    dice = random.Random(f"distance and size {seed}")  # so that the rest of a seed's schedule stays the same
+    any_distance, copied = dice.choice(("none", "far")), dice.choice(("BULK", "BULK", "KV_CACHE"))
+    if given.get("fault") == "killed_in_copy":
+        picked = dataclasses.replace(picked, large=True, verb="failover", step="erase." + copied)
+    return dataclasses.replace(picked, distance=any_distance if distance == "any" else distance, **given)

@@ -6,6 +6,7 @@ Usage: incident.py FARSHORE STOP_AT [SEED [FIELD=VALUE]... | SEED mid_move]
 A seed picks the faults, the applications' pauses, and how each stream is declared. It does not fix the timing of the servers.
 FIELD is one of faults.Schedule, such as topology=domains, story=switchover or fault=none. Without a seed, the parts run.
 East crashes, unless outage=both_ways, one_way, flapping, frozen or any isolates it; self_fence=yes and encrypted=yes go with those.
+distance=far or any delays the links, large=yes adds streams that are bridged, and fault=killed_in_copy kills the run during their copy.
 FS_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
 
     workload.py, app/  the applications and their ledger     responder.py  the operator
@@ -31,8 +32,8 @@ from isolation import BOTH_WAYS, INSIDE, WatchedSite  # noqa: E402
 from mid_move import play_mid_move  # noqa: E402
 from on_call import FAILED_OVER, HOME, SWITCHED, skip_old_servers  # noqa: E402
 from responder import Responder  # noqa: E402
-from sites import DomainSite, GatewaySite  # noqa: E402
-from workload import pick_streams  # noqa: E402
+from sites import DistantSite, DomainSite, GatewaySite  # noqa: E402
+from workload import pick_large_streams, pick_streams  # noqa: E402
 
 PATIENCE_S = 75  # a client that lost its pull request or its watcher's consumer notices after some missed heartbeats
 
@@ -53,12 +54,16 @@ class Story:
     def strike(self, run, hold):
         fault = self.schedule.fault
         delay_s = 0 if fault == "second_operator" else self.schedule.delay_s
-        if delay_s:
+        goes_on = delay_s or fault == "killed_in_copy"
+        if goes_on:
             hold.release()
+        if fault == "killed_in_copy":
+            self.site.wait_for_copy(self.schedule.step.partition(".")[2], run)
+        if delay_s:
             self.site.pause(delay_s)
         self.site.note(f"the fault {fault} fires")
         RUN_FAULTS[fault](self.responder, run)
-        if not delay_s:
+        if not goes_on:
             hold.release()
 
     def note_plan(self, plan):
@@ -76,6 +81,8 @@ class Story:
         for step in plan["steps"]:
             if (match := re.fullmatch(r"consumer\.(?:\w+/)?(\w+)\.(\w+)", step["id"])) and "ack_seq" in step["values"]:
                 outage.floors.setdefault(match.groups(), step["values"]["ack_seq"])
+            if match := re.fullmatch(r"unbridge\.(?:\w+/)?(\w+)", step["id"]):
+                outage.bridged.add(match[1])
         for guard in plan["guards"]:
             match = re.match(r"(\w+) keeps its retention \w+: (?:up to ([\d,]+)|.* has no message)", guard["text"])
             if guard["id"] == "G23" and match:
@@ -124,6 +131,8 @@ class Story:
             sys.exit(f"the applications do not work before the incident: {idle}")
         site.wait_until_observed(*(name for entry in site.streams for name in entry["consumers"]))
         site.wait_for_ack_floors()
+        if self.schedule.large:
+            site.wait_until_mirrored()
         site.note("the applications work")
 
     def fail_in_part(self):
@@ -265,10 +274,16 @@ class IsolationStory(Story):
 
 def pick_site(schedule):
     """The class of the site, its options, and the class of the story."""
+    if schedule.distance != "none" and (schedule.distance, schedule.topology, schedule.outage) != ("far", "gateways", "crash"):
+        sys.exit("distance is none, far or any; it needs the topology gateways and the outage crash")
+    if schedule.fault == "killed_in_copy" and (schedule.topology, schedule.story) != ("gateways", "outage"):
+        sys.exit("the fault killed_in_copy needs the topology gateways and the story outage, because nothing else makes that copy")
     if schedule.outage == "crash":
         if schedule.self_fence or schedule.encrypted:
             sys.exit(f"self_fence and encrypted need one of the outages {', '.join(OUTAGES)}")
-        return (DomainSite, {}, Story) if schedule.topology == "domains" else (GatewaySite, {"has_tails": schedule.tail_mirrors}, Story)
+        if schedule.topology == "domains":
+            return DomainSite, {}, Story
+        return DistantSite if schedule.distance == "far" else GatewaySite, {"has_tails": schedule.tail_mirrors}, Story
     others = (schedule.topology, schedule.story, schedule.fault, schedule.partial, schedule.dead_observer)
     if schedule.outage not in OUTAGES or others != ("gateways", "outage", "none", "none", False):
         sys.exit(f"outage is crash, any, or one of {', '.join(OUTAGES)}; only a crash goes with another topology, story or fault")
@@ -280,6 +295,8 @@ def pick_site(schedule):
 def play(farshore, stop_at, schedule):
     print(" ".join(f"{key}={value}" for key, value in dataclasses.asdict(schedule).items()), flush=True)
     began, streams = time.monotonic(), pick_streams(random.Random(f"streams {schedule.seed}"), server_version())
+    if schedule.large:
+        streams += pick_large_streams(random.Random(f"large streams {schedule.seed}"), server_version())
     if schedule.dead_observer:
         streams[0]["config"]["max_msgs"] = OLD_LIMIT
     options = {"has_pods": schedule.pods, "keep": os.environ.get("FARSHORE_TEST_KEEP")}
@@ -317,6 +334,8 @@ PARTS = {
        for seed, fault in enumerate(("meta_leader", "arbiter", "observer_dies"))},
     **{partial: pick_schedule(seed, fault="none", partial=partial, tail_s=0, **PLAIN) for seed, partial in enumerate(PARTIAL_FAULTS)},
     "region_returns": pick_schedule(1, fault="region_returns", verb="failover", step="0.9", tail_mirrors=True, **PLAIN),
+    "far-large": pick_schedule(420, distance="far", large=True, fault="none", **PLAIN),
+    "killed_in_copy": pick_schedule(421, fault="killed_in_copy", **PLAIN),
 }
 
 

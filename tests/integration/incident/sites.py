@@ -17,9 +17,9 @@ from deployment import ACCOUNT, is_regional
 from leaf_deployment import Domains, other_of
 from on_call import FAILED_OVER, OWN_STREAMS, TAIL, Incident
 from operator_mode import ApiError, retry, write_private
-from relay import Relay
+from relay import Distant, Relay
 from servers import KILL, wait_for_port
-from workload import Workload
+from workload import BALLAST_BYTES, Workload
 
 
 class Site(Incident):
@@ -45,6 +45,9 @@ class Site(Incident):
         if not self.workload:
             self.workload = Workload(self.dir, self.streams, self.urls, ["-creds", self.accounts[ACCOUNT].creds, "-ca", self.ca], self.seed)
             self.workload.deploy("east")
+            for entry in self.streams:
+                if count := entry.get("ballast"):
+                    self.fill(self.origins[entry["name"]]["subjects"][0].rstrip("*>") + "ballast.{}", count, BALLAST_BYTES)
             retry("the mirrors", lambda: self.farshore("setup", "--mirrors", "--yes").returncode == 0)
 
     def bounce(self, name, seconds):
@@ -64,6 +67,17 @@ class Site(Incident):
             elif done.returncode != 1:  # this server has set nothing aside
                 sys.exit(f"gate export fails in {store}: {done.stderr}")
         return paths
+
+    def wait_for_copy(self, name, run):
+        """Until a server of west has the first messages under the origin's name."""
+        def count(server):
+            accounts = self.monitor(server, "jsz?accounts=true&streams=true").get("account_details", ())
+            return sum(row["state"]["messages"] for account in accounts for row in account.get("stream_detail", ()) if row["name"] == name)
+        while not (copied := max(map(count, self.regions["west"]))):
+            if run.code is not None:
+                sys.exit(f"the run has ended before the copy of {name}: {run.text}")
+            self.pause(0.02)
+        self.note(f"the copy of {name} has {copied} messages")
 
     def stores(self, region):
         return [os.path.join(self.dir, name) for name in self.regions[region]]
@@ -176,6 +190,10 @@ class GatewaySite(SuperClusterSite):
             config = config.replace("gateway {\n", f'gateway {{\n  advertise: "127.0.0.1:{self.relays[name].port}"\n')
         return config
 
+    @property
+    def gate_config(self):
+        return self.config
+
     def cut_replication(self):
         self.muted.add("east")
 
@@ -188,7 +206,7 @@ class GatewaySite(SuperClusterSite):
         """Each server starts as soon as its gate has ended."""
         self.muted.clear()
         host = self.machine()
-        gates = {name: host.paste(f"farshore --config {self.config} gate --store {self.dir}/{name} --region east --name {name}")
+        gates = {name: host.paste(f"farshore --config {self.gate_config} gate --store {self.dir}/{name} --region east --name {name}")
                  for name in self.regions["east"] if name not in self.servers.running}
         for name, gate in gates.items():
             if gate.wait().code != 0:
@@ -198,6 +216,18 @@ class GatewaySite(SuperClusterSite):
         if gates:
             self.note("east has started through its gates")
             self.start_applications("east")
+
+
+class DistantSite(Distant, GatewaySite):
+    """The regions are 80 ms apart, and the operators 150 ms away, from the start of the applications on."""
+
+    @property
+    def gate_config(self):
+        return self.near_config
+
+    def start_applications(self, *places):
+        self.set_distance()
+        super().start_applications(*places)
 
 
 class DomainSite(Site, Domains):

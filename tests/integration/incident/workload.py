@@ -11,6 +11,7 @@ import sys
 from servers import die_with_parent
 
 DECLARE = ("create", "update", "both")  # see app/main.go
+BALLAST, BALLAST_BYTES = 2000, 60_000  # 120 MB, which is enough for a failover to bridge the copy
 
 
 def stream(name, replicas, retention, *consumers, offline=(), **config):
@@ -40,6 +41,14 @@ def pick_streams(dice, version):
     for entry, declare in zip(dice.sample(streams, len(streams)), itertools.cycle(DECLARE)):
         entry["declare"] = declare
     return streams
+
+
+def pick_large_streams(dice, version):
+    """Each has ballast, which app/main.go describes."""
+    streams = [{**stream("BULK", 3, "limits", "puller", "pusher"), "push": ["pusher"]}, bucket("CACHE", 3)]
+    if version >= (2, 15):
+        streams.append(stream("TASKS", 1, "workqueue", "doer", subjects=["tasks.*", "tasks.ballast.*"]))
+    return [{**entry, "ballast": BALLAST, "declare": dice.choice(DECLARE)} for entry in streams]
 
 
 def build_app(path):
@@ -127,12 +136,12 @@ class Workload:
     def read(self, place, suffix=""):
         """The ids that each stream stores, in order. With a suffix, those of the streams' mirrors."""
         stored = collections.defaultdict(list)
-        for event in self.run(place, "read", *(entry["name"] + suffix for entry in self.streams)):
-            stored[event["stream"].removesuffix(suffix)].append(event["id"])
+        for event in self.run(place, "read", suffix):
+            stored[event["stream"]].append(event["id"])
         return stored
 
     def idle(self, since, place=""):
-        """What has not worked since that time: each service's writes and watchers, each consumer, the lock, and the pods.
+        """What has not worked since that time: each service's writes, watchers and gets, each consumer, the lock, and the pods.
 
         With a place, only its processes count.
         """
@@ -144,6 +153,7 @@ class Workload:
         for entry in self.streams:
             name = entry["name"]
             kinds = () if entry.get("is_lock") else ("written", "watched") if "bucket" in entry else ("written",)
+            kinds += ("got",) if "bucket" in entry and entry.get("ballast") else ()
             wanted += [(kind, name, service) for kind in kinds for service in self.names(f"service-{place}")]
             wanted += [("acked", name, consumer) for consumer in entry["consumers"] if consumer not in entry["offline"]]
             wanted += [("locked", name, None)] if entry.get("is_lock") else []

@@ -6,15 +6,19 @@
 //	service                  declares once, and then publishes, consumes, watches and competes for the lock
 //	pod                      restarts for ever; each start declares everything in a retry loop, and writes once
 //	deploy                   creates or updates everything, and exits
-//	verify                   repeats each plain create, and reports those that are refused
-//	read STREAM...           reports the id of each stored message
+//	verify                   reports paused consumers, repeats each plain create, and reports those that are refused
+//	read SUFFIX              reports the id of each message in each stream, or with a suffix in its mirror
 //	fill STREAM COUNT BYTES  publishes, and exits
 //
 // SIGUSR1 ends a service's writes, and starts its offline consumers.
+//
+// A large stream or bucket has ballast: messages on the subjects PREFIX.ballast.N, which no consumer or watcher gets.
+// Its consumers leave some deliveries unacknowledged, and each service keeps getting the keys of a large bucket.
 package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -26,7 +30,9 @@ import (
 	"os/signal"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -47,8 +53,26 @@ type stream struct {
 	Bucket    *jetstream.KeyValueConfig
 	Consumers []string
 	Offline   []string // those of Consumers that get no message until the writes have ended
+	Push      []string // those of Consumers that push to a queue group
+	Ballast   int      // the number of such messages
 	Declare   string   // "create", "update" (create or update), or "both" for either at random
 	IsLock    bool     `json:"is_lock"`
+}
+
+// prefix starts each of its subjects, and has the final dot.
+func (s stream) prefix() string {
+	if s.Bucket != nil {
+		return "$KV." + s.Bucket.Bucket + "."
+	}
+	return strings.TrimRight(s.Config.Subjects[0], "*>")
+}
+
+// filter leaves out the ballast. It is empty if there is none.
+func (s stream) filter() string {
+	if s.Ballast == 0 {
+		return ""
+	}
+	return s.prefix() + "*"
 }
 
 type fields map[string]any
@@ -134,6 +158,7 @@ type client struct {
 	js      jetstream.JetStream
 	kv      jetstream.KeyValue
 	durable map[string]jetstream.Consumer
+	push    map[string]jetstream.PushConsumer
 }
 
 // forEach runs work for all streams at once, and waits for it.
@@ -144,7 +169,9 @@ func forEach(js jetstream.JetStream, work func(*client)) {
 	check(err)
 	check(json.Unmarshal(text, &streams))
 	for _, s := range streams {
-		group.Go(func() { work(&client{stream: s, js: js, durable: map[string]jetstream.Consumer{}}) })
+		group.Go(func() {
+			work(&client{stream: s, js: js, durable: map[string]jetstream.Consumer{}, push: map[string]jetstream.PushConsumer{}})
+		})
 	}
 	group.Wait()
 }
@@ -162,10 +189,17 @@ func (c *client) declare(ctx context.Context) (err error) {
 		_, err = c.js.CreateStream(ctx, *c.Config)
 	}
 	for _, durable := range c.Consumers {
-		if err == nil {
-			c.durable[durable], err = c.js.CreateOrUpdateConsumer(ctx, c.Name,
-				jetstream.ConsumerConfig{Durable: durable, AckPolicy: jetstream.AckExplicitPolicy, AckWait: 5 * time.Second})
+		config := jetstream.ConsumerConfig{Durable: durable, AckPolicy: jetstream.AckExplicitPolicy, AckWait: 5 * time.Second,
+			FilterSubject: c.filter()}
+		if err == nil && slices.Contains(c.Push, durable) {
+			config.DeliverSubject, config.DeliverGroup = "deliver."+durable, durable
+			c.push[durable], err = c.js.CreateOrUpdatePushConsumer(ctx, c.Name, config)
+		} else if err == nil {
+			c.durable[durable], err = c.js.CreateOrUpdateConsumer(ctx, c.Name, config)
 		}
+	}
+	if err == nil && c.Ballast > 0 && c.Config != nil && c.Config.Retention == jetstream.WorkQueuePolicy { // or a mirror would consume it
+		_, err = c.js.CreateOrUpdateConsumer(ctx, c.Name, jetstream.ConsumerConfig{Durable: "idle", FilterSubject: c.prefix() + "ballast.*"})
 	}
 	return err
 }
@@ -180,7 +214,7 @@ func (c *client) write(ctx context.Context, id string, padding int) error {
 		if c.Bucket != nil {
 			seq, err = c.kv.PutString(ctx, id, id)
 		} else {
-			pattern := c.Config.Subjects[pick(0, len(c.Config.Subjects)-1)]
+			pattern := cmp.Or(c.filter(), c.Config.Subjects[pick(0, len(c.Config.Subjects)-1)])
 			body := append([]byte(id), bytes.Repeat([]byte(" "), padding)...)
 			ack, err = c.js.Publish(ctx, pattern[:len(pattern)-1]+"new", body, jetstream.WithMsgID(id), jetstream.WithRetryAttempts(0))
 			if err == nil {
@@ -201,18 +235,29 @@ func idOf(body []byte) string { return string(bytes.TrimRight(body, " ")) }
 
 // consume calls Consume once, as most applications do. A loop that ends stays ended.
 func (c *client) consume(durable string) {
-	loop, err := c.durable[durable].Consume(func(message jetstream.Msg) {
+	handle := func(message jetstream.Msg) {
 		meta, err := message.Metadata()
 		check(err)
-		id := idOf(message.Data())
-		record("delivered", c.Name, fields{"consumer": durable, "id": id, "seq": meta.Sequence.Stream})
+		line := fields{"consumer": durable, "id": idOf(message.Data()), "seq": meta.Sequence.Stream, "via": meta.Stream}
+		if c.Ballast > 0 && meta.NumDelivered == 1 && pick(1, 25) == 1 { // as if its worker had died
+			record("dropped", c.Name, line)
+			return
+		}
+		record("delivered", c.Name, line)
 		go func() {
 			if once(context.Background(), message.DoubleAck) == nil {
-				record("acked", c.Name, fields{"consumer": durable, "id": id, "seq": meta.Sequence.Stream})
+				record("acked", c.Name, line)
 			}
 		}()
-	}, jetstream.PullMaxMessages(50), jetstream.PullExpiry(5*time.Second),
-		jetstream.ConsumeErrHandler(func(_ jetstream.ConsumeContext, err error) { log.Print(c.Name, " ", durable, ": ", err) }))
+	}
+	onError := jetstream.ConsumeErrHandler(func(_ jetstream.ConsumeContext, err error) { log.Print(c.Name, " ", durable, ": ", err) })
+	var loop jetstream.ConsumeContext
+	var err error
+	if consumer, isPush := c.push[durable]; isPush {
+		loop, err = consumer.Consume(handle, onError)
+	} else {
+		loop, err = c.durable[durable].Consume(handle, jetstream.PullMaxMessages(50), jetstream.PullExpiry(5*time.Second), onError)
+	}
 	if err == nil {
 		<-loop.Closed()
 	}
@@ -222,7 +267,8 @@ func (c *client) consume(durable string) {
 func (c *client) watch() {
 	var watcher jetstream.KeyWatcher
 	check(retry(context.Background(), func(context.Context) (err error) {
-		watcher, err = c.kv.WatchAll(context.Background()) // its context is the watcher's lifetime
+		keys := cmp.Or(strings.TrimPrefix(c.filter(), c.prefix()), jetstream.AllKeys)
+		watcher, err = c.kv.Watch(context.Background(), keys) // its context is the watcher's lifetime
 		return err
 	}))
 	for entry := range watcher.Updates() {
@@ -231,6 +277,25 @@ func (c *client) watch() {
 		}
 	}
 	record("ended", c.Name, fields{"loop": "the watcher"})
+}
+
+// get reads the ballast and the keys that this service has written. Only some successes are recorded, to keep the ledger short.
+func (c *client) get(ctx context.Context, written *atomic.Int64) {
+	for n := 0; pause(ctx, 30, 70); n++ {
+		key := fmt.Sprint("ballast.", pick(0, c.Ballast-1))
+		if count := int(written.Load()); count > 0 && pick(0, 1) == 1 {
+			key = fmt.Sprint(*name, "-", pick(0, count-1))
+		}
+		go once(ctx, func(ctx context.Context) error {
+			_, err := c.kv.Get(ctx, key)
+			if errors.Is(err, jetstream.ErrKeyNotFound) {
+				record("missed", c.Name, fields{"id": key})
+			} else if err == nil && n%10 == 0 {
+				record("got", c.Name, fields{"id": key})
+			}
+			return err
+		})
+	}
 }
 
 // compete is a leader election. The holder renews the key by its revision, and a rival replaces a revision that stays.
@@ -283,11 +348,17 @@ func runService() {
 			c.compete(writing)
 			return
 		}
+		var written atomic.Int64
 		if c.Bucket != nil {
 			go c.watch()
 		}
+		if c.Bucket != nil && c.Ballast > 0 {
+			go c.get(writing, &written)
+		}
 		for n := 0; pause(writing, 150, 500); n++ {
-			_ = c.write(writing, fmt.Sprint(*name, "-", n), 0) // it fails only when the writes end
+			if c.write(writing, fmt.Sprint(*name, "-", n), 0) == nil { // it fails only when the writes end
+				written.Add(1)
+			}
 		}
 	})
 	select {}
@@ -316,14 +387,28 @@ func runPod() {
 	}
 }
 
+func (c *client) reportPaused(ctx context.Context, handle jetstream.Stream) error {
+	if len(c.Consumers) == 0 {
+		return nil
+	}
+	list := handle.ListConsumers(ctx)
+	for info := range list.Info() {
+		if info.Paused {
+			record("paused", c.Name, fields{"consumer": info.Name})
+		}
+	}
+	return list.Err()
+}
+
 // verify does not repeat a refusal: the servers' answer to a config that differs does not change.
 func (c *client) verify(ctx context.Context) {
 	var refusal error
 	c.Declare = "create"
 	err := retry(ctx, func(ctx context.Context) (err error) {
 		var answer *jetstream.APIError
-		if _, err = c.js.Stream(ctx, c.Name); err == nil { // or the create would hide that the stream is missing
-			err = c.declare(ctx)
+		handle, err := c.js.Stream(ctx, c.Name) // or the create would hide that the stream is missing
+		if err == nil {
+			err = errors.Join(c.reportPaused(ctx, handle), c.declare(ctx))
 		}
 		if errors.As(err, &answer) && answer.Code != 503 {
 			refusal, err = err, nil
@@ -336,16 +421,26 @@ func (c *client) verify(ctx context.Context) {
 }
 
 // read asks the stream's leader, because a direct get may be stale, and a consumer would change a queue.
-func read(ctx context.Context, js jetstream.JetStream, stream string) {
-	var last uint64
+// The ballast is only listed by its subjects.
+func (c *client) read(ctx context.Context, stream string) {
+	var info *jetstream.StreamInfo
+	js := c.js
 	check(retry(ctx, func(ctx context.Context) error {
 		handle, err := js.Stream(ctx, stream)
+		if err == nil {
+			info, err = handle.Info(ctx, jetstream.WithSubjectFilter(c.prefix()+"ballast.*"))
+		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", stream, err)
 		}
-		last = handle.CachedInfo().State.LastSeq
 		return nil
 	}))
+	for subject, count := range info.State.Subjects {
+		for range count {
+			record("stored", c.Name, fields{"id": strings.TrimPrefix(subject, c.prefix())})
+		}
+	}
+	last := info.State.LastSeq
 	for seq := uint64(1); seq <= last; seq++ {
 		check(retry(ctx, func(ctx context.Context) error {
 			var reply struct {
@@ -356,14 +451,14 @@ func read(ctx context.Context, js jetstream.JetStream, stream string) {
 				}
 			}
 			message, err := js.Conn().RequestWithContext(ctx, "$JS.API.STREAM.MSG.GET."+stream,
-				fmt.Appendf(nil, `{"seq":%d,"next_by_subj":">"}`, seq))
+				fmt.Appendf(nil, `{"seq":%d,"next_by_subj":%q}`, seq, cmp.Or(c.filter(), ">")))
 			if err != nil {
 				return fmt.Errorf("%s: %w", stream, err)
 			}
 			check(json.Unmarshal(message.Data, &reply))
 			if reply.Error == nil {
 				seq = reply.Message.Seq
-				record("stored", stream, fields{"id": idOf(reply.Message.Data), "seq": seq})
+				record("stored", c.Name, fields{"id": idOf(reply.Message.Data), "seq": seq})
 			} else if reply.Error.ErrorCode == jetstream.JSErrCodeMessageNotFound {
 				seq = last
 			} else {
@@ -399,12 +494,7 @@ func main() {
 	case "verify":
 		forEach(connect(mode), func(c *client) { c.verify(ctx) })
 	case "read":
-		var group sync.WaitGroup
-		js := connect(mode)
-		for _, stream := range flag.Args()[1:] {
-			group.Go(func() { read(ctx, js, stream) })
-		}
-		group.Wait()
+		forEach(connect(mode), func(c *client) { c.read(ctx, c.Name+flag.Arg(1)) })
 	case "fill":
 		forEach(connect(mode), func(c *client) {
 			for n := 0; c.Name == flag.Arg(1) && n < number(flag.Arg(2)); n++ {
