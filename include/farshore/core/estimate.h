@@ -16,8 +16,9 @@
 
 /* How much the executor does at a time. Each is at least 1. */
 struct estimate_limits {
-    int64_t streams, moves;
-    int64_t large_copies; /* as many as fit into its limit for bytes in flight */
+    int64_t streams, moves; /* at most PLAN_MOVES_MOST */
+    int64_t consumers;      /* of one stream */
+    int64_t large_copies;   /* as many as fit into its limit for bytes in flight */
 };
 
 #define ESTIMATE_STREAMS 64
@@ -36,13 +37,14 @@ enum estimate_basis {
 
 struct estimate {
     struct phases phases;
-    struct estimate_time times[PHASES];
-    int64_t timeouts_ns[PHASES]; /* of a phase's unknown part; 0 if it has no timeout */
+    struct estimate_time times[PHASES]; /* by how much each phase lengthens the run */
+    int64_t timeouts_ns[PHASES];        /* of a phase's unknown part; 0 if it has no timeout */
     struct estimate_time total;
     int64_t
         compaction_ns; /* of the total: the wait before streams that were just failed over can move */
-    bool resumes_writes;         /* the plan promotes streams whose region is dead */
-    struct estimate_time writes; /* until the last of them accepts writes */
+    bool resumes_writes;            /* the plan promotes streams whose region is dead */
+    struct estimate_time writes;    /* until the last of them accepts writes */
+    struct estimate_time consumers; /* the latest estimate_stream.consumers of those streams */
     /* For how long clients may use the old addresses after the DNS phase; 0 without one, -1 unknown. */
     int64_t dns_ttl_ns;
     enum estimate_basis basis;
@@ -52,9 +54,29 @@ struct estimate {
 void estimate_plan(const struct plan *plan, const struct estimate_limits *limits,
                    const struct fs_alloc *alloc, struct estimate *out);
 
-/* The time of one step that copies data, while the plan's other copies share the bandwidth. */
-struct estimate_time estimate_copy(const struct plan *plan, const struct plan_step *step,
-                                   const struct estimate_limits *limits);
+/* When the applications of one stream work again. The times count from the run's first step. */
+struct estimate_stream {
+    bool is_failed_over;            /* the rest is valid only then */
+    bool is_copied;                 /* it gets its name by a copy of its promoted mirror */
+    bool awaits_copy;               /* `consumers` is after that copy */
+    struct estimate_time writes;    /* it first accepts writes */
+    struct estimate_time copy;      /* how long the copy takes, once it has begun */
+    struct estimate_time complete;  /* every kind of client works */
+    struct estimate_time consumers; /* its durable consumers work, and a bucket's gets */
+    uint32_t consumer_count;        /* durable ones */
+};
+
+/* estimate_plan(), which also returns a row for each of the plan's streams; NULL if there is none, or
+ * memory runs out. The caller releases them with estimate_streams_free(). */
+struct estimate_stream *estimate_streams(const struct plan *plan,
+                                         const struct estimate_limits *limits,
+                                         const struct fs_alloc *alloc, struct estimate *out);
+void estimate_streams_free(const struct plan *plan, const struct fs_alloc *alloc,
+                           struct estimate_stream *rows);
+
+/* Append the clients that wait for the copy of the stream `name`, as "2 consumers, ordered consumers". */
+void estimate_put_waiting(const char *name, const struct estimate_stream *stream,
+                          bool has_ephemerals, struct strbuf *out);
 
 /* Round up to whole seconds, and from 20 s on to steps of at most a quarter of the value. */
 int64_t estimate_round(int64_t ns);

@@ -32,6 +32,7 @@ struct ready_item {
     char *account, *account_key; /* name and key of the account that it concerns; NULL none */
     struct ready_effect *effects;
     uint32_t effect_count;
+    int64_t estimate_ns; /* the time that the item's text states; 0 none */
     /* If it is a finding of the plan's guards; else NULL. The first three are static. */
     const char *guard_title, *kind, *remedy;
     char *guard;       /* "G23" */

@@ -34,12 +34,21 @@ struct ready_finding {
     uint32_t next;  /* the stream's next finding: a 1-based row, 0 ends */
 };
 
+/* When the clients that a stream has now would work again, counted from the run's first step. */
+struct ready_recovery {
+    int64_t writes_ns, consumers_ns; /* rounded up; 0 if the plan does not fail it over */
+    bool is_partial;                 /* a part of the time is unknown */
+    const char *waiting;             /* the clients that wait for the stream's copy; NULL none */
+    bool needs_upgrade;              /* newer servers would let farshore bridge all of those */
+};
+
 /* What the plan says about one stream. */
 struct ready_planned {
     bool is_judged;            /* the guards have looked at it */
     bool is_left_out;          /* no step could be planned for it */
     const char *name_obstacle; /* why it does not keep its name, or NULL */
     uint32_t first_finding;    /* a 1-based row; 0 none */
+    struct ready_recovery recovery;
 };
 
 enum ready_plan_state {

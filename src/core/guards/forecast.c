@@ -36,7 +36,7 @@ static const char *keep_end(struct ready_facts *out, struct strbuf *text)
 }
 
 /* NULL if the survey has not found the stream. */
-static struct ready_planned *planned_of(const struct model *model, struct ready_facts *out,
+static struct ready_stream *find_origin(const struct model *model, struct ready_facts *out,
                                         const char *account, const char *stream)
 {
     const struct ready_stream *row =
@@ -44,7 +44,14 @@ static struct ready_planned *planned_of(const struct model *model, struct ready_
             ? ready_find_stream_in(out, forecast_primary(model), view_account_key(model, account),
                                    stream)
             : NULL;
-    return row != NULL ? &out->streams[row - out->streams].planned : NULL;
+    return row != NULL ? &out->streams[row - out->streams] : NULL;
+}
+
+static struct ready_planned *planned_of(const struct model *model, struct ready_facts *out,
+                                        const char *account, const char *stream)
+{
+    struct ready_stream *row = find_origin(model, out, account, stream);
+    return row != NULL ? &row->planned : NULL;
 }
 
 /* ---- the free space, without the operator's logins ---- */
@@ -225,6 +232,50 @@ static void take_streams(const struct model *model, const struct plan *plan,
     }
 }
 
+/* Without the system account, the survey has only the number of a stream's consumers. */
+static bool has_ephemerals(const struct ready_stream *origin, const struct estimate_stream *stream)
+{
+    return origin->has_ephemerals ||
+           (origin->consumers_known == 0 && text_equal(origin->retention, "limits") &&
+            origin->consumers > stream->consumer_count);
+}
+
+static void take_recovery(struct ready_stream *origin, const struct estimate_stream *stream,
+                          struct ready_facts *out)
+{
+    struct ready_recovery *recovery = &origin->planned.recovery;
+    bool has_others = has_ephemerals(origin, stream);
+    const struct estimate_time time = has_others ? stream->complete : stream->consumers;
+    *recovery = (struct ready_recovery){.writes_ns = estimate_round(stream->writes.ns),
+                                        .consumers_ns = estimate_round(time.ns),
+                                        .is_partial = time.is_partial};
+    if (stream->awaits_copy || (stream->is_copied && has_others)) {
+        struct strbuf text;
+        strbuf_init(&text, out->alloc);
+        estimate_put_waiting(origin->name, stream, has_others, &text);
+        recovery->waiting = keep_end(out, &text);
+    }
+}
+
+static void take_estimate(const struct model *model, const struct plan *plan,
+                          struct ready_facts *out)
+{
+    struct estimate whole;
+    struct estimate_stream *streams =
+        estimate_streams(plan, &estimate_default_limits, out->alloc, &whole);
+    out->plan.writes_ns = whole.writes.ns > 0 ? estimate_round(whole.writes.ns) : 0;
+    out->plan.is_writes_partial = whole.writes.is_partial;
+    out->has_failed = out->has_failed || (streams == NULL && plan->stream_count > 0);
+    for (uint32_t i = 0; streams != NULL && i < plan->stream_count; i++) {
+        struct ready_stream *origin =
+            find_origin(model, out, plan->streams[i].account, plan->streams[i].origin);
+        if (origin != NULL && streams[i].is_failed_over) {
+            take_recovery(origin, &streams[i], out);
+        }
+    }
+    estimate_streams_free(plan, out->alloc, streams);
+}
+
 static void take_plan(const struct model *model, struct plan_facts facts, const struct plan *plan,
                       struct ready_facts *out)
 {
@@ -246,10 +297,7 @@ static void take_plan(const struct model *model, struct plan_facts facts, const 
     for (uint32_t i = 0; i < report.count; i++) {
         add_finding(model, &report.rows[i], out);
     }
-    struct estimate estimate;
-    estimate_plan(plan, &estimate_default_limits, out->alloc, &estimate);
-    out->plan.writes_ns = estimate.writes.ns > 0 ? estimate_round(estimate.writes.ns) : 0;
-    out->plan.is_writes_partial = estimate.writes.is_partial;
+    take_estimate(model, plan, out);
     out->plan.state = READY_PLAN_MADE;
     out->plan.has_logins = facts.logins.is_asked;
     out->plan.confirm = make_phrase(plan, &report, out);

@@ -1,5 +1,5 @@
 /*
- * guard_declarations.c - notes on the applications' calls that fail or mislead because of a failover.
+ * guard_declarations.c - notes on the applications' calls that fail because of a failover.
  *
  * Why:   a failed-over stream ends with its owner's config, so that applications can declare it as
  *        before. Where that is impossible, an application that declares it does not start.
@@ -10,14 +10,11 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/base/duration.h"
-#include "farshore/core/estimate.h"
 #include "farshore/core/placement.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/wide.h"
 #include "guard_impl.h"
 
-#define LONG_COPY_NS (5 * NS_PER_S) /* `check` shows longer ones */
 #define BIND "let applications bind to the stream instead of declaring it"
 
 /* ---- configs that cannot be kept ---- */
@@ -253,44 +250,4 @@ const struct guard guard_declarations = {
     .note = "A stream cannot, and the finding names the call that fails. Or an application's "
             "declaration would stop the run. See "
             "[Clients](CLIENTS.md#declaring-streams-and-consumers).",
-};
-
-/* ---- buckets that are copied under their names ---- */
-
-/* Every known way to make such a listing fail also ends the running watchers (docs/CLIENTS.md). */
-static void check_listings(struct guard_ctx *ctx)
-{
-    const struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->step_count; i++) {
-        const struct plan_step *step = &plan->steps[i];
-        if (step->kind != DO_CLONE || plan_step_value(step, PLAN_CATCH_UP) == NULL ||
-            !stream_is_bucket(step->stream)) {
-            continue;
-        }
-        struct estimate_time time = estimate_copy(plan, step, &estimate_default_limits);
-        bool is_long = time.is_partial || time.ns > LONG_COPY_NS;
-        char text[DURATION_TEXT_BYTES];
-        (void)duration_print_age(text, estimate_round(time.ns));
-        FIND_REASON(ctx, is_long ? "long-copy" : "copy", step->account, step->stream, GUARD_GO, 0,
-                    step->stream, " is copied for ", time.is_partial ? "an unknown time" : "about ",
-                    time.is_partial ? "" : text, ": meanwhile, listings and new watches lack ",
-                    stream_is_kv(step->stream) ? "keys" : "objects", " without an error");
-        guard_set_note(ctx);
-        guard_day(ctx)->check = is_long ? guard_day(ctx)->check : NULL;
-    }
-}
-
-const struct guard guard_listings = {
-    .id = "G67",
-    .title = "Bucket listings",
-    .judge = check_listings,
-    .day = {.check = "names",
-            .remedy = "make large buckets smaller, or let applications delete nothing merely "
-                      "because a listing lacks it"},
-    .verbs = VERB_LOSES_MESSAGES,
-    .remedy = "Until the run has ended, stop jobs that act on what a listing lacks, such as "
-              "garbage collectors.",
-    .go = "No KV bucket or object store is copied under its name. Nothing is reported then.",
-    .note = "For the estimated time of a bucket's copy, its [listings are "
-            "incomplete](CLIENTS.md#listings-during-the-copy). `check` shows it above 5 s.",
 };

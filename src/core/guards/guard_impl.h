@@ -119,7 +119,7 @@ struct guard {
     GUARD(clients)                                                                                 \
     GUARD(both_locks)                                                                              \
     GUARD(declarations)                                                                            \
-    GUARD(listings)
+    GUARD(waiting)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

@@ -38,6 +38,7 @@
     X(ready_check_subjects)                                                                        \
     X(ready_check_versions)                                                                        \
     X(ready_check_promotion)                                                                       \
+    X(ready_check_rto)                                                                             \
     X(ready_check_retention)                                                                       \
     X(ready_check_consumers)                                                                       \
     X(ready_check_consumer_fit)                                                                    \

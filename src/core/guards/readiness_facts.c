@@ -447,7 +447,10 @@ void ready_facts_settle(struct ready_facts *facts)
         struct ready_stream *last = kept > 0 ? &facts->streams[kept - 1] : NULL;
         if (last == NULL || compare_keys(key_of(last), key_of(row)) != 0) {
             facts->streams[kept++] = *row;
-        } else if (row->consumers_known > last->consumers_known) {
+            continue;
+        }
+        last->has_ephemerals = last->has_ephemerals || row->has_ephemerals;
+        if (row->consumers_known > last->consumers_known) {
             last->consumers_known = row->consumers_known; /* a replica may list more of them */
             last->consumers_durable = row->consumers_durable;
         }

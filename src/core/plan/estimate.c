@@ -1,40 +1,60 @@
 /*
- * estimate.c - add up the costs of a plan's steps, phase by phase.
+ * estimate.c - put a plan's steps on a timeline, as the executor would run them.
  *
- * How:   the streams of a phase run side by side, so the phase takes as long as its tightest limit
- *        allows: its slowest stream, the executor's workers, the limit for moves, the bandwidth, or
- *        the meta group. Steps of the whole run come on top, one after another. The run takes the
- *        sum of its phases, which is a little long where the executor overlaps them.
+ * How:   a stream's steps follow each other, and adjacent ones keep one worker. Streams run side by
+ *        side, as far as the workers and the limit for moves allow. A step of the whole run waits
+ *        for all steps before it, and all later ones wait for it. Large copies queue for the
+ *        bandwidth, and the servers do the remaining work one piece after another.
  * Rules: what cannot be predicted makes a time partial. It never counts as zero.
- * See:   include/farshore/core/estimate.h; tests/unit/core/estimate/test_estimate.c
+ * See:   include/farshore/core/estimate.h; actions/executor/run_graph.h;
+ *        tests/unit/core/estimate/test_estimate.c
  */
 #include "farshore/core/estimate.h"
 
+#include "core/util/store.h"
 #include "estimate_rates.h"
-#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/plan_kube.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/wide.h"
 #include "plan_sizes.h"
 
 const struct estimate_limits estimate_default_limits = {
-    .streams = ESTIMATE_STREAMS, .moves = PLAN_MOVES_MOST, .large_copies = 2};
+    .streams = ESTIMATE_STREAMS, .moves = PLAN_MOVES_MOST, .consumers = 1, .large_copies = 2};
 
-/* The sums over the steps of one phase. */
-struct load {
-    int64_t serial_ns;  /* steps of the whole run */
-    int64_t longest_ns; /* the steps of the slowest stream */
-    int64_t streams_ns, moves_ns, large_ns, copies_ns, servers_ns;
-    int64_t wait_ns;    /* before the work begins */
-    int64_t wave;       /* of the last Kubernetes step that has a timeout */
-    bool lacks_timeout; /* an unknown step has none */
+/* The large copies of one stream that take one route. */
+struct copies {
+    int64_t ns;      /* with all of the bandwidth */
+    int64_t own_ns;  /* the rest of those steps */
+    int64_t done_ns; /* since the route's first copy began: when the last one so far has ended */
+};
+
+/* The steps of one stream. */
+struct lane {
+    struct estimate_time end; /* of its last step so far */
+    struct copies copies[COPY_ROUTES];
+    uint32_t consumers; /* that are being created side by side */
+};
+
+/* A lane, as an entry of the queue for one route. */
+struct queued {
+    struct copies *copies;
+    uint32_t rank, index;
 };
 
 struct estimate_ctx {
     const struct plan *plan;
+    struct estimate_limits limits;
     struct estimate *out;
-    struct load loads[PHASES];
-    int64_t *lanes_ns; /* for each phase and stream */
+    struct estimate_stream *streams; /* one of each for each stream */
+    struct lane *lanes;              /* NULL without memory for either */
+    struct estimate_time stage;      /* when the last step that all others wait for has ended */
+    int64_t servers_ns;              /* until when the servers are busy */
+    int64_t routes_ns[COPY_ROUTES];  /* when the first large copy began; 0 none has */
+    int64_t workers_ns[2]
+                      [PLAN_MOVES_MOST]; /* until when each is busy: for streams, and for moves */
+    bool lacks_timeout[PHASES];          /* an unknown step has none */
+    int64_t waves[PHASES];               /* of the last Kubernetes step that has a timeout */
     uint32_t cursor;
     size_t tails; /* the next of plan->tails */
     bool uses_measured, uses_built_in;
@@ -62,7 +82,6 @@ static int64_t compaction_wait_ns(const struct plan *plan, const struct plan_ste
 /* The Kubernetes steps of one wave wait at the same time. */
 static void add_timeout(struct estimate_ctx *ctx, const struct plan_step *step, enum phase phase)
 {
-    struct load *load = &ctx->loads[phase];
     int64_t *sum_ns = &ctx->out->timeouts_ns[phase];
     int64_t timeout_ns = wide_scale(read_number(step, PLAN_WAIT_S), NS_PER_S, 1);
     struct kube_step object;
@@ -70,13 +89,13 @@ static void add_timeout(struct estimate_ctx *ctx, const struct plan_step *step, 
         timeout_ns = wide_scale(wide_signed(json_u64(json_span_text(step->body), "timeout_ms")),
                                 NS_PER_MS, 1);
     } else if (step_kind_has(step->kind, STEP_IN_KUBERNETES) && kube_step_read(step, &object)) {
-        if (*sum_ns > 0 && object.wave == load->wave) {
+        if (*sum_ns > 0 && object.wave == ctx->waves[phase]) {
             return;
         }
-        load->wave = object.wave;
+        ctx->waves[phase] = object.wave;
         timeout_ns = object.timeout_ns;
     }
-    load->lacks_timeout = load->lacks_timeout || timeout_ns == 0;
+    ctx->lacks_timeout[phase] = ctx->lacks_timeout[phase] || timeout_ns == 0;
     add(sum_ns, timeout_ns);
 }
 
@@ -96,64 +115,226 @@ static struct step_cost price(struct estimate_ctx *ctx, const struct plan_step *
     return cost;
 }
 
-static void add_step(struct estimate_ctx *ctx, const struct plan_step *step, enum phase phase)
+static struct estimate_time later(struct estimate_time a, struct estimate_time b)
 {
-    const struct plan *plan = ctx->plan;
-    struct load *load = &ctx->loads[phase];
-    const struct step_cost cost = price(ctx, step);
-    int64_t ns = wide_add(cost.own_ns, cost.copy_ns);
-    if (cost.is_unknown) {
-        ctx->out->times[phase].is_partial = true;
-        add_timeout(ctx, step, phase);
-    }
-    if (!step_kind_has(step->kind, STEP_IN_KUBERNETES) &&
-        (step->account == NULL || step_kind_has(step->kind, STEP_AFTER_STREAMS))) {
-        add(&load->serial_ns, ns);
-        return;
-    }
-    uint32_t stream = plan_stream_of_step(plan, step, &ctx->cursor);
-    int64_t lane_ns = ns;
-    if (stream < plan->stream_count && ctx->lanes_ns != NULL) {
-        int64_t *lane = &ctx->lanes_ns[(size_t)phase * plan->stream_count + stream];
-        lane_ns = *lane = wide_add(*lane, ns);
-    } else if (stream < plan->stream_count) {
-        ctx->out->times[phase].is_partial = load->lacks_timeout = true;
-    }
-    load->longest_ns = wide_later(load->longest_ns, lane_ns);
-    load->wait_ns = wide_later(load->wait_ns, compaction_wait_ns(plan, step));
-    add(step_kind_has(step->kind, STEP_MOVES_STREAM) ? &load->moves_ns : &load->streams_ns, ns);
-    add(&load->large_ns, rates_is_large(&step->copy) ? cost.own_ns : 0);
-    add(&load->copies_ns, cost.copy_ns);
-    add(&load->servers_ns, cost.servers_ns);
+    return (struct estimate_time){wide_later(a.ns, b.ns), a.is_partial || b.is_partial};
 }
 
-static int64_t time_of(const struct load *load, const struct estimate_limits *limits)
+static bool is_of_whole_run(const struct plan_step *step)
 {
-    const int64_t bounds[] = {load->longest_ns, load->streams_ns / limits->streams,
-                              load->moves_ns / limits->moves, load->servers_ns,
-                              wide_add(load->copies_ns, load->large_ns / limits->large_copies)};
-    int64_t most_ns = 0;
-    for (size_t i = 0; i < ARRAY_COUNT(bounds); i++) {
-        most_ns = wide_later(most_ns, bounds[i]);
+    return !step_kind_has(step->kind, STEP_IN_KUBERNETES) &&
+           (step->account == NULL || step_kind_has(step->kind, STEP_AFTER_STREAMS));
+}
+
+/* The index of the step's stream, or the number of streams. */
+static uint32_t stream_of(struct estimate_ctx *ctx, const struct plan_step *step)
+{
+    return is_of_whole_run(step) ? ctx->plan->stream_count
+                                 : plan_stream_of_step(ctx->plan, step, &ctx->cursor);
+}
+
+/* ---- the queue for the bandwidth ---- */
+
+static bool is_copied_before(const void *rows, uint32_t a, uint32_t b)
+{
+    const struct queued *queue = rows;
+    return queue[a].index < queue[b].index;
+}
+
+/* A stream waits for the copies before its own, and shares the bandwidth with the next ones. */
+static void queue_route(struct estimate_ctx *ctx, enum copy_route route, struct queued *queue)
+{
+    uint32_t count = 0;
+    int64_t before_ns = 0, after_ns = 0, places = ctx->limits.large_copies;
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        struct copies *copies = &ctx->lanes[i].copies[route];
+        if (copies->ns > 0) {
+            queue[count++] = (struct queued){copies, ctx->plan->streams[i].rank, i};
+            add(&after_ns, copies->ns);
+        }
     }
-    return wide_add(wide_add(load->serial_ns, load->wait_ns), most_ns);
+    table_sort(queue, count, sizeof(*queue), is_copied_before);
+    for (uint32_t i = 0; i < count; i++) {
+        struct copies *copies = queue[i].copies;
+        after_ns = wide_minus(after_ns, copies->ns);
+        add(&before_ns, i >= places && i % places == 0 ? queue[i - 1].copies->own_ns : 0);
+        copies->done_ns =
+            wide_add(before_ns, wide_least(after_ns, wide_scale(copies->ns, places - 1, 1)));
+        add(&before_ns, copies->ns);
+    }
+}
+
+static void queue_copies(struct estimate_ctx *ctx, struct queued *queue)
+{
+    const struct plan *plan = ctx->plan;
+    for (const struct plan_step *step = plan->steps; step < plan->steps + plan->step_count;
+         step++) {
+        uint32_t at = rates_is_large(&step->copy) ? stream_of(ctx, step) : plan->stream_count;
+        if (at < plan->stream_count) {
+            const struct step_cost cost = rates_price(plan, step);
+            struct copies *copies = &ctx->lanes[at].copies[rates_route_of(step->kind)];
+            add(&copies->ns, cost.copy_ns);
+            add(&copies->own_ns, cost.own_ns);
+        }
+    }
+    for (int route = 0; route < COPY_ROUTES; route++) {
+        queue_route(ctx, (enum copy_route)route, queue);
+    }
+}
+
+/* ---- one step ---- */
+
+/* Move the lane's end past the step. */
+static void advance(struct estimate_ctx *ctx, const struct plan_step *step,
+                    const struct step_cost *cost, struct lane *lane)
+{
+    int64_t wait_ns = wide_minus(compaction_wait_ns(ctx->plan, step), lane->end.ns);
+    bool is_consumer = step_kind_has(step->kind, STEP_CREATES_CONSUMER) && step->consumer != NULL;
+    bool is_beside = is_consumer && lane->consumers % ctx->limits.consumers != 0;
+    lane->consumers = is_consumer ? lane->consumers + 1 : 0;
+    ctx->out->compaction_ns = wide_later(ctx->out->compaction_ns, wait_ns);
+    add(&lane->end.ns, wait_ns);
+    add(&lane->end.ns, is_beside ? 0 : cost->own_ns);
+    add(&ctx->servers_ns, cost->servers_ns);
+    lane->end.is_partial = lane->end.is_partial || cost->is_unknown;
+    if (!rates_is_large(&step->copy)) {
+        add(&lane->end.ns, cost->copy_ns);
+        add(&ctx->servers_ns, cost->copy_ns);
+        return;
+    }
+    enum copy_route route = rates_route_of(step->kind);
+    struct copies *copies = &lane->copies[route];
+    ctx->routes_ns[route] = ctx->routes_ns[route] > 0 ? ctx->routes_ns[route] : lane->end.ns;
+    add(&copies->done_ns, cost->copy_ns);
+    lane->end.ns = wide_later(wide_add(lane->end.ns, cost->copy_ns),
+                              wide_add(ctx->routes_ns[route], copies->done_ns));
+}
+
+/* Note what the step brings back for the applications of its stream. */
+static void take_outcome(struct estimate_ctx *ctx, const struct plan_step *step, enum phase phase,
+                         struct estimate_time end, struct estimate_stream *stream)
+{
+    struct estimate *out = ctx->out;
+    const struct step_class class = step_class_of(step->id);
+    bool is_consumer = class.phase == PHASE_CONSUMERS && class.is_counted;
+    if (phase == PHASE_PROMOTE || phase == PHASE_EMPTY) {
+        out->resumes_writes = true;
+        out->writes = later(out->writes, end);
+        stream->writes = end;
+    }
+    if (class.role == STEP_ROLE_RESUMES_WRITES || is_consumer || step->kind == DO_WAKE_CLIENTS) {
+        stream->is_failed_over = true;
+        stream->complete = end;
+        stream->consumer_count += is_consumer ? 1 : 0;
+    }
+}
+
+static void settle_stream(const struct plan_stream *planned, struct estimate_stream *stream)
+{
+    bool is_read = stream->consumer_count > 0 || stream_is_bucket(planned->origin);
+    stream->awaits_copy = stream->is_copied && is_read;
+    stream->consumers = is_read ? stream->complete : stream->writes;
+}
+
+static enum phase count_step(struct phases *phases, const struct plan_step *step)
+{
+    /* The rest of a reclaim whose origin is gone comes first, and looks like a fence and a promotion. */
+    bool is_rest = phases->steps[PHASE_NAMES] == 0 && plan_step_value(step, PLAN_INTERIM) != NULL &&
+                   (step->kind != DO_ADOPT || step->consumer == NULL);
+    return is_rest ? PHASE_NAMES : phases_add(phases, step->id);
+}
+
+static void add_step(struct estimate_ctx *ctx, const struct plan_step *step, struct lane *lane,
+                     struct estimate_stream *stream)
+{
+    struct estimate *out = ctx->out;
+    enum phase phase = count_step(&out->phases, step);
+    const struct step_cost cost = price(ctx, step);
+    int64_t begin_ns = lane->end.ns;
+    advance(ctx, step, &cost, lane);
+    const struct estimate_time end = {wide_later(lane->end.ns, ctx->servers_ns),
+                                      lane->end.is_partial};
+    if (cost.is_unknown) {
+        out->times[phase].is_partial = true;
+        add_timeout(ctx, step, phase);
+    }
+    add(&out->times[phase].ns, wide_minus(end.ns, out->total.ns));
+    out->total = later(out->total, end);
+    if (step->kind == DO_CLONE && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
+        stream->is_copied = true;
+        stream->copy = (struct estimate_time){lane->end.ns - begin_ns, cost.is_unknown};
+    }
+    if (verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)) {
+        take_outcome(ctx, step, phase, end, stream);
+    }
+}
+
+/* ---- all steps ---- */
+
+/* True if the step waits for all steps before it. Kubernetes steps of one kind run side by side. */
+static bool begins_stage(const struct plan_step *before, const struct plan_step *step)
+{
+    bool is_kube = step_kind_has(before->kind, STEP_IN_KUBERNETES) ||
+                   step_kind_has(step->kind, STEP_IN_KUBERNETES);
+    return is_of_whole_run(before) || is_of_whole_run(step) ||
+           (is_kube && before->kind != step->kind) ||
+           (step_kind_has(before->kind, STEP_BEFORE_STREAMS) &&
+            !step_kind_has(step->kind, STEP_BEFORE_STREAMS)) ||
+           (!step_kind_has(before->kind, STEP_AFTER_NAMES) &&
+            step_kind_has(step->kind, STEP_AFTER_NAMES));
+}
+
+/* The worker that is free first. */
+static int64_t *find_worker(struct estimate_ctx *ctx, bool is_move)
+{
+    int64_t *workers_ns = ctx->workers_ns[is_move ? 1 : 0], *first = workers_ns;
+    int64_t count = wide_least(is_move ? ctx->limits.moves : ctx->limits.streams, PLAN_MOVES_MOST);
+    for (int64_t i = 1; i < count; i++) {
+        first = workers_ns[i] < *first ? &workers_ns[i] : first;
+    }
+    return first;
+}
+
+/* Add the adjacent steps of one stream, from this step on. Returns the index after them. */
+static uint32_t add_batch(struct estimate_ctx *ctx, uint32_t first)
+{
+    const struct plan *plan = ctx->plan;
+    const struct plan_step *steps = plan->steps;
+    uint32_t at = stream_of(ctx, &steps[first]), end = first + 1;
+    bool has_lane = at < plan->stream_count && ctx->lanes != NULL;
+    bool is_move = step_kind_has(steps[first].kind, STEP_MOVES_STREAM);
+    while (has_lane && end < plan->step_count && !begins_stage(&steps[end - 1], &steps[end]) &&
+           stream_of(ctx, &steps[end]) == at) {
+        is_move = step_kind_has(steps[end++].kind, STEP_MOVES_STREAM) || is_move;
+    }
+    if (first > 0 && begins_stage(&steps[first - 1], &steps[first])) {
+        ctx->stage = ctx->out->total;
+        ctx->servers_ns = ctx->stage.ns;
+    }
+    struct lane alone = {0}, *lane = has_lane ? &ctx->lanes[at] : &alone;
+    struct estimate_stream unused = {0};
+    int64_t *worker_ns = find_worker(ctx, is_move);
+    lane->end = later(later(lane->end, ctx->stage), (struct estimate_time){*worker_ns, false});
+    for (uint32_t i = first; i < end; i++) {
+        add_step(ctx, &steps[i], lane, has_lane ? &ctx->streams[at] : &unused);
+    }
+    *worker_ns = lane->end.ns;
+    return end;
 }
 
 static void add_steps(struct estimate_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    struct phases *phases = &ctx->out->phases;
-    for (uint32_t i = 0; i < plan->step_count; i++) {
-        const struct plan_step *step = &plan->steps[i];
-        /* The rest of a reclaim whose origin is gone comes first, and looks like a fence and a promotion. */
-        bool is_rest = phases->steps[PHASE_NAMES] == 0 &&
-                       plan_step_value(step, PLAN_INTERIM) != NULL &&
-                       (step->kind != DO_ADOPT || step->consumer == NULL);
-        add_step(ctx, step, is_rest ? PHASE_NAMES : phases_add(phases, step->id));
+    for (uint32_t i = 0; i < plan->step_count;) {
+        i = add_batch(ctx, i);
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan_reclaims(&plan->streams[i]) && plan_is_past_origin(&plan->streams[i])) {
-            (void)phases_add(phases, "erase");
+            (void)phases_add(&ctx->out->phases, "erase");
+        }
+        if (ctx->streams != NULL && ctx->streams[i].is_failed_over) {
+            settle_stream(&plan->streams[i], &ctx->streams[i]);
+            ctx->out->consumers = later(ctx->out->consumers, ctx->streams[i].consumers);
         }
     }
 }
@@ -174,54 +355,52 @@ static int64_t find_dns_ttl_ns(const struct plan *plan)
     return wide_scale(most_s, NS_PER_S, 1);
 }
 
-void estimate_plan(const struct plan *plan, const struct estimate_limits *limits,
-                   const struct fs_alloc *alloc, struct estimate *out)
+struct estimate_stream *estimate_streams(const struct plan *plan,
+                                         const struct estimate_limits *limits,
+                                         const struct fs_alloc *alloc, struct estimate *out)
 {
-    size_t lanes = (size_t)PHASES * plan->stream_count;
-    struct estimate_ctx ctx = {
-        .plan = plan, .out = out, .lanes_ns = alloc_zeroed(alloc, lanes, sizeof(int64_t))};
-    struct estimate_limits lower = *limits;
-    if (plan->parallel_moves > 0 && plan->parallel_moves < lower.moves) {
-        lower.moves = plan->parallel_moves;
+    size_t count = plan->stream_count;
+    struct estimate_ctx ctx = {.plan = plan, .limits = *limits, .out = out};
+    ctx.streams = count > 0 ? alloc_zeroed(alloc, count, sizeof(*ctx.streams)) : NULL;
+    struct queued *queue = ctx.streams != NULL ? alloc_zeroed(alloc, count, sizeof(*queue)) : NULL;
+    ctx.lanes = queue != NULL ? alloc_zeroed(alloc, count, sizeof(*ctx.lanes)) : NULL;
+    if (plan->parallel_moves > 0) {
+        ctx.limits.moves = wide_least(limits->moves, plan->parallel_moves);
     }
     *out = (struct estimate){0};
-    add_steps(&ctx);
-    alloc_release(alloc, ctx.lanes_ns, lanes * sizeof(int64_t));
-    for (uint32_t i = 0; i < out->phases.count; i++) {
-        enum phase phase = out->phases.order[i];
-        out->times[phase].ns = time_of(&ctx.loads[phase], &lower);
-        out->timeouts_ns[phase] = ctx.loads[phase].lacks_timeout ? 0 : out->timeouts_ns[phase];
-        add(&out->total.ns, out->times[phase].ns);
-        add(&out->compaction_ns, ctx.loads[phase].wait_ns);
-        out->total.is_partial = out->total.is_partial || out->times[phase].is_partial;
-        if (verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
-            (phase == PHASE_PROMOTE || phase == PHASE_EMPTY)) {
-            out->resumes_writes = true;
-            out->writes = out->total;
-        }
+    if (ctx.lanes != NULL) {
+        queue_copies(&ctx, queue);
+    } else {
+        estimate_streams_free(plan, alloc, ctx.streams);
+        ctx.streams = NULL;
+        out->total.is_partial = ctx.stage.is_partial = count > 0;
     }
+    add_steps(&ctx);
+    for (size_t phase = 0; phase < PHASES; phase++) {
+        bool lacks_memory = count > 0 && ctx.lanes == NULL;
+        out->times[phase].is_partial = out->times[phase].is_partial || lacks_memory;
+        out->timeouts_ns[phase] =
+            ctx.lacks_timeout[phase] || lacks_memory ? 0 : out->timeouts_ns[phase];
+    }
+    alloc_release(alloc, queue, count * sizeof(*queue));
+    alloc_release(alloc, ctx.lanes, count * sizeof(*ctx.lanes));
     out->dns_ttl_ns = out->phases.steps[PHASE_DNS] > 0 ? find_dns_ttl_ns(plan) : 0;
     out->basis = !ctx.uses_measured  ? ESTIMATE_BUILT_IN
                  : ctx.uses_built_in ? ESTIMATE_MIXED
                                      : ESTIMATE_MEASURED;
+    return ctx.streams;
 }
 
-struct estimate_time estimate_copy(const struct plan *plan, const struct plan_step *step,
-                                   const struct estimate_limits *limits)
+void estimate_plan(const struct plan *plan, const struct estimate_limits *limits,
+                   const struct fs_alloc *alloc, struct estimate *out)
 {
-    const struct step_cost cost = rates_price(plan, step);
-    int64_t most_ns =
-        rates_is_large(&step->copy) ? wide_scale(cost.copy_ns, limits->large_copies - 1, 1) : 0;
-    int64_t others_ns = 0;
-    for (uint32_t i = 0; i < plan->step_count && others_ns < most_ns; i++) {
-        const struct plan_step *other = &plan->steps[i];
-        if (other != step && other->kind == step->kind) {
-            add(&others_ns, rates_price(plan, other).copy_ns);
-        }
-    }
-    return (struct estimate_time){
-        wide_add(wide_add(cost.own_ns, cost.copy_ns), wide_clamp(others_ns, 0, most_ns)),
-        cost.is_unknown};
+    estimate_streams_free(plan, alloc, estimate_streams(plan, limits, alloc, out));
+}
+
+void estimate_streams_free(const struct plan *plan, const struct fs_alloc *alloc,
+                           struct estimate_stream *rows)
+{
+    alloc_release(alloc, rows, plan->stream_count * sizeof(*rows));
 }
 
 int64_t estimate_round(int64_t ns)

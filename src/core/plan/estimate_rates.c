@@ -44,12 +44,12 @@ static const struct kind_rate {
 static const struct kind_rate changing_rate = {30, 4, 1}, other_rate = {10, 2, 0};
 
 static const int64_t copy_bytes_per_s[COPY_ROUTES] = {
-    [COPY_WITHIN_REGION] = 160 * MB,
+    [COPY_WITHIN_REGION] = 150 * MB,
     [COPY_BETWEEN_REGIONS] = 50 * MB,
     [COPY_THROUGH_FARSHORE] = 150 * MB,
 };
 
-#define MESSAGE_BYTES 800         /* storing a message costs as much as this many more bytes */
+#define MESSAGE_BYTES 1000        /* storing a message costs at least as much as so many bytes */
 #define REPUBLISHED_PER_S 3000    /* messages of a reconcile */
 #define CHANGE_NS (2 * NS_PER_MS) /* of one change by the meta group, */
 #define CHANGE_PER_STREAM_NS 3000 /* plus this for each stream, as it searches them all */
@@ -66,7 +66,7 @@ static const struct kind_rate *rate_of(enum plan_kind kind)
                                                     : &other_rate;
 }
 
-static enum copy_route route_of(enum plan_kind kind)
+enum copy_route rates_route_of(enum plan_kind kind)
 {
     return step_kind_has(kind, STEP_USES_DISK | STEP_SETS_SUCCESSOR)     ? COPY_THROUGH_FARSHORE
            : step_kind_has(kind, STEP_MOVES_STREAM) || kind == DO_MIRROR ? COPY_BETWEEN_REGIONS
@@ -76,7 +76,7 @@ static enum copy_route route_of(enum plan_kind kind)
 /* The work of a copy, as bytes written to all replicas. */
 static int64_t weigh(const struct copy_size *copy)
 {
-    int64_t each = wide_add(wide_count(copy->bytes), wide_scale(copy->messages, MESSAGE_BYTES, 1));
+    int64_t each = wide_later(copy->bytes, wide_scale(copy->messages, MESSAGE_BYTES, 1));
     return wide_scale(each, copy->replicas, 1);
 }
 
@@ -101,7 +101,7 @@ static int64_t rtt_or_assumed(int64_t rtt_ns)
 static void price_copy(const struct plan_rates *rates, const struct plan_step *step,
                        struct step_cost *cost)
 {
-    enum copy_route route = route_of(step->kind);
+    enum copy_route route = rates_route_of(step->kind);
     int64_t measured = rates->measured.bytes_per_s[route];
     cost->copy_ns =
         wide_scale(weigh(&step->copy), NS_PER_S, measured > 0 ? measured : copy_bytes_per_s[route]);
@@ -133,13 +133,15 @@ struct step_cost rates_price(const struct plan *plan, const struct plan_step *st
     int64_t measured_ns = copies_nothing ? 0 : rates->measured.step_ns[step->kind];
     bool is_one_jetstream = !strategy_is_across_domains(plan->strategy);
     /* The meta leader may be in another region, and its quorum always needs one. */
-    int64_t trip_ns =
-        wide_add(rtt_or_assumed(rates->request_rtt_ns),
-                 rate->changes > 0 && is_one_jetstream ? rtt_or_assumed(rates->link_rtt_ns) : 0);
+    int64_t link_trips = is_one_jetstream ? wide_least(2 * rate->changes, rate->round_trips) : 0;
+    int64_t trips_ns =
+        wide_add(wide_scale(rtt_or_assumed(rates->request_rtt_ns), rate->round_trips, 1),
+                 wide_scale(rtt_or_assumed(rates->link_rtt_ns), link_trips, 1));
     struct step_cost cost = {
-        .own_ns = measured_ns > 0
-                      ? measured_ns
-                      : wide_add(rate->ms * NS_PER_MS, wide_scale(trip_ns, rate->round_trips, 1)),
+        /* The earlier runs may have been started from nearer. */
+        .own_ns = measured_ns > 0 ? wide_later(measured_ns, wide_scale(rates->request_rtt_ns,
+                                                                       rate->round_trips, 1))
+                                  : wide_add(rate->ms * NS_PER_MS, trips_ns),
         .servers_ns =
             measured_ns > 0
                 ? 0
@@ -178,7 +180,7 @@ void rate_meter_add(struct rate_meter *meter, const struct plan_step *step, int6
         meter->counts[step->kind]++;
         return;
     }
-    struct metered_copies *copies = &meter->copies[route_of(step->kind)];
+    struct metered_copies *copies = &meter->copies[rates_route_of(step->kind)];
     int64_t begun_at_ns = ended_at_ns - took_ns;
     copies->first_ns =
         copies->bytes == 0 || begun_at_ns < copies->first_ns ? begun_at_ns : copies->first_ns;

@@ -20,6 +20,8 @@ struct step_cost rates_price(const struct plan *plan, const struct plan_step *st
 /* The time to republish this many messages. */
 int64_t rates_republish_ns(uint64_t messages);
 
+enum copy_route rates_route_of(enum plan_kind kind);
+
 /* True if the copy's size matters more than the step's fixed time. */
 bool rates_is_large(const struct copy_size *copy);
 

@@ -45,6 +45,9 @@ static void put_check(const struct ready_check *check, struct json_out *out)
         if (item->effect_count > 0) {
             put_effects(item, out);
         }
+        if (item->estimate_ns > 0) {
+            json_age(out, "estimate_ms", item->estimate_ns);
+        }
         if (item->guard != NULL) {
             json_text(out, "guard", item->guard);
             json_text(out, "title", item->guard_title);

@@ -64,6 +64,11 @@ void plan_estimate_put(const struct estimate *estimate, struct strbuf *out)
         put_time(estimate->writes, "about ", out);
         strbuf_put(out, ", ");
     }
+    if (estimate_round(estimate->consumers.ns) > estimate_round(estimate->writes.ns)) {
+        strbuf_put(out, "consumers in ");
+        put_time(estimate->consumers, "about ", out);
+        strbuf_put(out, ", ");
+    }
     strbuf_put(out, "done in ");
     put_time(estimate->total, "about ", out);
     if (estimate->compaction_ns > 0) {
@@ -141,6 +146,29 @@ static void put_phases(const struct estimate *estimate, struct json_out *out)
     strbuf_destroy(&title);
 }
 
+static void put_ms(const char *key, struct estimate_time time, struct json_out *out)
+{
+    json_int_or_null(out, key, !time.is_partial, rounded_ms(time.ns));
+}
+
+static void put_streams(const struct plan *plan, const struct estimate_stream *streams,
+                        struct json_out *out)
+{
+    json_open(out, "streams", '[');
+    for (uint32_t i = 0; streams != NULL && i < plan->stream_count; i++) {
+        if (streams[i].is_failed_over) {
+            json_open(out, NULL, '{');
+            json_text(out, "account", plan->streams[i].account);
+            json_text(out, "stream", plan->streams[i].origin);
+            put_ms("writes_resume_ms", streams[i].writes, out);
+            put_ms("consumers_resume_ms", streams[i].consumers, out);
+            put_ms("all_clients_resume_ms", streams[i].complete, out);
+            json_close(out, '}');
+        }
+    }
+    json_close(out, ']');
+}
+
 void plan_estimate_json(const struct plan *plan, struct json_out *out)
 {
     struct estimate estimate;
@@ -148,18 +176,25 @@ void plan_estimate_json(const struct plan *plan, struct json_out *out)
         json_raw(out, "estimate", "null");
         return;
     }
-    plan_estimate(plan, &estimate);
+    struct estimate_stream *streams =
+        estimate_streams(plan, &estimate_default_limits, alloc_heap(), &estimate);
     json_open(out, "estimate", '{');
     json_text(out, "rates", bases[estimate.basis].key);
-    json_int_or_null(out, "total_ms", !estimate.total.is_partial, rounded_ms(estimate.total.ns));
+    put_ms("total_ms", estimate.total, out);
     json_int(out, "known_ms", rounded_ms(estimate.total.ns));
     if (estimate.resumes_writes) {
-        json_int_or_null(out, "writes_resume_ms", !estimate.writes.is_partial,
-                         rounded_ms(estimate.writes.ns));
+        put_ms("writes_resume_ms", estimate.writes, out);
+    }
+    if (estimate.consumers.ns > 0) {
+        put_ms("consumers_resume_ms", estimate.consumers, out);
     }
     if (estimate.phases.steps[PHASE_DNS] > 0) {
         json_age(out, "dns_ttl_ms", estimate.dns_ttl_ns);
     }
     put_phases(&estimate, out);
+    if (estimate.consumers.ns > 0) {
+        put_streams(plan, streams, out);
+    }
     json_close(out, '}');
+    estimate_streams_free(plan, alloc_heap(), streams);
 }

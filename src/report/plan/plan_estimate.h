@@ -11,7 +11,7 @@
 /* For a run with the default limits. */
 void plan_estimate(const struct plan *plan, struct estimate *out);
 
-/* Append "writes resume in about 1s (+1m DNS TTL), done in about 9s". */
+/* Append "writes resume in about 1s, consumers in about 3s, done in about 9s (DNS TTL 1m)". */
 void plan_estimate_put(const struct estimate *estimate, struct strbuf *out);
 
 /* Append "3s", "unknown, timeout 5m" or "3s + unknown". */

@@ -14,7 +14,7 @@
 #define STREAMS 10
 #define GB INT64_C(1000000000)
 
-static const struct estimate_limits wide = {64, 64, 64};
+static const struct estimate_limits wide = {64, 64, 64, 64};
 
 static struct {
     struct plan plan;
@@ -89,10 +89,11 @@ static void streams_overlap_up_to_the_limits(void **state)
     (void)add(DO_HOME, "mark", STREAMS, 1);
     (void)add(DO_MOVE, "move", STREAMS, 4);
     assert_int_equal(total_s(wide), 5);
-    assert_int_equal(total_s((struct estimate_limits){1, 64, 64}), 10); /* moves need no worker */
-    assert_int_equal(total_s((struct estimate_limits){64, 1, 64}), 40);
+    /* Moves need no worker. */
+    assert_int_equal(total_s((struct estimate_limits){1, 64, 64, 64}), 10 + 4);
+    assert_int_equal(total_s((struct estimate_limits){64, 1, 64, 64}), 1 + 40);
     made.plan.parallel_moves = 2;
-    assert_int_equal(total_s(wide), 20);
+    assert_int_equal(total_s(wide), 1 + 20);
     made.plan.parallel_moves = 0;
     (void)add(DO_FOLLOW, "follow", 3, 2); /* these run one after another */
     assert_int_equal(total_s(wide), 11);
@@ -106,8 +107,8 @@ static void copies_share_the_bandwidth(void **state)
     moves[0].copy.bytes = 10 * GB;
     assert_int_equal(total_s(wide), 34);
     moves[1].copy = (struct copy_size){.replicas = 1, .bytes = 10 * GB};
-    assert_int_equal(total_s((struct estimate_limits){64, 64, 2}), 44);
-    assert_int_equal(total_s((struct estimate_limits){64, 64, 1}), 48);
+    assert_int_equal(total_s((struct estimate_limits){64, 64, 64, 2}), 44);
+    assert_int_equal(total_s((struct estimate_limits){64, 64, 64, 1}), 48);
     moves[1].copy.bytes = -1;
     expect_text(PHASE_MOVE, "done in 35s + unknown | 35s + unknown");
     moves[1].copy = (struct copy_size){INT64_MAX, INT64_MAX, INT64_MAX};
@@ -144,7 +145,7 @@ static void moves_after_a_failover_wait_once_for_the_compaction(void **state)
         moves[i].values[moves[i].value_count++] =
             (struct plan_value){PLAN_CONFIGURED_NS, "915000000000"};
     }
-    assert_int_equal(total_s((struct estimate_limits){64, 1, 64}), 100 + 8);
+    assert_int_equal(total_s((struct estimate_limits){64, 1, 64, 64}), 100 + 8);
     assert_int_equal(estimate_with(wide).compaction_ns, 100 * NS_PER_S);
     plan->made_ns += 101 * NS_PER_S;
     assert_int_equal(total_s(wide), 4);
@@ -179,6 +180,94 @@ static void a_failover_says_when_writes_resume(void **state)
     expect_text(PHASE_DNS, "writes resume in about 3s, done in about 1m10s (DNS TTL 1m30s) | 4s");
     leads[0].is_alias = true;
     expect_text(PHASE_NAMES, "writes resume in about 3s, done in about 1m10s (+ DNS TTL) | 1m10s");
+}
+
+static void expect_stream(struct estimate_limits limits, size_t index, int64_t consumers_s,
+                          int64_t complete_s)
+{
+    struct estimate whole;
+    struct estimate_stream *rows = estimate_streams(&made.plan, &limits, alloc_heap(), &whole);
+    assert_int_equal(rows[index].consumers.ns / NS_PER_S, consumers_s);
+    assert_int_equal(rows[index].complete.ns / NS_PER_S, complete_s);
+    assert_true(whole.consumers.ns >= rows[index].consumers.ns);
+    assert_true(whole.total.ns >= rows[index].complete.ns);
+    estimate_streams_free(&made.plan, alloc_heap(), rows);
+}
+
+/* A failover whose promotions take 1 s, and then each stream's copy, swap and consumer 1 s more each. */
+static struct plan_step *add_reclaims(size_t streams)
+{
+    begin(VERB_FAILOVER)->rates.measured.bytes_per_s[COPY_WITHIN_REGION] = 3 * GB;
+    (void)add(DO_PROMOTE, "promote", streams, 1);
+    (void)add(DO_ERASE, "erase", 1, 1);
+    struct plan_step *copies = add(DO_CLONE, "mirror", streams, 1);
+    (void)add(DO_PROMOTE, "promote", streams, 1);
+    struct plan_step *consumers = add(DO_ADOPT, "consumer", streams, 1);
+    for (size_t i = 0; i < streams; i++) {
+        copies[i].values[copies[i].value_count++] = (struct plan_value){PLAN_CATCH_UP, "true"};
+        consumers[i].consumer = "worker";
+    }
+    copies[-1].account = NULL; /* all streams wait for it */
+    return copies;
+}
+
+static void consumers_wait_for_their_copy_and_for_those_before_it(void **state)
+{
+    const struct estimate_limits one_copy = {64, 64, 64, 1}, two_copies = {64, 64, 64, 2};
+    (void)state;
+    struct plan_step *copies = add_reclaims(4);
+    copies[0].copy.bytes = 10 * GB;
+    copies[1].copy.bytes = 20 * GB;
+    copies[2].copy.bytes = 100 * GB;
+    expect_stream(one_copy, 0, 5 + 10, 5 + 10);
+    expect_stream(one_copy, 1, 6 + 30, 6 + 30);
+    expect_stream(one_copy, 2, 7 + 130, 7 + 130);
+    expect_stream(two_copies, 0, 5 + 20, 5 + 20); /* at half the rate */
+    expect_stream(two_copies, 2, 6 + 130, 6 + 130);
+    expect_stream(two_copies, 3, 5, 5); /* a small stream waits for no other */
+}
+
+static void a_stream_without_consumers_waits_only_for_its_writes(void **state)
+{
+    (void)state;
+    add_reclaims(1)->copy.bytes = 100 * GB;
+    expect_text(PHASE_CONSUMERS,
+                "writes resume in about 1s, consumers in about 1m50s, done in about 1m50s | 1s");
+    made.plan.step_count--;
+    expect_stream(wide, 0, 1, 104);
+    expect_text(PHASE_NAMES, "writes resume in about 1s, done in about 1m50s | 1m50s");
+}
+
+static void the_consumers_of_a_stream_overlap_up_to_the_limit(void **state)
+{
+    (void)state;
+    (void)begin(VERB_FAILOVER);
+    (void)add(DO_PROMOTE, "promote", 1, 1);
+    for (size_t i = 0; i < 9; i++) {
+        add(DO_CONSUMER, "consumer", 1, 2)->consumer = "worker";
+    }
+    expect_stream((struct estimate_limits){64, 64, 1, 64}, 0, 1 + 18, 1 + 18);
+    expect_stream((struct estimate_limits){64, 64, 4, 64}, 0, 1 + 6, 1 + 6);
+}
+
+static void many_small_messages_take_longer_than_their_bytes(void **state)
+{
+    (void)state;
+    struct plan_step *copy = add_reclaims(1);
+    copy->copy.bytes = 100 * GB;
+    int64_t few_s = total_s(wide);
+    copy->copy.messages = 2 * GB;
+    assert_true(total_s(wide) > 2 * few_s);
+}
+
+static void rates_from_a_nearer_machine_still_grow_with_the_round_trip(void **state)
+{
+    (void)state;
+    (void)add_reclaims(1);
+    made.plan.rates.request_rtt_ns = NS_PER_MS;
+    assert_int_equal(total_s(wide), 5);
+    made.plan.rates.request_rtt_ns = 2 * NS_PER_S;
+    assert_true(total_s(wide) >= 10);
 }
 
 static void what_cannot_be_predicted_is_unknown(void **state)
@@ -253,7 +342,7 @@ static void a_measured_run_is_predicted_again(void **state)
     rate_meter_add(&meter, &moves[0], INT64_MAX, INT64_MIN);
     rate_meter_end(&meter, &plan->rates.measured);
     assert_int_equal(plan->rates.measured.step_ns[DO_MOVE], 4 * NS_PER_S);
-    assert_int_equal(total_s((struct estimate_limits){64, 64, 2}), 64);
+    assert_int_equal(total_s((struct estimate_limits){64, 64, 64, 2}), 64);
 }
 
 static void times_are_rounded_up(void **state)
@@ -302,6 +391,11 @@ int main(void)
         cmocka_unit_test(moves_after_a_failover_wait_once_for_the_compaction),
         cmocka_unit_test(deleting_a_mirror_includes_the_wait_for_its_consumer),
         cmocka_unit_test(a_failover_says_when_writes_resume),
+        cmocka_unit_test(consumers_wait_for_their_copy_and_for_those_before_it),
+        cmocka_unit_test(a_stream_without_consumers_waits_only_for_its_writes),
+        cmocka_unit_test(the_consumers_of_a_stream_overlap_up_to_the_limit),
+        cmocka_unit_test(many_small_messages_take_longer_than_their_bytes),
+        cmocka_unit_test(rates_from_a_nearer_machine_still_grow_with_the_round_trip),
         cmocka_unit_test(what_cannot_be_predicted_is_unknown),
         cmocka_unit_test(a_reconcile_needs_the_count_of_its_messages),
         cmocka_unit_test(without_memory_the_phases_remain),

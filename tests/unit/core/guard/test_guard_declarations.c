@@ -118,40 +118,10 @@ static void an_adapted_consumer_is_named_once(void **state)
     assert_int_equal(judge("fit")->item_count, 1);
 }
 
-/* The text of the plan's finding of this kind, or "". */
-static void find_in_plan(const char *kind, char *out, size_t out_bytes)
-{
-    out[0] = '\0';
-    for (uint32_t i = 0; i < facts.plan.count; i++) {
-        if (text_equal(facts.plan.findings[i].kind, kind)) {
-            text_copy(out, out_bytes, facts.plan.findings[i].text);
-        }
-    }
-}
-
 static void add_bucket(const char *name, const char *mirror, int64_t bytes)
 {
     add_stream(name, "rg1", name, NULL)->bytes = bytes;
     add_stream(mirror, "rg2", NULL, name)->bytes = bytes;
-}
-
-static void the_plan_names_the_time_of_incomplete_listings_and_check_a_long_one(void **state)
-{
-    char text[256];
-    (void)state;
-    (void)judge("plan");
-    find_in_plan("copy", text, sizeof(text));
-    assert_string_equal(text, "");
-    add_bucket("KV_USERS", "KV_USERS_MIRROR", 30);
-    assert_null(shown("names", "copy"));
-    find_in_plan("copy", text, sizeof(text));
-    assert_string_equal(text, "KV_USERS is copied for about 1s: meanwhile, listings and new "
-                              "watches lack keys without an error");
-    stream("KV_USERS_MIRROR")->bytes = 500000000;
-    expect_note("names", "long-copy", "KV_USERS is copied for about 10s", "smaller");
-    add_bucket("OBJ_FILES", "OBJ_FILES_MIRROR", 2000000000); /* shares the bandwidth */
-    expect_note("names", "long-copy", "KV_USERS is copied for about 19s", "smaller");
-    expect_text("names", READY_GO, "listings and new watches lack objects");
 }
 
 static void a_bucket_is_declared_by_its_own_calls(void **state)
@@ -175,7 +145,6 @@ int main(void)
         TEST(a_stream_above_its_own_limit_warns),
         TEST(a_stream_with_only_sources_can_stop_the_run),
         TEST(an_adapted_consumer_is_named_once),
-        TEST(the_plan_names_the_time_of_incomplete_listings_and_check_a_long_one),
         TEST(a_bucket_is_declared_by_its_own_calls),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
