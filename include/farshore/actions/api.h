@@ -42,7 +42,8 @@ struct api_request {
     const char *body; /* NULL if empty */
     const struct nats_header *headers;
     size_t header_count;
-    int64_t wait_ns;      /* 0: API_WAIT_NS */
+    int64_t wait_ns;      /* in addition to the round trip; 0: API_WAIT_NS */
+    size_t reply_count;   /* with is_gathered: this many replies end the wait; 0: none does */
     bool is_unanswered;   /* no reply is expected: OK once it is sent */
     bool is_gathered;     /* collect all replies within wait_ns, one body per line */
     bool is_shared;       /* identical concurrent reads share one request */
@@ -79,6 +80,14 @@ void api_reply_end(struct api_reply *reply);
 enum fs_status api_read(struct api *api, const struct api_request *request, struct api_reply *reply,
                         struct err *err);
 
+/* The quickest reply so far through this region, or else through any. 0 if there was none. */
+int64_t api_round_trip_ns(struct api *api, const char *region);
+
+/* Call work() for each index below count, so that their requests share round trips. The calls must be
+ * independent: all but the first may run on threads of their own. Returns when all have ended. */
+void api_together(struct api *api, size_t count, void (*work)(void *context, size_t index),
+                  void *context);
+
 /* Who has joined one run of an api_work. */
 struct api_share {
     size_t callers;
@@ -88,6 +97,8 @@ struct api_share {
 struct api_work {
     const struct api_request *key; /* only compared: equal keys mean the same work */
     int64_t bytes;
+    bool
+        may_overlap; /* far from the servers, a run need not wait for the end of the previous one */
     enum fs_status (*run)(void *context, struct api_share share, struct api_reply *reply,
                           struct err *err);
     void *context;

@@ -103,6 +103,10 @@ enum fs_status lock_check(struct lock *lock, struct err *err);
 /* The same before a change in a region, which across domains needs that region's own lock. */
 enum fs_status lock_check_in(struct lock *lock, const char *region, struct err *err);
 
+/* Describe the holder's own lock without a read. False unless a heartbeat has confirmed it within the
+ * last few round trips, and within the last second. */
+bool lock_view_own(struct lock *lock, struct lock_view *out);
+
 /* Append which regions' locks the holder has lacked, and any two runs that each held one; or nothing. */
 void lock_describe_gaps(struct lock *lock, struct strbuf *out);
 

@@ -43,6 +43,7 @@ static void on_state(void *context, struct nats_link *nats, const struct nats_li
     link->is_up = status->state == CONN_UP;
     link->is_inbox_denied = link->is_inbox_denied && link->is_up;
     link->identity = (struct api_identity){0};
+    link->round_trip_ns = 0;
     pthread_cond_broadcast(&pool->changed);
     pthread_mutex_unlock(&pool->mutex);
 }
@@ -181,11 +182,12 @@ bool api_wait_until(struct api_pool *pool, int64_t until_ns)
 /* A request that has been handed to its link. */
 struct pending_request {
     const struct api_request *request;
-    const struct api_link *link;
+    struct api_link *link;
     struct nats_queue *queue;
     struct api_reply *reply;
-    int64_t until_ns;
-    bool has_reply;
+    int64_t trip_ns; /* the link's round trip before this request */
+    int64_t sent_ns, replied_ns, until_ns;
+    size_t replies;
 };
 
 static void set_unsent(struct api_reply *reply, const char *why, const char *detail)
@@ -200,7 +202,7 @@ static bool take_reply(struct pending_request *pending, const struct nats_event 
 {
     struct api_reply *reply = pending->reply;
     bool is_gathered = pending->request->is_gathered;
-    bool is_better = !pending->has_reply || reply->outcome != OUTCOME_OK;
+    bool is_better = pending->replies == 0 || reply->outcome != OUTCOME_OK;
     if (is_better && event->status == NATS_STATUS_NO_RESPONDERS) {
         (void)snprintf(reply->text, sizeof(reply->text), "no responders for %.200s",
                        pending->request->subject);
@@ -221,8 +223,9 @@ static bool take_reply(struct pending_request *pending, const struct nats_event 
     if (is_gathered) {
         strbuf_put_char(&reply->body, '\n');
     }
-    pending->has_reply = true;
-    return !is_gathered && reply->code != API_LEADERLESS;
+    pending->replied_ns = pending->replies++ == 0 ? event->mono_ns : pending->replied_ns;
+    return is_gathered ? pending->replies == pending->request->reply_count
+                       : reply->code != API_LEADERLESS;
 }
 
 /* True when the event decides the outcome. */
@@ -268,11 +271,14 @@ static enum fs_status await_outcome(struct pending_request *pending, int64_t wai
     struct api_reply *reply = pending->reply;
     bool is_seen = false;
     int64_t pause_ns = request->expects_silence ? FIRST_POLL_NS : POLL_NS;
+    /* A poll keeps the thread for a round trip, so none is sent while the reply is still due. */
+    int64_t due_ns = request->expects_silence ? 0 : 2 * pending->trip_ns;
     enum fs_status status = ST_OK;
     reply->outcome = OUTCOME_UNKNOWN;
     while (status != ST_IO) {
         struct nats_event *event = NULL;
-        int64_t poll_ns = request->is_seen != NULL ? clock_mono_ns() + pause_ns : INT64_MAX;
+        int64_t poll_ns =
+            request->is_seen != NULL ? clock_mono_ns() + due_ns + pause_ns : INT64_MAX;
         int64_t until_ns = poll_ns < pending->until_ns ? poll_ns : pending->until_ns;
         /* If is_seen() succeeded, still prefer a reply that arrived in the meantime. */
         status = nats_queue_next(pending->queue, is_seen ? 0 : until_ns, &event);
@@ -286,6 +292,7 @@ static enum fs_status await_outcome(struct pending_request *pending, int64_t wai
             break;
         } else {
             is_seen = request->is_seen(request->context);
+            due_ns = 0;
             pause_ns = 2 * pause_ns < POLL_NS ? 2 * pause_ns : POLL_NS;
         }
     }
@@ -295,7 +302,7 @@ static enum fs_status await_outcome(struct pending_request *pending, int64_t wai
         reply->code = 0;
         text_copy(reply->text, sizeof(reply->text),
                   "no response, but the change was confirmed by a read");
-    } else if (!pending->has_reply) {
+    } else if (pending->replies == 0) {
         (void)snprintf(reply->text, sizeof(reply->text), "no response within %.1f s",
                        (double)wait_ns / (double)NS_PER_S);
     }
@@ -310,9 +317,8 @@ static bool send_request(struct api *api, struct pending_request *pending, int64
                                           .body = request->body,
                                           .headers = request->headers,
                                           .header_count = request->header_count};
-    const struct nats_request_options options = {
-        .replies = request->is_unanswered ? NATS_REPLIES_NONE : NATS_REPLIES_MANY,
-        .timeout_ns = wait_ns};
+    struct nats_request_options options = {.replies = request->is_unanswered ? NATS_REPLIES_NONE
+                                                                             : NATS_REPLIES_MANY};
     enum fs_status status = ST_REFUSED;
     /* Hold the mutex until the request is queued, so that a reconnect cannot change its account. */
     pthread_mutex_lock(&api->pool->mutex);
@@ -325,7 +331,10 @@ static bool send_request(struct api *api, struct pending_request *pending, int64
         pending->reply->is_denied = link != NULL && link->is_inbox_denied;
     } else {
         pending->link = link;
-        pending->until_ns = clock_mono_ns() + wait_ns;
+        pending->trip_ns = api_shortest_trip_ns(api->pool, link->region);
+        options.timeout_ns = wait_ns + pending->trip_ns;
+        pending->sent_ns = clock_mono_ns();
+        pending->until_ns = pending->sent_ns + options.timeout_ns;
         status = nats_queue_send(pending->queue, &link->nats, &message, &options);
         if (status == ST_INVALID) {
             set_unsent(pending->reply, "the request is too long", "");
@@ -355,7 +364,10 @@ enum fs_status api_send(struct api *api, const struct api_request *request, stru
     } else if (pending.queue == NULL) {
         set_unsent(reply, "out of memory", "");
     } else if (send_request(api, &pending, wait_ns)) {
-        status = await_outcome(&pending, wait_ns);
+        status = await_outcome(&pending, pending.until_ns - pending.sent_ns);
+    }
+    if (pending.replies > 0) {
+        api_note_round_trip(api->pool, pending.link, pending.replied_ns - pending.sent_ns);
     }
     nats_queue_close(pending.queue);
     api_end_request(api, request, reply, sent);

@@ -37,6 +37,7 @@ struct api_link {
     bool is_awaited;      /* api_route_to() has had its one wait for this link */
     bool is_hub;
     int64_t silent_until_ns; /* own_region_note() */
+    int64_t round_trip_ns;   /* its quickest reply; 0 before the first */
     struct api_identity identity;
 };
 
@@ -73,6 +74,7 @@ struct api_streams {
 struct lock_streams {
     char names[LOCK_STREAMS_MOST][OWN_NAME_BYTES];
     size_t count;
+    bool is_listed; /* by the meta leader */
 };
 
 struct api_pool {
@@ -134,6 +136,14 @@ void api_parse_reply(struct api_reply *reply, const char *body, size_t length);
 
 /* True if the subject is a known read-only request. */
 bool api_is_reading(const char *subject);
+
+/* ---- api_distance.c ---- */
+
+/* Takes the mutex. */
+void api_note_round_trip(struct api_pool *pool, struct api_link *link, int64_t took_ns);
+/* Under the mutex: api_round_trip_ns(), and whether a wait for a reply may cost more than a thread. */
+int64_t api_shortest_trip_ns(const struct api_pool *pool, const char *region);
+bool api_is_far(const struct api_pool *pool);
 
 /* ---- api_drop.c ---- */
 

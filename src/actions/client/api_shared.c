@@ -4,14 +4,18 @@
  * Why:   parallel steps read the lock, the list of streams and each server's JSZ, and prove the
  *        meta quorum. Those cost the servers as much for one stream as for all.
  * Rules: without may_have_left, a thread joins only work that has not begun, so the reply is never
- *        older than the call. The next work begins when the previous one has ended.
+ *        older than the call. The next work begins when the previous one has ended. From afar
+ *        most of that time is spent on the way, so a few may be under way at once.
  * See:   include/farshore/actions/api.h; tests/unit/actions/client/test_api_shared.c
  */
 #include <stdlib.h>
 
 #include "api_impl.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/wide.h"
+
+#define OVERLAPPING_MOST 6
 
 /* Guarded by the pool's mutex. */
 struct api_flight {
@@ -27,27 +31,49 @@ struct api_flight {
     struct err err;
 };
 
+static bool is_alike(const struct api_flight *flight, const struct api *api,
+                     const struct api_request *request)
+{
+    const struct api_request *other = flight->request;
+    return flight->api == api && other->is_system == request->is_system &&
+           other->is_gathered == request->is_gathered && other->wait_ns == request->wait_ns &&
+           other->reply_count == request->reply_count &&
+           text_equal(other->subject, request->subject) && text_equal(other->body, request->body) &&
+           text_equal(other->region, request->region);
+}
+
 static struct api_flight *find_flight(const struct api *api, const struct api_request *request,
                                       bool has_left)
 {
-    for (struct api_flight *flight = api->pool->flights; flight != NULL; flight = flight->next) {
-        const struct api_request *other = flight->request;
-        if (flight->has_left == has_left && flight->api == api &&
-            other->is_system == request->is_system && other->is_gathered == request->is_gathered &&
-            other->wait_ns == request->wait_ns && text_equal(other->subject, request->subject) &&
-            text_equal(other->body, request->body) && text_equal(other->region, request->region)) {
-            return flight;
-        }
+    struct api_flight *flight = api->pool->flights;
+    while (flight != NULL && !(flight->has_left == has_left && is_alike(flight, api, request))) {
+        flight = flight->next;
     }
-    return NULL;
+    return flight;
+}
+
+static size_t count_under_way(const struct api *api, const struct api_request *request)
+{
+    size_t count = 0;
+    for (struct api_flight *flight = api->pool->flights; flight != NULL; flight = flight->next) {
+        count += flight->has_left && is_alike(flight, api, request) ? 1 : 0;
+    }
+    return count;
 }
 
 /* Call it with the mutex held; it is released during the request. */
 static void send_flight(struct api *api, const struct api_work *work, struct api_flight *flight)
 {
     struct api_pool *pool = api->pool;
-    while (find_flight(api, flight->request, true) != NULL) {
+    int64_t trip_ns = api_shortest_trip_ns(pool, flight->request->region);
+    size_t most = work->may_overlap && trip_ns > 0 && api_is_far(pool) ? OVERLAPPING_MOST : 1;
+    while (count_under_way(api, flight->request) >= most) {
         pthread_cond_wait(&flight->changed, &pool->mutex);
+    }
+    if (count_under_way(api, flight->request) > 0) { /* let others join */
+        pthread_mutex_unlock(&pool->mutex);
+        clock_sleep_ns(trip_ns / OVERLAPPING_MOST);
+        pthread_mutex_lock(&pool->mutex);
     }
     flight->has_left = true;
     const struct api_share share = flight->share;
@@ -148,6 +174,7 @@ enum fs_status api_send_shared(struct api *api, const struct api_request *reques
                                struct api_reply *reply, struct err *err)
 {
     struct shared_read read = {api, request};
-    return api_share(api, &(struct api_work){.key = request, .run = send_read, .context = &read},
-                     reply, err);
+    const struct api_work work = {
+        .key = request, .may_overlap = true, .run = send_read, .context = &read};
+    return api_share(api, &work, reply, err);
 }

@@ -35,6 +35,8 @@
     (2 * LOCK_BEAT_NS) /* then watch only this long, in case our clock is wrong */
 #define RETRY_NS (100 * NS_PER_MS)
 #define TRIES 5
+#define NEAR_NS (20 * NS_PER_MS) /* a renewal this quick is left to the change that needs it */
+#define RECALL_TRIPS 20
 
 static const char *region_of(const struct lock *lock)
 {
@@ -102,6 +104,7 @@ static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
 
 static void mark_lost(struct lock *lock, const struct lock_view *to)
 {
+    lock->confirmed_ns = 0;
     if (to->holding[0] == '\0') {
         text_copy(lock->lost, sizeof(lock->lost), "the lock was lost: its key is empty");
     } else {
@@ -142,18 +145,31 @@ enum fs_status lock_put(struct lock *lock, bool is_held, struct err *err)
     return err_set(err, ST_TIMEOUT, "cannot determine which run holds the lock");
 }
 
+/* From afar, a lock that is in use is renewed before it goes stale, so that no change waits for that. */
+static int64_t heartbeat_interval_ns(const struct lock *lock, int64_t took_ns)
+{
+    bool is_in_use = clock_boot_ns() - lock->checked_ns < LOCK_BEAT_NS;
+    return is_in_use && took_ns > NEAR_NS ? LOCK_FRESH_NS - RETRY_NS - 3 * took_ns / 2
+                                          : LOCK_BEAT_NS;
+}
+
 static void *run_heartbeat(void *context)
 {
     struct lock *lock = context;
+    int64_t tried_ns = 0, took_ns = api_round_trip_ns(lock->api, NULL);
     pthread_mutex_lock(&lock->mutex);
     while (!lock->is_stopping && lock->lost[0] == '\0') {
-        const struct timespec until = clock_after_ns(LOCK_BEAT_NS);
+        const struct timespec until = clock_after_ns(RETRY_NS);
         int done = 0;
         while (!lock->is_stopping && done != ETIMEDOUT) {
             done = pthread_cond_timedwait(&lock->stop, &lock->mutex, &until);
         }
-        if (!lock->is_stopping && clock_boot_ns() - lock->confirmed_ns >= LOCK_BEAT_NS / 2) {
-            (void)lock_put(lock, true, NULL);
+        int64_t now_ns = clock_boot_ns();
+        if (!lock->is_stopping && now_ns - tried_ns >= LOCK_BEAT_NS &&
+            now_ns - lock->confirmed_ns >= heartbeat_interval_ns(lock, took_ns)) {
+            bool is_renewed = lock_put(lock, true, NULL) == ST_OK;
+            took_ns = is_renewed ? clock_boot_ns() - now_ns : took_ns;
+            tried_ns = is_renewed ? 0 : clock_boot_ns();
         }
     }
     pthread_mutex_unlock(&lock->mutex);
@@ -221,12 +237,13 @@ enum fs_status lock_watch(struct lock *lock, struct lock_view *view, struct err 
     return is_alive ? refuse(view, err) : ST_AGAIN;
 }
 
-enum fs_status lock_acquire(struct lock *lock, const struct permit *permit, struct err *err)
+enum fs_status lock_acquire(struct lock *lock, const struct permit *permit,
+                            const struct lock_view *seen, struct err *err)
 {
-    struct lock_view view;
-    for (int tries = 0;;) {
+    struct lock_view view = seen != NULL ? *seen : (struct lock_view){0};
+    for (int tries = 0;; seen = NULL) {
         enum fs_status status = permit_check_valid(permit, err);
-        status = status == ST_OK ? lock_watch(lock, &view, err) : status;
+        status = status == ST_OK && seen == NULL ? lock_watch(lock, &view, err) : status;
         if (status == ST_AGAIN) {
             clock_sleep_ns(LOCK_POLL_NS);
             continue;
@@ -306,7 +323,7 @@ static enum fs_status take_any(struct lock *lock, const struct lock_options *opt
         return err_set(err, ST_NOT_FOUND, LOCK_NO_STREAMS);
     }
     return layout == LAYOUT_REGIONS ? lock_regions_take(lock, options, &streams, err)
-                                    : lock_acquire(lock, options->permit, err);
+                                    : lock_acquire(lock, options->permit, NULL, err);
 }
 
 enum fs_status lock_take(struct lock **out, const struct lock_options *options, struct err *err)
@@ -449,6 +466,10 @@ enum fs_status lock_check_in(struct lock *lock, const char *region, struct err *
     if (lock->set != NULL) {
         return lock_set_check(lock->set, region, err);
     }
+    lock->checked_ns = clock_boot_ns();
+    if (!lock->is_followed && lock->checked_ns - lock->confirmed_ns < LOCK_FRESH_NS) {
+        return ST_OK;
+    }
     enum fs_status status = ST_OK;
     pthread_mutex_lock(&lock->mutex);
     if (lock->lost[0] != '\0') {
@@ -465,6 +486,27 @@ enum fs_status lock_check_in(struct lock *lock, const char *region, struct err *
 enum fs_status lock_check(struct lock *lock, struct err *err)
 {
     return lock_check_in(lock, NULL, err);
+}
+
+bool lock_view_own(struct lock *lock, struct lock_view *out)
+{
+    if (lock == NULL || lock->set != NULL || lock->is_followed) {
+        return false;
+    }
+    lock->checked_ns = clock_boot_ns();
+    int64_t age_ns = lock->checked_ns - lock->confirmed_ns;
+    if (age_ns >= LOCK_FRESH_NS || age_ns >= RECALL_TRIPS * api_round_trip_ns(lock->api, NULL)) {
+        return false;
+    }
+    *out = (struct lock_view){.state = LOCK_OURS,
+                              .is_held = true,
+                              .age_ns = age_ns,
+                              .epoch = lock->epoch,
+                              .is_regional = lock_is_regional(lock)};
+    text_copy(out->operator_, sizeof(out->operator_), lock->operator_);
+    text_copy(out->host, sizeof(out->host), lock->host);
+    text_copy(out->run, sizeof(out->run), lock->run);
+    return true;
 }
 
 void lock_describe_gaps(struct lock *lock, struct strbuf *out)

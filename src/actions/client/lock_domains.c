@@ -134,7 +134,7 @@ static enum fs_status refresh(struct side *side, int64_t fresh_ns, struct err *e
     if (status == ST_AGAIN) {
         return err_set(err, ST_TIMEOUT, "the heartbeat of run %s has not expired yet", view.run);
     }
-    return status == ST_OK ? lock_acquire(lock, side->set->permit, err) : status;
+    return status == ST_OK ? lock_acquire(lock, side->set->permit, &view, err) : status;
 }
 
 /* is_needed: also try a lock that is lacking. */

@@ -5,6 +5,7 @@
 #define FARSHORE_ACTIONS_LOCK_IMPL_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stddef.h>
 
 #include "api_impl.h"
@@ -38,8 +39,11 @@ struct lock {
         run[LOCK_WORD_BYTES], holding[LOCK_WORD_BYTES];
     bool is_followed; /* only watched, not held (lock_follow()) */
     uint64_t revision, epoch;
-    int64_t changed_ns;            /* if followed: when the revision last changed */
-    int64_t confirmed_ns;          /* when the last successful write, or read if followed, began */
+    int64_t changed_ns; /* if followed: when the revision last changed */
+    /* When the last successful write, or read if followed, began; 0 once the lock is lost. This and
+     * checked_ns need no mutex, so that no check waits for a heartbeat that is under way. */
+    _Atomic int64_t confirmed_ns;
+    _Atomic int64_t checked_ns;    /* the last lock_check() */
     char lost[ERR_TEXT_BYTES / 2]; /* why the lock was lost; "" while it is ours */
     int retries;                   /* of a write that takes it */
     uint64_t seen_revision;        /* of another holder, unchanged since seen_ns */
@@ -72,8 +76,9 @@ struct lock *lock_create(const struct lock_options *options);
 /* Read it once. ST_OK: it may be taken; ST_AGAIN: its holder may be dead. Otherwise as lock_take(). */
 enum fs_status lock_watch(struct lock *lock, struct lock_view *view, struct err *err);
 
-/* As lock_take(), but without heartbeats. */
-enum fs_status lock_acquire(struct lock *lock, const struct permit *permit, struct err *err);
+/* As lock_take(), but without heartbeats. seen: what lock_watch() has just accepted, or NULL. */
+enum fs_status lock_acquire(struct lock *lock, const struct permit *permit,
+                            const struct lock_view *seen, struct err *err);
 
 /* Renew or release it. Returns as lock_check(). */
 enum fs_status lock_put(struct lock *lock, bool is_held, struct err *err);

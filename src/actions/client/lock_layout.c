@@ -49,6 +49,7 @@ static enum lock_layout list_through(struct api *api, const char *region, struct
                    json_has(json_span_buf(&reply.body), "total");
     bool has_bucket = false;
     out->count = 0;
+    out->is_listed = is_read;
     for (struct json_list names = json_list(json_span_buf(&reply.body), "streams");
          is_read && json_list_string(&names) &&
          json_get_text(names.item, "", name, sizeof(name));) {

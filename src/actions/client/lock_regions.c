@@ -170,7 +170,7 @@ static enum fs_status take_member(const struct lock_regions *set, struct lock *l
         return err_set(err, ST_TIMEOUT, "%s does not respond", lock->key.stream);
     }
     enum fs_status status = lock_watch(lock, &view, err);
-    return status == ST_OK ? lock_acquire(lock, set->permit, err) : status;
+    return status == ST_OK ? lock_acquire(lock, set->permit, &view, err) : status;
 }
 
 /* ST_REFUSED if another run has one of the keys. ST_TIMEOUT unless all are ours. */
@@ -246,9 +246,10 @@ static enum fs_status delete_stream(struct lock *whole, const char *stream, stru
     char subject[NATS_SUBJECT_BYTES];
     struct api_reply reply = {0};
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", stream);
-    const struct api_request request = {.region = api_route_to(whole->api, choose_route(whole)),
-                                        .subject = subject,
-                                        .wait_ns = BRIEF_NS};
+    const char *region = api_route_to(whole->api, choose_route(whole));
+    int64_t wait_ns = BRIEF_NS - api_round_trip_ns(whole->api, region);
+    const struct api_request request = {
+        .region = region, .subject = subject, .wait_ns = wait_ns > 0 ? wait_ns : 1};
     enum fs_status status = permit_check_valid(whole->regions->permit, err);
     status = status == ST_OK ? api_send(whole->api, &request, &reply, err) : status;
     int64_t until_ns = clock_mono_ns() + (reply.is_unsent ? 0 : DELETE_NS);
@@ -335,17 +336,18 @@ enum fs_status lock_regions_put(struct lock *whole, bool is_held, struct err *er
     enum fs_status status = renew(whole, &why);
     if (status != ST_OK) {
         text_copy(whole->lost, sizeof(whole->lost), status == ST_REFUSED ? why.text : "");
+        whole->confirmed_ns = status == ST_REFUSED ? 0 : whole->confirmed_ns;
         return err_set(err, status, "%s", why.text);
     }
-    whole->confirmed_ns = clock_boot_ns();
+    int64_t confirmed_ns = clock_boot_ns();
     for (size_t i = 0; i < set->count; i++) {
         const struct lock *lock = set->members[i].lock;
         if (set->members[i].hold == HOLD_OURS) {
-            whole->confirmed_ns =
-                lock->confirmed_ns < whole->confirmed_ns ? lock->confirmed_ns : whole->confirmed_ns;
+            confirmed_ns = lock->confirmed_ns < confirmed_ns ? lock->confirmed_ns : confirmed_ns;
             text_copy(ours.names[ours.count++], OWN_NAME_BYTES, lock->key.stream);
         }
     }
+    whole->confirmed_ns = confirmed_ns;
     set->was_held = true;
     lock_remember(whole->api, &ours);
     show_holder(whole, true);
@@ -362,7 +364,7 @@ enum fs_status lock_regions_take(struct lock *whole, const struct lock_options *
     }
     *set = (struct lock_regions){.permit = options->permit,
                                  .works_without_meta = options->works_without_meta,
-                                 .must_list = true};
+                                 .must_list = !streams->is_listed};
     if (options->dead_region != NULL) {
         (void)own_name(set->dead_stream, OWN_LOCK_STREAM, options->dead_region);
     }

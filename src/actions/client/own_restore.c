@@ -7,6 +7,7 @@
  * Rules: a state bucket or journal stream is deleted only if this region has its copy.
  * See:   include/farshore/actions/own_spread.h; tests/integration/keep_names/either_region.py
  */
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -209,23 +210,40 @@ static enum fs_status restore_stream(struct restore *restore, bool is_other_dead
     return status == ST_OK ? delete_copies(restore, err) : status;
 }
 
+struct survey {
+    const struct own_streams_options *region;
+    atomic_bool needs_restore;
+};
+
+/* Each stream has two indexes: the even one reads the stream, and the odd one its copy. */
+static void survey_stream(void *context, size_t index)
+{
+    struct survey *survey = context;
+    enum own_stream which = (enum own_stream)(index / 2);
+    const char *prefix = own_copy_prefix(which);
+    char copy[OWN_NAME_BYTES];
+    struct own_stream_report report;
+    struct strbuf info;
+    if (survey->needs_restore) {
+        return;
+    }
+    strbuf_init(&info, alloc_heap());
+    if (index % 2 == 0
+            ? !own_read(survey->region, own_stream_table[which].stream, &report, NULL)
+            : prefix != NULL &&
+                  own_read(survey->region, own_name(copy, prefix, survey->region->region), &report,
+                           &info) &&
+                  !json_has(json_span_buf(&info), "config.sources")) {
+        survey->needs_restore = true;
+    }
+    strbuf_destroy(&info);
+}
+
 bool own_needs_restore(const struct own_streams_options *region)
 {
-    struct restore restore = {.region = region};
-    struct own_stream_report report;
-    bool is_needed = false;
-    strbuf_init(&restore.info, alloc_heap());
-    for (; restore.which < OWN_STREAM_COUNT && !is_needed; restore.which++) {
-        const char *prefix = own_copy_prefix(restore.which);
-        restore.stream = own_stream_table[restore.which].stream;
-        is_needed = !own_read(region, restore.stream, &report, NULL) ||
-                    (prefix != NULL &&
-                     own_read(region, own_name(restore.copy, prefix, region->region), &report,
-                              &restore.info) &&
-                     !json_has(json_span_buf(&restore.info), "config.sources"));
-    }
-    strbuf_destroy(&restore.info);
-    return is_needed;
+    struct survey survey = {.region = region};
+    api_together(region->api, 2 * (size_t)OWN_STREAM_COUNT, survey_stream, &survey);
+    return survey.needs_restore;
 }
 
 enum fs_status own_restore(const struct own_streams_options *region, const struct permit *permit,

@@ -34,9 +34,10 @@ enum run_rollback {
 /* The state of a lane (run_graph.h), owned by the worker that runs its current batch. */
 struct run_lane {
     struct step_value *values; /* read at earlier steps */
-    size_t stopped;            /* the step at which it stopped; RUN_NONE if it has not */
-    bool has_sent;             /* it sent a request in this process */
-    bool has_failed;           /* that step failed; else it was skipped, or the run stopped */
+    struct step_handoff handoff;
+    size_t stopped;  /* the step at which it stopped; RUN_NONE if it has not */
+    bool has_sent;   /* it sent a request in this process */
+    bool has_failed; /* that step failed; else it was skipped, or the run stopped */
     enum run_rollback rollback;
     char *reason, *note; /* failure and rollback messages; NULL if none */
 };

@@ -82,6 +82,7 @@ void executor_end(struct executor *exec)
 {
     for (size_t i = 0; exec->lanes != NULL && i < exec->graph.lane_count; i++) {
         step_values_free(&exec->lanes[i].values);
+        api_reply_end(&exec->lanes[i].handoff.info);
         free(exec->lanes[i].reason);
         free(exec->lanes[i].note);
     }
@@ -110,6 +111,15 @@ static void check_permissions(struct executor *exec)
     exec->report->step = first;
     if (!run_is_permitted(options, exec->report)) {
         exec->halted = first;
+    }
+}
+
+static void prepare(void *exec, size_t part)
+{
+    if (part == 0) {
+        check_permissions(exec);
+    } else {
+        (void)run_store_moves(exec, NULL); /* on failure, the steps that need the records retry */
     }
 }
 
@@ -148,8 +158,7 @@ void run_steps(const struct run_options *options, struct run_report *report)
     if (executor_begin(&exec, options, report)) {
         run_withdraw(&exec); /* announcements of an interrupted process */
         approval_journal_operators(options);
-        check_permissions(&exec);
-        (void)run_store_moves(&exec, NULL); /* on failure, the steps that need the records retry */
+        api_together(options->api, 2, prepare, &exec);
         run_stages(&exec);
         end(&exec);
     } else if (options->logged != NULL) {

@@ -54,7 +54,7 @@ struct run_copy {
     /* Only the thread uses the members below. */
     bool was_ending, has_stored_state;
     char *unsent; /* a state that is not acknowledged yet; NULL if none */
-    int64_t state_again_ns;
+    int64_t state_again_ns, state_sent_ns;
     int64_t locked_ns; /* boot clock, when the lock was last confirmed */
     int fd;
     char subject[SUBJECT_BYTES];
@@ -255,9 +255,11 @@ static bool wait_for_work(struct run_copy *copy, bool is_idle)
     return !is_over;
 }
 
+/* The journal goes first while a step waits for it. */
 static void publish_state(struct run_copy *copy)
 {
     pthread_mutex_lock(&copy->mutex);
+    bool is_journal_awaited = copy->wanted > copy->copied && copy->error[0] == '\0';
     if (copy->state != NULL) {
         free(copy->unsent);
         copy->unsent = copy->state;
@@ -265,9 +267,12 @@ static void publish_state(struct run_copy *copy)
         copy->state_again_ns = 0;
     }
     pthread_mutex_unlock(&copy->mutex);
-    if (copy->unsent == NULL || clock_mono_ns() < copy->state_again_ns) {
+    int64_t now_ns = clock_mono_ns();
+    if (copy->unsent == NULL || now_ns < copy->state_again_ns ||
+        (is_journal_awaited && now_ns - copy->state_sent_ns < ANSWER_NS)) {
         return;
     }
+    copy->state_sent_ns = now_ns;
     if (publish(copy, shared_subject(SHARED_KEY_RUN), copy->unsent, NULL, NULL)) {
         free(copy->unsent);
         copy->unsent = NULL;

@@ -96,11 +96,13 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
     int64_t query_wait_ns = QUERY_FIRST_NS;
     for (;;) {
         uint64_t before = ctx->progress;
+        int64_t began_ns = clock_mono_ns();
+        ctx->again_ns = 0;
         ctx->query_wait_ns = query_wait_ns;
         enum step_check checked = ops->check(ctx);
         ctx->query_wait_ns = 0;
         if (checked == STEP_CHECK_NO_RESPONSE && query_wait_ns < QUERY_MOST_NS) {
-            query_wait_ns *= 2; /* the round trip may be long */
+            query_wait_ns *= 2; /* the servers may be busy */
         }
         if (ctx->progress > before) {
             until_ns = clock_mono_ns() + for_ns;
@@ -112,7 +114,12 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
             is_denied || ops->is_checked_once || clock_mono_ns() >= until_ns) {
             return checked;
         }
-        clock_sleep_ns(wait_ns);
+        /* The wait for a distant reply is part of the pause. */
+        int64_t now_ns = clock_mono_ns(), trip_ns = api_round_trip_ns(ctx->api, ctx->step->region);
+        int64_t pause_ns = ctx->again_ns != 0
+                               ? ctx->again_ns - now_ns
+                               : wait_ns - (now_ns - began_ns >= trip_ns ? trip_ns : 0);
+        clock_sleep_ns(pause_ns > 0 ? pause_ns : 0);
         wait_ns = wait_ns * 2 < POLL_NS ? wait_ns * 2 : POLL_NS;
     }
 }
@@ -215,6 +222,7 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
     const struct run_options *options = exec->options;
     const struct plan_step *step = &options->steps[index];
     struct api *api = api_in_account(options->api, plan_step_key(step));
+    size_t lane = exec->graph.nodes[index].lane;
     bool is_call = step->kind == DO_COMMAND || step->kind == DO_HTTP;
     bool is_awaited = is_call || step_subjects_of(step->kind)->deletes_stream;
     return (struct step_ctx){
@@ -236,6 +244,7 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
         .step = step,
         .proof = find_proof(exec, index),
         .values = executor_values_of(exec, index),
+        .handoff = lane != RUN_NONE ? &exec->lanes[lane].handoff : NULL,
         .is_stopping = options->is_stopping,
         .options = options,
         .rereads_origins = &exec->rereads_origins,

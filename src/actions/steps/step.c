@@ -21,6 +21,7 @@
 #define INVALID_CONFIG 10052
 #define RECONFIGURING 10226
 #define BUSY_NS (30 * NS_PER_S)
+#define HANDOFF_NS (100 * NS_PER_MS) /* in addition to a round trip */
 #define BUSY_AGAIN_NS (500 * NS_PER_MS)
 
 #define STEP_KIND(constant, id, name) &step_ops_##id,
@@ -191,6 +192,84 @@ enum step_check step_take_stream(struct step_ctx *ctx, struct api_reply *reply)
     *reply = ctx->info;
     ctx->info = (struct api_reply){0};
     return ctx->info_checked;
+}
+
+void step_hand_over(struct step_ctx *ctx, struct api_reply *info, int64_t received_ns)
+{
+    if (ctx->handoff == NULL) {
+        api_reply_end(info);
+        return;
+    }
+    api_reply_end(&ctx->handoff->info);
+    *ctx->handoff = (struct step_handoff){*info, ctx->step, received_ns};
+    *info = (struct api_reply){0};
+}
+
+int64_t step_take_handoff(struct step_ctx *ctx)
+{
+    struct step_handoff *handoff = ctx->handoff;
+    if (handoff == NULL || handoff->step == NULL || handoff->step + 1 != ctx->step ||
+        !text_equal(handoff->step->stream, ctx->step->stream) ||
+        !text_equal(handoff->step->region, ctx->step->region) ||
+        clock_mono_ns() - handoff->received_ns >
+            HANDOFF_NS + api_round_trip_ns(ctx->api, ctx->step->region)) {
+        return 0;
+    }
+    int64_t received_ns = handoff->received_ns;
+    api_reply_end(&ctx->info);
+    ctx->info = handoff->info;
+    ctx->info_checked = STEP_CHECK_YES;
+    *handoff = (struct step_handoff){0};
+    return received_ns;
+}
+
+struct one_check {
+    struct step_ctx ctx;
+    enum step_check checked;
+    bool was_denied;
+};
+
+struct checks {
+    enum step_check (*check)(struct step_ctx *ctx, size_t index, void *context);
+    void *context;
+    struct one_check *rows;
+};
+
+static void run_check(void *context, size_t index)
+{
+    const struct checks *checks = context;
+    struct one_check *row = &checks->rows[index];
+    char why[ERR_TEXT_BYTES];
+    row->checked = checks->check(&row->ctx, index, checks->context);
+    row->was_denied = row->checked != STEP_CHECK_YES && api_was_denied(row->ctx.api, why);
+}
+
+enum step_check step_check_together(struct step_ctx *ctx, size_t count,
+                                    enum step_check (*check)(struct step_ctx *ctx, size_t index,
+                                                             void *context),
+                                    void *context)
+{
+    struct checks checks = {check, context, calloc(count + 1, sizeof(*checks.rows))};
+    enum step_check checked = STEP_CHECK_YES;
+    if (checks.rows == NULL) {
+        text_copy(ctx->text, sizeof(ctx->text), "out of memory");
+        return STEP_CHECK_NO_RESPONSE;
+    }
+    for (size_t i = 0; i < count; i++) {
+        checks.rows[i].ctx = *ctx;
+    }
+    api_together(ctx->api, count, run_check, &checks);
+    for (size_t i = 0; i < count && checked == STEP_CHECK_YES; i++) {
+        if (checks.rows[i].was_denied) { /* api_was_denied() knows only its own thread's requests */
+            run_check(&checks, i);
+        }
+        checked = checks.rows[i].checked;
+        if (checked != STEP_CHECK_YES) {
+            text_copy(ctx->text, sizeof(ctx->text), checks.rows[i].ctx.text);
+        }
+    }
+    free(checks.rows);
+    return checked;
 }
 
 const char *step_expect_region(const struct plan_step *step)

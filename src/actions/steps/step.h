@@ -28,6 +28,13 @@ enum step_check {
 struct step_value;
 
 struct consumer_lists;
+/* A stream info that a step has just received, and that the next step of its lane need not read again. */
+struct step_handoff {
+    struct api_reply info;
+    const struct plan_step *step; /* whose stream it describes; NULL if there is none */
+    int64_t received_ns;
+};
+
 struct move_space;
 struct run_options;
 
@@ -39,8 +46,9 @@ struct step_ctx {
     const struct plan_step *step;
     const struct plan_step *proof; /* the lane's last DO_PROVE up to here; NULL if none */
     struct step_value **values;
-    void *state;           /* private to the step's kind; see step_begin() */
-    struct api_reply info; /* see step_check_stream() */
+    struct step_handoff *handoff; /* the lane's; may be NULL */
+    void *state;                  /* private to the step's kind; see step_begin() */
+    struct api_reply info;        /* see step_check_stream() */
     enum step_check info_checked;
     const char *body;             /* the rendered request body; "" if none */
     atomic_bool *rereads_origins; /* run-wide: fences use their origin's current config */
@@ -48,6 +56,7 @@ struct step_ctx {
     bool was_sent;              /* a request was sent, possibly before a resume */
     bool is_retryable;          /* it failed for lack of a response, leader or connection */
     int64_t query_wait_ns;      /* timeout of step_query(); 0 for the default */
+    int64_t again_ns;           /* check() may set when the next one is due; monotonic */
     uint64_t progress;          /* check() raises it to restart the step's timeout */
     char text[ERR_TEXT_BYTES];  /* the last observation, for the operator */
     const atomic_bool *is_stopping; /* if set, stop at a resumable point; may be NULL */
@@ -145,6 +154,21 @@ enum step_check step_check_stream(struct step_ctx *ctx);
 /* For execute(): take over that reply, or else query. Each STREAM.INFO makes its server search all
  * streams of the account, so a step does not repeat one that it has just read. */
 enum step_check step_take_stream(struct step_ctx *ctx, struct api_reply *reply);
+
+/* Leave an info of the step's stream to the next step. The reply is empty afterwards. */
+void step_hand_over(struct step_ctx *ctx, struct api_reply *info, int64_t received_ns);
+/* Take the previous step's info into ctx->info, if it is of this step's stream, and younger than
+ * about a round trip. Returns when it was received, or 0. */
+int64_t step_take_handoff(struct step_ctx *ctx);
+
+/*
+ * Run count independent checks, which only read, in one round trip. Each gets a copy of ctx, of which
+ * it may change only the text. Returns the first result that is not YES, with its text.
+ */
+enum step_check step_check_together(struct step_ctx *ctx, size_t count,
+                                    enum step_check (*check)(struct step_ctx *ctx, size_t index,
+                                                             void *context),
+                                    void *context);
 
 /* step_query_stream() for the stream `expect`, which across domains is in another region and may have the same name. */
 enum step_check step_query_expected(struct step_ctx *ctx, struct api_reply *reply);

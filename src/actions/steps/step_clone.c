@@ -204,10 +204,13 @@ static enum step_check compare(struct step_ctx *ctx, struct json_span config,
                                  .first = drops_oldest(config) ? clone->first_seq : 1};
     struct err err = {0};
     uint64_t all = 0, later = 0;
-    /* Counting creates consumers. Equal states need no count. */
+    /* Counting creates consumers. Equal states need no count, nor does a clone without holes. */
     bool is_equal = clone->first_seq == origin->first_seq && clone->last_seq == origin->last_seq &&
                     clone->messages == origin->messages;
-    if (!is_equal && !drops_any(config) && plan_step_value(step, REHEARSAL_UNCOUNTED) == NULL) {
+    bool has_every_sequence = clone->messages > 0 && clone->first_seq <= origin->first_seq &&
+                              clone->messages == clone->last_seq - clone->first_seq + 1;
+    if (!is_equal && !has_every_sequence && !drops_any(config) &&
+        plan_step_value(step, REHEARSAL_UNCOUNTED) == NULL) {
         enum fs_status status = stream_reader_count(ctx->api, &range, &all, &err);
         range.first = clone->last_seq + 1;
         status = status == ST_OK ? stream_reader_count(ctx->api, &range, &later, &err) : status;

@@ -3,8 +3,9 @@
  *
  * Why:   a promotion a moment too early loses the messages that are still being replicated.
  * How:   query each replica of the origin for its own config, because one that lacks the fence
- *        could still accept a write. Then two reads, half a second apart, must show both streams
- *        equal and the origin unchanged.
+ *        could still accept a write. Two reads must show both streams equal, and the origin must be
+ *        unchanged for half a second, for which the fence's own reply counts. Writes fail meanwhile,
+ *        so the requests of one check are sent together.
  * Rules: messages expire at different moments in each region, so counts start at the first message
  *        that both streams have. A message that only the mirror has dropped must expire in the
  *        origin too. Server-generated messages do not count as a change. Before the fence, the same
@@ -29,7 +30,7 @@
 #include "farshore/core/move.h"
 #include "step_state.h"
 
-#define STILL_NS (500 * NS_PER_MS) /* between the two reads */
+#define STILL_NS (500 * NS_PER_MS) /* for the writes that were accepted before the fence */
 #define ANSWER_NS NS_PER_S
 #define REPLICAS_MOST 16
 #define NAME_BYTES 256
@@ -145,10 +146,17 @@ static enum step_check check_current(struct step_ctx *ctx, struct json_span info
     return STEP_CHECK_YES;
 }
 
-enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
+/* The leader, and the followers that must report their own configs. */
+struct replicas {
+    char names[REPLICAS_MOST][NAME_BYTES];
+    size_t followers;
+};
+
+/* Does the leader of this STREAM.INFO show the fence? */
+static enum step_check check_leader(struct step_ctx *ctx, struct json_span info,
+                                    struct replicas *out)
 {
-    char names[REPLICAS_MOST][NAME_BYTES] = {{0}};
-    size_t count = read_replicas(info, names);
+    size_t count = read_replicas(info, out->names);
     if (count == 0) {
         text_copy(ctx->text, sizeof(ctx->text),
                   "the stream has no leader that reports its replicas");
@@ -159,19 +167,28 @@ enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
         (void)snprintf(
             ctx->text, sizeof(ctx->text),
             "%.255s still has the old subjects, or another client's update has restored them",
-            names[0]);
+            out->names[0]);
         return STEP_CHECK_NO;
     }
     if (ctx->options != NULL && ctx->options->has_no_system_account) {
         return check_current(ctx, info);
     }
-    for (size_t i = 1; i < count; i++) {
-        enum step_check checked = check_server(ctx, names[i]);
-        if (checked != STEP_CHECK_YES) {
-            return checked;
-        }
-    }
+    out->followers = count - 1;
     return STEP_CHECK_YES;
+}
+
+static enum step_check check_follower(struct step_ctx *ctx, size_t index, void *replicas)
+{
+    return check_server(ctx, ((const struct replicas *)replicas)->names[1 + index]);
+}
+
+enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
+{
+    struct replicas replicas = {0};
+    enum step_check checked = check_leader(ctx, info, &replicas);
+    return checked == STEP_CHECK_YES
+               ? step_check_together(ctx, replicas.followers, check_follower, &replicas)
+               : checked;
 }
 
 /* ---- after the fence ---- */
@@ -240,6 +257,8 @@ enum step_check step_keep_mirrored(struct step_ctx *ctx, uint64_t seq)
 
 /* keeps_all: consuming deletes nothing. replaces: a new message may delete an old one. */
 struct held {
+    struct api_reply reply;
+    int64_t received_ns;
     struct stream_state state;
     bool keeps_all, replaces, is_mirror, is_reserving;
     bool is_outgrown; /* it deletes messages that its mirror in another domain keeps */
@@ -247,15 +266,17 @@ struct held {
 
 enum side {
     ORIGIN,
-    MIRROR
+    MIRROR,
+    SIDES
 };
 
 static enum step_check query_held(struct step_ctx *ctx, enum side side, struct held *out)
 {
-    struct api_reply reply = {0};
-    enum step_check checked = side == MIRROR ? step_query_expected(ctx, &reply)
-                                             : step_query_stream(ctx, ctx->step->stream, &reply);
-    struct json_span info = json_span_buf(&reply.body);
+    enum step_check checked = side == MIRROR
+                                  ? step_query_expected(ctx, &out->reply)
+                                  : step_query_stream(ctx, ctx->step->stream, &out->reply);
+    struct json_span info = json_span_buf(&out->reply.body);
+    out->received_ns = clock_mono_ns();
     if (checked == STEP_CHECK_YES && !stream_state_read(json_get(info, "state"), &out->state)) {
         text_copy(ctx->text, sizeof(ctx->text), "STREAM.INFO returned no state");
         checked = STEP_CHECK_NO_RESPONSE;
@@ -268,8 +289,20 @@ static enum step_check query_held(struct step_ctx *ctx, enum side side, struct h
     /* By its name, because a fenced object store has no subjects to tell by. */
     out->is_outgrown = ctx->step->expect_region != NULL &&
                        (!out->keeps_all || strncmp(ctx->step->stream, "OBJ_", 4) == 0);
-    api_reply_end(&reply);
     return checked;
+}
+
+/* The reads of one check. */
+struct reading {
+    struct held sides[SIDES];
+    struct replicas replicas;
+};
+
+static enum step_check read_part(struct step_ctx *ctx, size_t index, void *context)
+{
+    struct reading *reading = context;
+    return index < SIDES ? query_held(ctx, (enum side)index, &reading->sides[index])
+                         : check_follower(ctx, index - SIDES, &reading->replicas);
 }
 
 /* True if the stream has exactly other->messages messages from `first` on. */
@@ -288,30 +321,56 @@ static bool has_count(struct step_ctx *ctx, enum side side, uint64_t first,
                                          count == other->messages;
 }
 
-enum step_check step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
+struct comparison {
+    uint64_t from;
+    struct stored_message messages[SIDES]; /* seq 0: there is none */
+};
+
+static enum step_check query_message(struct step_ctx *ctx, size_t side, void *context)
 {
     const struct plan_step *step = ctx->step;
-    struct stored_message ours = {0}, theirs = {0};
+    struct comparison *comparison = context;
+    struct stored_message message = {0};
     struct api_reply reply = {0};
     struct err err = {0};
-    enum fs_status status =
-        stored_message_query(ctx->api, step->region, step->stream, last_seq, &reply, &ours, &err);
-    if (status == ST_OK) {
-        status = stored_message_query(ctx->api, step_expect_region(step), step->expect, ours.seq,
-                                      &reply, &theirs, &err);
-    }
+    enum fs_status status = stored_message_query(
+        ctx->api, side == MIRROR ? step_expect_region(step) : step->region,
+        side == MIRROR ? step->expect : step->stream, comparison->from, &reply, &message, &err);
     api_reply_end(&reply);
+    comparison->messages[side] = status == ST_OK ? message : (struct stored_message){0};
     if (status != ST_OK && status != ST_END) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
         return STEP_CHECK_NO_RESPONSE;
     }
-    if (status == ST_OK && theirs.seq == ours.seq && theirs.at_ns != ours.at_ns) {
+    return STEP_CHECK_YES;
+}
+
+/* *is_compared is set if both streams have the message. */
+static enum step_check compare_message(struct step_ctx *ctx, uint64_t seq, bool *is_compared)
+{
+    struct comparison comparison = {.from = seq};
+    const struct stored_message *ours = &comparison.messages[ORIGIN];
+    const struct stored_message *theirs = &comparison.messages[MIRROR];
+    enum step_check checked = step_check_together(ctx, SIDES, query_message, &comparison);
+    if (checked == STEP_CHECK_YES && theirs->seq != 0 && theirs->seq < ours->seq) {
+        comparison.from = ours->seq;
+        checked = query_message(ctx, MIRROR, &comparison);
+    }
+    bool has_both = checked == STEP_CHECK_YES && ours->seq != 0 && theirs->seq == ours->seq;
+    if (has_both && theirs->at_ns != ours->at_ns) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "%.200s is not a copy of %.200s: its message %" PRIu64 " differs",
-                       step->expect, step->stream, ours.seq);
+                       ctx->step->expect, ctx->step->stream, ours->seq);
         return STEP_CHECK_NO;
     }
-    return STEP_CHECK_YES;
+    *is_compared = has_both;
+    return checked;
+}
+
+enum step_check step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
+{
+    bool is_compared = false;
+    return compare_message(ctx, last_seq, &is_compared);
 }
 
 /* True if the mirror has everything that its fenced origin still has. */
@@ -319,7 +378,7 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
                      struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct held again = {0};
+    struct stream_state again = {0};
     if (mirror->state.last_seq > origin->state.last_seq ||
         step_has_copied(ctx, step->stream, mirror->state.last_seq, origin->state.last_seq) !=
             STEP_CHECK_YES) {
@@ -327,7 +386,9 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
     }
     /* A clone was counted when it caught up. Purges by clients may change the counts now. */
     if (plan_step_value(step, PLAN_INTERIM) != NULL) {
-        return step_is_copied(ctx, mirror->state.last_seq) == STEP_CHECK_YES;
+        return (state_of(ctx)->is_copy && mirror->is_mirror) ||
+               compare_message(ctx, mirror->state.last_seq, &state_of(ctx)->is_copy) ==
+                   STEP_CHECK_YES;
     }
     if (origin->is_outgrown) {
         return origin->state.messages == 0 || (mirror->state.messages >= origin->state.messages &&
@@ -343,40 +404,55 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
     /* The count is valid only if the origin has not expired more than the mirror meanwhile. */
     return origin->state.first_seq >= state_of(ctx)->mirror_first &&
            has_count(ctx, ORIGIN, mirror->state.first_seq, &mirror->state, err) &&
-           query_held(ctx, ORIGIN, &again) == STEP_CHECK_YES &&
-           again.state.first_seq <= mirror->state.first_seq;
+           step_query_state(ctx, step->stream, &again) == STEP_CHECK_YES &&
+           again.first_seq <= mirror->state.first_seq;
 }
 
-static enum step_check check_fence(struct step_ctx *ctx)
+/* Start the wait for STILL_NS from this STREAM.INFO of the origin. */
+static void note_end(struct step_drain *drain, struct json_span info, int64_t received_ns)
 {
-    struct api_reply reply = {0};
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
-    if (checked == STEP_CHECK_YES) {
-        checked = step_query_replicas(ctx, json_span_buf(&reply.body));
+    drain->since_ns = received_ns;
+    drain->last_seq = json_u64(info, "state.last_seq");
+    drain->leader[0] = '\0';
+    (void)json_get_text(info, "cluster.leader", drain->leader, sizeof(drain->leader));
+}
+
+/* Find the replicas that must show the fence, in the fence's reply if that is at hand. */
+static enum step_check find_replicas(struct step_ctx *ctx, struct replicas *out)
+{
+    int64_t received_ns = step_take_handoff(ctx);
+    enum step_check checked = received_ns != 0 ? STEP_CHECK_YES : step_check_stream(ctx);
+    if (received_ns != 0) {
+        note_end(state_of(ctx), json_span_buf(&ctx->info.body), received_ns);
     }
-    api_reply_end(&reply);
-    state_of(ctx)->is_shown = checked == STEP_CHECK_YES;
-    return checked;
+    return checked == STEP_CHECK_YES ? check_leader(ctx, json_span_buf(&ctx->info.body), out)
+                                     : checked;
 }
 
-/* True if less than STILL_NS has passed since both streams were found equal. */
-static bool is_early(const struct step_drain *drain)
+/* When a read may be sent that finds the origin STILL_NS later. The earlier reply's way here and the
+ * read's way there are part of that time. */
+static int64_t still_at(const struct step_ctx *ctx)
 {
-    return drain->since_ns != 0 && clock_mono_ns() - drain->since_ns < STILL_NS;
+    return state_of(ctx)->since_ns + STILL_NS - api_round_trip_ns(ctx->api, ctx->step->region);
 }
 
 /* Call it when both streams are equal. True if they were equal before too, and no client has
- * written to the origin since. */
-static bool is_unchanged(struct step_ctx *ctx, const struct stream_state *origin)
+ * written to the origin for STILL_NS. Another leader may have accepted writes until now. */
+static bool is_unchanged(struct step_ctx *ctx, const struct held *origin, int64_t asked_ns)
 {
     struct step_drain *drain = state_of(ctx);
+    struct json_span info = json_span_buf(&origin->reply.body);
     uint64_t count = 0;
-    bool is_still =
-        drain->since_ns != 0 &&
-        (drain->last_seq == origin->last_seq ||
-         step_is_untouched(ctx, drain->last_seq, origin->last_seq, &count) == STEP_CHECK_YES);
-    drain->since_ns = clock_mono_ns();
-    drain->last_seq = origin->last_seq;
+    bool is_known = drain->since_ns != 0 && (!json_has(info, "cluster.leader") ||
+                                             json_is_text(info, "cluster.leader", drain->leader));
+    bool is_due = is_known && drain->was_equal && asked_ns >= still_at(ctx);
+    drain->was_equal = true;
+    if (is_known && drain->last_seq == origin->state.last_seq) {
+        return is_due;
+    }
+    bool is_still = is_due && step_is_untouched(ctx, drain->last_seq, origin->state.last_seq,
+                                                &count) == STEP_CHECK_YES;
+    note_end(drain, info, origin->received_ns);
     return is_still;
 }
 
@@ -420,73 +496,80 @@ static void describe_lag(struct step_ctx *ctx, const struct stream_state *origin
 /* Before the fence: can the drain succeed? A live mirror lags a little, but has the same holes as
  * its origin. If the oldest messages are expiring, or new ones replace old ones, the holes cannot
  * be compared and the check passes. */
-static enum step_check check_before_fence(struct step_ctx *ctx)
+static enum step_check evaluate_before_fence(struct step_ctx *ctx, const struct held *origin,
+                                             const struct held *mirror)
 {
-    const struct plan_step *step = ctx->step;
-    struct held origin = {0}, mirror = {0};
-    enum step_check checked = query_held(ctx, ORIGIN, &origin);
-    checked = checked == STEP_CHECK_YES ? query_held(ctx, MIRROR, &mirror) : checked;
-    if (checked != STEP_CHECK_YES) {
-        return checked;
-    }
-    bool is_reported = origin.state.first_seq == mirror.state.first_seq &&
-                       mirror.state.messages > 0 && !origin.is_outgrown &&
-                       (!origin.replaces || origin.state.last_seq == mirror.state.last_seq);
-    int64_t more = holes(&origin.state) - holes(&mirror.state);
+    bool is_reported = origin->state.first_seq == mirror->state.first_seq &&
+                       mirror->state.messages > 0 && !origin->is_outgrown &&
+                       (!origin->replaces || origin->state.last_seq == mirror->state.last_seq);
+    int64_t more = holes(&origin->state) - holes(&mirror->state);
     if (is_reported && more != 0) {
         describe_difference(ctx, more);
         return STEP_CHECK_NO;
     }
-    (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s matches its origin", step->expect);
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s matches its origin", ctx->step->expect);
+    return STEP_CHECK_YES;
+}
+
+static enum step_check evaluate_after_fence(struct step_ctx *ctx, struct held *origin,
+                                            const struct held *mirror, int64_t asked_ns)
+{
+    const struct plan_step *step = ctx->step;
+    struct step_drain *drain = state_of(ctx);
+    const struct stream_state *held = &origin->state;
+    struct err err = {0};
+    drain->is_shown = true;
+    if (origin->is_reserving && !mirror->is_mirror) { /* UNRESERVE copies the rest */
+        (void)snprintf(ctx->text, sizeof(ctx->text), "another client has promoted %.255s",
+                       step->expect);
+        return STEP_CHECK_YES;
+    }
+    if (origin->is_reserving && step_keep_mirrored(ctx, mirror->state.last_seq) != STEP_CHECK_YES) {
+        return STEP_CHECK_NO_RESPONSE;
+    }
+    drain->goal = drain->goal == 0 ? held->last_seq : drain->goal;
+    ctx->progress = mirror->state.last_seq < drain->goal ? mirror->state.last_seq : drain->goal;
+    drain->mirror_first = drain->mirror_first == 0 ? mirror->state.first_seq : drain->mirror_first;
+    if (!is_whole(ctx, origin, mirror, &err)) {
+        describe_lag(ctx, held, &mirror->state, &err);
+        return STEP_CHECK_NO;
+    }
+    if (!is_unchanged(ctx, origin, asked_ns)) {
+        text_copy(ctx->text, sizeof(ctx->text), "both streams are equal; checking again");
+        ctx->again_ns = still_at(ctx);
+        return STEP_CHECK_NO;
+    }
+    if (step_keep_drained(ctx, held, mirror->state.last_seq, &err) != ST_OK) {
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
+        return STEP_CHECK_NO_RESPONSE;
+    }
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%s has all %" PRIu64 " message%s up to %" PRIu64,
+                   step->expect, held->messages, held->messages == 1 ? "" : "s", held->last_seq);
+    if (origin->is_reserving) { /* for UNRESERVE */
+        step_hand_over(ctx, &origin->reply, origin->received_ns);
+    }
     return STEP_CHECK_YES;
 }
 
 static enum step_check check_drained(struct step_ctx *ctx)
 {
-    const struct plan_step *step = ctx->step;
-    if (plan_step_value(step, PLAN_BEFORE) != NULL) {
-        return check_before_fence(ctx);
+    bool is_before = plan_step_value(ctx->step, PLAN_BEFORE) != NULL;
+    struct reading reading = {0};
+    struct held *origin = &reading.sides[ORIGIN], *mirror = &reading.sides[MIRROR];
+    enum step_check checked = is_before || state_of(ctx)->is_shown
+                                  ? STEP_CHECK_YES
+                                  : find_replicas(ctx, &reading.replicas);
+    int64_t asked_ns = clock_mono_ns();
+    if (checked == STEP_CHECK_YES) {
+        checked = step_check_together(ctx, SIDES + reading.replicas.followers, read_part, &reading);
     }
-    struct step_drain *drain = state_of(ctx);
-    struct held origin = {0}, mirror = {0};
-    struct err err = {0};
-    if (is_early(drain)) {
-        text_copy(ctx->text, sizeof(ctx->text), "both streams are equal; checking again");
-        return STEP_CHECK_NO;
+    if (checked == STEP_CHECK_YES) {
+        checked = is_before ? evaluate_before_fence(ctx, origin, mirror)
+                            : evaluate_after_fence(ctx, origin, mirror, asked_ns);
     }
-    enum step_check checked = drain->is_shown ? STEP_CHECK_YES : check_fence(ctx);
-    checked = checked == STEP_CHECK_YES ? query_held(ctx, ORIGIN, &origin) : checked;
-    checked = checked == STEP_CHECK_YES ? query_held(ctx, MIRROR, &mirror) : checked;
-    if (checked != STEP_CHECK_YES) {
-        return checked;
-    }
-    if (origin.is_reserving && !mirror.is_mirror) { /* UNRESERVE copies the rest */
-        (void)snprintf(ctx->text, sizeof(ctx->text), "another client has promoted %.255s",
-                       step->expect);
-        return STEP_CHECK_YES;
-    }
-    if (origin.is_reserving && step_keep_mirrored(ctx, mirror.state.last_seq) != STEP_CHECK_YES) {
-        return STEP_CHECK_NO_RESPONSE;
-    }
-    drain->goal = drain->goal == 0 ? origin.state.last_seq : drain->goal;
-    ctx->progress = mirror.state.last_seq < drain->goal ? mirror.state.last_seq : drain->goal;
-    drain->mirror_first = drain->mirror_first == 0 ? mirror.state.first_seq : drain->mirror_first;
-    if (!is_whole(ctx, &origin, &mirror, &err)) {
-        describe_lag(ctx, &origin.state, &mirror.state, &err);
-        return STEP_CHECK_NO;
-    }
-    if (!is_unchanged(ctx, &origin.state)) {
-        text_copy(ctx->text, sizeof(ctx->text), "both streams are equal; checking again");
-        return STEP_CHECK_NO;
-    }
-    if (step_keep_drained(ctx, &origin.state, mirror.state.last_seq, &err) != ST_OK) {
-        text_copy(ctx->text, sizeof(ctx->text), err.text);
-        return STEP_CHECK_NO_RESPONSE;
-    }
-    (void)snprintf(ctx->text, sizeof(ctx->text), "%s has all %" PRIu64 " message%s up to %" PRIu64,
-                   step->expect, origin.state.messages, origin.state.messages == 1 ? "" : "s",
-                   origin.state.last_seq);
-    return STEP_CHECK_YES;
+    api_reply_end(&origin->reply);
+    api_reply_end(&mirror->reply);
+    return checked;
 }
 
 /* Never retried: writes fail during a drain, so a failed one unfences the origin at once. */

@@ -99,11 +99,9 @@ static enum step_check check_erased(struct step_ctx *ctx)
     return checked == STEP_CHECK_NO ? STEP_CHECK_YES : STEP_CHECK_NO;
 }
 
-static enum fs_status check_fence(struct step_ctx *ctx, struct err *err)
+static enum fs_status explain_fence(const struct step_ctx *ctx, enum step_check checked,
+                                    struct err *err)
 {
-    char subject[STEP_SUBJECT_BYTES];
-    (void)subject_parking_of(ctx->step->stream, subject);
-    enum step_check checked = step_query_listed(ctx, subject);
     if (checked == STEP_CHECK_NO_RESPONSE) {
         return err_set(err, ST_TIMEOUT, "the meta leader did not respond: %.300s", ctx->text);
     }
@@ -247,11 +245,25 @@ static enum fs_status delete_origin(struct step_ctx *ctx, struct api_reply *repl
                : ST_OK;
 }
 
+/* The two reads before a delete: is the origin fenced, and does its region respond? */
+static enum step_check query_before_delete(struct step_ctx *ctx, size_t index, void *responds)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    if (index > 0) {
+        *(bool *)responds = is_answering(ctx);
+        return STEP_CHECK_YES;
+    }
+    (void)subject_parking_of(ctx->step->stream, subject);
+    return step_query_listed(ctx, subject);
+}
+
 static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct run_hooks *hooks = &ctx->options->hooks;
-    enum fs_status status = check_fence(ctx, err);
-    if (status == ST_OK && is_answering(ctx)) {
+    bool responds = false;
+    enum fs_status status =
+        explain_fence(ctx, step_check_together(ctx, 2, query_before_delete, &responds), err);
+    if (status == ST_OK && responds) {
         status = ctx->step->expect != NULL
                      ? reconcile(ctx, reply, err)
                      : err_set(err, ST_REFUSED,

@@ -385,6 +385,9 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
         reply->is_confirmed = true; /* the stream's leader answers an update with its STREAM.INFO */
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s no longer has its subjects",
                        ctx->step->stream);
+        struct api_reply fenced = {.body = reply->body};
+        reply->body = (struct strbuf){0};
+        step_hand_over(ctx, &fenced, clock_mono_ns());
     }
     return status;
 }

@@ -8,9 +8,12 @@
 #include "step.h"
 
 struct step_drain {
-    bool is_shown;         /* every replica of the origin shows the fence */
-    int64_t since_ns;      /* when both streams were last found equal; 0 never */
-    uint64_t last_seq;     /* the origin's at that time */
+    bool is_shown;    /* every replica of the origin shows the fence */
+    bool was_equal;   /* a check has found both streams equal */
+    bool is_copy;     /* a message of the mirror has been compared with the origin's */
+    int64_t since_ns; /* since when the origin is known to end at last_seq; 0 never */
+    uint64_t last_seq;
+    char leader[256];      /* which reported that */
     uint64_t goal;         /* the origin's last sequence at the first check after the fence */
     uint64_t mirror_first; /* the mirror's first sequence at the first check; 0 if it had none */
 };

@@ -250,8 +250,11 @@ static bool is_proven_with_others(struct trial *trial)
     bool is_alike = put_likeness(trial->ctx, &likeness);
     const struct api_request key = {
         .region = trial->ctx->step->region, .subject = MOVE_TRIAL_PREFIX, .body = likeness.text};
-    const struct api_work work = {
-        .key = &key, .bytes = trial->bytes, .run = prove_for_all, .context = trial};
+    const struct api_work work = {.key = &key,
+                                  .bytes = trial->bytes,
+                                  .may_overlap = true,
+                                  .run = prove_for_all,
+                                  .context = trial};
     bool is_proven = is_alike && api_share(trial->ctx->api, &work, trial->reply, NULL) == ST_OK;
     strbuf_destroy(&likeness);
     return is_proven;

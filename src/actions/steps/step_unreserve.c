@@ -190,8 +190,7 @@ static void describe(struct step_ctx *ctx)
 
 static enum step_check check_unreserved(struct step_ctx *ctx)
 {
-    enum step_check checked = step_check_stream(ctx);
-    if (checked != STEP_CHECK_YES) {
+    if (step_take_handoff(ctx) == 0 && step_check_stream(ctx) != STEP_CHECK_YES) {
         return STEP_CHECK_NO_RESPONSE;
     }
     if (move_is_reserving(json_get(json_span_buf(&ctx->info.body), "config")) ||

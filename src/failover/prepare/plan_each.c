@@ -7,8 +7,8 @@
 
 #include "farshore/base/thread.h"
 
-#define WORKERS 16
-#define TIMEOUTS_MAX WORKERS
+#define WORKERS 32
+#define TIMEOUTS_MAX 16
 
 static void *worker_main(void *context)
 {

@@ -198,23 +198,59 @@ bool plan_live_facts_has_login(const struct plan_live_facts *received,
     return false;
 }
 
+struct first_reads {
+    struct api *api;
+    const struct plan *plan;
+    const char *region, *run;
+    const struct plan_stream *stream;
+    struct plan_live_facts *out;
+};
+
+/* Only the part READ_SUBJECTS_OR_MOVES stores texts. */
+enum {
+    READ_SUBJECTS_OR_MOVES,
+    READ_LOCK,
+    READ_PERMISSIONS,
+    FIRST_READS
+};
+
+static void read_first(void *context, size_t part)
+{
+    const struct first_reads *reads = context;
+    struct plan_live_facts *out = reads->out;
+    if (part == READ_LOCK) {
+        if (lock_read(reads->api, out->lock_region, reads->run, &out->lock, NULL) != ST_OK) {
+            out->lock = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
+        }
+    } else if (part == READ_PERMISSIONS) {
+        struct api_accounts accounts;
+        api_accounts(reads->api, reads->region, &accounts); /* waits until they are known */
+        strbuf_destroy(&accounts.keys);
+        api_permissions(reads->api, reads->region, &out->permissions);
+    } else if (reads->stream != NULL) {
+        /* Check every subject. Otherwise a stream with many subjects could be fenced, but then not
+         * be promoted because some owners are unknown. */
+        query_stream_owners(reads->api, reads->plan, reads->stream, SIZE_MAX, out);
+    } else {
+        query_accounts(reads->api, reads->region, out);
+        plan_fetch_moves(reads->api, reads->plan->verb, out->lock_region, out);
+    }
+}
+
 void plan_fetch(struct api *api, const struct plan *plan, const char *lock_region, const char *run,
                 const struct plan_stream *stream, struct plan_live_facts *out)
 {
+    struct first_reads reads = {api, plan,   plan->to != NULL ? plan->to : lock_region,
+                                run, stream, out};
     plan_live_facts_end(out);
     ready_facts_begin(&out->texts, alloc_heap());
     out->lock_region = lock_region;
-    if (lock_read(api, lock_region, run, &out->lock, NULL) != ST_OK) {
-        out->lock = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
-    }
+    api_together(api, stream != NULL ? READ_PERMISSIONS : FIRST_READS, read_first, &reads);
     if (stream == NULL) {
-        query_accounts(api, plan->to != NULL ? plan->to : lock_region, out);
         if (out->lock.state != LOCK_OURS) { /* a run tests permissions only before locking */
-            api_permissions(api, plan->to != NULL ? plan->to : lock_region, &out->permissions);
             out->logins.permissions = out->permissions.rows;
             out->logins.permission_count = out->permissions.count;
         }
-        plan_fetch_moves(api, plan->verb, lock_region, out);
         plan_fetch_configs(api, plan, out);
         plan_fetch_consumers(api, plan, out);
         plan_fetch_origins(api, plan, out);
@@ -224,10 +260,6 @@ void plan_fetch(struct api *api, const struct plan *plan, const char *lock_regio
         plan_fetch_link(api, plan, out);
         plan_fetch_watched(api, plan, out);
         query_all_owners(api, plan, out);
-    } else {
-        /* Check every subject. Otherwise a stream with many subjects could be fenced, but then not
-         * be promoted because some owners are unknown. */
-        query_stream_owners(api, plan, stream, SIZE_MAX, out);
     }
 }
 

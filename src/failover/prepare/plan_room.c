@@ -42,7 +42,7 @@ static void add_store(struct plan_live_facts *received, struct json_span answer)
 
 /* cluster: NULL for all servers. */
 static void gather(struct api *api, const char *region, const char *cluster, int64_t wait_ns,
-                   struct plan_live_facts *received)
+                   size_t reply_count, struct plan_live_facts *received)
 {
     struct api_reply reply = {0};
     struct strbuf body;
@@ -56,7 +56,8 @@ static void gather(struct api *api, const char *region, const char *cluster, int
                                         .is_gathered = true,
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
                                         .body = body.text,
-                                        .wait_ns = wait_ns};
+                                        .wait_ns = wait_ns,
+                                        .reply_count = reply_count};
 
     bool is_read = !body.has_failed && api_read(api, &request, &reply, NULL) == ST_OK;
     for (const char *line = is_read ? reply.body.text : NULL; line != NULL && *line != '\0';) {
@@ -78,7 +79,9 @@ static void query_server_capacity(struct api *api, const char *region, const cha
     static const struct server_store none; /* no reply is a known result too */
     for (int64_t wait_ns = GATHER_NS; wait_ns < GATHER_MOST_NS; wait_ns *= 2) {
         received->room.servers = (struct server_stores){&none, 0};
-        gather(api, region, cluster, wait_ns, received);
+        /* A server without JetStream replies too, so only the first try ends at the count. */
+        bool is_counted = cluster != NULL && wanted > 0 && wait_ns == GATHER_NS;
+        gather(api, region, cluster, wait_ns, is_counted ? (size_t)wanted : 0, received);
         if ((int64_t)received->room.servers.count >= wanted) {
             break;
         }

@@ -389,7 +389,8 @@ static void fetch_step_facts(const struct live_run *live, const struct plan_stre
 {
     if (stream != NULL) {
         plan_fetch(live->api, live->plan, live->lock_region, live->run, stream, received);
-    } else if (lock_read(live->api, live->lock_region, live->run, &received->lock, NULL) != ST_OK) {
+    } else if (!lock_view_own(live->own.lock, &received->lock) &&
+               lock_read(live->api, live->lock_region, live->run, &received->lock, NULL) != ST_OK) {
         received->lock = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
     }
 }

@@ -112,8 +112,9 @@ static bool is_drained(const struct world *begin)
     marked_last = begin->is_by_server ? UINT64_MAX : 0;
     world.now_ns = 10 * NS_PER_S;
     for (int64_t end_ns = 30 * NS_PER_S; truth != STEP_CHECK_YES && world.now_ns < end_ns;) {
+        ctx.again_ns = 0;
         truth = step_ops_drain.check(&ctx);
-        world.now_ns += 50 * NS_PER_MS;
+        world.now_ns = ctx.again_ns > world.now_ns ? ctx.again_ns : world.now_ns + 50 * NS_PER_MS;
     }
     step_values_free(&values);
     assert_int_equal(world.is_kept, truth == STEP_CHECK_YES);
