@@ -69,9 +69,23 @@ class Outage:
         done = subprocess.run([*self.farshore, *words, "--json"], env=self.env, capture_output=True, text=True, timeout=300, check=False)
         return json.loads(done.stdout)
 
-    async def fill(self) -> None:
-        names = ["AGENTESE", "EVENTS", *(f"X{number:04}" for number in range(1, self.row.streams - 1))]
+    @staticmethod
+    def lab_streams(row: Row) -> int:
+        return row.streams - 2
 
+    async def add_streams(self) -> None:
+        """Those of names() that the lab has not created."""
+
+    def names(self) -> list[str]:
+        return ["AGENTESE", "EVENTS", *(f"X{number:04}" for number in range(1, self.row.streams - 1))]
+
+    def observer_config(self) -> str:
+        return self.lab.config
+
+    def lose_primary(self) -> None:
+        self.lab.fault("kill", "rg1")
+
+    async def fill(self) -> None:
         async def fill_one(name: str) -> Stream:
             origin, mirror = [(await nats.until("$JS.API.STREAM.INFO." + each))["config"] for each in (name, name + "_MIRROR")]
             consumers = (await nats.until("$JS.API.CONSUMER.LIST." + name))["consumers"]
@@ -86,7 +100,7 @@ class Outage:
             await nats.until("$JS.API.STREAM.INFO." + stream.mirror["name"], None, lambda info: info["state"]["messages"] >= MESSAGES)
 
         async with Connection(self.port) as nats:
-            self.streams = await side_by_side(fill_one, names)
+            self.streams = await side_by_side(fill_one, self.names())
             await side_by_side(wait_for_mirror, self.streams)
 
     def move_meta_leader(self) -> bool:
@@ -136,22 +150,23 @@ class Outage:
 
 
 @contextlib.contextmanager
-def outage_of(program: str, row: Row) -> Iterator[Outage]:
+def outage_of(program: str, row: Row, kind: type[Outage] = Outage) -> Iterator[Outage]:
     say = Say(str(row))
-    with Lab(program, nats_servers()[-1], say, "--rate", "0", "--streams", str(row.streams - 2)) as lab:
+    with Lab(program, nats_servers()[-1], say, "--rate", "0", "--streams", str(kind.lab_streams(row))) as lab:
         config = Path(lab.config)
         config.write_text(config.read_text().replace("hold: 10s", "hold: " + HOLD))
         allow_all_probes(lab.config)
-        outage = Outage(lab, row)
+        outage = kind(lab, row)
         say.wait("the meta leader is in rg2", outage.move_meta_leader, 30)
+        asyncio.run(outage.add_streams())
         if row.keeps_names:
             subprocess.run([*outage.farshore, "setup", "--tail-mirrors", "--yes"], env=outage.env, stdout=subprocess.DEVNULL, check=True)
         asyncio.run(outage.fill())
-        with subprocess.Popen([*outage.farshore, "observe"], env=outage.env, stdout=subprocess.DEVNULL,
+        with subprocess.Popen([lab.farshore, "--config", outage.observer_config(), "observe"], env=outage.env, stdout=subprocess.DEVNULL,
                               preexec_fn=die_with_parent) as observer:
             try:
                 say.wait("every mirror is caught up", outage.is_observed, 120)
-                lab.fault("kill", "rg1")
+                outage.lose_primary()
                 say.wait("rg1 is DOWN and the failover has a plan", outage.has_plan, 60)
                 yield outage
             finally:
