@@ -30,6 +30,7 @@
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_lib.h"
 #include "live_session.h"
+#include "plan_progress.h"
 #include "report/plan/plan_out.h"
 #include "session/session.h"
 
@@ -55,6 +56,7 @@ struct plan_command {
     struct dns_records
         *records; /* also opened and read by the thread; NULL if DNS is not changed */
     struct dns_readings reported;
+    struct plan_progress progress;
     enum fs_status status; /* of link */
     struct err err;
 };
@@ -112,11 +114,15 @@ static int print_with_tails(struct plan_command *cmd, struct plan *plan,
     struct api *api = cmd->link != NULL ? operator_api(cmd->link) : NULL;
     struct err err = cmd->err;
     if (cmd->options->export_file == NULL) {
-        struct plan_tail *tails = api != NULL ? plan_tails_count(api, plan) : NULL;
+        atomic_store(&cmd->progress.phase, PHASE_COUNTING);
+        struct plan_tail *tails =
+            api != NULL ? plan_tails_count(api, plan, &cmd->progress.tails) : NULL;
+        plan_progress_stop(&cmd->progress);
         int code = print(cmd, plan, report);
         plan_tails_end(plan, tails);
         return code;
     }
+    plan_progress_stop(&cmd->progress); /* the export prints a line for each stream */
     if (plan->lack != NULL) {
         (void)err_set(&err, ST_REFUSED, "%s", plan->lack);
     } else if (api != NULL &&
@@ -140,6 +146,7 @@ static int print_plan(struct plan_command *cmd)
                                              cmd->err.text[0] != '\0' ? cmd->err.text : NULL,
                                          .records = cmd->records,
                                          .reported = &cmd->reported};
+    atomic_store(&cmd->progress.phase, PHASE_QUERYING);
     plan_gather(model, &sources, &gathered);
     struct plan *plan = plan_make(model, &gathered.facts, &cmd->asked->request, alloc_heap());
     if (plan == NULL) {
@@ -206,6 +213,7 @@ static void finish_opening(struct plan_command *cmd)
 static void wait_for_facts(struct plan_command *cmd)
 {
     struct plan_wait wait;
+    atomic_store(&cmd->progress.phase, PHASE_WAITING);
     plan_wait_begin(&wait, cmd->options, cmd->config, &cmd->asked->request,
                     cmd->link != NULL ? operator_api(cmd->link) : NULL);
     plan_wait_on_loop(&wait, cmd->live.loop, cmd->live.session, &cmd->live.is_interrupted);
@@ -223,6 +231,7 @@ static int observe(const struct options *options, const struct config *config,
                                             .mode = "plan",
                                             .interval_ns = options->interval_ns,
                                             .is_brief = options->for_ns <= 0};
+    plan_progress_start(&cmd.progress);
     enum fs_status status = live_session_open(&cmd.live, session, &err);
     if (status == ST_OK) {
         start_opening(&cmd);
@@ -238,6 +247,7 @@ static int observe(const struct options *options, const struct config *config,
         wait_for_facts(&cmd);
         code = cmd.live.is_interrupted ? EXIT_NO_PLAN : print_plan(&cmd);
     }
+    plan_progress_stop(&cmd.progress);
     end_opening(&cmd);
     dns_readings_end(&cmd.reported);
     dns_records_close(cmd.records);

@@ -9,15 +9,27 @@
 #ifndef FARSHORE_ACTIONS_TAIL_H
 #define FARSHORE_ACTIONS_TAIL_H
 
+#include <stdatomic.h>
+
 #include "farshore/actions/api.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/plan_tail.h"
 
 /* Count the tail. out is always filled, with `why` on failure; free it with tail_end(). */
 enum fs_status tail_count(struct api *api, const struct plan_step *step, struct plan_tail *out);
-/* The same for each COPY step, in order, as if the earlier ones had run. Returns their number. */
+
+/* How far tail_count_all() is, for any thread to read. Zero-initialise. */
+struct tail_progress {
+    atomic_size_t streams, counted;
+    atomic_uint_fast64_t read; /* messages */
+};
+
+/* The same for each COPY step, as if the earlier ones had run. Returns their number. Streams are
+ * counted side by side. */
 size_t tail_count_all(struct api *api, const struct plan_step *steps, size_t count,
-                      struct plan_tail *out);
+                      struct plan_tail *out, struct tail_progress *progress);
+/* Describe the progress, as in "3 of 31 streams done, 12,000 messages read". */
+void tail_progress_print(const struct tail_progress *progress, char *out, size_t out_bytes);
 void tail_end(struct plan_tail *tail);
 
 /*

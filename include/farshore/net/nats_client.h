@@ -27,7 +27,7 @@
 #include "farshore/net/bridge.h"
 #include "farshore/net/nats_conn.h"
 
-#define NATS_DELIVERY_INBOXES 8 /* of a link that takes deliveries; at most 10 */
+#define NATS_DELIVERY_INBOXES 40 /* of a link that takes deliveries; at most 52 */
 #define NATS_INBOX_BYTES 192
 #define NATS_TEXT_BYTES 256
 #define NATS_TAG_BYTES 32     /* of the caller's data in a request */

@@ -86,6 +86,7 @@ struct api_pool {
     struct api_flight *flights;         /* shared reads that have not ended */
     struct pair_request *pair_requests; /* of pair_store.c */
     struct api_inbox inboxes[NATS_DELIVERY_INBOXES];
+    size_t writers; /* open ones of bulk_open_writer() */
     struct api_streams streams;
     struct lock_streams locks; /* lock_remember() */
     int64_t locks_until_ns;

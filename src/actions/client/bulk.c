@@ -19,34 +19,49 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/json_out.h"
 
 #define PART_BYTES 1000000 /* 128 KiB is 20 times slower: the server pauses after each window */
-#define HEADER_RESERVE_BYTES 8192           /* of max_payload, reserved for headers */
-#define INBOXES (NATS_DELIVERY_INBOXES / 2) /* for readers, and as many for snapshots */
+#define HEADER_RESERVE_BYTES 8192 /* of max_payload, reserved for headers */
+#define LARGE_INBOXES 4           /* for snapshots, and as many for readers of large ranges */
+
+/* A range of the pool's inboxes. */
+struct inbox_class {
+    size_t first, end;
+};
+
+/* Readers have separate inboxes, because a late status message of a pull request would abort a snapshot. */
+static const struct inbox_class snapshots = {0, LARGE_INBOXES};
+static const struct inbox_class large_readers = {LARGE_INBOXES, 2 * (size_t)LARGE_INBOXES};
+static const struct inbox_class small_readers = {2 * (size_t)LARGE_INBOXES, NATS_DELIVERY_INBOXES};
 
 struct bulk {
     struct api *api;
     struct api_link *link;
     struct nats_queue *queue;
     struct api_inbox *inbox; /* NULL: it takes no deliveries */
+    bool is_writer;
     char subject[NATS_INBOX_BYTES];
 };
 
 /* Wait for an inbox, with the mutex held; NULL if all are retired. A thread reuses the inbox it
- * has, so it never waits for a second. Readers have separate inboxes, because a late status message
- * of a pull request would abort a snapshot. */
-static struct api_inbox *take_inbox(struct api_pool *pool, bool is_reader)
+ * has, so it never waits for a second. */
+static struct api_inbox *take_inbox(struct api_pool *pool, const struct inbox_class *class)
 {
-    struct api_inbox *inboxes = &pool->inboxes[is_reader ? 0 : INBOXES];
+    const struct inbox_class own =
+        class == &snapshots ? snapshots : (struct inbox_class){snapshots.end, small_readers.end};
+    for (size_t i = own.first; i < own.end; i++) {
+        struct api_inbox *inbox = &pool->inboxes[i];
+        if (inbox->users > 0 && pthread_equal(inbox->thread, pthread_self()) != 0) {
+            inbox->users++;
+            return inbox;
+        }
+    }
     for (;;) {
         struct api_inbox *found = NULL;
         bool is_any_left = false;
-        for (size_t i = INBOXES; i-- > 0;) {
-            struct api_inbox *inbox = &inboxes[i];
-            if (inbox->users > 0 && pthread_equal(inbox->thread, pthread_self()) != 0) {
-                found = inbox;
-                break;
-            }
+        for (size_t i = class->end; i-- > class->first;) {
+            struct api_inbox *inbox = &pool->inboxes[i];
             found = inbox->users == 0 && !inbox->is_retired ? inbox : found;
             is_any_left = is_any_left || !inbox->is_retired;
         }
@@ -71,6 +86,7 @@ static struct api_link *link_of(const struct api *api, const char *region)
 }
 
 static enum fs_status open_stream(struct api *api, const char *region,
+                                  const struct inbox_class *class,
                                   struct nats_stream_options options, struct bulk **out,
                                   struct err *err)
 {
@@ -81,7 +97,10 @@ static enum fs_status open_stream(struct api *api, const char *region,
     }
     pthread_mutex_lock(&api->pool->mutex);
     bulk->api = api;
-    bulk->inbox = options.takes_deliveries ? take_inbox(api->pool, options.keeps_headers) : NULL;
+    bulk->inbox = class != NULL ? take_inbox(api->pool, class) : NULL;
+    options.takes_deliveries = class != NULL;
+    bulk->is_writer = class == NULL;
+    api->pool->writers += bulk->is_writer ? 1 : 0;
     options.inbox = bulk->inbox != NULL ? (size_t)(bulk->inbox - api->pool->inboxes) : 0;
     bulk->link = link_of(api, region);
     if (options.takes_deliveries && bulk->inbox == NULL) {
@@ -106,22 +125,44 @@ static enum fs_status open_stream(struct api *api, const char *region,
 
 enum fs_status bulk_open(struct api *api, const char *region, struct bulk **out, struct err *err)
 {
-    return open_stream(api, region, (struct nats_stream_options){.takes_deliveries = true}, out,
-                       err);
+    return open_stream(api, region, &snapshots, (struct nats_stream_options){0}, out, err);
 }
 
 enum fs_status bulk_open_reader(struct api *api, const char *region, struct bulk **out,
                                 struct err *err)
 {
-    return open_stream(
-        api, region, (struct nats_stream_options){.takes_deliveries = true, .keeps_headers = true},
-        out, err);
+    return open_stream(api, region, &small_readers,
+                       (struct nats_stream_options){.keeps_headers = true}, out, err);
+}
+
+enum fs_status bulk_open_large_reader(struct api *api, const char *region, struct bulk **out,
+                                      struct err *err)
+{
+    return open_stream(api, region, &large_readers,
+                       (struct nats_stream_options){.keeps_headers = true}, out, err);
+}
+
+size_t bulk_peers(const struct bulk *bulk)
+{
+    struct api_pool *pool = bulk->api->pool;
+    pthread_mutex_lock(&pool->mutex);
+    size_t count = bulk->is_writer ? pool->writers : 0;
+    if (!bulk->is_writer) {
+        const struct inbox_class *class =
+            bulk->inbox < &pool->inboxes[large_readers.end] ? &large_readers : &small_readers;
+        for (size_t i = class->first; i < class->end; i++) {
+            count += pool->inboxes[i].users > 0 ? 1 : 0;
+        }
+    }
+    pthread_mutex_unlock(&pool->mutex);
+    return count;
 }
 
 enum fs_status bulk_open_writer(struct api *api, const char *region, uint64_t numbers,
                                 struct bulk **out, struct err *err)
 {
-    return open_stream(api, region, (struct nats_stream_options){.numbers = numbers}, out, err);
+    return open_stream(api, region, NULL, (struct nats_stream_options){.numbers = numbers}, out,
+                       err);
 }
 
 void bulk_close(struct bulk *bulk)
@@ -130,12 +171,13 @@ void bulk_close(struct bulk *bulk)
         return;
     }
     nats_queue_close(bulk->queue);
+    pthread_mutex_lock(&bulk->api->pool->mutex);
+    bulk->api->pool->writers -= bulk->is_writer ? 1 : 0;
     if (bulk->inbox != NULL) {
-        pthread_mutex_lock(&bulk->api->pool->mutex);
         bulk->inbox->users--;
         pthread_cond_broadcast(&bulk->api->pool->changed);
-        pthread_mutex_unlock(&bulk->api->pool->mutex);
     }
+    pthread_mutex_unlock(&bulk->api->pool->mutex);
     free(bulk);
 }
 
@@ -256,6 +298,24 @@ enum fs_status bulk_pull_to(struct bulk *bulk, const char *stream, const char *c
     enum fs_status status = subject.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                                : publish(bulk, &message, NATS_UNNUMBERED, err);
     strbuf_destroy(&subject);
+    return status;
+}
+
+enum fs_status bulk_get_last(struct bulk *bulk, const char *stream, const char *subject,
+                             uint64_t number, struct err *err)
+{
+    char request[NATS_SUBJECT_BYTES];
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "last_by_subj", subject);
+    json_close(&out, '}');
+    (void)snprintf(request, sizeof(request), "$JS.API.STREAM.MSG.GET.%s", stream);
+    const struct nats_outgoing message = {
+        .subject = request, .body = body.text, .body_bytes = body.length};
+    enum fs_status status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : publish(bulk, &message, number, err);
+    strbuf_destroy(&body);
     return status;
 }
 

@@ -24,12 +24,19 @@ void bulk_close(struct bulk *bulk);
 /* Never reuse this inbox: late chunks of the abandoned snapshot would corrupt another one. */
 void bulk_retire_inbox(struct bulk *bulk);
 
-/* Open a bulk for reading a stream: its messages keep their subjects and headers. */
+/* Open a bulk for reading a stream: its messages keep their subjects and headers. Waits while 32
+ * other threads have one. */
 enum fs_status bulk_open_reader(struct api *api, const char *region, struct bulk **out,
                                 struct err *err);
+/* The same for megabytes of payloads, which only 4 threads read at a time. */
+enum fs_status bulk_open_large_reader(struct api *api, const char *region, struct bulk **out,
+                                      struct err *err);
 /* Open a bulk for publishing, with up to `numbers` unacknowledged messages. */
 enum fs_status bulk_open_writer(struct api *api, const char *region, uint64_t numbers,
                                 struct bulk **out, struct err *err);
+
+/* How many writers, or threads with a reader of this one's size, there are now; at least 1. */
+size_t bulk_peers(const struct bulk *bulk);
 
 /* The inbox subject, for the deliver_subject of a snapshot request. */
 const char *bulk_inbox(const struct bulk *bulk);
@@ -72,6 +79,10 @@ enum fs_status bulk_pull(struct bulk *bulk, const char *stream, const char *cons
 /* The same for any consumer, with the response sent to `inbox`. */
 enum fs_status bulk_pull_to(struct bulk *bulk, const char *stream, const char *consumer,
                             const char *inbox, const char *body, struct err *err);
+
+/* Request a subject's last message from the stream's leader. The reply arrives under `number`. */
+enum fs_status bulk_get_last(struct bulk *bulk, const char *stream, const char *subject,
+                             uint64_t number, struct err *err);
 
 /*
  * Publish one of many messages that form one change. The caller journals the intent and checks the

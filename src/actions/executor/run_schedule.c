@@ -225,7 +225,8 @@ static int64_t weigh(const struct executor *exec, const struct run_batch *batch)
     const struct run_options *options = exec->options;
     const struct run_hooks *hooks = &options->hooks;
     for (size_t i = batch->first; i < batch->end; i++) {
-        if (step_kind_has(options->steps[i].kind, STEP_COPIES_DATA) && !run_is_done(options, i)) {
+        if (step_kind_has(options->steps[i].kind, STEP_COPIES_DATA) && !run_is_done(options, i) &&
+            options->steps[i].kind != DO_COPY) { /* those divide a window of their own */
             int64_t bytes = hooks->bytes != NULL ? hooks->bytes(hooks->context, i) : -1;
             return bytes < 0 || bytes > LARGE_BYTES ? LARGE_BYTES : bytes;
         }

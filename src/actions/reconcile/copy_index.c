@@ -2,9 +2,9 @@
  * copy_index.c - index a fenced stream's messages, 32 bytes each, and mark those that its successor
  * has.
  *
- * How:   a chained hash table, keyed by id, or by subject and payload. The successor is first read
- *        without payloads. Only its messages that have no id and are about as old as indexed ones
- *        without an id are reread with payloads.
+ * How:   a chained hash table, keyed by id, or by subject and payload. Both streams are first read
+ *        without payloads. Only messages that have no id and are about as old as such a message of
+ *        the other stream are reread with payloads.
  * Rules: a successor's message without an id matches at most one entry. Both streams are in time
  *        order, so an entry that is more than 2 s older than the current message is dropped from
  *        its chain.
@@ -26,12 +26,14 @@
 #define SPAN_MS 60000
 #define SPANS_MOST 8
 #define NO_ENTRY UINT32_MAX
-#define AT_MASK ((UINT64_C(1) << 48) - 1)
+#define AT_MASK ((UINT64_C(1) << 45) - 1)
 #define OTHER_SEED (HASH_SEED ^ UINT64_C(0x9e3779b97f4a7c15))
 
 struct entry {
     uint64_t key[2];
-    uint64_t at_ms : 48;
+    uint64_t at_ms : 45;
+    uint64_t label : 11;
+    uint64_t is_unread : 1; /* it has no id, and its key lacks its payload */
     uint64_t has_id : 1;
     uint64_t is_there : 1;
     uint64_t is_large : 1;   /* adding an id would exceed the size limit */
@@ -48,6 +50,7 @@ struct subject {
     uint64_t newest_seq;
     uint64_t newest_ms; /* of messages that are not copies; 0 if none */
     uint32_t copied;    /* entries before this index are replaced by one that needs no copy */
+    uint32_t later;     /* of copy_index_trim() */
 };
 
 /* A time range in which messages without an id were stored. */
@@ -71,6 +74,7 @@ struct copy_index {
     size_t span_count;
     bool has_large;
     uint64_t again_first, again_last; /* range to reread with payloads; 0 if none */
+    uint64_t again_ms; /* the time of the youngest message that was in such a range */
 };
 
 /* ---- memory ---- */
@@ -197,7 +201,11 @@ static void make_key(const struct stream_message *message, const char *id, uint6
     static const uint64_t seeds[2] = {HASH_SEED, OTHER_SEED};
     for (size_t i = 0; i < 2; i++) {
         uint64_t hash = hash_u64(hash_text(seeds[i], message->subject), copy_size(message));
-        hash = id != NULL ? hash_text(hash, id) : hash_block(hash, message->body, message->length);
+        if (id != NULL) {
+            hash = hash_text(hash, id);
+        } else if (message->body != NULL) {
+            hash = hash_block(hash, message->body, message->length);
+        }
         key[i] = hash_finish(hash);
     }
 }
@@ -238,6 +246,7 @@ enum fs_status copy_index_add(struct copy_index *index, const struct stream_mess
                             .offset = (uint32_t)offset};
     make_key(message, id, entry->key);
     if (id == NULL) {
+        entry->is_unread = message->body == NULL;
         entry->is_large = !copy_has_room(message, index->stream, index->options.most_bytes);
         index->has_large = index->has_large || entry->is_large;
         widen_spans(index, entry->at_ms);
@@ -250,6 +259,7 @@ void copy_index_mark(struct copy_index *index, const struct copy_mark *mark)
 {
     size_t at = index->count - 1;
     struct entry *entry = &index->entries[at];
+    entry->label = mark->label & (COPY_LABELS - 1U);
     entry->is_expired = mark->is_expired;
     entry->is_there = mark->is_there;
     if (index->options.keeps_newest && (mark->is_expired || mark->is_there)) {
@@ -259,6 +269,22 @@ void copy_index_mark(struct copy_index *index, const struct copy_mark *mark)
     if (index->origin_seqs != NULL && mark->origin_seq > index->origin_seqs[at]) {
         index->origin_seqs[at] = mark->origin_seq;
         entry->has_origin = 1;
+    }
+}
+
+void copy_index_trim(struct copy_index *index)
+{
+    if (!index->options.keeps_newest || index->options.history == 0) {
+        return;
+    }
+    for (size_t i = 0; i < index->subject_room; i++) {
+        index->subjects[i].later = 0;
+    }
+    for (size_t i = index->count; i-- > 0;) {
+        struct subject *subject = &index->subjects[index->subject_of[i]];
+        if (subject->later++ == index->options.history && subject->copied <= i) {
+            subject->copied = (uint32_t)i + 1;
+        }
     }
 }
 
@@ -423,7 +449,8 @@ static void note_subject(struct copy_index *index, const struct stream_message *
                          size_t found)
 {
     struct subject *subject = find_subject(index, message->subject);
-    uint64_t at_ms = (uint64_t)(message->at_ns / NS_PER_MS);
+    bool is_live = index->options.live_seq != 0 && message->seq >= index->options.live_seq;
+    uint64_t at_ms = is_live ? AT_MASK : (uint64_t)(message->at_ns / NS_PER_MS);
     if (subject->hash == 0) {
         return; /* the fenced stream has no such subject */
     }
@@ -444,13 +471,19 @@ void copy_index_compare(struct copy_index *index, const struct stream_message *m
                         bool is_bare)
 {
     const char *id = stream_message_header(message, COPY_ID);
+    uint64_t at_ms = (uint64_t)(message->at_ns / NS_PER_MS);
     if (index->count == 0 || (index->head_count == 0 && !link_entries(index))) {
         return;
     }
-    if (is_bare && (id == NULL ? is_in_span(index, (uint64_t)(message->at_ns / NS_PER_MS))
-                               : copied_seq(index->options.old_tail, id) != 0)) {
+    if (id == NULL && index->options.keeps_newest &&
+        find_subject(index, message->subject)->hash == 0) {
+        return;
+    }
+    if (is_bare &&
+        (id == NULL ? is_in_span(index, at_ms) : copied_seq(index->options.old_tail, id) != 0)) {
         index->again_first = index->again_first == 0 ? message->seq : index->again_first;
         index->again_last = message->seq;
+        index->again_ms = at_ms > index->again_ms ? at_ms : index->again_ms;
         return;
     }
     size_t found = id == NULL && is_bare ? 0 : match(index, message, id);
@@ -466,6 +499,29 @@ bool copy_index_again(struct copy_index *index, uint64_t *first, uint64_t *last)
     index->again_first = 0;
     index->again_last = 0;
     return *first != 0;
+}
+
+bool copy_index_unread(const struct copy_index *index, uint64_t *first, uint64_t *last)
+{
+    *first = 0;
+    for (size_t i = 0; i < index->count; i++) {
+        const struct entry *entry = &index->entries[i];
+        if (entry->is_unread && (entry->is_large || entry->at_ms <= index->again_ms + NEAR_MS)) {
+            *last = index->first_seq + entry->offset;
+            *first = *first == 0 ? *last : *first;
+        }
+    }
+    return *first != 0;
+}
+
+void copy_index_supply(struct copy_index *index, const struct stream_message *message)
+{
+    struct entry *entry = entry_of(index, message->seq);
+    if (entry != NULL && entry->is_unread) {
+        make_key(message, NULL, entry->key);
+        entry->is_unread = 0;
+        index->head_count = 0;
+    }
 }
 
 /* ---- results ---- */
@@ -487,15 +543,27 @@ static enum copy_fate fate_of(const struct copy_index *index, size_t at)
     return COPY_MISSING;
 }
 
+static void count_fate(struct copy_counts *counts, enum copy_fate fate)
+{
+    counts->all++;
+    counts->missing += fate == COPY_MISSING ? 1 : 0;
+    counts->there += fate == COPY_THERE ? 1 : 0;
+    counts->old += fate == COPY_OLD ? 1 : 0;
+    counts->expired += fate == COPY_EXPIRED ? 1 : 0;
+}
+
 void copy_index_count(const struct copy_index *index, struct copy_counts *out)
 {
-    *out = (struct copy_counts){.all = index->count};
+    *out = (struct copy_counts){0};
     for (size_t i = 0; i < index->count; i++) {
-        enum copy_fate fate = fate_of(index, i);
-        out->missing += fate == COPY_MISSING ? 1 : 0;
-        out->there += fate == COPY_THERE ? 1 : 0;
-        out->old += fate == COPY_OLD ? 1 : 0;
-        out->expired += fate == COPY_EXPIRED ? 1 : 0;
+        count_fate(out, fate_of(index, i));
+    }
+}
+
+void copy_index_count_labels(const struct copy_index *index, struct copy_counts *out)
+{
+    for (size_t i = 0; i < index->count; i++) {
+        count_fate(&out[index->entries[i].label], fate_of(index, i));
     }
 }
 

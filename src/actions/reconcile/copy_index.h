@@ -21,6 +21,8 @@ enum copy_fate {
     COPY_EXPIRED,
 };
 
+#define COPY_LABELS 2048
+
 struct copy_index;
 
 struct copy_index_options {
@@ -30,25 +32,34 @@ struct copy_index_options {
     size_t expected;      /* a size hint, in messages */
     uint64_t successor_seq; /* the last sequence that was replicated to the successor */
     bool keeps_newest;      /* the successor is a KV bucket */
-    size_t most_bytes;      /* the successor's limit for payload and headers; 0 if none */
-};                          /* origin and old_tail are borrowed, and may be NULL */
+    uint64_t history;       /* with keeps_newest: the messages that it keeps per subject; 0 all */
+    /* From this sequence on, the successor's messages are younger than all indexed ones, whatever the
+     * regions' clocks say; 0 if unknown. */
+    uint64_t live_seq;
+    size_t most_bytes; /* the successor's limit for payload and headers; 0 if none */
+};                     /* origin and old_tail are borrowed, and may be NULL */
 
 /* NULL: no memory. */
 struct copy_index *copy_index_new(const struct copy_index_options *options);
 void copy_index_free(struct copy_index *index);
 
-/* Add the fenced stream's next message. ST_NO_MEMORY, or ST_FULL beyond 2^32 sequences. */
+/* Add the fenced stream's next message. Its body is NULL if only the payload's length was read.
+ * ST_NO_MEMORY, or ST_FULL beyond 2^32 sequences. */
 enum fs_status copy_index_add(struct copy_index *index, const struct stream_message *message,
                               struct err *err);
 
 /* What else is known of a message. */
 struct copy_mark {
     uint64_t origin_seq; /* with options.origin: its sequence there; 0 if unknown */
+    uint16_t label;      /* the caller's; below COPY_LABELS */
     bool is_expired;
     bool is_there; /* the record of the tail says so */
 };
 /* Mark the message that was added last. */
 void copy_index_mark(struct copy_index *index, const struct copy_mark *mark);
+
+/* After the last message was added: supersede those that the successor's history would not keep. */
+void copy_index_trim(struct copy_index *index);
 
 /* The stream and, in *seq, the sequence that the copy of message *seq is named after. */
 const char *copy_index_name(const struct copy_index *index, uint64_t *seq);
@@ -63,10 +74,18 @@ void copy_index_compare(struct copy_index *index, const struct stream_message *m
 /* Return and clear the successor's range that must be reread with payloads; false if none. */
 bool copy_index_again(struct copy_index *index, uint64_t *first, uint64_t *last);
 
+/* The fenced stream's range whose payloads that rereading needs, and that lacks them; false if none. */
+bool copy_index_unread(const struct copy_index *index, uint64_t *first, uint64_t *last);
+/* Supply the payload of a message that was added without it. Any other message is ignored. */
+void copy_index_supply(struct copy_index *index, const struct stream_message *message);
+
 struct copy_counts {
     uint64_t all, missing, there, old, expired;
 };
 void copy_index_count(const struct copy_index *index, struct copy_counts *out);
+
+/* The same for each label. out has COPY_LABELS members, which start as zero. */
+void copy_index_count_labels(const struct copy_index *index, struct copy_counts *out);
 
 /* The first missing sequence at or after seq; 0 if none. */
 uint64_t copy_index_next(const struct copy_index *index, uint64_t seq);

@@ -66,6 +66,22 @@ uint64_t copy_size(const struct stream_message *message)
                : message->length;
 }
 
+/* The server appends the size to the headers, which may have one already. */
+struct stream_message copy_without_payload(const struct stream_message *message)
+{
+    struct stream_message stored = *message;
+    const char *name = NULL, *value = NULL;
+    uint64_t size = 0;
+    for (size_t at = 0; stream_message_next(message, &at, &name, &value);) {
+        if (message->length == 0 && strcasecmp(name, "Nats-Msg-Size") == 0 &&
+            number_parse_u64(value, strlen(value), &size)) {
+            stored.length = (size_t)size;
+            stored.body = size > 0 ? NULL : "";
+        }
+    }
+    return stored;
+}
+
 void copy_put_header(struct strbuf *out, const char *name, const char *value)
 {
     strbuf_put_bytes(out, name, strlen(name) + 1);

@@ -22,6 +22,9 @@ bool copy_has_room(const struct stream_message *message, const char *stream, siz
 /* The payload's size, also for a message that was read without its payload. */
 uint64_t copy_size(const struct stream_message *message);
 
+/* A message that was read without its payload, as it is stored but with a NULL body. */
+struct stream_message copy_without_payload(const struct stream_message *message);
+
 /* Append the copy's headers, each as "name\0value\0": the original's, without its storage
  * directives, and an id. With is_renamed, a "recon:" id replaces the original's. */
 void copy_put_headers(const struct stream_message *message, const char *stream, size_t most_bytes,

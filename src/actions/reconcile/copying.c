@@ -3,7 +3,7 @@
  *
  * How:   index the fenced stream's messages after the last replicated one, then compare the
  *        successor's messages from that point with the index. A later comparison reads only new
- *        messages.
+ *        messages, and none once nothing is missing. Payloads are read only where ids do not decide.
  * Rules: a successor that is a bucket (bucket.h) is read from its start, so that an old value never
  *        overwrites a newer one. With "workqueue" or "interest" retention a stream's history is
  *        unknown, so it is refused unless the options allow it. After a power loss, a region may
@@ -56,7 +56,6 @@ struct copying *copying_new(const struct copying_options *options)
         strbuf_init(&copying->own_config, alloc_heap());
         strbuf_init(&copying->consumers, alloc_heap());
         strbuf_init(&copying->refused_folders, alloc_heap());
-        copying->reported_ns = clock_mono_ns();
     }
     return copying;
 }
@@ -110,6 +109,7 @@ void copying_report_progress(struct copying *copying, const char *what, uint64_t
 {
     char text[ERR_TEXT_BYTES], first[NUMBER_TEXT_BYTES], second[NUMBER_TEXT_BYTES];
     int64_t now_ns = clock_mono_ns();
+    copying->reported_ns = done <= 1 ? now_ns : copying->reported_ns;
     if (copying->options.on_status == NULL || now_ns - copying->reported_ns < NS_PER_S) {
         return;
     }
@@ -253,6 +253,23 @@ struct scan {
     bool is_own;
 };
 
+/* About how much a range holds, by the stream's average message. */
+static uint64_t estimate_bytes(const struct stream_state *state, uint64_t first, uint64_t last)
+{
+    uint64_t count = last >= first ? last - first + 1 : 0;
+    return count < state->messages ? state->bytes / state->messages * count : state->bytes;
+}
+
+struct stream_range copying_own_range(const struct copying *copying, uint64_t first, uint64_t last)
+{
+    return (struct stream_range){.region = copying->read_region,
+                                 .stream = copying->options.stream,
+                                 .first = first,
+                                 .last = last,
+                                 .bytes = estimate_bytes(&copying->state, first, last),
+                                 .is_queue = copying->is_queue};
+}
+
 static enum fs_status scan_range(struct copying *copying, const struct scan *scan, struct err *err)
 {
     struct copy_reader reader;
@@ -262,7 +279,7 @@ static enum fs_status scan_range(struct copying *copying, const struct scan *sca
         return ST_OK;
     }
     enum fs_status status = copy_reader_open(&reader, copying, range, scan->is_own, err);
-    while (status == ST_OK) {
+    for (uint64_t first = 0; status == ST_OK;) {
         status = copying_is_stopping(copying)
                      ? err_set(err, ST_REFUSED, "stopped during the comparison")
                      : copy_reader_next(&reader, &message, err);
@@ -272,8 +289,12 @@ static enum fs_status scan_range(struct copying *copying, const struct scan *sca
         status = scan->take(copying, &message, range->is_bare, err);
         *scan->read = status == ST_OK ? message.seq : *scan->read;
         copying->read++;
-        copying_report_progress(copying, scan->what, message.seq - range->first + 1,
-                                range->last - range->first + 1);
+        if (copying->options.read != NULL) {
+            atomic_fetch_add(copying->options.read, 1);
+        }
+        first = first == 0 ? message.seq : first;
+        copying_report_progress(copying, scan->what, message.seq - first + 1,
+                                range->last >= first ? range->last - first + 1 : 0);
     }
     copy_reader_close(&reader);
     *scan->read = status == ST_END && *scan->read < range->last ? range->last : *scan->read;
@@ -302,6 +323,7 @@ static enum fs_status add_own(struct copying *copying, const struct stream_messa
     copying->newest_ns = message->at_ns > copying->newest_ns ? message->at_ns : copying->newest_ns;
     const struct copy_mark mark = {
         .origin_seq = seq,
+        .label = options->label != NULL ? options->label(options->context, message->subject) : 0,
         .is_expired = is_expired(copying, message),
         .is_there = is_recorded || (is_trusted && tail_record_covers(&copying->record, seq))};
     enum fs_status status = copying_identify(copying, dated, err);
@@ -321,10 +343,11 @@ static bool is_sourced(const struct copying *copying, const struct stream_messag
                 : copy_is_sourced(message));
 }
 
-static enum fs_status take_own(struct copying *copying, const struct stream_message *message,
+static enum fs_status take_own(struct copying *copying, const struct stream_message *read,
                                bool is_bare, struct err *err)
 {
-    (void)is_bare;
+    const struct stream_message stored = is_bare ? copy_without_payload(read) : *read;
+    const struct stream_message *message = &stored;
     if (copying->after_ns != 0 && message->at_ns <= copying->after_ns) {
         return ST_OK;
     }
@@ -368,10 +391,19 @@ static enum fs_status take_successors(struct copying *copying, const struct stre
     return ST_OK;
 }
 
+static enum fs_status take_payload(struct copying *copying, const struct stream_message *message,
+                                   bool is_bare, struct err *err)
+{
+    (void)is_bare;
+    (void)err;
+    copy_index_supply(copying->index, message);
+    return ST_OK;
+}
+
 /* Messages without an id are compared by their payloads, too. */
 static enum fs_status compare_again(struct copying *copying, struct err *err)
 {
-    uint64_t read = 0;
+    uint64_t read = 0, first = 0, last = 0;
     struct scan scan = {.range = {.region = copying->options.successor_region,
                                   .stream = copying->options.successor},
                         .what = "messages without an id compared",
@@ -380,7 +412,17 @@ static enum fs_status compare_again(struct copying *copying, struct err *err)
     if (!copy_index_again(copying->index, &scan.range.first, &scan.range.last)) {
         return ST_OK;
     }
-    enum fs_status status = scan_range(copying, &scan, err);
+    scan.range.bytes = estimate_bytes(&copying->successor_state, scan.range.first, scan.range.last);
+    enum fs_status status = ST_OK;
+    if (copy_index_unread(copying->index, &first, &last)) {
+        const struct scan own = {.range = copying_own_range(copying, first, last),
+                                 .what = "messages without an id read",
+                                 .take = take_payload,
+                                 .read = &read,
+                                 .is_own = true};
+        status = scan_range(copying, &own, err);
+    }
+    status = status == ST_OK ? scan_range(copying, &scan, err) : status;
     if (status != ST_OK) { /* the index is half matched, so start over */
         copying_forget(copying);
     }
@@ -438,6 +480,29 @@ static enum fs_status read_replicated(struct copying *copying, struct err *err)
     return status;
 }
 
+/* Choose the message of the fenced stream from which it is read. */
+static void find_start(struct copying *copying, const struct stream_info *own,
+                       const struct stream_info *successors)
+{
+    const struct copying_options *options = &copying->options;
+    copying->filter = (struct tail_filter){.api = options->api,
+                                           .tail = options->stream,
+                                           .tail_region = copying->read_region,
+                                           .stream = options->successor,
+                                           .region = options->successor_region,
+                                           .created_ns = successors->created_ns,
+                                           .last_seq = successors->state.last_seq,
+                                           .keeps_newest = successors->keeps_newest,
+                                           .after_seq = options->successor_seq};
+    if (options->is_tail_mirror) {
+        uint64_t start = tail_filter_start(&copying->filter, &own->state);
+        copying->replicated_seq = start > 0 ? start - 1 : 0;
+    } else {
+        copying->replicated_seq = copying->after_ns == 0 ? options->successor_seq : 0;
+    }
+    copying->stream_read = copying->replicated_seq;
+}
+
 static enum fs_status begin(struct copying *copying, const struct stream_info *own,
                             const struct stream_info *successors, struct err *err)
 {
@@ -455,21 +520,13 @@ static enum fs_status begin(struct copying *copying, const struct stream_info *o
     copying->most_bytes = bulk_payload(options->api, options->successor_region);
     copying->by_server = copying->mirrored_last = 0;
     copying->max_age_ns = (int64_t)json_u64(json_span_buf(&copying->config), "max_age");
-    copying->replicated_seq =
-        copying->after_ns == 0 && !options->is_tail_mirror ? options->successor_seq : 0;
+    copying->is_compared = false;
     copying->has_sources =
         copying_is_of_deleted(copying) ? successors->has_sources : own->has_sources;
     copying->is_queue = !own->keeps_all;
     copying->is_successor_queue = !successors->keeps_all;
     copying->is_full = options->is_tail_mirror && own->is_full;
-    copying->filter = (struct tail_filter){.api = options->api,
-                                           .stream = options->successor,
-                                           .region = options->successor_region,
-                                           .created_ns = successors->created_ns,
-                                           .last_seq = successors->state.last_seq,
-                                           .keeps_newest = successors->keeps_newest,
-                                           .after_seq = options->successor_seq};
-    copying->stream_read = copying->replicated_seq;
+    find_start(copying, own, successors);
     copying->successor_read = successors->keeps_newest ? 0 : options->successor_seq;
     copying->index = copy_index_new(&(struct copy_index_options){
         .stream = options->stream,
@@ -478,6 +535,10 @@ static enum fs_status begin(struct copying *copying, const struct stream_info *o
         .expected = tail_length < own->state.messages ? tail_length : own->state.messages,
         .successor_seq = options->successor_seq,
         .keeps_newest = successors->keeps_newest,
+        .history = successors->keeps_all
+                       ? json_u64(json_span_buf(&copying->config), "max_msgs_per_subject")
+                       : 0,
+        .live_seq = own->is_fenced ? successors->state.last_seq + 1 : 0,
         .most_bytes = copying->most_bytes});
     copying->replayed = replayed_new();
     if (copying->index == NULL || copying->replayed == NULL) {
@@ -490,16 +551,12 @@ static enum fs_status begin(struct copying *copying, const struct stream_info *o
 }
 
 /* Read what both streams have gained since the last comparison. */
-static enum fs_status read_new(struct copying *copying, uint64_t successor_last, struct err *err)
+static enum fs_status read_new(struct copying *copying, struct err *err)
 {
     const struct copying_options *options = &copying->options;
-    const struct scan stream = {
-        .range = {.region = copying->read_region,
-                  .stream = options->stream,
-                  .first = copying->stream_read + 1,
-                  .last = copying->state.messages > 0 ? copying->state.last_seq : 0,
-                  .is_queue = copying->is_queue,
-                  .after_ns = copying->after_ns},
+    struct scan stream = {
+        .range = copying_own_range(copying, copying->stream_read + 1,
+                                   copying->state.messages > 0 ? copying->state.last_seq : 0),
         .what = "messages read",
         .take = take_own,
         .read = &copying->stream_read,
@@ -507,19 +564,28 @@ static enum fs_status read_new(struct copying *copying, uint64_t successor_last,
     const struct scan successor = {.range = {.region = options->successor_region,
                                              .stream = options->successor,
                                              .first = copying->successor_read + 1,
-                                             .last = successor_last,
+                                             .last = copying->successor_state.last_seq,
                                              .catches_up = copying->filter.keeps_newest,
                                              .is_bare = true},
                                    .what = "messages compared",
                                    .take = take_successors,
                                    .read = &copying->successor_read};
     struct copy_counts counts;
+    stream.range.after_ns = copying->after_ns;
+    stream.range.is_bare =
+        options->imports == NULL && !copying->is_queue && stream.range.bytes > STREAM_SMALL_BYTES;
     enum fs_status status = scan_range(copying, &stream, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    copy_index_trim(copying->index);
     copy_index_count(copying->index, &counts);
-    status = status == ST_OK && counts.all > 0 && !copying->is_successor_queue
-                 ? scan_range(copying, &successor, err)
-                 : status;
-    return status == ST_OK ? compare_again(copying, err) : status;
+    if ((copying->is_compared ? counts.missing : counts.all) > 0 && !copying->is_successor_queue) {
+        status = scan_range(copying, &successor, err);
+    }
+    status = status == ST_OK ? compare_again(copying, err) : status;
+    copying->is_compared = copying->is_compared || status == ST_OK;
+    return status;
 }
 
 enum fs_status copying_compare(struct copying *copying, struct err *err)
@@ -560,7 +626,8 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
     }
     copying->state = own.state;
     copying->is_fenced = own.is_fenced;
-    return read_new(copying, successors.state.last_seq, err);
+    copying->successor_state = successors.state;
+    return read_new(copying, err);
 }
 
 void copying_forget(struct copying *copying)
@@ -571,7 +638,7 @@ void copying_forget(struct copying *copying)
     copying->replayed = NULL;
 }
 
-enum fs_status copying_walk(struct copying *copying, bool is_bare,
+enum fs_status copying_walk(struct copying *copying,
                             enum fs_status (*take)(void *context,
                                                    const struct stream_message *message,
                                                    enum copy_fate fate, struct err *err),
@@ -579,13 +646,9 @@ enum fs_status copying_walk(struct copying *copying, bool is_bare,
 {
     struct copy_reader reader;
     struct stream_message message;
-    const struct stream_range range = {.region = copying->read_region,
-                                       .stream = copying->options.stream,
-                                       .first = copying->replicated_seq + 1,
-                                       .last = copying->stream_read,
-                                       .after_ns = copying->after_ns,
-                                       .is_queue = copying->is_queue,
-                                       .is_bare = is_bare};
+    struct stream_range range =
+        copying_own_range(copying, copying->replicated_seq + 1, copying->stream_read);
+    range.after_ns = copying->after_ns;
     enum fs_status status = copy_reader_open(&reader, copying, &range, true, err);
     while (status == ST_OK) {
         status = copy_reader_next(&reader, &message, err);
@@ -595,6 +658,11 @@ enum fs_status copying_walk(struct copying *copying, bool is_bare,
     }
     copy_reader_close(&reader);
     return status == ST_END ? ST_OK : status;
+}
+
+void copying_count_labels(const struct copying *copying, struct copy_counts *out)
+{
+    copy_index_count_labels(copying->index, out);
 }
 
 void copying_state(const struct copying *copying, struct copying_state *out)

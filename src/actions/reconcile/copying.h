@@ -40,14 +40,17 @@ struct copying_options {
     bool is_across_domains;
     const atomic_bool *is_stopping; /* set: stop between two messages; NULL never */
     void (*on_status)(void *context, const char *text); /* progress, each second; may be NULL */
+    /* Returns the label under which copying_count_labels() counts a message; may be NULL. */
+    uint16_t (*label)(void *context, const char *subject);
     void *context;
+    atomic_uint_fast64_t *read; /* counts the messages read, for another thread; may be NULL */
 };
 
 struct copying;
 
 /* The options' strings are borrowed, except region and recorded_in. NULL without memory. */
 struct copying *copying_new(const struct copying_options *options);
-/* For a COPY step's streams. Of rest, only api, assumed, is_stopping, on_status and context are used. */
+/* For a COPY step's streams. Of rest, only api, assumed and the members from is_stopping on are used. */
 struct copying *copying_for_step(const struct plan_step *step, const struct copying_options *rest);
 void copying_free(struct copying *copying); /* NULL is fine */
 
@@ -64,7 +67,7 @@ void copying_forget(struct copying *copying);
 
 /* Call take for each message of the tail that a server did not generate, with its result from
  * copying_compare(). Stops at the first error of take, and returns it. */
-enum fs_status copying_walk(struct copying *copying, bool is_bare,
+enum fs_status copying_walk(struct copying *copying,
                             enum fs_status (*take)(void *context,
                                                    const struct stream_message *message,
                                                    enum copy_fate fate, struct err *err),
@@ -90,6 +93,8 @@ struct copying_state {
     bool is_progress_stale;         /* the fenced stream has to be given `progress` */
 };
 void copying_state(const struct copying *copying, struct copying_state *out);
+/* After a comparison: as copy_index_count_labels(). */
+void copying_count_labels(const struct copying *copying, struct copy_counts *out);
 
 /*
  * Copy the messages that copying_compare() found missing, in order.

@@ -24,7 +24,7 @@ struct copying {
     const char *read_region;   /* whose connection reads the fenced stream */
     struct copy_index *index;  /* NULL before the first comparison */
     struct replayed *replayed; /* has the same lifetime as the index */
-    struct stream_state state;
+    struct stream_state state, successor_state;
     uint64_t replicated_seq; /* messages up to this sequence were replicated */
     int64_t after_ns;        /* if not 0, this time marks the replicated ones instead */
     uint64_t stream_read, successor_read; /* the last sequences that were read */
@@ -32,6 +32,7 @@ struct copying {
     int64_t reported_ns;
     size_t most_bytes; /* the max_payload of the successor's servers */
     bool is_fenced;
+    bool is_compared; /* the index has been compared with the successor once */
     bool is_refused_by_config;
     bool is_queue; /* the fenced stream deletes consumed messages, so no consumer may read it */
     bool is_successor_queue;   /* the successor deletes consumed messages */
@@ -63,6 +64,9 @@ enum fs_status copy_reader_next(struct copy_reader *reader, struct stream_messag
                                 struct err *err);
 void copy_reader_close(struct copy_reader *reader);
 
+/* The messages from first to last of the fenced stream, with their payloads. */
+struct stream_range copying_own_range(const struct copying *copying, uint64_t first, uint64_t last);
+
 /* True if the fenced stream was deleted, and its messages come from a tail mirror or from files. */
 bool copying_is_of_deleted(const struct copying *copying);
 
@@ -88,7 +92,7 @@ void copying_account(const struct copying *copying, struct copying_state *out);
 /* Across domains, before the first comparison: find the boundary, and a fenced queue's consumers. */
 enum fs_status copying_begin_across(struct copying *copying, bool is_queue, struct err *err);
 
-/* Report progress, at most once a second. */
+/* Report progress, at most once a second, and not in the first second after a `done` of 1. */
 void copying_report_progress(struct copying *copying, const char *what, uint64_t done,
                              uint64_t all);
 bool copying_is_stopping(const struct copying *copying);

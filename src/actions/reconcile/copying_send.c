@@ -7,9 +7,10 @@
  * How:   one journal intent covers up to BATCH_MOST messages, and permit and lock are checked for
  *        each intent. Acks are matched by number. The first message is sent alone, to verify which
  *        stream stores it.
- * Rules: an error reply ends the copy, except that a message overtaken by a newer one is left to
- *        the next comparison. In a bucket, each message names its subject's expected last sequence,
- *        and waits for the ack of an earlier message on that subject.
+ * Rules: an error reply ends the copy, except for a message that another one has overtaken. In a
+ *        bucket, each message names its subject's expected last sequence, and waits for the ack of
+ *        an earlier message on that subject. If the subject has changed, its last message is
+ *        compared at once: no reader is sure to see a key that a client keeps replacing.
  * See:   copying.h; docs/OPERATIONS.md "Reconcile"
  */
 #include <inttypes.h>
@@ -20,6 +21,7 @@
 
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
+#include "actions/streams/stored_message.h"
 #include "copy_message.h"
 #include "copying_impl.h"
 #include "farshore/actions/lock.h"
@@ -29,8 +31,9 @@
 #include "farshore/core/json_out.h"
 #include "subject_route.h"
 
-#define IN_FLIGHT_MOST 1024
-#define IN_FLIGHT_BYTES ((size_t)1 << 20) /* in total; a single message may be larger */
+#define IN_FLIGHT_MOST 2048
+#define IN_FLIGHT_BYTES ((size_t)2 << 20) /* a single message may be larger */
+#define FULL_WINDOWS 2                    /* more senders than this divide so many windows */
 #define BATCH_MOST 10000                  /* messages of one intent */
 #define ANSWER_NS (5 * NS_PER_S)
 #define OPTIONAL_BYTES 1024 /* room for the headers that a copy can do without */
@@ -44,7 +47,9 @@
 struct flight {
     uint64_t number, seq;
     size_t bytes;
+    char *key; /* in a bucket: the subject */
     bool is_out;
+    bool is_overtaken; /* the reply is the key's last message */
 };
 
 struct sender {
@@ -53,6 +58,7 @@ struct sender {
     struct bulk *writer;
     struct copy_reader reader;
     struct strbuf subject, headers, original; /* of the message that is being sent */
+    bool is_verified;                         /* the successor has replied */
     bool has_transform, allows_ttl, stops_republish;
     struct flight flights[IN_FLIGHT_MOST];
     uint64_t number, oldest; /* the next number, and the oldest that may be unacknowledged */
@@ -71,6 +77,16 @@ static bool is_refused_by_config(const struct copying *copying, const struct api
            (is_full && !copying->is_successor_queue);
 }
 
+/* A key that has no message by now is left to the next comparison. */
+static void take_last_value(struct sender *sender, const struct nats_event *part)
+{
+    struct stream_message last;
+    if (stored_message_decode(json_span(part->bytes, part->length), &sender->original, &last)) {
+        copy_index_compare(sender->copying->index, &last, false);
+    }
+}
+
+/* ST_AGAIN: the message's key has changed since the comparison. */
 static enum fs_status handle_ack(struct sender *sender, const struct nats_event *part, uint64_t seq,
                                  struct err *err)
 {
@@ -84,11 +100,13 @@ static enum fs_status handle_ack(struct sender *sender, const struct nats_event 
     }
     struct json_span ack = json_span(part->bytes, part->length);
     api_parse_reply(&reply, part->bytes, part->length);
+    sender->is_verified = sender->is_verified || json_is_text(ack, "stream", successor);
     if (reply.outcome != OUTCOME_OK) {
-        bool is_for_later =
-            reply.code == OVERTAKEN || reply.code == OVERTAKEN_TOO || reply.code == IN_PROCESS;
         copying->is_refused_by_config = is_refused_by_config(copying, &reply);
-        return is_for_later
+        if (reply.code == OVERTAKEN || reply.code == OVERTAKEN_TOO) {
+            return ST_AGAIN;
+        }
+        return reply.code == IN_PROCESS
                    ? ST_OK
                    : err_set(err, ST_REFUSED, "message %" PRIu64 ": %.350s", seq, reply.text);
     }
@@ -114,7 +132,31 @@ static enum fs_status handle_ack(struct sender *sender, const struct nats_event 
     return ST_OK;
 }
 
-/* Wait for one ack. */
+static enum fs_status take_reply(struct sender *sender, struct flight *flight,
+                                 const struct nats_event *part, struct err *err)
+{
+    enum fs_status status = ST_OK;
+    if (flight->is_overtaken) {
+        take_last_value(sender, part);
+    } else {
+        status = handle_ack(sender, part, flight->seq, err);
+    }
+    if (status == ST_AGAIN && flight->key != NULL) {
+        status = bulk_get_last(sender->writer, sender->copying->options.successor, flight->key,
+                               flight->number, err);
+        flight->is_overtaken = true;
+        if (status == ST_OK) {
+            return ST_OK;
+        }
+    }
+    sender->out--;
+    sender->bytes -= flight->bytes;
+    free(flight->key);
+    *flight = (struct flight){0};
+    return status == ST_AGAIN ? ST_OK : status;
+}
+
+/* Wait for one reply. */
 static enum fs_status take_answer(struct sender *sender, struct err *err)
 {
     struct nats_event *part = NULL;
@@ -124,10 +166,7 @@ static enum fs_status take_answer(struct sender *sender, struct err *err)
     }
     struct flight *flight = &sender->flights[part->number % IN_FLIGHT_MOST];
     if (flight->is_out && flight->number == part->number) { /* otherwise it is a repeated ack */
-        flight->is_out = false;
-        sender->out--;
-        sender->bytes -= flight->bytes;
-        status = handle_ack(sender, part, flight->seq, err);
+        status = take_reply(sender, flight, part, err);
     }
     free(part);
     while (sender->oldest < sender->number &&
@@ -142,6 +181,9 @@ static enum fs_status take_answer(struct sender *sender, struct err *err)
 
 static bool has_subject_in_flight(const struct sender *sender, uint64_t seq)
 {
+    if (!copy_index_is_kin(sender->copying->index, seq, seq)) {
+        return false; /* not a bucket */
+    }
     for (uint64_t i = sender->oldest; i < sender->number; i++) {
         const struct flight *flight = &sender->flights[i % IN_FLIGHT_MOST];
         if (flight->is_out && copy_index_is_kin(sender->copying->index, flight->seq, seq)) {
@@ -154,10 +196,13 @@ static bool has_subject_in_flight(const struct sender *sender, uint64_t seq)
 /* True if the message may be sent now, given those in flight. */
 static bool has_room(const struct sender *sender, uint64_t seq, size_t bytes)
 {
-    size_t most = sender->copied == 0 ? 1 : IN_FLIGHT_MOST;
+    size_t senders = bulk_peers(sender->writer);
+    size_t parts = senders > FULL_WINDOWS ? senders : FULL_WINDOWS;
+    size_t most = sender->is_verified ? IN_FLIGHT_MOST / parts * FULL_WINDOWS : 1;
     return sender->out == 0 ||
            (sender->out < most && sender->number - sender->oldest < IN_FLIGHT_MOST &&
-            sender->bytes + bytes <= IN_FLIGHT_BYTES && !has_subject_in_flight(sender, seq));
+            sender->bytes + bytes <= IN_FLIGHT_BYTES / parts * FULL_WINDOWS &&
+            !has_subject_in_flight(sender, seq));
 }
 
 /*
@@ -268,26 +313,34 @@ static enum fs_status publish(struct sender *sender, const struct stream_message
     while (status == ST_OK && !has_room(sender, message->seq, message->length)) {
         status = take_answer(sender, err);
     }
+    /* A reply may have shown a newer value, whose sequence the copy would now expect. */
+    if (status != ST_OK || copy_index_fate(copying->index, message->seq) != COPY_MISSING) {
+        return status;
+    }
     const char *subject = NULL;
-    status = status == ST_OK ? find_subject(sender, message, &subject, err) : status;
+    bool is_keyed = copy_index_is_kin(copying->index, message->seq, message->seq);
+    status = find_subject(sender, message, &subject, err);
     status = status == ST_OK ? put_headers(sender, message, err) : status;
     if (status != ST_OK) {
         return status;
     }
     number_print_u64(newest, copy_index_newest(copying->index, message->seq));
     const struct nats_header follows = {"Nats-Expected-Last-Subject-Sequence", newest};
-    const struct nats_outgoing outgoing = {
-        .subject = subject,
-        .body = message->body,
-        .body_bytes = message->length,
-        .headers = &follows,
-        .header_count = copy_index_is_kin(copying->index, message->seq, message->seq) ? 1 : 0,
-        .packed = sender->headers.text,
-        .packed_bytes = sender->headers.length};
+    const struct nats_outgoing outgoing = {.subject = subject,
+                                           .body = message->body,
+                                           .body_bytes = message->length,
+                                           .headers = &follows,
+                                           .header_count = is_keyed ? 1 : 0,
+                                           .packed = sender->headers.text,
+                                           .packed_bytes = sender->headers.length};
     status = bulk_publish(sender->writer, &outgoing, sender->number, err);
     if (status == ST_OK) {
         sender->flights[sender->number % IN_FLIGHT_MOST] =
-            (struct flight){sender->number, message->seq, message->length, true};
+            (struct flight){.number = sender->number,
+                            .seq = message->seq,
+                            .bytes = message->length,
+                            .key = is_keyed ? strdup(message->subject) : NULL,
+                            .is_out = true};
         sender->number++;
         sender->out++;
         sender->bytes += message->length;
@@ -386,6 +439,19 @@ static enum fs_status change(struct sender *sender, uint64_t first, struct err *
     return is_done ? status : err_set(err, status, "%s", reported.text);
 }
 
+static void free_sender(struct sender *sender)
+{
+    copy_reader_close(&sender->reader);
+    bulk_close(sender->writer);
+    for (size_t i = 0; i < IN_FLIGHT_MOST; i++) {
+        free(sender->flights[i].key);
+    }
+    strbuf_destroy(&sender->subject);
+    strbuf_destroy(&sender->original);
+    strbuf_destroy(&sender->headers);
+    free(sender);
+}
+
 enum fs_status copying_send(struct copying *copying, const struct api_right *right, struct err *err)
 {
     const struct copying_options *options = &copying->options;
@@ -405,11 +471,7 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     if (sender == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    const struct stream_range range = {.region = copying->read_region,
-                                       .stream = options->stream,
-                                       .first = first,
-                                       .last = copying->stream_read,
-                                       .is_queue = copying->is_queue};
+    const struct stream_range range = copying_own_range(copying, first, copying->stream_read);
     sender->copying = copying;
     sender->right = right;
     sender->all = counts.missing;
@@ -428,11 +490,6 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
         status = change(sender, first, err);
         first = copy_index_next(copying->index, first);
     }
-    copy_reader_close(&sender->reader);
-    bulk_close(sender->writer);
-    strbuf_destroy(&sender->subject);
-    strbuf_destroy(&sender->original);
-    strbuf_destroy(&sender->headers);
-    free(sender);
+    free_sender(sender);
     return status == ST_END ? ST_OK : status;
 }

@@ -223,8 +223,7 @@ static enum fs_status save_folder(struct saver *saver, struct err *err)
                ",\"folder\":1,\"origin_created\":\"1970-01-01T00:00:01Z\",\"after_seq\":0,"
                "\"last_seq\":0,\"replicas\":0}\n");
     enum fs_status status = flush(saver, "head", err);
-    status =
-        status == ST_OK ? copying_walk(saver->copying, false, save_message, saver, err) : status;
+    status = status == ST_OK ? copying_walk(saver->copying, save_message, saver, err) : status;
     status = status == ST_OK ? flush(saver, "part", err) : status;
     strbuf_printf(&saver->text, "{\"end\":1,\"messages\":%" PRIu64 ",\"last_seq\":%" PRIu64 "}\n",
                   saver->messages, saver->last_seq);

@@ -1,34 +1,33 @@
 /*
  * tail.c - count or export the messages that a successor lacks, without copying them.
  *
- * How:   compare both streams as a copy does, then reread the fenced stream's tail, with each
- *        message's result known.
+ * How:   compare both streams as a copy does. An export then rereads the fenced stream's tail, with
+ *        each message's result known.
  * See:   copying.h; docs/OPERATIONS.md "Reconcile"
  */
 #include "farshore/actions/tail.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "copy_message.h"
 #include "copying.h"
 #include "farshore/base/hash.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/json_out.h"
 
 #define SLOTS (4 * PLAN_TAIL_SUBJECTS) /* hash table size; a power of two */
+#define WORKERS 32
 
-static struct copying *begin_copying(struct api *api, const struct plan_step *step,
-                                     const struct tail_record *assumed)
-{
-    const struct copying_options options = {.api = api_in_account(api, plan_step_key(step)),
-                                            .assumed = assumed};
-    return copying_for_step(step, &options);
-}
+_Static_assert(PLAN_TAIL_SUBJECTS < COPY_LABELS, "each row needs a label");
 
 struct counter {
     struct plan_tail *tail;
     uint16_t slots[SLOTS]; /* row + 1; 0 free */
+    struct copy_counts counts[COPY_LABELS];
 };
 
 static struct plan_tail_subject *find_row(struct counter *counter, const char *subject)
@@ -51,21 +50,14 @@ static struct plan_tail_subject *find_row(struct counter *counter, const char *s
     return &tail->subjects[tail->subject_count - 1];
 }
 
-static enum fs_status count_one(void *context, const struct stream_message *message,
-                                enum copy_fate fate, struct err *err)
+/* A message's label is its subject's row, or PLAN_TAIL_SUBJECTS without one. */
+static uint16_t label_subject(void *context, const char *raw)
 {
     struct counter *counter = context;
     char subject[1024];
-    (void)err;
-    (void)text_clean(subject, sizeof(subject), message->subject, strlen(message->subject));
-    struct plan_tail_subject *row = find_row(counter, subject);
-    if (row != NULL) {
-        row->messages++;
-        row->there += fate == COPY_THERE ? 1 : 0;
-    } else {
-        counter->tail->others++;
-    }
-    return ST_OK;
+    (void)text_clean(subject, sizeof(subject), raw, strlen(raw));
+    const struct plan_tail_subject *row = find_row(counter, subject);
+    return (uint16_t)(row != NULL ? row - counter->tail->subjects : PLAN_TAIL_SUBJECTS);
 }
 
 static int compare_rows(const void *a, const void *b)
@@ -73,6 +65,18 @@ static int compare_rows(const void *a, const void *b)
     const struct plan_tail_subject *first = a, *second = b;
     return first->messages != second->messages ? (first->messages > second->messages ? -1 : 1)
                                                : strcmp(first->subject, second->subject);
+}
+
+static void count_subjects(const struct copying *copying, struct counter *counter)
+{
+    struct plan_tail *tail = counter->tail;
+    copying_count_labels(copying, counter->counts);
+    for (size_t i = 0; i < tail->subject_count; i++) {
+        tail->subjects[i].messages = counter->counts[i].all;
+        tail->subjects[i].there = counter->counts[i].there;
+    }
+    tail->others = counter->counts[PLAN_TAIL_SUBJECTS].all;
+    qsort(tail->subjects, tail->subject_count, sizeof(*tail->subjects), compare_rows);
 }
 
 const char *tail_name(const struct plan_step *step)
@@ -89,12 +93,18 @@ static const char *source_of(const struct plan_step *step)
 
 /* *record is the one to assume, if is_assumed, and receives the one after the step. */
 static enum fs_status count_step(struct api *api, const struct plan_step *step, bool is_assumed,
-                                 struct tail_record *record, struct plan_tail *out)
+                                 struct tail_record *record, struct plan_tail *out,
+                                 struct tail_progress *progress)
 {
     struct err err = {0};
     struct copying_state state = {0};
-    struct copying *copying = begin_copying(api, step, is_assumed ? record : NULL);
     struct counter *counter = calloc(1, sizeof(*counter));
+    struct copying *copying = copying_for_step(
+        step, &(struct copying_options){.api = api_in_account(api, plan_step_key(step)),
+                                        .assumed = is_assumed ? record : NULL,
+                                        .label = label_subject,
+                                        .context = counter,
+                                        .read = &progress->read});
     *out = (struct plan_tail){.account = step->account,
                               .account_key = plan_step_key(step),
                               .stream = source_of(step),
@@ -104,11 +114,14 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
                               .successor = step->expect,
                               .name = tail_name(step)};
     out->subjects = calloc(PLAN_TAIL_SUBJECTS, sizeof(*out->subjects));
-    enum fs_status status = copying == NULL || counter == NULL || out->subjects == NULL
-                                ? err_set(&err, ST_NO_MEMORY, "out of memory")
-                                : copying_compare(copying, &err);
-    if (status == ST_OK && counter != NULL) {
+    enum fs_status status = ST_NO_MEMORY;
+    if (copying != NULL && counter != NULL && out->subjects != NULL) {
         counter->tail = out;
+        status = copying_compare(copying, &err);
+    } else {
+        (void)err_set(&err, status, "out of memory");
+    }
+    if (status == ST_OK) {
         copying_state(copying, &state);
         out->messages = state.counts.all;
         out->missing = state.counts.missing;
@@ -119,8 +132,10 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
         *record = state.goal;
         out->by_server = state.by_server;
         out->finished = state.finished;
-        status = copying_walk(copying, true, count_one, counter, &err);
-        qsort(out->subjects, out->subject_count, sizeof(*out->subjects), compare_rows);
+        count_subjects(copying, counter);
+    }
+    while (status != ST_OK && out->subject_count > 0) {
+        free(out->subjects[--out->subject_count].subject);
     }
     uint64_t unfetched = plan_import_unfetched(plan_step_value(step, PLAN_IMPORTS));
     if (unfetched > 0) {
@@ -136,23 +151,76 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
 
 enum fs_status tail_count(struct api *api, const struct plan_step *step, struct plan_tail *out)
 {
-    return count_step(api, step, false, &(struct tail_record){0}, out);
+    return count_step(api, step, false, &(struct tail_record){0}, out, &(struct tail_progress){0});
+}
+
+struct counting {
+    struct api *api;
+    const struct plan_step *steps;
+    size_t count;
+    struct plan_tail *out;
+    struct tail_progress *progress;
+    atomic_size_t next; /* the first chain that no thread has taken */
+};
+
+/* A chain is a stream's COPY steps, each of which assumes the record that the one before leaves. */
+static void *count_chains(void *context)
+{
+    struct counting *counting = context;
+    struct tail_record record = {0};
+    size_t taken = atomic_fetch_add(&counting->next, 1), chain = 0;
+    struct plan_tail *tail = counting->out;
+    bool is_assumed = false;
+    for (size_t i = 0; i < counting->count; i++) {
+        const struct plan_step *step = &counting->steps[i];
+        if (step->kind != DO_COPY) {
+            continue;
+        }
+        bool is_last = plan_step_value(step, PLAN_CONTINUED) == NULL;
+        if (chain == taken) {
+            is_assumed = count_step(counting->api, step, is_assumed, &record, tail,
+                                    counting->progress) == ST_OK &&
+                         !is_last;
+        }
+        if (chain == taken && is_last) {
+            atomic_fetch_add(&counting->progress->counted, 1);
+            taken = atomic_fetch_add(&counting->next, 1);
+        }
+        chain += is_last ? 1 : 0;
+        tail++;
+    }
+    return NULL;
 }
 
 size_t tail_count_all(struct api *api, const struct plan_step *steps, size_t count,
-                      struct plan_tail *out)
+                      struct plan_tail *out, struct tail_progress *progress)
 {
-    struct tail_record record = {0};
-    size_t counted = 0;
-    bool is_assumed = false;
+    struct counting counting = {api, steps, count, out, progress, 0};
+    pthread_t threads[WORKERS - 1]; /* the calling thread is a worker too */
+    size_t copies = 0, chains = 0, started = 0;
     for (size_t i = 0; i < count; i++) {
-        if (steps[i].kind == DO_COPY) {
-            struct plan_tail *tail = &out[counted++];
-            is_assumed = count_step(api, &steps[i], is_assumed, &record, tail) == ST_OK &&
-                         tail->is_continued;
-        }
+        copies += steps[i].kind == DO_COPY ? 1 : 0;
+        chains +=
+            steps[i].kind == DO_COPY && plan_step_value(&steps[i], PLAN_CONTINUED) == NULL ? 1 : 0;
     }
-    return counted;
+    atomic_store(&progress->streams, chains);
+    while (started + 1 < WORKERS && started + 1 < chains &&
+           thread_start(&threads[started], count_chains, &counting, NULL) == ST_OK) {
+        started++;
+    }
+    (void)count_chains(&counting);
+    while (started > 0) {
+        pthread_join(threads[--started], NULL);
+    }
+    return copies;
+}
+
+void tail_progress_print(const struct tail_progress *progress, char *out, size_t out_bytes)
+{
+    char read[NUMBER_TEXT_BYTES];
+    number_print_grouped(read, (int64_t)atomic_load(&progress->read));
+    (void)snprintf(out, out_bytes, "%zu of %zu streams done, %s messages read",
+                   atomic_load(&progress->counted), atomic_load(&progress->streams), read);
 }
 
 void tail_end(struct plan_tail *tail)
@@ -209,11 +277,12 @@ enum fs_status tail_export(struct api *api, const struct plan_step *step,
             "the servers' `farshore gate export` files with --import",
             step->expect);
     }
-    struct copying *copying = begin_copying(api, step, NULL);
+    struct copying *copying = copying_for_step(
+        step, &(struct copying_options){.api = api_in_account(api, plan_step_key(step))});
     strbuf_init(&exporter.line, alloc_heap());
     enum fs_status status = copying == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
                                             : copying_compare(copying, err);
-    status = status == ST_OK ? copying_walk(copying, false, export_one, &exporter, err) : status;
+    status = status == ST_OK ? copying_walk(copying, export_one, &exporter, err) : status;
     *count = exporter.count;
     strbuf_destroy(&exporter.line);
     copying_free(copying);

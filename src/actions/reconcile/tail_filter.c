@@ -14,6 +14,8 @@
 #include "actions/streams/stored_message.h"
 #include "farshore/base/number.h"
 
+#define SKIP_LEAST 500 /* messages; fewer are read sooner than two requests are answered */
+
 /* The sequence in Nats-Stream-Source ("ORDERS 4711 > >"); 0 if it is missing. */
 uint64_t tail_origin_seq(const struct stream_message *message)
 {
@@ -21,6 +23,60 @@ uint64_t tail_origin_seq(const struct stream_message *message)
     const char *number = value != NULL ? strchr(value, ' ') : NULL;
     uint64_t seq = 0;
     return number != NULL && number_parse_u64(number + 1, strcspn(number + 1, " "), &seq) ? seq : 0;
+}
+
+/* Move *seq to the next message, and return its origin's sequence. 0 on any failure, and unless
+ * may_be_new also if it was stored after the new stream was created. */
+static uint64_t query_origin_seq(const struct tail_filter *filter, uint64_t *seq, bool may_be_new)
+{
+    struct strbuf storage;
+    struct stream_message message = {0};
+    strbuf_init(&storage, alloc_heap());
+    bool is_read = stored_message_fetch(filter->api, filter->tail_region, filter->tail, *seq,
+                                        &storage, &message, NULL) == ST_OK;
+    uint64_t origin_seq = is_read && (may_be_new || message.at_ns < filter->created_ns)
+                              ? tail_origin_seq(&message)
+                              : 0;
+    *seq = message.seq;
+    strbuf_destroy(&storage);
+    return origin_seq;
+}
+
+/* The origin's sequences ascend, so counting back from the last message finds a replicated one. */
+uint64_t tail_filter_start(const struct tail_filter *filter, const struct stream_state *state)
+{
+    uint64_t seq = state->last_seq;
+    uint64_t last = state->messages > SKIP_LEAST ? query_origin_seq(filter, &seq, true) : 0;
+    uint64_t unreplicated = last > filter->after_seq ? last - filter->after_seq : 0;
+    if (last == 0 || unreplicated >= state->messages || unreplicated >= seq) {
+        return 0;
+    }
+    seq -= unreplicated;
+    uint64_t found = query_origin_seq(filter, &seq, false);
+    return found != 0 && found <= filter->after_seq ? seq : 0;
+}
+
+/* ST_OK: the payloads differ. ST_AGAIN: they are the same. */
+static enum fs_status compare_payloads(const struct tail_filter *filter,
+                                       const struct stream_message *message,
+                                       const struct stream_message *other, struct err *err)
+{
+    struct strbuf storage;
+    struct stream_message own = *message;
+    strbuf_init(&storage, alloc_heap());
+    enum fs_status status =
+        message->body != NULL ? ST_OK
+                              : stored_message_fetch(filter->api, filter->tail_region, filter->tail,
+                                                     message->seq, &storage, &own, err);
+    if (status == ST_END || (status == ST_OK && own.seq != message->seq)) {
+        status = err_set(err, ST_TIMEOUT, "%.200s has dropped a message during the comparison",
+                         filter->tail);
+    } else if (status == ST_OK && own.length == other->length &&
+               (own.length == 0 || memcmp(own.body, other->body, own.length) == 0)) {
+        status = ST_AGAIN;
+    }
+    strbuf_destroy(&storage);
+    return status;
 }
 
 /* ST_OK: the new stream has another message under that sequence. ST_AGAIN: the same, or none. */
@@ -33,10 +89,9 @@ static enum fs_status compare(const struct tail_filter *filter,
     enum fs_status status = stored_message_fetch(filter->api, filter->region, filter->stream, seq,
                                                  &storage, &other, err);
     if (status == ST_OK && other.seq == seq) {
-        bool is_same = strcmp(other.subject, message->subject) == 0 &&
-                       other.length == message->length &&
-                       (other.length == 0 || memcmp(other.body, message->body, other.length) == 0);
-        status = is_same ? ST_AGAIN : ST_OK;
+        bool is_alike =
+            strcmp(other.subject, message->subject) == 0 && other.length == message->length;
+        status = is_alike ? compare_payloads(filter, message, &other, err) : ST_OK;
     } else if (status == ST_OK) {
         status = ST_AGAIN; /* it was consumed or replaced since */
     } else if (status == ST_END) {

@@ -10,14 +10,16 @@
 #define FARSHORE_ACTIONS_TAIL_FILTER_H
 
 #include "actions/streams/stream_reader.h"
+#include "actions/streams/stream_state.h"
 
 struct tail_filter {
     struct api *api;
-    const char *stream, *region; /* the new stream of the origin's name */
-    int64_t created_ns;          /* when the new stream was created; UTC */
-    uint64_t last_seq;           /* of the new stream */
-    bool keeps_newest;           /* the new stream is a bucket */
-    uint64_t after_seq;          /* the origin's messages up to this sequence need no copy */
+    const char *tail, *tail_region; /* the tail mirror */
+    const char *stream, *region;    /* the new stream of the origin's name */
+    int64_t created_ns;             /* when the new stream was created; UTC */
+    uint64_t last_seq;              /* of the new stream */
+    bool keeps_newest;              /* the new stream is a bucket */
+    uint64_t after_seq;             /* the origin's messages up to this sequence need no copy */
 
     /* The members below start as zero. */
     uint64_t first_seq;  /* the origin's sequence of the first message seen */
@@ -28,8 +30,11 @@ struct tail_filter {
 /* The origin's sequence of a tail mirror's message; 0 if it does not say. */
 uint64_t tail_origin_seq(const struct stream_message *message);
 
+/* The tail mirror's sequence before which all messages were replicated; 0 if that is not known. */
+uint64_t tail_filter_start(const struct tail_filter *filter, const struct stream_state *state);
+
 /*
- * Take the tail mirror's messages in order.
+ * Take the tail mirror's messages in order. A NULL body is fetched if it is needed.
  *
  * at_ns    receives the time by which it is compared with the new stream's messages.
  * Returns  ST_OK: it is the origin's; ST_AGAIN: leave it out; ST_TIMEOUT: the new stream is silent.

@@ -268,6 +268,7 @@ static enum step_check check_copied(struct step_ctx *ctx)
         /* The successor keeps growing, so reads are progress only in an unfinished compare. */
         ctx->progress = state.copied + (status == ST_OK ? 0 : state.read);
     }
+    state_of(ctx)->is_compared = status == ST_OK;
     if (status == ST_OK) {
         describe_copy(ctx, &state);
         if ((state.counts.missing > 0 && !state_of(ctx)->has_saved_refused) ||
@@ -301,7 +302,8 @@ static enum fs_status copy_missing(struct step_ctx *ctx, struct copying_state *n
     enum fs_status status = ST_OK;
     do {
         before = *now;
-        status = copying_compare(state_of(ctx)->copying, err);
+        status = state_of(ctx)->is_compared ? ST_OK : copying_compare(state_of(ctx)->copying, err);
+        state_of(ctx)->is_compared = false;
         if (status == ST_OK) {
             status = copying_send(state_of(ctx)->copying, &ctx->right, err);
         }

@@ -22,6 +22,7 @@ struct step_drain {
 struct step_copy {
     struct copying *copying;    /* the comparison so far; NULL before the first */
     struct import_spool *spool; /* what was fetched from watchers; or NULL */
+    bool is_compared;           /* COPY: the check has just compared the streams */
     bool has_saved_refused;     /* this process saved the refused messages to a file */
     bool has_cloned;            /* ERASE: it has sent the create of the next step */
     bool was_fenced;            /* ERASE: the meta leader has listed the origin as fenced */

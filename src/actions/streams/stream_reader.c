@@ -2,7 +2,8 @@
  * stream_reader.c - read a stream's messages in order through an ephemeral pull consumer.
  *
  * How:   the next pull request is sent before the previous one is used up. A message's ack subject
- *        has its sequence, its time and the pending count.
+ *        has its sequence, its time and the pending count. The readers of a process divide one window,
+ *        so that together they neither fill the memory nor delay other replies for long.
  * Rules: no message may be missed, so a gap in the consumer sequence is an error. If the range's
  *        last messages were deleted or are filtered out, delivery just stops, and the leader must
  *        confirm the end.
@@ -30,8 +31,10 @@
 #include "stored_message.h"
 
 #define PULL 1500 /* per request; two are in flight, and a connection buffers ten times that */
-#define PULL_BYTES ((size_t)8 << 20) /* per request; doubled for a larger message */
-#define QUIET_NS NS_PER_S            /* after this much silence, check for the end */
+#define PULL_SHARED                                                                                \
+    (4 * (size_t)PULL) /* this and the next: of one request of every reader together */
+#define PULL_SHARED_BYTES ((size_t)6 << 20)
+#define QUIET_NS NS_PER_S /* after this much silence, check for the end */
 #define QUIET_MOST 8
 #define CATCH_UP_MOST 100000 /* sequences */
 #define RETRY_NS (20 * NS_PER_MS)
@@ -54,9 +57,12 @@ struct stream_reader {
     uint64_t seq, last;    /* the last sequence received, and the range's end */
     uint64_t least;        /* it may end here once it has caught up */
     uint64_t consumed, pending;
-    size_t wanted;            /* messages requested but not received yet */
-    size_t batch, pull_bytes; /* of one request */
-    unsigned quiet;           /* consecutive timeouts or status messages */
+    size_t wanted;      /* messages requested but not received yet */
+    size_t pulled;      /* messages of the last request */
+    size_t batch;       /* the most that the server allows in one request */
+    size_t pull_bytes;  /* of the last request */
+    size_t least_bytes; /* of a request, for messages that exceed the reader's share */
+    unsigned quiet;     /* consecutive timeouts or status messages */
     bool is_bare, is_queue;
     bool has_asked_early;  /* for the end, without waiting for silence */
     struct strbuf filters; /* the range's filters_of */
@@ -215,7 +221,7 @@ static struct stream_reader *new_reader(struct api *api, const struct stream_ran
     }
     reader->api = api;
     reader->stream = strdup(range->stream);
-    reader->first = range->first;
+    reader->first = range->first > 0 ? range->first : 1;
     reader->least = range->last;
     reader->last =
         range->last + (range->catches_up && range->first <= range->last ? CATCH_UP_MOST : 0);
@@ -226,7 +232,6 @@ static struct stream_reader *new_reader(struct api *api, const struct stream_ran
     if (range->filters_of.length > 0) {
         strbuf_put_bytes(&reader->filters, range->filters_of.text, range->filters_of.length);
     }
-    reader->pull_bytes = PULL_BYTES;
     text_copy(reader->region, sizeof(reader->region), range->region);
     if (reader->stream == NULL || reader->filters.has_failed) {
         stream_reader_close(reader);
@@ -241,7 +246,9 @@ enum fs_status stream_reader_open(struct stream_reader **out, struct api *api,
     struct stream_reader *reader = new_reader(api, range);
     enum fs_status status = reader == NULL ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     if (status == ST_OK && range->first <= range->last && !range->is_queue) {
-        status = bulk_open_reader(api, range->region, &reader->bulk, err);
+        bool is_small = range->is_bare || (range->bytes > 0 && range->bytes <= STREAM_SMALL_BYTES);
+        status = (is_small ? bulk_open_reader : bulk_open_large_reader)(api, range->region,
+                                                                        &reader->bulk, err);
         status = status == ST_OK ? create_consumer(reader, range, err) : status;
     }
     if (status != ST_OK) {
@@ -281,22 +288,32 @@ void stream_reader_close(struct stream_reader *reader)
 
 /* ---- messages ---- */
 
-/* Keep two pull requests in flight. */
+static size_t smaller(uint64_t a, size_t b)
+{
+    return a < b ? (size_t)a : b;
+}
+
+/* Keep two pull requests in flight, for no more messages than the range can have. */
 static enum fs_status pull(struct stream_reader *reader, struct err *err)
 {
-    char body[128];
+    uint64_t left = reader->last - (reader->seq >= reader->first ? reader->seq : reader->first - 1);
     enum fs_status status = ST_OK;
-    int length = snprintf(body, sizeof(body), "{\"batch\":%zu,\"expires\":%" PRId64, reader->batch,
-                          10 * NS_PER_S);
-    if (reader->is_bare) {
-        (void)snprintf(body + length, sizeof(body) - (size_t)length, "}");
-    } else {
-        (void)snprintf(body + length, sizeof(body) - (size_t)length, ",\"max_bytes\":%zu}",
-                       reader->pull_bytes);
-    }
-    while (status == ST_OK && reader->wanted <= reader->batch) {
+    while (status == ST_OK && reader->wanted <= reader->pulled && reader->wanted < left) {
+        char body[128];
+        size_t readers = bulk_peers(reader->bulk), share = PULL_SHARED_BYTES / readers;
+        reader->pulled =
+            smaller(left - reader->wanted, smaller(PULL_SHARED / readers, reader->batch));
+        reader->pull_bytes = share > reader->least_bytes ? share : reader->least_bytes;
+        int length = snprintf(body, sizeof(body), "{\"batch\":%zu,\"expires\":%" PRId64,
+                              reader->pulled, 10 * NS_PER_S);
+        if (reader->is_bare) {
+            (void)snprintf(body + length, sizeof(body) - (size_t)length, "}");
+        } else {
+            (void)snprintf(body + length, sizeof(body) - (size_t)length, ",\"max_bytes\":%zu}",
+                           reader->pull_bytes);
+        }
         status = bulk_pull(reader->bulk, reader->stream, reader->name, body, err);
-        reader->wanted += reader->batch;
+        reader->wanted += reader->pulled;
     }
     return status;
 }
@@ -320,8 +337,8 @@ static enum fs_status take_status(struct stream_reader *reader, const struct nat
 {
     size_t owed = read_owed(part);
     reader->wanted -= owed < reader->wanted ? owed : reader->wanted;
-    if (part->status == 409 && reader->pull_bytes < ((size_t)1 << 30)) {
-        reader->pull_bytes *= reader->quiet > 0 ? 2 : 1; /* no message since the last status */
+    if (part->status == 409 && reader->quiet > 0 && reader->pull_bytes < ((size_t)1 << 30)) {
+        reader->least_bytes = 2 * reader->pull_bytes; /* no message since the last status */
     }
     if (++reader->quiet > QUIET_MOST * 8) {
         return err_set(err, ST_TIMEOUT,
@@ -436,7 +453,8 @@ enum fs_status stream_reader_next(struct stream_reader *reader, struct stream_me
         struct ack_subject ack;
         free(reader->part);
         reader->part = NULL;
-        if (reader->seq >= reader->last || (reader->seq >= reader->least && reader->pending == 0)) {
+        if (reader->seq >= reader->last || reader->first > reader->last ||
+            (reader->seq >= reader->least && reader->pending == 0)) {
             return ST_END;
         }
         if (reader->pending == 0 && !reader->has_asked_early) {

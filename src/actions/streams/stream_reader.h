@@ -18,13 +18,18 @@
 #include "farshore/core/json_decode.h"
 #include "farshore/core/stream_message.h"
 
+#define STREAM_SMALL_BYTES ((uint64_t)256 << 10)
+
 struct stream_range {
     const char *region; /* whose connection to use */
     const char *stream;
     uint64_t first, last; /* inclusive; deleted messages are skipped */
     int64_t after_ns;     /* if not 0, start at about this time instead */
-    bool is_bare;         /* without payloads */
-    bool is_queue;        /* one STREAM.MSG.GET for each message, instead of a consumer */
+    /* About how much the range holds; 0 if unknown. Many threads may read bare ranges, or ranges of up
+     * to STREAM_SMALL_BYTES. Other readers wait for their turn. */
+    uint64_t bytes;
+    bool is_bare;  /* without payloads */
+    bool is_queue; /* one STREAM.MSG.GET for each message, instead of a consumer */
     /* Continue after `last` until the reader has caught up, within a bound. A bucket's key that is
      * rewritten meanwhile is otherwise in no range. */
     bool catches_up;

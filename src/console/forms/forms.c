@@ -172,7 +172,7 @@ static void make_form(struct forms *forms, struct plan *plan, struct plan_facts 
     remember_reasons(forms, &report);
     tail_query_attach(forms, plan);
     plan_form(plan, &report, sentence.has_failed ? "" : sentence.text, forms->page, &forms->shown);
-    tail_lines_add(plan, forms->page, &forms->shown);
+    tail_lines_add(forms, plan, &forms->shown);
     guard_report_end(&report);
     guard_report_end(&first);
     strbuf_destroy(&sentence);

@@ -18,6 +18,7 @@
 #include "failover/run/live_run.h"
 #include "farshore/actions/approval.h"
 #include "farshore/actions/plan_hash.h"
+#include "farshore/actions/tail.h"
 #include "farshore/actions/tail_import.h"
 #include "farshore/core/account.h"
 #include "farshore/core/guard.h"
@@ -169,6 +170,7 @@ struct tail_query {
     struct err err;
     struct plan *plan; /* that was counted; NULL none */
     struct plan_tail *tails;
+    struct tail_progress progress; /* also read while the worker runs */
     char hash[PLAN_HASH_BYTES];
 };
 
@@ -250,7 +252,7 @@ void tail_query_start(struct forms *forms, const struct plan *shown); /* call on
 bool tail_query_awaits_files(const struct forms *forms);
 void tail_query_attach(const struct forms *forms, struct plan *plan); /* lends it the counts */
 void tail_query_finish(struct forms *forms);                          /* waits for the worker */
-void tail_lines_add(const struct plan *plan, enum plan_page page, struct ui_form *form);
+void tail_lines_add(const struct forms *forms, const struct plan *plan, struct ui_form *form);
 
 /* forms_query.c: fetches facts while a plan's form is open. */
 void fact_query_start(struct forms *forms);

@@ -25,6 +25,7 @@ static void forget_counts(struct tail_query *query)
     }
     query->plan = NULL;
     query->tails = NULL;
+    query->progress = (struct tail_progress){0};
 }
 
 /* ---- the files ---- */
@@ -75,7 +76,8 @@ bool tail_query_awaits_files(const struct forms *forms)
 static void count_tails(void *context)
 {
     struct forms *forms = context;
-    forms->tails.tails = plan_tails_count(operator_api(forms->arming.link), forms->tails.plan);
+    forms->tails.tails = plan_tails_count(operator_api(forms->arming.link), forms->tails.plan,
+                                          &forms->tails.progress);
 }
 
 static void on_tails_counted(void *context)
@@ -175,7 +177,8 @@ static void insert_line(struct ui_form *form, enum severity severity, const char
     }
 }
 
-static void add_total(const struct plan *plan, struct ui_form *form)
+static void add_total(const struct tail_progress *progress, const struct plan *plan,
+                      struct ui_form *form)
 {
     uint64_t missing = 0;
     const struct plan_tail *unknown = NULL;
@@ -194,6 +197,9 @@ static void add_total(const struct plan *plan, struct ui_form *form)
     } else if (plan->tail_count > 0) {
         (void)snprintf(text, sizeof(text), "%s message%s (^R has each stream)", number,
                        missing == 1 ? "" : "s");
+    } else if (atomic_load(&progress->streams) > 0) {
+        size_t length = (size_t)snprintf(text, sizeof(text), "counting the messages: ");
+        tail_progress_print(progress, text + length, sizeof(text) - length);
     }
     insert_line(form, unknown != NULL || plan->tail_count == 0 ? SEV_UNKNOWN : SEV_INFO, "To copy",
                 text);
@@ -221,8 +227,9 @@ static void add_details(const struct plan *plan, struct ui_form *form)
     strbuf_destroy(&text);
 }
 
-void tail_lines_add(const struct plan *plan, enum plan_page page, struct ui_form *form)
+void tail_lines_add(const struct forms *forms, const struct plan *plan, struct ui_form *form)
 {
+    enum plan_page page = forms->page;
     char text[160];
 
     if (page == PLAN_PAGE_STEPS) {
@@ -238,6 +245,6 @@ void tail_lines_add(const struct plan *plan, enum plan_page page, struct ui_form
         insert_line(form, SEV_WARN, "Import", text);
     }
     if (copies_messages(plan)) {
-        add_total(plan, form);
+        add_total(&forms->tails.progress, plan, form);
     }
 }

@@ -13,7 +13,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "farshore/actions/tail.h"
 #include "farshore/base/file.h"
 
 static size_t count_copies(const struct plan *plan)
@@ -25,12 +24,13 @@ static size_t count_copies(const struct plan *plan)
     return count;
 }
 
-struct plan_tail *plan_tails_count(struct api *api, struct plan *plan)
+struct plan_tail *plan_tails_count(struct api *api, struct plan *plan,
+                                   struct tail_progress *progress)
 {
     size_t count = count_copies(plan);
     struct plan_tail *tails = count > 0 ? calloc(count, sizeof(*tails)) : NULL;
     plan->tail_count =
-        tails != NULL ? tail_count_all(api, plan->steps, plan->step_count, tails) : 0;
+        tails != NULL ? tail_count_all(api, plan->steps, plan->step_count, tails, progress) : 0;
     plan->tails = tails;
     return tails;
 }

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_FAILOVER_PLAN_TAILS_H
 #define FARSHORE_FAILOVER_PLAN_TAILS_H
 
-#include "farshore/actions/api.h"
+#include "farshore/actions/tail.h"
 #include "farshore/core/plan.h"
 
 /*
@@ -12,7 +12,8 @@
  * and attach the counts to the plan; NULL if there are none. Do not print the plan after
  * plan_tails_end() has freed them.
  */
-struct plan_tail *plan_tails_count(struct api *api, struct plan *plan);
+struct plan_tail *plan_tails_count(struct api *api, struct plan *plan,
+                                   struct tail_progress *progress);
 void plan_tails_end(struct plan *plan, struct plan_tail *tails);
 
 /*

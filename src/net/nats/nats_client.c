@@ -532,7 +532,7 @@ void nats_link_delivery_inbox(const struct nats_link *link, size_t index,
                               char out[NATS_INBOX_BYTES])
 {
     (void)snprintf(out, NATS_INBOX_BYTES, "%.*s%c", NATS_INBOX_BYTES - 2, link->inbox,
-                   (char)('0' + index));
+                   (char)(index < 26 ? 'a' + index : 'A' + index - 26));
 }
 
 /* Subscriptions: the replies, those of the options, and last the delivery inboxes. */

@@ -8,7 +8,7 @@ import subprocess
 import sys
 import time
 
-from ledger import read_stream
+from ledger import Wire, read_stream
 from servers import Client, Servers, check, failed, free_ports
 from writer import Writer
 
@@ -109,7 +109,7 @@ def make_tail(stream, messages):
     """A held tail mirror with `messages`, and the bucket that took its deleted origin's name."""
     bucket = {"name": stream, "subjects": [stream + ".>"], "storage": "file", "max_msgs_per_subject": 1}
     tail = {"name": "FARSHORE_TAIL_" + stream, "storage": "file"}
-    ask("STREAM.CREATE." + stream, bucket)
+    ask("STREAM.CREATE." + stream, {**bucket, "max_msgs_per_subject": -1})  # so that the tail mirror misses no value
     ask("STREAM.CREATE." + tail["name"], {**tail, "sources": [{"name": stream}]})
     Writer(port).put(messages)
     until = time.monotonic() + 15
@@ -137,6 +137,31 @@ def check_overtaken():
         left = ask("STREAM.INFO." + tail)["state"]["messages"]
         check(f"a key that is {stream.lower()} meanwhile stops no run", lines[-1].startswith("DONE") and left == 0, lines, left)
     check("the client's value stands", message("REWRITTEN", "REWRITTEN.a")["data"] == "bmV3")
+
+
+def check_busy():
+    """A client replaces keys after the comparison. The rejection of their copies settles that, and no reader has to catch them."""
+    keys = [f"BUSY.key{number}" for number in range(200)]
+    make_pair("BUSY", [(key, b"", value) for key in [*keys, "BUSY.quiet"] for value in (b"older", b"old")], [], max_msgs_per_subject=5)
+    spy = Wire(port)
+    with subprocess.Popen(command("busy", "BUSY", "BUSY_DR", "pause"), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as run:
+        check("the run has compared the streams", run.stdout.readline() == "paused\n")
+        spy.send("SUB $JS.API.CONSUMER.CREATE.BUSY_DR 2\r\n")
+        spy.request("$JS.API.INFO")
+        Writer(port).put([(key, b"", b"new") for key in keys])
+        lines = run.communicate("\n", timeout=60)[0].strip().split("\n")
+    check("busy keys stop no run", lines[-1].startswith("DONE") and "400 left out" in lines[-2], lines)
+    check("only the quiet key is copied", last_seq("BUSY_DR") == HAD + len(keys) + 2 and message("BUSY_DR", "BUSY.quiet")["data"] == "b2xk",
+          last_seq("BUSY_DR"))
+    check("the bucket is not read again", not spy.messages(0.1))
+
+
+def check_history():
+    """A tail mirror has every value of a busy key, and the bucket would keep only the last."""
+    tail = make_tail("LEASE", [("LEASE.a", b"", b"%d" % number) for number in range(100)])
+    _, lines = call("lease", tail, "LEASE", "0", 0)
+    check("replaced values are not copied", lines[-1].startswith("DONE") and last_seq("LEASE") == 1
+          and message("LEASE", "LEASE.a")["data"] == "OTk=", lines, last_seq("LEASE"))
 
 
 def check_markers():
@@ -245,6 +270,8 @@ def main():
     check_odd()
     check_bucket()
     check_overtaken()
+    check_busy()
+    check_history()
     check_markers()
     check_schedules()
     check_ids()

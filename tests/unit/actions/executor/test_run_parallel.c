@@ -226,7 +226,7 @@ static void copies_are_bounded_by_their_bytes(void **state)
     } rows[] = {{DO_SNAPSHOT, MIB, STREAMS},
                 {DO_SNAPSHOT, 50 * MIB, 5},
                 {DO_CLONE, 9000 * MIB, 2},
-                {DO_COPY, -1, 2},
+                {DO_COPY, -1, STREAMS},
                 {DO_MOVE, 0, 1}};
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         (void)make_plan(state);

@@ -312,9 +312,50 @@ static void an_expired_value_does_not_bring_back_the_one_it_replaced(void **stat
     assert_int_equal(copy_index_fate(index_, 102), COPY_EXPIRED);
 }
 
+static void only_payloads_near_the_successors_are_read(void **state)
+{
+    uint64_t first = 0, last = 0;
+    struct stream_message own[] = {message(101, 0, "a", NULL, "one"),
+                                   message(102, 0.5, "a", NULL, "two"),
+                                   message(103, 30, "a", NULL, "two")};
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        struct stream_message bare = own[i];
+        bare.body = NULL;
+        assert_int_equal(copy_index_add(index_, &bare, NULL), ST_OK);
+    }
+    assert_false(copy_index_unread(index_, &first, &last));
+    const struct stream_message theirs = message(101, 1, "a", NULL, "two");
+    copy_index_compare(index_, &theirs, true);
+    assert_true(copy_index_unread(index_, &first, &last) && first == 101 && last == 102);
+    copy_index_supply(index_, &own[0]);
+    copy_index_supply(index_, &own[1]);
+    assert_false(copy_index_unread(index_, &first, &last));
+    copy_index_compare(index_, &theirs, false);
+    assert_true(copy_index_fate(index_, 101) == COPY_MISSING &&
+                copy_index_fate(index_, 102) == COPY_THERE);
+}
+
+/* The old region's clock was a minute ahead. */
+static void a_write_during_the_comparison_is_newer_by_any_clock(void **state)
+{
+    (void)state;
+    copy_index_free(index_);
+    index_ = copy_index_new(&(struct copy_index_options){
+        .stream = "OLD", .successor_seq = HEIR_SEQ, .keeps_newest = true, .live_seq = 102});
+    add(101, 60, "key", NULL, "old");
+    compare_one(101, 10, "key", NULL, "new");
+    assert_int_equal(counts.missing, 1);
+    compare_one(102, 11, "key", NULL, "new");
+    assert_int_equal(counts.old, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(only_payloads_near_the_successors_are_read, begin, end),
+        cmocka_unit_test_setup_teardown(a_write_during_the_comparison_is_newer_by_any_clock, begin,
+                                        end),
         cmocka_unit_test_setup_teardown(the_same_id_is_the_same_message, begin, end),
         cmocka_unit_test_setup_teardown(an_id_alone_is_no_name, begin, end),
         cmocka_unit_test_setup_teardown(one_whose_id_is_taken_is_known_by_ours, begin, end),

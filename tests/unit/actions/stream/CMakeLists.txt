@@ -3,4 +3,4 @@ fs_test(consumer_start WRAP stored_message_query stream_reader_open stream_reade
 fs_test(empty_snapshot WRAP api_change bulk_open_writer bulk_most bulk_send bulk_take bulk_close)
 fs_test(snapshot_content)
 fs_test(snapshot_file)
-fs_test(stream_reader WRAP api_send api_read bulk_open_reader bulk_pull bulk_take bulk_close)
+fs_test(stream_reader WRAP api_send api_read bulk_open_large_reader bulk_peers bulk_pull bulk_take bulk_close)

@@ -24,7 +24,9 @@ static struct world {
         is_limited; /* the account has only the tier R3, and the stream and the server set limits */
     const char *filters; /* the range's; the leader's messages have the subject "a" */
     uint64_t too_old;    /* if not 0, the range starts at a time after this message's */
+    size_t other_readers;
     uint64_t sent, silences;
+    uint64_t pulled, pull_bytes; /* the messages of all requests, and the last one's max_bytes */
     char reply[128];
 } world;
 
@@ -33,13 +35,14 @@ enum fs_status __wrap_api_send(struct api *api, const struct api_request *reques
                                struct api_reply *reply, struct err *err);
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err);
-enum fs_status __wrap_bulk_open_reader(struct api *api, const char *region, struct bulk **out,
-                                       struct err *err);
+enum fs_status __wrap_bulk_open_large_reader(struct api *api, const char *region, struct bulk **out,
+                                             struct err *err);
 enum fs_status __wrap_bulk_pull(struct bulk *bulk, const char *stream, const char *consumer,
                                 const char *body, struct err *err);
 enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event **out,
                                 struct err *err);
 void __wrap_bulk_close(struct bulk *bulk);
+size_t __wrap_bulk_peers(const struct bulk *bulk);
 
 enum fs_status __wrap_api_send(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err)
@@ -90,8 +93,8 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     return ST_OK;
 }
 
-enum fs_status __wrap_bulk_open_reader(struct api *api, const char *region, struct bulk **out,
-                                       struct err *err)
+enum fs_status __wrap_bulk_open_large_reader(struct api *api, const char *region, struct bulk **out,
+                                             struct err *err)
 {
     (void)api;
     (void)region;
@@ -106,7 +109,9 @@ enum fs_status __wrap_bulk_pull(struct bulk *bulk, const char *stream, const cha
     (void)bulk;
     (void)stream;
     (void)consumer;
-    assert_int_equal(json_u64(json_span_text(body), "batch"), world.is_limited ? 2 : 1500);
+    assert_in_range(json_u64(json_span_text(body), "batch"), 1, world.is_limited ? 2 : 1500);
+    world.pulled += json_u64(json_span_text(body), "batch");
+    world.pull_bytes = json_u64(json_span_text(body), "max_bytes");
     (void)err;
     return ST_OK;
 }
@@ -139,6 +144,12 @@ enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_
 void __wrap_bulk_close(struct bulk *bulk)
 {
     (void)bulk;
+}
+
+size_t __wrap_bulk_peers(const struct bulk *bulk)
+{
+    (void)bulk;
+    return 1 + world.other_readers;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
@@ -225,6 +236,30 @@ static void the_consumer_fits_the_tier_and_the_limits(void **state)
     assert_int_equal(last, 15);
 }
 
+static void nothing_beyond_the_range_is_requested(void **state)
+{
+    uint64_t first = 0, last = 0;
+    (void)state;
+    assert_int_equal(
+        read_all(&(struct world){.begin = 11, .held = 9000, .last = 9000}, &first, &last), ST_END);
+    assert_int_equal(world.pulled, 5);
+    const struct world old = {.begin = 16, .held = 9000, .last = 9000, .too_old = 15};
+    assert_int_equal(read_all(&old, &first, &last), ST_END);
+    assert_int_equal(world.pulled, 0);
+}
+
+static void readers_divide_one_window(void **state)
+{
+    uint64_t first = 0, last = 0;
+    struct world shared = {.begin = 11, .held = 15, .last = 15};
+    (void)state;
+    assert_int_equal(read_all(&shared, &first, &last), ST_END);
+    uint64_t alone = world.pull_bytes;
+    shared.other_readers = 3;
+    assert_int_equal(read_all(&shared, &first, &last), ST_END);
+    assert_int_equal(world.pull_bytes * 4, alone);
+}
+
 static void it_is_waited_for(void **state)
 {
     uint64_t first = 0, last = 0;
@@ -255,6 +290,8 @@ int main(void)
         cmocka_unit_test(messages_before_the_start_time_are_not_waited_for),
         cmocka_unit_test(the_end_of_a_replica_that_is_behind_is_not_the_end),
         cmocka_unit_test(the_consumer_fits_the_tier_and_the_limits),
+        cmocka_unit_test(nothing_beyond_the_range_is_requested),
+        cmocka_unit_test(readers_divide_one_window),
         cmocka_unit_test(it_is_waited_for),
         cmocka_unit_test(what_comes_before_the_first_is_passed_over),
     };

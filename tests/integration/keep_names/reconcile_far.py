@@ -1,0 +1,140 @@
+#!/usr/bin/env python3
+"""A reconcile from afar works on its streams side by side, downloads each payload once, and shows its progress.
+
+Usage: reconcile_far.py FARSHORE
+"""
+import collections
+import contextlib
+import json
+import pathlib
+import subprocess
+import sys
+import threading
+import time
+
+from deployment import ACCOUNT, ORIGINS, Deployment, check
+from guards import AFTER_RESTART
+from operator_mode import retry
+from reclaim import wait_for_return
+from relay import Distant
+from unrecovered import fail_over
+
+BUCKET, KEYS, FEW = "KV_PREFS", 20, 2
+Command = collections.namedtuple("Command", "code out err seconds peak_mib read_mb")
+
+
+class Site(Distant, Deployment):
+    """Streams S00 and so on, and a bucket. S00 is the large one."""
+
+    def __init__(self, farshore, streams):
+        self.streams = [f"S{number:02}" for number in range(streams)]
+        origins = {**{name: {"subjects": [name + ".>"]} for name in self.streams}, BUCKET: ORIGINS[BUCKET]}
+        super().__init__(farshore, origins=origins)
+
+    def strand(self, replicated, unreplicated, size):
+        """Fails over, and lets east return with unreplicated messages in every tail mirror. Returns each stream's full count."""
+        def write():
+            self.fill("S00.late", unreplicated, size)
+            for number in range(KEYS):
+                self.publish(f"$KV.PREFS.key{number}", ["old"], "east")
+            for name in self.streams[1:]:
+                self.fill(name + ".late", FEW, size)
+            retry("the tail mirror of S00", lambda: self.request("$JS.API.STREAM.INFO.FARSHORE_TAIL_S00", region="east")
+                  .get("state", {"messages": 0})["messages"] == replicated + unreplicated)
+
+        self.fill("S00.early", replicated, size)
+        self.wait_until_mirrored()
+        fail_over(self, write)
+        for name in self.streams:
+            self.publish(name + ".new", ["new"])
+        wait_for_return(self)
+        self.plan("reconcile", retry_on=AFTER_RESTART)
+        return {**dict.fromkeys(self.streams, FEW + 1), "S00": replicated + unreplicated + 1}
+
+    @contextlib.contextmanager
+    def busy_key(self):
+        """An application rewrites a key that also has an unreplicated value, 20 times a second."""
+        def write():
+            with contextlib.closing(self.client(ACCOUNT, "west")) as client:
+                while not is_over.wait(0.05):
+                    client.request("$KV.PREFS.key0", "new")
+
+        is_over, writer = threading.Event(), threading.Thread(target=write)
+        self.publish("$KV.PREFS.key0", ["new"])
+        writer.start()
+        try:
+            yield
+        finally:
+            is_over.set()
+            writer.join()
+
+    def measure(self, *words):
+        """Nearly all that the command reads comes from its TLS connections."""
+        out, err = pathlib.Path(self.dir, "out"), pathlib.Path(self.dir, "err")
+        began, figures = time.time(), {"VmHWM:": 0, "rchar:": 0}
+        with out.open("w", encoding="utf-8") as stdout, err.open("w", encoding="utf-8") as stderr:
+            process = subprocess.Popen([self.program, "--config", self.config, *words], env=self.env, stdin=subprocess.DEVNULL,
+                                       stdout=stdout, stderr=stderr)
+        self.children.append(process)
+        while process.poll() is None:
+            with contextlib.suppress(OSError):
+                for name in ("status", "io"):
+                    rows = map(str.split, pathlib.Path(f"/proc/{process.pid}/{name}").read_text(encoding="utf-8").splitlines())
+                    figures.update({row[0]: int(row[1]) for row in rows if row[0] in figures})
+            time.sleep(0.05)
+        return Command(process.returncode, out.read_text(encoding="utf-8"), err.read_text(encoding="utf-8"), time.time() - began,
+                       figures["VmHWM:"] / 1024, figures["rchar:"] / 1e6)
+
+    def reconcile(self):
+        """Returns the two commands."""
+        with self.busy_key():
+            plan = self.measure("plan", "reconcile", "--json")
+            run = self.measure(*self.run_words("reconcile", json.loads(plan.out)))
+        check("the reconcile is DONE", run.code == 0, run)
+        return plan, run
+
+    def check_counts(self, counts):
+        found = {name: self.info(name)["state"]["messages"] for name in counts}
+        check("each message is stored once", found == counts, found)
+        values = self.payloads(BUCKET)
+        check("the other keys are back, and the busy key has only new values", values.count('"old"') == KEYS - 1, values)
+
+
+@contextlib.contextmanager
+def overheard(site):
+    """Yields a list, which at the end has the subjects of the requests about consumers of tail mirrors, in order."""
+    subjects = []
+    with contextlib.closing(site.client(ACCOUNT, "east")) as client:
+        client.send("SUB $JS.API.CONSUMER.CREATE.* 2\r\nSUB $JS.API.CONSUMER.DELETE.*.* 3\r\n")
+        yield subjects
+        client.send("PING\r\n")
+        while (line := client.file.readline().decode()) != "PONG\r\n":
+            if line.startswith("MSG") and ".FARSHORE_TAIL_" in line:
+                subjects.append(line.split()[1])
+
+
+def main():
+    replicated, unreplicated, size = 2000, 1000, 10000
+    with Site(sys.argv[1], streams=11) as site:
+        counts = site.strand(replicated, unreplicated, size)
+        site.set_distance(regions=0, operator=0.3)
+        with overheard(site) as subjects:
+            plan, run = site.reconcile()
+        site.check_counts(counts)
+
+        verbs = [subject.split(".")[3] for subject in subjects]
+        check("the plan reads the streams side by side", verbs.index("DELETE") > len(site.origins) / 2, subjects)
+        in_run = verbs[2 * len(site.origins):]
+        check("so does the run", in_run.index("DELETE") > len(site.origins) / 2, subjects)
+        check("a tail mirror is read once by the plan, and twice by the run", subjects.count("$JS.API.CONSUMER.CREATE.FARSHORE_TAIL_S00") == 3,
+              subjects)
+        payloads_mb = unreplicated * size / 1e6
+        check("the plan downloads no payloads", plan.read_mb < payloads_mb / 2, plan.read_mb)
+        check("the run downloads the missing ones once", payloads_mb < run.read_mb < payloads_mb * 1.5, run.read_mb)
+        tail = next(tail for tail in json.loads(plan.out)["tails"] if tail["stream"] == "FARSHORE_TAIL_S00")
+        check("the plan counts them", tail["missing"] == unreplicated, tail)
+        check("the plan reports its progress", f"of {len(site.origins)} streams done" in plan.err, plan.err)
+
+
+if __name__ == "__main__":
+    main()
