@@ -161,6 +161,7 @@ fs_lab_test(keep_names_unrecovered keep_names/unrecovered.py 150 RUNS farshore P
 fs_lab_test(keep_names_reconcile_far keep_names/reconcile_far.py 80 RUNS farshore)
 fs_lab_test(keep_names_clients keep_names/clients.py 330 RUNS farshore TIMEOUT 1800)
 fs_lab_test(keep_names_consumers keep_names/consumers.py 90 RUNS farshore)
+fs_lab_test(keep_names_many_consumers keep_names/many_consumers.py 60 RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_watcher keep_names/watcher.py 60 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_tags keep_names/gate_tags.py 45 RUNS farshore)
 fs_lab_test(keep_names_gate_fetch keep_names/gate_fetch.py 90 RUNS farshore PARTS)

@@ -22,6 +22,13 @@ void plan_find_pending(const struct model *model, const struct plan *plan,
                        struct plan_pending *out);
 
 /*
+ * True while the model lacks what it knew before this process stalled: recent samples, and with
+ * needs_verdict the old region's verdict. Building a large plan can be such a stall, because it
+ * occupies the thread that takes the samples. So wait until this is false, and build none meanwhile.
+ */
+bool plan_awaits_samples(const struct model *model, const struct plan *plan, bool needs_verdict);
+
+/*
  * May a journal's promotion be added to the model? Only if the model has no successor for the
  * origin, and has the promoted stream as a non-mirror that was not created after the run. ended_ns
  * is the run's end, in UTC.

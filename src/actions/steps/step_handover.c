@@ -5,11 +5,13 @@
  *        A running old consumer would deliver what the new one delivers too. Deleting it would end
  *        its clients' subscriptions for good.
  * How:   pause the old consumers, wait briefly for their acks, and create the new ones at those floors.
+ *        Each of these is done for all consumers side by side.
  *        A work queue's mirror still has the finished jobs, so they are purged first.
  * Rules: the step can be repeated: a consumer that exists on the successor is left unchanged.
  * See:   step_adopt.c; docs/TOPOLOGIES.md "Switchover and failback"
  */
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdio.h>
 
 #include "actions/streams/stored_message.h"
@@ -17,12 +19,20 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/move.h"
-#include "step.h"
+#include "step_each.h"
 
 #define NO_CONSUMER 10014
 #define ACKS_NS (2 * NS_PER_S) /* for all consumers together, because writes fail meanwhile */
 #define POLL_NS (20 * NS_PER_MS)
 
+/* What the work on all consumers shares. */
+struct totals {
+    _Atomic uint64_t moved, unpaused, unacked, changed;
+    pthread_mutex_t mutex;
+    struct json_out prepared; /* guarded by the mutex */
+};
+
+/* The work on each consumer has a copy, with its own ctx, reply and err. */
 struct handover {
     struct step_ctx *ctx;
     struct api_reply *reply;
@@ -30,7 +40,8 @@ struct handover {
     int64_t acks_until_ns;
     uint64_t last_seq; /* the successor uses the later sequences for other messages */
     bool is_queue;
-    uint64_t moved, unpaused, unacked, changed;
+    struct totals *totals;
+    enum fs_status (*work)(struct handover *handover, struct json_span row);
 };
 
 static void name_subject(const char *verb, const char *stream, struct json_span row,
@@ -71,7 +82,7 @@ static enum fs_status pause_old(struct handover *handover, struct json_span row)
                                         .body = "{\"pause_until\":\"" PLAN_HANDED_OVER "\"}",
                                         .wait_ns = ACKS_NS};
     status = api_change(ctx->api, &ctx->right, &request, handover->reply, handover->err);
-    handover->unpaused += handover->reply->outcome != OUTCOME_OK ? 1 : 0;
+    handover->totals->unpaused += handover->reply->outcome != OUTCOME_OK ? 1 : 0;
     return status;
 }
 
@@ -88,7 +99,7 @@ static enum fs_status read_floor(struct handover *handover, struct json_span row
         return err_set(handover->err, ST_TIMEOUT, "a consumer of %.255s reported no ack floor",
                        handover->ctx->step->expect);
     }
-    handover->unacked += status == ST_OK ? json_u64(info, "num_ack_pending") : 0;
+    handover->totals->unacked += status == ST_OK ? json_u64(info, "num_ack_pending") : 0;
     *out = *out < handover->last_seq ? *out : handover->last_seq;
     return status;
 }
@@ -159,8 +170,9 @@ static enum fs_status purge_finished(const struct handover *handover, struct jso
 /* ---- the step ---- */
 
 /* Append the consumer as step_adopt_all() takes it, unless its owner has deleted it. */
-static enum fs_status prepare(struct handover *handover, struct json_span row, struct json_out *out)
+static enum fs_status prepare(struct handover *handover, struct json_span row)
 {
+    struct json_out *out = &handover->totals->prepared;
     struct json_span config = json_get(row, "config");
     uint64_t floor = 0;
     enum fs_status status = read_floor(handover, row, &floor);
@@ -169,12 +181,14 @@ static enum fs_status prepare(struct handover *handover, struct json_span row, s
         floor = 0;
     }
     if (status == ST_OK) {
+        pthread_mutex_lock(&handover->totals->mutex);
         json_open(out, NULL, '{');
         json_raw_span(out, "name", json_get(row, "name"));
         json_raw_span(out, "config", config);
         json_uint(out, "ack_seq", floor);
         json_close(out, '}');
-        handover->moved++;
+        pthread_mutex_unlock(&handover->totals->mutex);
+        handover->totals->moved++;
     }
     return status == ST_END ? ST_OK : status;
 }
@@ -203,7 +217,7 @@ static enum fs_status read_streams(struct handover *handover)
                : step_find_boundary(ctx, true, &handover->last_seq, handover->err);
 }
 
-static void count_changed(struct handover *handover, struct json_span row)
+static enum fs_status count_changed(struct handover *handover, struct json_span row)
 {
     char subject[STEP_SUBJECT_BYTES], policy[32] = "all";
     name_subject("INFO", handover->ctx->step->stream, row, subject);
@@ -212,58 +226,73 @@ static void count_changed(struct handover *handover, struct json_span row)
     struct json_span config = json_get(json_span_buf(&handover->reply->body), "config");
     bool is_kept = json_is_text(config, "deliver_policy", policy) &&
                    json_u64(config, "opt_start_seq") == json_u64(row, "config.opt_start_seq");
-    handover->changed += is_read && !is_kept ? 1 : 0;
+    handover->totals->changed += is_read && !is_kept ? 1 : 0;
+    return ST_OK;
 }
 
-static void describe(const struct handover *handover, struct strbuf *out)
+static void describe(const struct totals *totals, struct strbuf *out)
 {
-    strbuf_printf(out, "%" PRIu64 " consumer%s where the old one%s stopped", handover->moved,
-                  handover->moved == 1 ? " resumes" : "s resume", handover->moved == 1 ? "" : "s");
-    if (handover->unacked > 0) {
+    strbuf_printf(out, "%" PRIu64 " consumer%s where the old one%s stopped", totals->moved,
+                  totals->moved == 1 ? " resumes" : "s resume", totals->moved == 1 ? "" : "s");
+    if (totals->unacked > 0) {
         strbuf_printf(out,
                       "; %" PRIu64 " messages were not acknowledged, so delivery repeats from the "
                       "first of them",
-                      handover->unacked);
+                      totals->unacked);
     }
-    if (handover->unpaused > 0) {
+    if (totals->unpaused > 0) {
         strbuf_printf(out, "; %" PRIu64 " could not be paused, so both sides may deliver a message",
-                      handover->unpaused);
+                      totals->unpaused);
     }
-    if (handover->changed > 0) {
+    if (totals->changed > 0) {
         strbuf_printf(out,
                       "; THE DELIVER POLICY OF %" PRIu64 " IS NOW by_start_sequence, so servers "
                       "refuse an application's own create or update",
-                      handover->changed);
+                      totals->changed);
     }
+}
+
+static enum fs_status work_on_row(struct step_ctx *ctx, struct json_span row, void *context,
+                                  struct err *err)
+{
+    struct api_reply reply = {0};
+    struct handover own = *(const struct handover *)context;
+    own.ctx = ctx;
+    own.reply = &reply;
+    own.err = err;
+    enum fs_status status = own.work(&own, row);
+    api_reply_end(&reply);
+    return status;
+}
+
+static enum fs_status for_each(struct handover *handover, struct json_span rows,
+                               enum fs_status (*work)(struct handover *, struct json_span))
+{
+    handover->work = work;
+    return step_each_row(
+        handover->ctx, &(struct step_rows){.rows = rows, .work = work_on_row, .context = handover},
+        handover->err);
 }
 
 static enum fs_status hand_over(struct handover *handover, struct json_span planned)
 {
     struct step_ctx *ctx = handover->ctx;
+    struct json_out *prepared = &handover->totals->prepared;
     struct strbuf consumers;
-    enum fs_status status = ST_OK;
-    for (struct json_list rows = json_list(planned, "");
-         status == ST_OK && json_list_object(&rows);) {
-        status = pause_old(handover, rows.item);
-    }
+    enum fs_status status = for_each(handover, planned, pause_old);
     handover->acks_until_ns = clock_mono_ns() + ACKS_NS;
     strbuf_init(&consumers, alloc_heap());
-    struct json_out out = json_out(&consumers);
-    json_open(&out, NULL, '[');
-    for (struct json_list rows = json_list(planned, "");
-         status == ST_OK && json_list_object(&rows);) {
-        status = prepare(handover, rows.item, &out);
-    }
-    json_close(&out, ']');
+    *prepared = json_out(&consumers);
+    json_open(prepared, NULL, '[');
+    status = status == ST_OK ? for_each(handover, planned, prepare) : status;
+    json_close(prepared, ']');
     if (status == ST_OK) {
         status = consumers.has_failed ? err_set(handover->err, ST_NO_MEMORY, "out of memory")
                                       : step_adopt_all(ctx, ctx->step->stream,
                                                        json_span_buf(&consumers), handover->err);
     }
-    for (struct json_list rows = json_list(json_span_buf(&consumers), "");
-         status == ST_OK && json_list_object(&rows);) {
-        count_changed(handover, rows.item);
-    }
+    status =
+        status == ST_OK ? for_each(handover, json_span_buf(&consumers), count_changed) : status;
     strbuf_destroy(&consumers);
     return status;
 }
@@ -271,7 +300,8 @@ static enum fs_status hand_over(struct handover *handover, struct json_span plan
 static enum fs_status execute_handover(struct step_ctx *ctx, struct api_reply *reply,
                                        struct err *err)
 {
-    struct handover handover = {.ctx = ctx, .reply = reply, .err = err};
+    struct totals totals = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+    struct handover handover = {.ctx = ctx, .reply = reply, .err = err, .totals = &totals};
     struct strbuf text;
     enum fs_status status = read_streams(&handover);
     if (status == ST_OK) {
@@ -281,7 +311,7 @@ static enum fs_status execute_handover(struct step_ctx *ctx, struct api_reply *r
         return status;
     }
     strbuf_init(&text, alloc_heap());
-    describe(&handover, &text);
+    describe(&totals, &text);
     text_copy(reply->text, sizeof(reply->text),
               status == ST_END ? "the old stream is already deleted" : text.text);
     strbuf_destroy(&text);

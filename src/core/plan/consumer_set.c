@@ -175,23 +175,56 @@ void consumer_set_add_sampled(struct consumer_set *set)
     }
 }
 
+/* The origin's sampled consumers, by name. */
+struct samples {
+    const struct consumer_row **rows;
+    uint32_t count, capacity;
+};
+
+static bool is_sample_before(const void *rows, uint32_t a, uint32_t b)
+{
+    const struct consumer_row *const *samples = (const struct consumer_row *const *)rows;
+    return strcmp(samples[a]->name, samples[b]->name) < 0;
+}
+
+static struct samples sort_samples(struct consumer_set *set)
+{
+    const struct consumer_row *rows = set->model->consumers;
+    struct samples samples = {0};
+    for (uint32_t at = first_sampled(set); at != ROW_NONE && !set->has_failed; at = rows[at].next) {
+        set->has_failed = table_add(set->alloc, (void **)&samples.rows, &samples.count,
+                                    &samples.capacity, sizeof(*samples.rows)) == NULL;
+        if (!set->has_failed) {
+            samples.rows[samples.count - 1] = &rows[at];
+        }
+    }
+    table_sort((void *)samples.rows, samples.count, sizeof(*samples.rows), is_sample_before);
+    return samples;
+}
+
 /*
  * The sample of this very consumer, or NULL. One that was recreated has a later creation time. The
  * sampled time may be the later one, because a restarted server reports that of its own files.
  */
-static const struct consumer_row *find_same(const struct consumer_set *set, const char *name,
+static const struct consumer_row *find_same(const struct samples *samples, const char *name,
                                             int64_t created_ns)
 {
-    const struct consumer_row *rows = set->model->consumers;
-    uint32_t at = first_sampled(set);
-    while (at != ROW_NONE && strcmp(rows[at].name, name) != 0) {
-        at = rows[at].next;
+    for (uint32_t low = 0, high = samples->count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        const struct consumer_row *row = samples->rows[middle];
+        int order = strcmp(row->name, name);
+        if (order == 0) {
+            return created_ns > 0 && created_ns <= row->created_ns ? row : NULL;
+        }
+        low = order < 0 ? middle + 1 : low;
+        high = order < 0 ? high : middle;
     }
-    return at != ROW_NONE && created_ns > 0 && created_ns <= rows[at].created_ns ? &rows[at] : NULL;
+    return NULL;
 }
 
 void consumer_set_add_listed(struct consumer_set *set, const char *configs, const char *created)
 {
+    struct samples samples = sort_samples(set);
     struct json_list times = json_list(json_span_text(created), "");
     for (struct json_list list = json_list(json_span_text(configs), ""); json_list_object(&list);) {
         char text[NAME_BYTES];
@@ -204,15 +237,16 @@ void consumer_set_add_listed(struct consumer_set *set, const char *configs, cons
         const char *config = texts_keep(set->alloc, &set->texts, list.item.text, list.item.length);
         if (name == NULL || config == NULL) {
             set->has_failed = true;
-            return;
+            break;
         }
-        const struct consumer_row *same = has_time ? find_same(set, name, created_ns) : NULL;
+        const struct consumer_row *same = has_time ? find_same(&samples, name, created_ns) : NULL;
         if (same != NULL) {
             add_sampled(set, same, config);
         } else {
             consumer_set_add(set, name, config);
         }
     }
+    alloc_release(set->alloc, (void *)samples.rows, samples.capacity * sizeof(*samples.rows));
 }
 
 static bool is_before(const void *rows, uint32_t a, uint32_t b)

@@ -7,11 +7,13 @@
 
 #include "core/health/hold_served.h"
 #include "core/health/judge.h"
+#include "core/health/witness_impl.h"
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
 #include "plan_unseen.h"
 
-#define SKEW_NS (60 * NS_PER_S) /* between the journal's clock and the servers' */
+#define SKEW_NS (60 * NS_PER_S)    /* between the journal's clock and the servers' */
+#define VERDICT_NS (15 * NS_PER_S) /* beyond the hold, for a verdict after a stall */
 
 static bool is_silent(enum verdict verdict)
 {
@@ -122,6 +124,23 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     for (uint32_t i = 0; i < plan->stream_count && model_has_system_account(model); i++) {
         out->unlisted += is_unlisted(plan, &plan->streams[i]) ? 1 : 0;
     }
+}
+
+bool plan_awaits_samples(const struct model *model, const struct plan *plan, bool needs_verdict)
+{
+    uint32_t region = plan->from != NULL ? model_find_region(model, plan->from) : ROW_NONE;
+    if (model->refill_mono_ns == NEVER || witness_is_refilling(model)) {
+        return model->refill_mono_ns != NEVER;
+    }
+    if (!needs_verdict || region == ROW_NONE || !verb_has(plan->verb, VERB_NEEDS_DEATH) ||
+        plan_is_past_origins(plan) ||
+        model_age(model, model->refill_mono_ns) - VERDICT_NS > model->hold_ns) {
+        return false;
+    }
+    enum verdict verdict = model->regions[region].verdict;
+    bool is_served = hold_is_served(model, region, false) && hold_look_left_ns(model) == 0;
+    return verdict == VERDICT_BLIND || verdict == VERDICT_UNKNOWN ||
+           (verdict == VERDICT_SUSPECT && !is_served);
 }
 
 bool plan_lacks_successor(const struct model *model, const char *region, const char *account,

@@ -154,6 +154,29 @@ static void fit_followers(const struct plan_ctx *ctx, const struct plan_stream *
     ctx->plan->has_failed = ctx->plan->has_failed || out->has_failed;
 }
 
+/* ---- lists of names ---- */
+
+static void put_listed(struct strbuf *list, const char *name)
+{
+    strbuf_put(list, list->length > 0 ? ", " : "");
+    strbuf_put(list, name);
+}
+
+static void put_in_array(struct strbuf *array, const char *name)
+{
+    strbuf_put(array, array->length > 0 ? "," : "[");
+    strbuf_put_json(array, name);
+}
+
+/* Keep the list with this ending, and free the buffer. NULL if it has no name. */
+static const char *keep_names(struct plan *plan, struct strbuf *list, const char *ending)
+{
+    bool has_any = list->length > 0;
+    strbuf_put(list, ending);
+    const char *kept = plan_keep_end(plan, list);
+    return has_any ? kept : NULL;
+}
+
 /* ---- the stream ---- */
 
 /* Refuse a move that would cost a consumer its position: there is time to fix the cause. */
@@ -207,13 +230,14 @@ void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
     stream->has_unreported_consumers =
         (needs_origin && find_marker_row(facts, stream, false) == NULL) ||
         find_marker_row(facts, stream, true) == NULL;
+    struct strbuf names;
+    strbuf_init(&names, plan->alloc);
     for (; row != NULL; row = next_of(facts, row)) {
         if (!is_declared_early(ctx, stream, row)) {
-            stream->readers = stream->readers == NULL
-                                  ? plan_keep(plan, row->consumer)
-                                  : JOIN(plan, stream->readers, ", ", row->consumer);
+            put_listed(&names, row->consumer);
         }
     }
+    stream->readers = keep_names(plan, &names, "");
 }
 
 bool plan_knows_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -270,7 +294,8 @@ const char *plan_put_followers(struct plan_ctx *ctx, const struct plan_stream *s
     static const struct edit unpause = {"pause_until", NULL};
     struct plan *plan = ctx->plan;
     struct consumer_set set;
-    const char *names = NULL;
+    struct strbuf names;
+    strbuf_init(&names, plan->alloc);
     fit_followers(ctx, stream, &set);
     json_open(out, "consumers", '[');
     for (uint32_t i = 0; i < set.count; i++) {
@@ -283,11 +308,11 @@ const char *plan_put_followers(struct plan_ctx *ctx, const struct plan_stream *s
         json_text(out, "name", row->name);
         json_raw(out, "config", config);
         json_close(out, '}');
-        names = JOIN(plan, names != NULL ? names : "", names != NULL ? ", " : "", row->name);
+        put_listed(&names, row->name);
     }
     json_close(out, ']');
     consumer_set_end(&set);
-    return names;
+    return keep_names(plan, &names, "");
 }
 
 const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -295,14 +320,14 @@ const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *st
     struct plan *plan = ctx->plan;
     int64_t mark_ns = read_mark(ctx, stream);
     const struct plan_consumer *row = first_consumer(ctx, stream);
-    const char *list = NULL;
+    struct strbuf list;
+    strbuf_init(&list, plan->alloc);
     for (; row != NULL; row = next_of(ctx->facts, row)) {
         if (is_reader(ctx, stream, row, mark_ns)) {
-            list = JOIN(plan, list != NULL ? list : "", list != NULL ? "," : "",
-                        plan_quote(plan, row->consumer));
+            put_in_array(&list, row->consumer);
         }
     }
-    return list != NULL ? JOIN(plan, "[", list, "]") : NULL;
+    return keep_names(plan, &list, "]");
 }
 
 void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -374,13 +399,13 @@ void plan_put_readers(struct plan_ctx *ctx, const struct plan_stream *stream, bo
 const char *plan_list_recorded_readers(struct plan *plan, const struct plan_stream *stream,
                                        const char *key)
 {
-    const char *list = NULL;
+    struct strbuf list;
+    strbuf_init(&list, plan->alloc);
     for (struct json_list rows = json_list(json_span_text(stream->record), key);
          json_list_object(&rows);) {
-        list = JOIN(plan, list != NULL ? list : "", list != NULL ? "," : "",
-                    plan_quote(plan, plan_read_name(plan, rows.item, "name")));
+        put_in_array(&list, plan_read_name(plan, rows.item, "name"));
     }
-    return list != NULL ? JOIN(plan, "[", list, "]") : NULL;
+    return keep_names(plan, &list, "]");
 }
 
 void plan_add_recorded_readers(struct plan_ctx *ctx, const struct plan_stream *stream,

@@ -16,6 +16,7 @@
 #include "config/state_folder.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/plan_pending.h"
@@ -39,7 +40,8 @@ enum reason {
     FOR_REPORTS = 32,
     FOR_KUBERNETES = 64,
     FOR_LOCK = 128,
-    FOR_OFFLINE = 256 /* with FOR_CONFIGS: a meta leader is there to flag the servers */
+    FOR_OFFLINE = 256, /* with FOR_CONFIGS: a meta leader is there to flag the servers */
+    FOR_SAMPLES = 512
 };
 
 void plan_wait_begin(struct plan_wait *wait, const struct options *options,
@@ -204,6 +206,14 @@ void plan_wait_check(struct plan_wait *wait, const struct model *model)
     wait->news[0] = '\0';
     wait->is_over = true;
     if (wait->options->for_ns > 0) {
+        return;
+    }
+    if (wait->plan != NULL &&
+        plan_awaits_samples(model, wait->plan, wait->options->assert_death == NULL)) {
+        text_copy(wait->news, sizeof(wait->news),
+                  wait->printed != FOR_SAMPLES ? PLAN_WAIT_STALLED : "");
+        wait->printed = FOR_SAMPLES;
+        wait->is_over = false;
         return;
     }
     plan_take_live_facts(&wait->received, &facts);

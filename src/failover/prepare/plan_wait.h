@@ -6,7 +6,8 @@
  *   - without an observer, until the old region's verdict is settled and a meta leader is elected;
  *   - until the meta leader lists the origins whose configs farshore never saw, which a run of
  *     `offline` in another process brings about at once;
- *   - until the Kubernetes clusters have listed their objects.
+ *   - until the Kubernetes clusters have listed their objects;
+ *   - after this process has stalled, until it has new samples.
  * A region that is alive is not waited for to die, and every wait has a deadline.
  *
  *   plan_wait_begin(); plan_wait_check(); while (!is_over) { plan_wait_poll(); plan_wait_check(); }
@@ -20,6 +21,8 @@
 #include "config/options.h"
 #include "plan_query.h"
 #include "session/session.h"
+
+#define PLAN_WAIT_STALLED "waiting for new samples, because this process was busy or suspended"
 
 struct ev_loop;
 

@@ -24,6 +24,7 @@
 #define WRITERS_NS (12 * INT64_C(1000000000)) /* stream configs are polled every 10 s */
 #define AGAIN_NS (200 * INT64_C(1000000))
 #define STALE_READ_NS (3 * INT64_C(1000000000))
+#define SAMPLES_NS (20 * INT64_C(1000000000)) /* beyond the hold */
 #define ARMED_NS (1800 * INT64_C(1000000000))
 
 struct guard_ctx {
@@ -170,16 +171,12 @@ static void evaluate_canary(const struct model *model, const struct plan_facts *
     strbuf_destroy(&phrase);
 }
 
-static void make_plan(struct live_run *live, void *context)
+static void evaluate_plan(struct live_run *live, void *context)
 {
     struct guard_ctx *guard_ctx = context;
     const struct model *model = session_model(live->order.session);
     struct guard_report report;
-    if (live->plan == NULL) {
-        draft_plan(live, NULL);
-    } else {
-        take_facts(live, &live->received); /* facts were fetched after the draft */
-    }
+    take_facts(live, &live->received); /* facts were fetched after the draft */
     if (live->plan == NULL || live->plan->has_failed) {
         guard_ctx->status = err_set(guard_ctx->err, ST_NO_MEMORY, "out of memory for the plan");
         return;
@@ -292,6 +289,40 @@ static enum fs_status wait_for_facts(struct live_run *live, struct err *err)
     return is_over ? ST_OK : err_set(err, ST_REFUSED, "the run was interrupted while it waited");
 }
 
+struct samples_query {
+    bool is_behind; /* the loop has yet to notice how much time has passed */
+    bool is_awaited;
+};
+
+static void check_samples(struct live_run *live, void *context)
+{
+    struct samples_query *query = context;
+    const struct model *model = session_model(live->order.session);
+    query->is_behind = model_age_of_clock(model, clock_mono_ns() - NS_PER_S) == 0;
+    query->is_awaited = plan_awaits_samples(model, live->plan, live->facts.death_reason == NULL);
+}
+
+/* After a stall of the loop, such as for a large plan, the guards would find this process BLIND. Wait
+ * until it has samples again. Returns true if there was such a stall. */
+static bool await_samples(struct live_run *live)
+{
+    int64_t until_ns = clock_mono_ns() + live->order.config->verdict.hold_ns + SAMPLES_NS;
+    bool has_stalled = false;
+    while (live->plan != NULL && !atomic_load(&live->is_stopping) && clock_mono_ns() < until_ns) {
+        struct samples_query query;
+        live_run_on_loop(live, check_samples, &query);
+        if (!query.is_behind && !query.is_awaited) {
+            break;
+        }
+        if (query.is_awaited && !has_stalled) {
+            has_stalled = true;
+            live_run_say_waiting(live, PLAN_WAIT_STALLED);
+        }
+        clock_sleep_ns(AGAIN_NS);
+    }
+    return has_stalled;
+}
+
 enum fs_status live_run_plan(struct live_run *live, struct err *err)
 {
     const struct options *options = live->order.options;
@@ -325,11 +356,12 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     if (live->plan != NULL && live->order.logged == NULL) {
         fetch_plan_facts(live);
     }
-    if (plan_live_facts_more(&live->received)) {
+    if (await_samples(live) || plan_live_facts_more(&live->received) || live->plan == NULL) {
         plan_destroy(live->plan);
-        live->plan = NULL;
+        live_run_on_loop(live, draft_plan, NULL);
+        (void)await_samples(live);
     }
-    live_run_on_loop(live, make_plan, &guard_ctx);
+    live_run_on_loop(live, evaluate_plan, &guard_ctx);
     return guard_ctx.status;
 }
 
@@ -421,6 +453,11 @@ enum fs_status live_run_evaluate(void *context, size_t step, bool *is_of_stream,
     struct guard_ctx guard_ctx = {.step = step, .err = err};
     live_run_own_restore(context);
     enum fs_status status = fetch_and_evaluate(context, &guard_ctx);
+    if (status == ST_TIMEOUT && await_samples(context)) {
+        err_reset(err);
+        guard_ctx = (struct guard_ctx){.step = step, .err = err};
+        status = fetch_and_evaluate(context, &guard_ctx);
+    }
     *is_of_stream = guard_ctx.is_of_stream;
     return status;
 }

@@ -161,6 +161,28 @@ static void the_hold_and_the_configs_are_waited_for(void **state)
     assert_int_equal(pending().unlisted, 1);
 }
 
+static void a_stall_is_waited_out_until_the_verdict_is_back(void **state)
+{
+    unsigned seconds = 0;
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    make_failover(&unseen_world_listed, NULL, 0);
+    assert_false(plan_awaits_samples(world.model, plan, true));
+    world_pass(&world, 8 * NS_PER_S);
+    world_tick(&world);
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_BLIND);
+    assert_true(plan_awaits_samples(world.model, plan, false));
+    for (; plan_awaits_samples(world.model, plan, false); seconds++) {
+        world_second(&world);
+    }
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_SUSPECT);
+    for (; plan_awaits_samples(world.model, plan, true); seconds++) {
+        world_second(&world);
+    }
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_DOWN);
+    assert_in_range(seconds, 1, DOWN_S);
+}
+
 static void every_verb_waits_for_the_reports_of_a_region_that_responds(void **state)
 {
     const struct plan_request request = {.verb = VERB_SWITCHOVER, .from = "rg1", .to = "rg2"};
@@ -359,6 +381,7 @@ int main(void)
         cmocka_unit_test_teardown(a_lock_bucket_in_another_account_is_not_created_twice, end),
         cmocka_unit_test_teardown(unknown_floors_are_a_stated_choice, end),
         cmocka_unit_test_teardown(the_hold_and_the_configs_are_waited_for, end),
+        cmocka_unit_test_teardown(a_stall_is_waited_out_until_the_verdict_is_back, end),
         cmocka_unit_test_teardown(every_verb_waits_for_the_reports_of_a_region_that_responds, end),
         cmocka_unit_test_teardown(the_meta_leader_serves_the_hold_only_of_a_region_without_urls,
                                   end),
