@@ -12,7 +12,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/leaf_link.h"
-#include "farshore/core/pull_log.h"
+#include "farshore/core/pull_bridge.h"
 #include "farshore/core/rehearsal.h"
 #include "farshore/core/step_subjects.h"
 #include "farshore/core/view_coverage.h"
@@ -137,8 +137,11 @@ void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)
     if (role == SETUP_GATE) {
         strbuf_put(out, WATCHER_SUBJECTS "\n");
     }
-    if (role == SETUP_OBSERVE || role == SETUP_ACCOUNT_OBSERVE) {
+    if (role == SETUP_OBSERVE || role == SETUP_ACCOUNT_OBSERVE || role == SETUP_OPERATOR_APP) {
         strbuf_put(out, PULL_SUBJECTS "\n");
+    }
+    if (role == SETUP_OPERATOR_APP) {
+        strbuf_put(out, DIRECT_GET_PREFIX ">\n");
     }
 }
 

@@ -42,7 +42,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     FS_ASSERT(pull_doubt_ns(&pull, all) <= 1000000000);
     struct strbuf repeated;
     strbuf_init(&repeated, alloc_heap());
-    (void)pull_put_repeated("_INBOX.a", all, &repeated);
     pull_put_expired(&pull, all, &repeated);
     strbuf_destroy(&repeated);
     char *subject = strndup(size > 0 ? (const char *)data : "", size);

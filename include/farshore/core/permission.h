@@ -18,6 +18,8 @@
 /* Extract the publish permissions from a USER.INFO reply: {"allow":[...],"deny":[...]}, or {} for
  * an unrestricted user. The span is empty if the reply is an error or malformed. */
 struct json_span permission_read(struct json_span user_info);
+/* The same for the subscribe permissions. */
+struct json_span permission_read_subscribe(struct json_span user_info);
 
 /* May the user publish to the subject? One with wildcards is allowed if every subject that matches it is. */
 bool permission_allows(struct json_span publish, const char *subject);

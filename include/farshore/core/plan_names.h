@@ -110,7 +110,11 @@
     STEP_KIND(DO_UNRESERVE, unreserve, "UNRESERVE")                                                \
     STEP_KIND(DO_CANCEL_MOVE, cancel_move, "CANCEL_MOVE")                                          \
     STEP_KIND(DO_END_COPY, end_copy, "END_COPY")                                                   \
-    STEP_KIND(DO_SUPERSEDE, supersede, "SUPERSEDE")
+    STEP_KIND(DO_SUPERSEDE, supersede, "SUPERSEDE")                                                \
+    STEP_KIND(DO_BRIDGE, bridge, "BRIDGE")                                                         \
+    STEP_KIND(DO_UNBRIDGE, unbridge, "UNBRIDGE")                                                   \
+    STEP_KIND(DO_BRIDGE_GETS, bridge_gets, "BRIDGE_GETS")                                          \
+    STEP_KIND(DO_UNBRIDGE_GETS, unbridge_gets, "UNBRIDGE_GETS")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

@@ -16,6 +16,7 @@ struct login_permissions {
     const char *account_key; /* NULL for the operator.sys login */
     bool is_first;           /* it is the region's first operator.app login */
     const char *publish;     /* result of permission_read(); NULL if the server did not report it */
+    const char *subscribe;   /* likewise, of permission_read_subscribe() */
 };
 
 /* One subject that one step needs. */

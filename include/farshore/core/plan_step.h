@@ -56,6 +56,9 @@
  *   KICK       no client of the accounts in `body` has come back to its domain, or PLAN_WAIT_S is over
  *   LISTEN     the observer knows the clients of PLAN_PULLED, or waiting is useless. It never fails
  *   WAKE_CLIENTS  the known clients of `stream` that lost a pull request got a timeout. It never fails
+ *   BRIDGE     `expect` serves the consumers of `stream` that it can serve. It never fails
+ *   UNBRIDGE   no consumer of `stream` is paused for a bridge, and each is at its interim one's floor
+ *   BRIDGE_GETS, UNBRIDGE_GETS  the run repeats direct gets to `expect`, or no longer. They never fail
  *   FLIP       the provider `expect` and all its name servers return the records' `after` values
  *
  * Named values: outside JSON strings, {name} in a body is a placeholder for one JSON value, as in
@@ -138,6 +141,14 @@ static inline bool plan_has_home(const char *config)
  * the stream's owner removes the key, which shows that the step has nothing left to do. */
 #define PLAN_PROVISIONAL "farshore.provisional"
 #define PLAN_START "start" /* ADOPT: the clues to where a consumer with an ack floor of 0 started */
+
+/* The bridge (core/pull_bridge.h). */
+#define PLAN_BRIDGED "consumers"   /* the rows of the move record's consumers that are bridged */
+#define PLAN_WAITING "waiting"     /* BRIDGE: [{"name","reason"}] of the stream's other consumers */
+#define PLAN_CONTINUES "continues" /* an earlier run may have begun the bridge */
+#define PLAN_IS_QUEUE "is_queue"   /* UNBRIDGE: the stream is a work queue */
+#define PLAN_UNBRIDGE "unbridge"   /* the prefix of that step's id */
+#define PLAN_BRIDGE_NEEDS_NEWER "the servers are older than 2.14" /* a reason to wait */
 
 /* Across domains. */
 #define PLAN_PROMOTED_FROM "promoted_from"     /* a promotion: the region and the name of the */

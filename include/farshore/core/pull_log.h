@@ -24,6 +24,8 @@
 #define PULL_SUBJECTS PULL_SUBJECT_PREFIX "*.*"
 #define PULL_KEY_PREFIX "$KV.FARSHORE_STATE.pulls."
 #define PULL_STATUS_KEY "status"
+/* A member of the requests that a bridge repeats, which are not logged. Servers ignore it. */
+#define PULL_REPEATED_KEY "farshore"
 #define PULL_SHARDS 64
 #define PULL_SHARD_ROWS 256
 #define PULL_CONSUMER_ROWS 32 /* the inboxes of stopped clients must not fill a shard */
@@ -83,9 +85,7 @@ int64_t pull_doubt_ns(const struct pull *pull, struct json_span info);
  * "408 Request Timeout" with the client's whole batch as unused. info: as above. */
 void pull_put_expired(const struct pull *pull, struct json_span info, struct strbuf *out);
 
-/* Append the body with which the bridge repeats a client's pull request. It is marked, so that
- * pull_parse() does not take it for another client's. False, and nothing is appended, for a request
- * of farshore's own, which must not be repeated. */
-bool pull_put_repeated(const char *reply, struct json_span body, struct strbuf *out);
+/* Is it the inbox of a run? */
+bool pull_is_own_inbox(const char *inbox);
 
 #endif

@@ -133,6 +133,9 @@ enum fs_status nats_conn_publish(struct nats_conn *conn, const struct nats_outgo
  */
 size_t nats_message_headers(const struct nats_message *message, char *room, size_t room_bytes);
 
+/* End the subscription with this index for good. Does not wait. */
+void nats_conn_unsubscribe(struct nats_conn *conn, size_t subscription);
+
 /* Begin to close without waiting, so that several connections close in parallel. */
 void nats_conn_stop(struct nats_conn *conn);
 

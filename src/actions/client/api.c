@@ -84,6 +84,9 @@ static enum fs_status add_link(struct api_pool *pool, const struct api_login *lo
         link->position += is_alike ? 1 : 0;
     }
     pool->link_count++;
+    if (login->use == API_USE_APP && !api_keep_login(link, login)) {
+        return err_set(err, ST_NO_MEMORY, "API client: out of memory");
+    }
     return login->failure == NULL
                ? nats_client_connect(pool->client, &link->nats, &endpoint, link, err)
                : ST_OK;
@@ -92,11 +95,10 @@ static enum fs_status add_link(struct api_pool *pool, const struct api_login *lo
 static enum fs_status open_links(struct api_pool *pool, const struct api_options *options,
                                  struct err *err)
 {
-    char name[192];
-    (void)snprintf(name, sizeof(name), "farshore/%.64s/%.64s",
+    (void)snprintf(pool->name, sizeof(pool->name), "farshore/%.64s/%.64s",
                    options->operator_ != NULL ? options->operator_ : "-", options->run);
     const struct nats_client_options client = {
-        .name = name,
+        .name = pool->name,
         .inbox_token = OPERATOR_INBOX_TOKEN,
         .max_msgs = MAX_MSGS,
         .max_bytes = MAX_BYTES,
@@ -155,6 +157,9 @@ void api_close(struct api *api)
         struct api *handle = pool->first.next;
         pool->first.next = handle->next;
         free(handle);
+    }
+    for (size_t i = 0; i < pool->link_count; i++) {
+        api_forget_login(&pool->links[i]);
     }
     free(pool->streams.rows);
     pthread_cond_destroy(&pool->changed);

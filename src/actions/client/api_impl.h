@@ -39,6 +39,9 @@ struct api_link {
     int64_t silent_until_ns; /* own_region_note() */
     int64_t round_trip_ns;   /* its quickest reply; 0 before the first */
     struct api_identity identity;
+    struct nats_login login; /* these three are for api_connect_again() */
+    char **urls;
+    size_t url_count;
 };
 
 struct api {
@@ -79,9 +82,11 @@ struct lock_streams {
 
 struct api_pool {
     struct nats_client *client;
+    char name[192];        /* of its connections */
     pthread_mutex_t mutex; /* guards the rest; taken before the client's */
     pthread_cond_t changed;
     uint64_t last_search;
+    size_t inbox_count; /* api_name_inbox() */
     int64_t opened_ns;
     struct api_flight *flights;         /* shared reads that have not ended */
     struct pair_request *pair_requests; /* of pair_store.c */
@@ -169,6 +174,19 @@ void api_end_request(struct api *api, const struct api_request *request,
 /* ST_REFUSED if the request would change a later stream than the one that was meant. It may read. */
 enum fs_status api_prove_stream(struct api *api, const struct api_right *right,
                                 const struct api_request *request, struct err *err);
+
+/* ---- api_second.c ---- */
+
+/* Copy a login into its link, which api_forget_login() frees in any case. False without memory. */
+bool api_keep_login(struct api_link *link, const struct api_login *login);
+void api_forget_login(struct api_link *link);
+/* A new inbox that the handle's login may subscribe to. ST_TIMEOUT if it is not connected. */
+enum fs_status api_name_inbox(struct api *api, const char *region, char out[NATS_INBOX_BYTES],
+                              struct err *err);
+/* As nats_conn_open(), with the name, URLs and login of the handle's connection. */
+enum fs_status api_connect_again(struct api *api, const char *region,
+                                 struct nats_conn_options options, struct nats_conn **out,
+                                 struct err *err);
 
 /* ---- api_step.c ---- */
 

@@ -20,7 +20,7 @@
 #define CONNECT_NS NS_PER_S
 #define DENIAL_NS (50 * NS_PER_MS) /* beyond two round trips */
 
-#define TEXTS 4 /* of a row: region, account, server id and permissions */
+#define TEXTS 5 /* of a row: region, account, server id and both permissions */
 
 static const char *store_text(struct api_permissions *out, const char *text, size_t length)
 {
@@ -88,7 +88,10 @@ static void take_replies(struct nats_queue *queue, struct api_permissions *out)
         struct json_span publish = permission_read(json_span(event->bytes, event->length));
         if (publish.length > 0 &&
             !account_is_from_other_server(event->bytes, event->length, tag.server_id)) {
+            struct json_span subscribe =
+                permission_read_subscribe(json_span(event->bytes, event->length));
             out->rows[tag.row].publish = store_text(out, publish.text, publish.length);
+            out->rows[tag.row].subscribe = store_text(out, subscribe.text, subscribe.length);
         }
         free(event);
     }

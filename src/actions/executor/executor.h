@@ -8,6 +8,7 @@
 
 #include <pthread.h>
 
+#include "actions/client/stream_bridge.h"
 #include "actions/steps/step.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/file.h"
@@ -65,6 +66,7 @@ struct executor {
     bool has_left_dns;   /* a flip was left out because a stream or a Kubernetes step failed */
     bool has_left_clients; /* a KICK was left out; written only between stages */
     struct run_kube kube;
+    struct stream_bridges bridges;
 
     pthread_mutex_t announce_mutex;
     /* dead servers are announced as online for the fences; withdraw this later */

@@ -57,6 +57,7 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
     pthread_mutex_init(&exec->announce_mutex, NULL);
     pthread_mutex_init(&exec->moves_mutex, NULL);
     pthread_mutex_init(&exec->rescue_mutex, NULL);
+    pthread_mutex_init(&exec->bridges.mutex, NULL);
     if (run_graph_make(&exec->graph, options->steps, options->step_count)) {
         exec->lanes = calloc(exec->graph.lane_count, sizeof(*exec->lanes));
     }
@@ -94,6 +95,7 @@ void executor_end(struct executor *exec)
     pthread_mutex_destroy(&exec->announce_mutex);
     pthread_mutex_destroy(&exec->moves_mutex);
     pthread_mutex_destroy(&exec->rescue_mutex);
+    pthread_mutex_destroy(&exec->bridges.mutex);
 }
 
 /* Halt before the first step if a login lacks a permission. The report says which. */
@@ -160,6 +162,7 @@ void run_steps(const struct run_options *options, struct run_report *report)
         approval_journal_operators(options);
         api_together(options->api, 2, prepare, &exec);
         run_stages(&exec);
+        stream_bridges_close(&exec.bridges);
         end(&exec);
     } else if (options->logged != NULL) {
         report->result = RESULT_STOPPED;

@@ -16,6 +16,7 @@
 #include "farshore/actions/pair_store.h"
 #include "farshore/actions/run_takeover.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan_phase.h"
 #include "farshore/core/strategy.h"
 
 struct settle_ctx {
@@ -83,6 +84,26 @@ static bool has_erased(const struct settle_ctx *ctx, const struct lane *lane)
     return at == RUN_NONE || ctx->logged->steps[at].state == STEP_DONE;
 }
 
+static bool opens_bridge(const struct plan_step *step)
+{
+    return step_class_of(step->id).phase == PHASE_BRIDGE;
+}
+
+/* A bridge has ended with its process, so it is opened again unless its end is done. */
+static void reopen_bridges(struct settle_ctx *ctx, const struct lane *lane)
+{
+    for (size_t i = lane->first; i != RUN_NONE; i = next_of(ctx, i)) {
+        enum plan_kind end = ctx->steps[i].kind == DO_BRIDGE_GETS ? DO_UNBRIDGE_GETS : DO_UNBRIDGE;
+        size_t at = opens_bridge(&ctx->steps[i]) ? i : RUN_NONE;
+        while (at != RUN_NONE && ctx->steps[at].kind != end) {
+            at = next_of(ctx, at);
+        }
+        if (at != RUN_NONE && ctx->logged->steps[at].state != STEP_DONE) {
+            set_state(ctx, i, STEP_NOT_STARTED, NULL);
+        }
+    }
+}
+
 static void settle_reclaim(struct settle_ctx *ctx, const struct lane *lane,
                            const struct move_pair *pair)
 {
@@ -95,13 +116,17 @@ static void settle_reclaim(struct settle_ctx *ctx, const struct lane *lane,
     for (size_t i = lane->first; i != RUN_NONE; before = &ctx->steps[i], i = next_of(ctx, i)) {
         group = group_of(&ctx->steps[i], before, group);
         /* An application's update also swaps the streams, and leaves these steps undone. */
-        bool is_own_work = ctx->steps[i].kind == DO_UNRESERVE || ctx->steps[i].kind == DO_ADOPT;
+        bool is_own_work = ctx->steps[i].kind == DO_UNRESERVE || ctx->steps[i].kind == DO_ADOPT ||
+                           ctx->steps[i].kind == DO_UNBRIDGE;
         if (is_failed_back || (left != 0 && (left & (is_own_work ? STEPS_REMOVE : group)) == 0)) {
             set_done(ctx, i);
         } else if (ctx->is_fetched && life_is(state, LIFE_HALFWAY) && group == STEPS_SWAP) {
             /* The other machine has the only snapshot, and may have undone the fence: redo. */
             set_state(ctx, i, STEP_NOT_STARTED, NULL);
         }
+    }
+    if (!is_failed_back && (left == 0 || (left & STEPS_SWAP) != 0)) {
+        reopen_bridges(ctx, lane);
     }
 }
 

@@ -240,6 +240,7 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
         .await_record = run_store_moves,
         .executor = exec,
         .space = exec->space,
+        .bridges = &exec->bridges,
         .spare_threads = options->parallel > 1 ? &exec->spare_threads : NULL,
         .step = step,
         .proof = find_proof(exec, index),

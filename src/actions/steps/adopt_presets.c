@@ -20,6 +20,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/stream_ref.h"
+#include "step_bridge.h"
 #include "step_snapshot.h"
 
 #define NAME_TAKEN 10130
@@ -53,7 +54,7 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
                                  struct strbuf *snapshot, struct err *err)
 {
     char name[STREAM_NAME_BYTES] = "", expires[NUMBER_TEXT_BYTES];
-    struct edit edits[CLOSING_EDITS + 3];
+    struct edit edits[CLOSING_EDITS + 4];
     struct strbuf created, config;
     int64_t created_ns = 0;
     struct adoption adoption = {.ctx = ctx,
@@ -69,6 +70,9 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
     strbuf_init(&created, alloc_heap());
     strbuf_init(&config, alloc_heap());
     size_t count = list_presetting(&adoption, expires, edits);
+    if (bridge_pauses(ctx, name)) {
+        edits[count++] = (struct edit){"pause_until", "\"" BRIDGE_PAUSED_UNTIL "\""};
+    }
     /* The next failover may derive its start from this time. */
     char time[DURATION_TEXT_BYTES];
     (void)json_get_i64(row, "created_ns", &created_ns);

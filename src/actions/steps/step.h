@@ -37,6 +37,7 @@ struct step_handoff {
 
 struct move_space;
 struct run_options;
+struct stream_bridges;
 
 /* One step while it runs. */
 struct step_ctx {
@@ -64,9 +65,10 @@ struct step_ctx {
     void *listener;
     enum fs_status (*await_record)(void *executor, struct err *err); /* may be NULL */
     void *executor;
-    struct move_space *space;     /* shared by the moves of a run; may be NULL */
-    atomic_int *spare_threads;    /* for step_each.h; may be NULL */
-    struct consumer_lists *lists; /* shared with the steps beside this one; may be NULL */
+    struct move_space *space;       /* shared by the moves of a run; may be NULL */
+    atomic_int *spare_threads;      /* for step_each.h; may be NULL */
+    struct consumer_lists *lists;   /* shared with the steps beside this one; may be NULL */
+    struct stream_bridges *bridges; /* may be NULL for a step that opens none */
 };
 
 struct step_ops {

@@ -490,7 +490,7 @@ static enum fs_status purge_filter(const struct adoption *adoption, struct json_
 
 /* A work queue removes a job only at its ack, so those that a consumer starts after would stay. They
  * do no harm but for their space, so a refusal is ignored. */
-static enum fs_status purge_finished(const struct adoption *adoption)
+enum fs_status adopt_purge_finished(const struct adoption *adoption)
 {
     struct json_list filters = json_list(adoption->config, "filter_subjects");
     if (!adoption->is_queue || adoption->floor == 0 || adoption->state.messages == 0 ||
@@ -683,7 +683,7 @@ static enum fs_status place(struct adoption *adoption, struct api_reply *reply,
         status = create(adoption, status == ST_OK);
     } else if (status == ST_OK) {
         status = closure == CLOSED_PRESET ? open_preset(adoption) : move_open(adoption, *info);
-        status = status == ST_OK ? purge_finished(adoption) : status;
+        status = status == ST_OK ? adopt_purge_finished(adoption) : status;
         if (is_in_place(adoption, *info)) {
             return status;
         }

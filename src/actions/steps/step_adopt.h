@@ -38,5 +38,7 @@ size_t adopt_list_closing(const struct adoption *adoption, const char *mark,
                           char expires[NUMBER_TEXT_BYTES], struct edit out[CLOSING_EDITS]);
 /* Correct the recorded floor by what the interim stream, and its consumer of that name, show. */
 enum fs_status adopt_find_floor(struct adoption *adoption, bool is_of_mirror);
+/* Purge a work queue's jobs up to the floor. */
+enum fs_status adopt_purge_finished(const struct adoption *adoption);
 
 #endif

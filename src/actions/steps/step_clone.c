@@ -29,7 +29,7 @@
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
-#include "step.h"
+#include "step_bridge.h"
 
 #define BEGIN_NS (30 * NS_PER_S) /* wait for the clone's first message */
 #define SKIP_NS (10 * NS_PER_S)
@@ -321,6 +321,31 @@ static void wait_begun(struct step_ctx *ctx)
     }
 }
 
+/* Wait until the clone has caught up, or has stalled. check_cloned() reports the latter. */
+static enum fs_status wait_caught_up(struct step_ctx *ctx, struct err *err)
+{
+    struct stream_state origin = {0}, clone = {0};
+    uint64_t copied = 0;
+    for (int64_t until_ns = clock_mono_ns() + BEGIN_NS; clock_mono_ns() < until_ns;
+         clock_sleep_ns(5 * POLL_NS)) {
+        if (step_is_stopping(ctx)) {
+            return err_set(err, ST_REFUSED, "interrupted during the copy: %.300s", ctx->text);
+        }
+        if (step_query_state(ctx, ctx->step->expect, &origin) != STEP_CHECK_YES ||
+            step_query_state(ctx, ctx->step->stream, &clone) != STEP_CHECK_YES) {
+            continue;
+        }
+        report_progress(ctx, &origin, &clone);
+        if (step_has_copied(ctx, ctx->step->expect, clone.last_seq, origin.last_seq) ==
+            STEP_CHECK_YES) {
+            break;
+        }
+        until_ns = clone.last_seq > copied ? clock_mono_ns() + BEGIN_NS : until_ns;
+        copied = clone.last_seq;
+    }
+    return ST_OK;
+}
+
 /* No later step depends on a mirror that catches up in the background, and `status` shows if it does not. */
 static enum fs_status restore_link(struct step_ctx *ctx, struct err *err)
 {
@@ -342,10 +367,11 @@ static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,
     strbuf_init(&body, alloc_heap());
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", ctx->step->stream);
     wait_begun(ctx);
-    enum fs_status status = put_config(ctx, first_seq, false, &body, err);
+    enum fs_status status = bridge_needs_single_copy(ctx) ? wait_caught_up(ctx, err) : ST_OK;
+    status = status == ST_OK ? put_config(ctx, first_seq, false, &body, err) : status;
     const struct api_request request = {
         .region = ctx->step->region, .subject = subject, .body = body.text};
-    status = status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
+    status = status == ST_OK ? bridge_scale_up(ctx, &request, reply, err) : status;
     strbuf_destroy(&body);
     return status == ST_OK && reply->outcome != OUTCOME_REFUSED ? restore_link(ctx, err) : status;
 }
@@ -378,6 +404,9 @@ static enum fs_status create_whole(struct step_ctx *ctx, uint64_t first_seq,
                                    struct api_reply *reply, struct err *err)
 {
     int64_t until_ns = clock_mono_ns() + LIMIT_NS;
+    if (json_u64(json_span_text(ctx->step->body), "num_replicas") > 1) {
+        bridge_give_up_gets(ctx);
+    }
     enum fs_status status = send_create(ctx, first_seq, false, reply, err);
     while (status == ST_OK && step_is_over_limit(reply) && clock_mono_ns() < until_ns) {
         clock_sleep_ns(10 * POLL_NS);
@@ -411,7 +440,7 @@ static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *i
     }
     state_of(ctx)->max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
                                               *first_seq <= origin.first_seq ? origin.bytes : 0);
-    *is_single = (*first_seq > 1 || origin.first_seq > 1 ||
+    *is_single = (*first_seq > 1 || origin.first_seq > 1 || bridge_needs_single_copy(ctx) ||
                   json_is_true(json_span_text(plan_step_value(ctx->step, PLAN_SERVES)), "")) &&
                  json_u64(json_span_text(ctx->step->body), "num_replicas") > 1;
     return ST_OK;
@@ -440,6 +469,7 @@ enum fs_status step_clone_early(const struct step_ctx *ctx, const struct plan_st
                            .right = ctx->right,
                            .step = clone,
                            .values = ctx->values,
+                           .bridges = ctx->bridges,
                            .state = &state};
     struct api_reply reply = {0};
     struct strbuf body;

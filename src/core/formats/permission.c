@@ -71,13 +71,22 @@ bool permission_allows(struct json_span publish, const char *subject)
            !has_entry(publish, "deny", subject, OVERLAPS);
 }
 
-struct json_span permission_read(struct json_span user_info)
+static struct json_span read_lists(struct json_span user_info, const char *path)
 {
     if (!json_is_valid(user_info) || json_has(user_info, "error") ||
         json_type(user_info, "data") != JSON_OBJECT) {
         return (struct json_span){0};
     }
-    return json_type(user_info, "data.permissions.publish") == JSON_OBJECT
-               ? json_get(user_info, "data.permissions.publish")
-               : json_span_text("{}");
+    return json_type(user_info, path) == JSON_OBJECT ? json_get(user_info, path)
+                                                     : json_span_text("{}");
+}
+
+struct json_span permission_read(struct json_span user_info)
+{
+    return read_lists(user_info, "data.permissions.publish");
+}
+
+struct json_span permission_read_subscribe(struct json_span user_info)
+{
+    return read_lists(user_info, "data.permissions.subscribe");
 }

@@ -196,6 +196,22 @@ DECLARE(listen, LIST(READS_PULLS, LISTS(SOMETIMES, "{stream}")));
 DECLARE(wake_clients,
         LIST(READS_PULLS, LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.*"),
              LISTS(SOMETIMES, "{expect}"), CONSUMER(SOMETIMES, "MSG.NEXT.{expect}.*")));
+/* A login that lacks one of these gets no bridge, and its run goes on. */
+DECLARE(bridge,
+        LIST(CONSUMER(SOMETIMES, "INFO.{stream}.*"), CONSUMER(SOMETIMES, "INFO.{expect}.*"),
+             CONSUMER(SOMETIMES, "DURABLE.CREATE.{expect}.*"),
+             CONSUMER(SOMETIMES, "CREATE.{expect}.*"), CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.*"),
+             CONSUMER(SOMETIMES, "MSG.NEXT.{expect}.*")));
+DECLARE(unbridge,
+        LIST(CONSUMER(REQUIRED, "INFO.{stream}.*"), CONSUMER(REQUIRED, "INFO.{expect}.*"),
+             CONSUMER(SOMETIMES, "PAUSE.{stream}.*"), CONSUMER(SOMETIMES, "PAUSE.{expect}.*"),
+             CONSUMER(SOMETIMES, "RESET.{stream}.*"), CONSUMER(SOMETIMES, "DELETE.{expect}.*"),
+             CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"),
+             CONSUMER(SOMETIMES, "CREATE.{stream}.*"), STREAM(SOMETIMES, "PURGE.{stream}")));
+DECLARE(bridge_gets,
+        LIST(STREAM(SOMETIMES, "UPDATE.{expect}"), APP(SOMETIMES, "$JS.API.DIRECT.GET.{expect}"),
+             APP(SOMETIMES, "$JS.API.DIRECT.GET.{expect}.>")));
+DECLARE(unbridge_gets, .list = none);
 DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
 DECLARE(create, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "CREATE.{stream}")));
 DECLARE(activate, LIST(UPDATES));

@@ -266,14 +266,26 @@ static struct preset_rule read_preset_rule(const struct plan_stream *stream, boo
         .first_seq = json_u64(record, "first_seq")};
 }
 
-const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream, bool serves)
+static bool is_listed(const char *list, struct json_span row)
+{
+    for (struct json_list rows = json_list(json_span_text(list), ""); json_list_object(&rows);) {
+        if (rows.item.length == row.length && memcmp(rows.item.text, row.text, row.length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream, bool serves,
+                              const char *bridged)
 {
     const struct preset_rule rule = read_preset_rule(stream, serves);
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
          json_list_object(&rows);) {
-        if (json_is_true(rows.item, "is_preset") || is_needed_at_once(&rule, rows.item)) {
+        if (json_is_true(rows.item, "is_preset") || is_needed_at_once(&rule, rows.item) ||
+            is_listed(bridged, rows.item)) {
             strbuf_put(&text, text.length == 0 ? "[" : ",");
             strbuf_put_bytes(&text, rows.item.text, rows.item.length);
         }

@@ -241,7 +241,8 @@ void plan_put_placement(const struct plan_ctx *ctx, const struct plan_stream *st
 bool plan_keeps_placement(const struct plan_stream *stream);
 /* The recorded consumers that are created together with the stream, as a JSON array; NULL if none.
  * serves: as PLAN_SERVES. */
-const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream, bool serves);
+const char *plan_list_presets(struct plan *plan, const struct plan_stream *stream, bool serves,
+                              const char *bridged);
 /* Add a step for each of those consumers that is not left out. */
 void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Before a move, wait until the observer knows the clients that pull. Afterwards, and after a

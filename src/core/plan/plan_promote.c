@@ -16,6 +16,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/canary.h"
 #include "farshore/core/plan_pending.h"
+#include "plan_bridge.h"
 #include "plan_impl.h"
 
 #define WINDOW_NS (120 * NS_PER_S) /* nats-server's default duplicate_window */
@@ -260,6 +261,9 @@ static void add_promotions(struct plan_ctx *ctx, struct plan_wave wave)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = wave.first; i < wave.end; i++) {
+        if (plan_takes_over(&plan->streams[i]) && !plan_is_past_origin(&plan->streams[i])) {
+            plan_add_bridge_of_gets(ctx, &plan->streams[i]);
+        }
         if (is_promotable(&plan->streams[i])) {
             plan_add_promotion(ctx, &plan->streams[i]);
         }
@@ -268,7 +272,7 @@ static void add_promotions(struct plan_ctx *ctx, struct plan_wave wave)
 
 /* ---- consumers ---- */
 
-/* Reclaimed streams are skipped: their consumers are created by the reclaim steps. */
+/* The consumers of a reclaimed stream are created by the reclaim steps. Until then it may have a bridge. */
 static void add_consumers(struct plan_ctx *ctx, struct plan_wave wave)
 {
     struct plan *plan = ctx->plan;
@@ -276,6 +280,8 @@ static void add_consumers(struct plan_ctx *ctx, struct plan_wave wave)
         const struct plan_stream *stream = &plan->streams[i];
         if (plan_takes_over(stream) && !plan_has_steps(stream, STEPS_MIRROR)) {
             plan_add_consumers_of(ctx, stream);
+        } else if (plan_takes_over(stream) && !plan_is_past_origin(stream)) {
+            plan_add_bridge(ctx, stream);
         }
     }
 }

@@ -30,6 +30,7 @@
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/core/wide.h"
+#include "plan_bridge.h"
 #include "plan_move_copy.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
@@ -128,6 +129,7 @@ void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
         json_raw(&out, PLAN_COPIES, naming->copies);
     }
     plan_put_superseded(ctx, stream, &out);
+    plan_put_bridge(ctx, stream, &out);
     plan_put_consumers(ctx, stream, &out);
     plan_put_readers(ctx, stream, true, "mirror_consumers", &out);
     plan_end_record(ctx->plan, stream, &out);
@@ -457,7 +459,7 @@ static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, 
     const char *consumer = plan_read_name(plan, json_span_text(stream->record), "sole_consumer");
     /* Clients must not see a copy that is deleted for its promotion, or ALIGN's marker. */
     bool serves = stream->recipe == RECIPE_IN_PLACE && !plan_may_end_in_gap(ctx, stream);
-    const char *presets = plan_list_presets(plan, stream, serves);
+    const char *presets = plan_list_presets(plan, stream, serves, plan_list_bridged(ctx, stream));
     plan_add_value(step, PLAN_CATCH_UP, "true");
     if (presets != NULL) {
         plan_add_value(step, PLAN_PRESETS, presets);
@@ -674,6 +676,7 @@ static void add_handover(struct plan_ctx *ctx, const struct plan_stream *stream,
         add_copying(ctx, stream, configs->copying);
         plan_add_prune(ctx, stream, "prune");
     }
+    plan_end_bridge(ctx, stream);
     if (are_consumers_first) {
         add_recorded_consumers(ctx, stream);
     }
@@ -681,6 +684,7 @@ static void add_handover(struct plan_ctx *ctx, const struct plan_stream *stream,
         add_unreserve(ctx, stream);
     } else {
         add_swap(ctx, stream, configs);
+        plan_end_bridge_of_gets(ctx, stream);
     }
     if (!are_consumers_first) {
         add_recorded_consumers(ctx, stream);
@@ -697,6 +701,10 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
 
     const struct configs configs = configs_of(ctx, stream);
     const struct plan_stream pair = reversed(plan, stream);
+    if (plan_is_past_origin(stream)) {
+        plan_add_bridge_of_gets(ctx, stream);
+        plan_add_bridge(ctx, stream);
+    }
     if (plan_has_steps(stream, STEPS_ERASE)) {
         add_trial(ctx, stream, &configs);
         plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_ERASE);

@@ -20,7 +20,6 @@
 #include "farshore/core/permission.h"
 
 #define INBOX_PREFIX "_INBOX"
-#define REPEATED_KEY "farshore" /* servers ignore the unknown members of a pull request */
 #define EXPIRED_NS 1
 #define NUID_BYTES 22
 #define NUID_PREFIX_BYTES 12 /* random, and the same throughout a process */
@@ -36,7 +35,7 @@ size_t pull_shard_of(const char *stream)
     return (size_t)(hash_finish(hash_text(HASH_SEED, stream)) % PULL_SHARDS);
 }
 
-static bool is_own_inbox(const char *inbox)
+bool pull_is_own_inbox(const char *inbox)
 {
     return strstr(inbox, "." OPERATOR_INBOX_TOKEN ".") != NULL;
 }
@@ -49,7 +48,7 @@ static bool is_client_inbox(const char *inbox)
         length++;
     }
     return inbox[length] == '\0' && length < PULL_INBOX_BYTES &&
-           strncmp(inbox, INBOX_PREFIX, strlen(INBOX_PREFIX)) == 0 && !is_own_inbox(inbox);
+           strncmp(inbox, INBOX_PREFIX, strlen(INBOX_PREFIX)) == 0 && !pull_is_own_inbox(inbox);
 }
 
 static bool read_sizes(struct json_span from, struct pull *out)
@@ -85,7 +84,7 @@ bool pull_parse(const char *subject, const char *reply, struct json_span body, s
         heartbeat_ns < json_u64(body, "expires") / 2 && heartbeat_ns < (uint64_t)HEARTBEAT_MOST_NS;
     return dot != NULL && copy_name(out->stream, stream, (size_t)(dot - stream)) &&
            copy_name(out->consumer, dot + 1, strlen(dot + 1)) && read_sizes(body, out) &&
-           json_u64(body, "expires") > (uint64_t)NS_PER_MS && !json_has(body, REPEATED_KEY) &&
+           json_u64(body, "expires") > (uint64_t)NS_PER_MS && !json_has(body, PULL_REPEATED_KEY) &&
            (!json_has(body, "group") || json_is_text(body, "group", ""));
 }
 
@@ -277,21 +276,4 @@ void pull_put_expired(const struct pull *pull, struct json_span info, struct str
               unused_of(pull, pull->max_bytes, json_u64(info, "config.max_bytes")));
     json_uint(&json, "expires", EXPIRED_NS);
     json_close(&json, '}');
-}
-
-bool pull_put_repeated(const char *reply, struct json_span body, struct strbuf *out)
-{
-    uint64_t expires_ns = json_u64(body, "expires");
-    if (reply == NULL || is_own_inbox(reply) || expires_ns == EXPIRED_NS ||
-        json_has(body, REPEATED_KEY)) {
-        return false;
-    }
-    /* Only a request that expires is logged, and such a request is an object with a member. */
-    const char *brace = expires_ns > 0 ? memchr(body.text, '{', body.length) : NULL;
-    size_t skipped = brace != NULL ? (size_t)(brace + 1 - body.text) : 0;
-    strbuf_put(out, brace != NULL ? "{\"" REPEATED_KEY "\":true," : "");
-    if (body.length > skipped) {
-        strbuf_put_bytes(out, body.text + skipped, body.length - skipped);
-    }
-    return true;
 }

@@ -60,6 +60,8 @@ struct conn_subscription {
     int max_bytes;
     natsSubscription *handle;
     int64_t drops_reported; /* of the present handle; under the mutex */
+    atomic_bool is_unwanted;
+    bool has_ended; /* owner thread */
 };
 
 /* The closure of nats.c's callbacks. A hung handle is abandoned together with its attempt, so that
@@ -101,6 +103,7 @@ struct nats_conn {
     pthread_cond_t done;
     struct publish_queue queue;
     struct spent_messages spent;
+    bool has_unwanted; /* a subscription may have to be ended */
     bool is_scheduled; /* the task is queued, runs, or has finished for good */
     bool is_closed;    /* nats.c gave the connection up, or we closed it */
     unsigned calls;    /* handler calls in progress */
@@ -526,6 +529,9 @@ static natsStatus subscribe(struct nats_conn *conn)
 {
     for (size_t i = 0; i < conn->subscription_count; i++) {
         struct conn_subscription *own = &conn->subscriptions[i];
+        if (own->has_ended) {
+            continue;
+        }
         natsStatus status =
             natsConnection_Subscribe(&own->handle, conn->handle, own->subject, on_message, own);
         if (status != NATS_OK) {
@@ -635,12 +641,30 @@ static void send_message(struct nats_conn *conn, struct publish *message)
     }
 }
 
+static void end_unwanted(struct nats_conn *conn)
+{
+    for (size_t i = 0; i < conn->subscription_count; i++) {
+        struct conn_subscription *own = &conn->subscriptions[i];
+        if (atomic_load(&own->is_unwanted) && !own->has_ended) {
+            own->has_ended = true;
+            (void)natsSubscription_Unsubscribe(own->handle);
+        }
+    }
+    nats_ReleaseThreadMemory();
+}
+
 /* Publish what is queued. True when the task is idle, and may no longer touch conn; false when closed or stopping. */
 static bool drain_queue(struct nats_conn *conn)
 {
     for (;;) {
         pthread_mutex_lock(&conn->mutex);
         bool is_serving = !conn->is_closed && !atomic_load(&conn->is_stopping);
+        if (is_serving && conn->has_unwanted) {
+            conn->has_unwanted = false;
+            pthread_mutex_unlock(&conn->mutex);
+            end_unwanted(conn);
+            continue;
+        }
         struct publish *next = is_serving ? publish_queue_take(&conn->queue) : NULL;
         conn->is_scheduled = next != NULL || !is_serving;
         pthread_mutex_unlock(&conn->mutex);
@@ -837,6 +861,18 @@ enum fs_status nats_conn_publish(struct nats_conn *conn, const struct nats_outgo
         sender_submit(&conn->task);
     }
     return ST_OK;
+}
+
+void nats_conn_unsubscribe(struct nats_conn *conn, size_t subscription)
+{
+    atomic_store(&conn->subscriptions[subscription].is_unwanted, true);
+    pthread_mutex_lock(&conn->mutex);
+    conn->has_unwanted = true;
+    bool must_submit = claim_task(conn);
+    pthread_mutex_unlock(&conn->mutex);
+    if (must_submit) {
+        sender_submit(&conn->task);
+    }
 }
 
 void nats_conn_stop(struct nats_conn *conn)

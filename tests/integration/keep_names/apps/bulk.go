@@ -1,6 +1,7 @@
 // The clients for streams and buckets that were filled beforehand:
 //
 //	filtered:STREAM:DURABLE:SUBJECT  a Consume loop that gets only this subject
+//	bound-push:STREAM:DURABLE        a push consumer that exists already
 //	get:BUCKET:COUNT                 gets of the keys from 0 to COUNT-1, at random
 package main
 
@@ -22,6 +23,15 @@ func (c client) filtered(ctx context.Context, stream, durable, subject string) e
 	}
 	onError := jetstream.ConsumeErrHandler(func(_ jetstream.ConsumeContext, err error) { c.report("consume", err) })
 	_, err = consumer.Consume(func(msg jetstream.Msg) { c.report(string(msg.Data()), msg.Ack()) }, onError)
+	return err
+}
+
+func (c client) boundPush(ctx context.Context, stream, durable string) error {
+	consumer, err := c.js.PushConsumer(ctx, stream, durable)
+	if err != nil {
+		return err
+	}
+	_, err = consumer.Consume(func(msg jetstream.Msg) { c.report(string(msg.Data()), msg.Ack()) })
 	return err
 }
 
@@ -53,6 +63,8 @@ func (c client) startBulk(ctx context.Context) error {
 	switch words := strings.Split(c.name, ":"); {
 	case len(words) == 4 && words[0] == "filtered":
 		return c.filtered(ctx, words[1], words[2], words[3])
+	case len(words) == 3 && words[0] == "bound-push":
+		return c.boundPush(ctx, words[1], words[2])
 	case len(words) == 3 && words[0] == "get":
 		return c.get(ctx, words[1], words[2])
 	}

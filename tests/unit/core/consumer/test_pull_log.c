@@ -215,24 +215,6 @@ static void only_a_consumer_that_has_just_worked_needs_a_second_look(void **stat
     assert_int_equal(doubt_after("02", 0, "\"paused\":true,"), PULL_LEAVE);
 }
 
-static void a_repeated_request_is_neither_stored_nor_repeated_again(void **state)
-{
-    (void)state;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    assert_true(pull_put_repeated("_INBOX.a", json_span_text(" " REQUEST), &body));
-    assert_true(json_is_valid(json_span_buf(&body)));
-    assert_int_equal(json_u64(json_span_buf(&body), "batch"), 500);
-    assert_false(accepts("_INBOX.a", body.text));
-    assert_false(pull_put_repeated("_INBOX.a", json_span_buf(&body), &body));
-    strbuf_reset(&body);
-    assert_false(pull_put_repeated("_INBOX.farshore.a.0", json_span_text(REQUEST), &body));
-    assert_false(pull_put_repeated("_INBOX.a", json_span_text("{\"expires\":1}"), &body));
-    assert_true(pull_put_repeated("_INBOX.a", json_span_text("5"), &body));
-    assert_string_equal(body.text, "5");
-    strbuf_destroy(&body);
-}
-
 #define TEST(name) cmocka_unit_test_setup(name, begin)
 
 int main(void)
@@ -249,7 +231,6 @@ int main(void)
         TEST(a_full_shard_reports_that_it_drops_its_oldest_inbox),
         TEST(a_client_that_may_be_working_is_left_alone),
         TEST(only_a_consumer_that_has_just_worked_needs_a_second_look),
-        TEST(a_repeated_request_is_neither_stored_nor_repeated_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

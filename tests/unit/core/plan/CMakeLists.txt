@@ -1,5 +1,6 @@
 fs_test(plan SUPPORT core/plan_world core/world)
 fs_test(plan_accounts SUPPORT core/plan_world core/world)
+fs_test(plan_bridge SUPPORT core/plan_world core/world)
 fs_test(plan_config SUPPORT core/plan_world core/world)
 fs_test(plan_config_file)
 fs_test(plan_flip SUPPORT core/dns_world core/plan_world core/world)

@@ -75,8 +75,11 @@ static void planned_steps_agree_with_their_kind(void **state)
     is_seen[DO_OFFLINE] = true;                           /* test_plan_unseen.c */
     is_seen[DO_LISTEN] = is_seen[DO_WAKE_CLIENTS] = true; /* test_plan_relocate.c */
     is_seen[DO_END_COPY] = is_seen[DO_SUPERSEDE] = true;  /* test_plan_relocate.c */
-    is_seen[DO_REPAIR] = true;                            /* test_plan_repair.c */
-    is_seen[DO_CANCEL_MOVE] = true;                       /* test_stream_quorum.c */
+    /* test_plan_bridge.c */
+    is_seen[DO_BRIDGE] = is_seen[DO_UNBRIDGE] = is_seen[DO_BRIDGE_GETS] =
+        is_seen[DO_UNBRIDGE_GETS] = true;
+    is_seen[DO_REPAIR] = true;      /* test_plan_repair.c */
+    is_seen[DO_CANCEL_MOVE] = true; /* test_stream_quorum.c */
     /* tests/unit/core/domains and tests/integration/domains */
     is_seen[DO_UNMIRROR] = is_seen[DO_PURGE] = is_seen[DO_HANDOVER] = is_seen[DO_KICK] = true;
     facts.lock.state = LOCK_MISSING;

@@ -1,0 +1,233 @@
+/*
+ * step_bridge.c - BRIDGE: consumers on the interim stream, which serve clients during the copy.
+ *
+ * Rules: the step never fails. A consumer that cannot be bridged waits for the copy, and the step's
+ *        text says why. One whose creation has an unknown outcome counts as bridged, because it may
+ *        deliver. A consumer that the copy already serves is never bridged again.
+ * See:   core/plan/plan_bridge.c; step_unbridge.c; tests/integration/keep_names/bridge.py
+ */
+#include "step_bridge.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/actions/run.h"
+#include "farshore/base/array.h"
+#include "farshore/base/thread.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/stream_limits.h"
+#include "step_adopt.h"
+
+#define BRIDGED "bridged" /* the step's value: the names of the consumers that it has bridged */
+#define MARK "\"farshore: serves its clients while their stream is copied\""
+#define DEAD_NS (2 * NS_PER_S) /* the consumers of a dead origin never respond */
+
+/* ---- tasks ---- */
+
+struct task_run {
+    struct bridge_task *task;
+    enum fs_status (*work)(struct bridge_task *task);
+    pthread_t thread;
+    bool has_thread;
+};
+
+static void *run_task(void *context)
+{
+    struct task_run *run = context;
+    run->task->status = run->work(run->task);
+    api_reply_end(&run->task->reply);
+    return NULL;
+}
+
+enum fs_status bridge_run_tasks(struct step_ctx *ctx, struct stream_bridge *bridge,
+                                enum fs_status (*work)(struct bridge_task *task),
+                                struct bridge_tasks *out, struct err *err)
+{
+    struct task_run runs[BRIDGE_CONSUMERS_MOST];
+    struct json_list rows = json_list(json_span_text(plan_step_value(ctx->step, PLAN_BRIDGED)), "");
+    *out = (struct bridge_tasks){.rows = calloc(BRIDGE_CONSUMERS_MOST, sizeof(*out->rows))};
+    if (out->rows == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    for (; out->count < BRIDGE_CONSUMERS_MOST && json_list_object(&rows); out->count++) {
+        struct bridge_task *task = &out->rows[out->count];
+        struct task_run *run = &runs[out->count];
+        *task = (struct bridge_task){.ctx = *ctx, .bridge = bridge, .row = rows.item};
+        task->ctx.info = (struct api_reply){0};
+        (void)json_get_text(rows.item, "name", task->name, sizeof(task->name));
+        *run = (struct task_run){.task = task, .work = work};
+        run->has_thread = thread_start(&run->thread, run_task, run, NULL) == ST_OK;
+    }
+    for (size_t i = 0; i < out->count; i++) {
+        if (runs[i].has_thread) {
+            pthread_join(runs[i].thread, NULL);
+        } else {
+            (void)run_task(&runs[i]);
+        }
+        ctx->was_sent = ctx->was_sent || out->rows[i].ctx.was_sent;
+    }
+    return ST_OK;
+}
+
+enum step_check bridge_query(struct bridge_task *task, const char *stream)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%.255s.%s", stream, task->name);
+    enum step_check checked = step_query(&task->ctx, subject, NULL, &task->reply);
+    bool is_absent = task->reply.code == NO_CONSUMER || task->reply.code == API_NO_STREAM;
+    return checked == STEP_CHECK_NO && !is_absent ? STEP_CHECK_NO_RESPONSE : checked;
+}
+
+enum fs_status bridge_send(struct bridge_task *task, const char *verb, const char *stream,
+                           const char *body)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.%s.%.255s.%s", verb, stream,
+                   task->name);
+    const struct api_request request = {
+        .region = task->ctx.step->region, .subject = subject, .body = body};
+    enum fs_status status =
+        api_change(task->ctx.api, &task->ctx.right, &request, &task->reply, &task->err);
+    task->ctx.was_sent = task->ctx.was_sent || (status == ST_OK && !task->reply.is_unsent);
+    return status;
+}
+
+/* ---- the step ---- */
+
+static enum fs_status create_interim(struct bridge_task *task)
+{
+    const char *interim = task->ctx.step->expect;
+    struct json_span config = json_get(task->row, "config");
+    char start[NUMBER_TEXT_BYTES];
+    struct strbuf body;
+    number_print_u64(start, json_u64(task->row, "ack_seq") + 1);
+    const struct edit edits[] = {{"deliver_policy", "\"by_start_sequence\""},
+                                 {"opt_start_seq", start},
+                                 {"opt_start_time", NULL},
+                                 {"inactive_threshold", NULL},
+                                 {"num_replicas", "0"},
+                                 {"description", MARK}};
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "stream_name", interim);
+    json_text(&out, "action", "create");
+    enum fs_status status = edit_object(config.text, config.length, edits, ARRAY_COUNT(edits),
+                                        json_out_key(&out, "config"), &task->err);
+    json_close(&out, '}');
+    status = status == ST_OK ? bridge_send(task, consumer_create_verb(config), interim, body.text)
+                             : status;
+    strbuf_destroy(&body);
+    return status == ST_OK && task->reply.outcome == OUTCOME_REFUSED
+               ? err_set(&task->err, ST_REFUSED, "%s", task->reply.text)
+               : status;
+}
+
+/* What an earlier process has left. ST_NOT_FOUND: the interim consumer must be created. */
+static enum fs_status find_earlier(struct bridge_task *task)
+{
+    const struct plan_step *step = task->ctx.step;
+    task->ctx.query_wait_ns = DEAD_NS;
+    if (bridge_query(task, step->stream) == STEP_CHECK_YES &&
+        !bridge_has_paused(json_span_buf(&task->reply.body))) {
+        return err_set(&task->err, ST_REFUSED, "%.200s serves it already", step->stream);
+    }
+    if (bridge_query(task, step->expect) != STEP_CHECK_YES) {
+        return ST_NOT_FOUND;
+    }
+    task->is_bridged = true;
+    return json_is_true(json_span_buf(&task->reply.body), "paused")
+               ? err_set(&task->err, ST_REFUSED, "an earlier run has taken it off the bridge")
+               : ST_OK;
+}
+
+static enum fs_status bridge_consumer(struct bridge_task *task)
+{
+    const struct step_ctx *ctx = &task->ctx;
+    bool may_exist =
+        ctx->options->logged != NULL || plan_step_value(ctx->step, PLAN_CONTINUES) != NULL;
+    enum fs_status status = may_exist ? find_earlier(task) : ST_NOT_FOUND;
+    if (status == ST_NOT_FOUND) {
+        status = create_interim(task);
+        task->is_bridged = status == ST_OK;
+    }
+    stream_bridge_advance(task->bridge, task->name,
+                          status == ST_OK ? BRIDGE_SERVING : BRIDGE_ENDED);
+    return status;
+}
+
+static enum fs_status open_bridge(struct step_ctx *ctx, struct stream_bridge **out, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct stream_bridge_options options = {.kind = BRIDGE_OF_PULLS,
+                                            .api = api_for_step(ctx->api, DO_UNBRIDGE),
+                                            .region = step->region,
+                                            .stream = step->stream,
+                                            .interim = step->expect,
+                                            .consumers =
+                                                json_span_text(plan_step_value(step, PLAN_BRIDGED)),
+                                            .right = ctx->right};
+    char id[STEP_SUBJECT_BYTES];
+    /* A later request under this step's id would make its outcome unknown again. */
+    (void)snprintf(id, sizeof(id), PLAN_UNBRIDGE "%s", strchr(step->id, '.'));
+    options.right.step = id;
+    return stream_bridge_open(ctx->bridges, &options, out, err);
+}
+
+/* Journal the names, and describe the result. */
+static enum fs_status keep_names(struct step_ctx *ctx, const struct bridge_tasks *tasks,
+                                 struct api_reply *reply, struct err *err)
+{
+    const struct bridge_task *failed = NULL;
+    struct strbuf names;
+    size_t served = 0;
+    strbuf_init(&names, alloc_heap());
+    struct json_out out = json_out(&names);
+    json_open(&out, NULL, '[');
+    for (const struct bridge_task *task = tasks->rows; task < tasks->rows + tasks->count; task++) {
+        if (task->is_bridged) {
+            json_text(&out, NULL, task->name);
+        }
+        served += task->status == ST_OK ? 1 : 0;
+        failed = failed == NULL && task->status != ST_OK ? task : failed;
+    }
+    json_close(&out, ']');
+    if (failed == NULL) {
+        (void)snprintf(reply->text, sizeof(reply->text),
+                       "%zu consumer%s on %.200s for as long as this process runs", served,
+                       served == 1 ? " works" : "s work", ctx->step->expect);
+    } else {
+        (void)snprintf(reply->text, sizeof(reply->text),
+                       "WARN: %zu of %zu consumers are not bridged; %.100s: %.300s",
+                       tasks->count - served, tasks->count, failed->name, failed->err.text);
+    }
+    enum fs_status status = names.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                             : step_keep(ctx, BRIDGED, names.text, err);
+    strbuf_destroy(&names);
+    return status;
+}
+
+static enum fs_status execute_bridge(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct stream_bridge *bridge = NULL;
+    struct bridge_tasks tasks = {0};
+    struct err why = {0};
+    reply->outcome = OUTCOME_OK;
+    /* Only the record lets another machine distinguish the interim consumers from readers. */
+    if (step_await_record(ctx, &why) != ST_OK || open_bridge(ctx, &bridge, &why) != ST_OK) {
+        (void)snprintf(reply->text, sizeof(reply->text),
+                       "WARN: the consumers wait for the copy: %.400s", why.text);
+        return ST_OK;
+    }
+    enum fs_status status = bridge_run_tasks(ctx, bridge, bridge_consumer, &tasks, err);
+    status = status == ST_OK ? keep_names(ctx, &tasks, reply, err) : status;
+    free(tasks.rows);
+    return status;
+}
+
+const struct step_ops step_ops_bridge = {.execute = execute_bridge};
+
+bool bridge_pauses(const struct step_ctx *ctx, const char *consumer)
+{
+    return step_lists(json_span_text(step_value(ctx, BRIDGED)), consumer);
+}

@@ -1,0 +1,57 @@
+/*
+ * step_bridge.h - what the steps of a bridge share with each other, and with the copy that they serve.
+ */
+#ifndef FARSHORE_ACTIONS_STEP_BRIDGE_H
+#define FARSHORE_ACTIONS_STEP_BRIDGE_H
+
+#include "actions/client/stream_bridge.h"
+#include "step.h"
+
+/* One consumer's part of a step. Those of a stream run side by side. */
+struct bridge_task {
+    struct step_ctx ctx; /* a copy of the step's */
+    struct stream_bridge *bridge;
+    struct json_span row; /* of the move record */
+    char name[STREAM_NAME_BYTES];
+    struct api_reply reply;
+    enum fs_status status;
+    struct err err;
+    bool is_bridged;
+    uint64_t unacked; /* at the hand-over */
+};
+
+struct bridge_tasks {
+    struct bridge_task *rows;
+    size_t count;
+};
+
+/* Run `work` for each consumer in the step's PLAN_BRIDGED. The caller frees out->rows. */
+enum fs_status bridge_run_tasks(struct step_ctx *ctx, struct stream_bridge *bridge,
+                                enum fs_status (*work)(struct bridge_task *task),
+                                struct bridge_tasks *out, struct err *err);
+
+/* Read the consumer's CONSUMER.INFO on that stream into task->reply. NO if it does not exist. */
+enum step_check bridge_query(struct bridge_task *task, const char *stream);
+
+/* Send CONSUMER.<verb> for the consumer on that stream. See task->reply. */
+enum fs_status bridge_send(struct bridge_task *task, const char *verb, const char *stream,
+                           const char *body);
+
+/* ---- for CLONE ---- */
+
+/* Must this consumer of the step's stream be created paused? */
+bool bridge_pauses(const struct step_ctx *ctx, const char *consumer);
+
+/*
+ * A mirror inherits mirror_direct whenever it is created or updated, and its followers then answer the
+ * interim stream's direct gets from a half-empty copy. A leader does not until it has caught up. So a
+ * copy whose gets are bridged has one replica until then, and gets the others by bridge_scale_up().
+ */
+bool bridge_needs_single_copy(const struct step_ctx *ctx);
+/* As api_change(), while the interim stream has direct gets switched off. */
+enum fs_status bridge_scale_up(struct step_ctx *ctx, const struct api_request *request,
+                               struct api_reply *reply, struct err *err);
+/* The copy is about to be created with all its replicas, so the gets must wait for it. */
+void bridge_give_up_gets(const struct step_ctx *ctx);
+
+#endif

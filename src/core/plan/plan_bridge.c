@@ -1,0 +1,332 @@
+/*
+ * plan_bridge.c - steps that serve a large stream's applications from its interim stream.
+ *
+ * Why:   a stream gets its name back by a copy, whose time grows with its size.
+ * How:   its consumers run on the interim stream meanwhile, and the run repeats pull requests and
+ *        direct gets to that stream. The consumers of the copy are paused until they get the
+ *        interim consumers' positions.
+ * Rules: whatever could be worse off on the bridge waits for the copy instead. The decision is in
+ *        the move record, so that a plan on another machine ends the same bridge.
+ * See:   docs/CLIENTS.md "During the copy"; tests/unit/core/plan/test_plan_bridge.c
+ */
+#include "plan_bridge.h"
+
+#include "core/util/versions.h"
+#include "farshore/base/array.h"
+#include "farshore/base/text.h"
+#include "farshore/core/plan_permissions.h"
+#include "farshore/core/pull_bridge.h"
+#include "farshore/core/stream_limits.h"
+#include "farshore/core/wide.h"
+#include "plan_unfinished.h"
+
+#define BRIDGE                                                                                     \
+    "bridge" /* in a move record: {"gets":true,"obstacle":"why no consumer is bridged"} */
+
+/* ---- the record ---- */
+
+static bool is_large(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    uint32_t at = plan_mirror_row(ctx->model, stream);
+    const struct stream_row *mirror = at != ROW_NONE ? &ctx->model->streams[at] : NULL;
+    int64_t bytes = stream->naming.bytes; /* without the messages that the copy leaves out */
+    return bytes > BRIDGE_LEAST_BYTES ||
+           (mirror != NULL && mirror->bytes > 0 &&
+            (double)mirror->msgs * (double)bytes / (double)mirror->bytes > BRIDGE_LEAST_MESSAGES);
+}
+
+struct need {
+    bool is_subscription;
+    const char *before, *stream, *after;
+};
+
+/* Names a subject that the stream's login is known to lack; NULL if there is none. */
+static const char *find_denial(struct plan_ctx *ctx, const struct plan_stream *stream,
+                               const struct need *needs, size_t count)
+{
+    for (size_t i = 0; i < ctx->facts->logins.permission_count; i++) {
+        const struct login_permissions *login = &ctx->facts->logins.permissions[i];
+        bool is_used = text_equal(login->account_key, stream->account_key) &&
+                       text_equal(login->region, ctx->plan->to);
+        for (const struct need *need = needs; is_used && need < needs + count; need++) {
+            const char *allowed = need->is_subscription ? login->subscribe : login->publish;
+            const char *subject = JOIN(ctx->plan, need->before, need->stream, need->after);
+            if (allowed != NULL && !permission_allows(json_span_text(allowed), subject)) {
+                return JOIN(ctx->plan, "operator.app may not ",
+                            need->is_subscription ? "subscribe" : "publish", " to ", subject);
+            }
+        }
+    }
+    return NULL;
+}
+
+static bool has_limits_retention(const char *config)
+{
+    return !json_has(json_span_text(config), "retention") ||
+           json_is_text(json_span_text(config), "retention", "limits");
+}
+
+/* An object store's reader also needs an ordered consumer, and a queue's mirror has finished jobs. */
+static bool can_bridge_gets(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    const struct need needs[] = {{true, DIRECT_GET_PREFIX, stream->origin, ".>"},
+                                 {false, DIRECT_GET_PREFIX, stream->mirror, ".>"}};
+    return json_is_true(json_span_text(raws.own), "allow_direct") &&
+           has_limits_retention(raws.own) && stream->recipe == RECIPE_IN_PLACE &&
+           (stream_is_kv(stream->origin) || !stream_is_bucket(stream->origin)) &&
+           find_denial(ctx, stream, needs, ARRAY_COUNT(needs)) == NULL;
+}
+
+static const char *find_stream_obstacle(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    struct json_span own = json_span_text(raws.own);
+    bool is_queue = text_equal(stream->retention, "workqueue");
+    uint32_t origin = plan_origin_row(ctx->model, stream);
+    const struct need needs[] = {{true, PULL_SUBJECT_PREFIX, stream->origin, ".*"},
+                                 {false, PULL_SUBJECT_PREFIX, stream->mirror, ".*"},
+                                 {false, "$JS.API.CONSUMER.PAUSE.", stream->mirror, ".*"},
+                                 {false, "$JS.API.CONSUMER.PAUSE.", stream->origin, ".*"},
+                                 {false,
+                                  is_queue ? "$JS.API.STREAM.PURGE." : "$JS.API.CONSUMER.RESET.",
+                                  stream->origin, is_queue ? "" : ".*"}};
+    if (json_is_text(own, "storage", "memory")) {
+        return "its stream is in memory";
+    }
+    if (json_u64(own, "max_consumers") > 0) {
+        return "its stream has max_consumers";
+    }
+    if (!has_limits_retention(raws.copy)) {
+        return "the retention of its stream's mirror is not limits";
+    }
+    if (origin != ROW_NONE && ctx->model->streams[origin].consumers > BRIDGE_CONSUMERS_MOST) {
+        return JOIN(ctx->plan, "its stream has more than ",
+                    plan_print(ctx->plan, BRIDGE_CONSUMERS_MOST), " consumers");
+    }
+    if (stream->recipe != RECIPE_IN_PLACE ||
+        (!is_queue && versions_all_from(ctx->model, ctx->from, 2, 14, 0) != TRI_YES)) {
+        return PLAN_BRIDGE_NEEDS_NEWER;
+    }
+    return find_denial(ctx, stream, needs, ARRAY_COUNT(needs));
+}
+
+void plan_put_bridge(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_out *out)
+{
+    /* The applications of a stream that an earlier run has promoted use the interim name. */
+    if (!stream->is_promoted && is_large(ctx, stream)) {
+        json_open(out, BRIDGE, '{');
+        json_bool(out, "gets", can_bridge_gets(ctx, stream));
+        json_text_if_any(out, "obstacle", find_stream_obstacle(ctx, stream));
+        json_close(out, '}');
+    }
+}
+
+/* ---- which consumers ---- */
+
+/* CONSUMER.RESET is refused for any other policy, and for a sequence before the consumer's start. */
+static bool can_reset(struct json_span row)
+{
+    struct json_span config = json_get(row, "config");
+    uint64_t floor = json_u64(row, "ack_seq");
+    if (json_is_text(config, "deliver_policy", "by_start_sequence")) {
+        return floor + 1 >= json_u64(config, "opt_start_seq");
+    }
+    return !json_has(config, "deliver_policy") || json_is_text(config, "deliver_policy", "all") ||
+           (json_is_text(config, "deliver_policy", "by_start_time") && floor > 0);
+}
+
+static const char *find_consumer_obstacle(struct json_span row)
+{
+    struct json_span config = json_get(row, "config");
+    uint64_t waiting = json_u64(config, "max_waiting");
+    if (!json_is_text(config, "ack_policy", "explicit") &&
+        !json_is_text(config, "ack_policy", "all")) {
+        return "it takes no acks";
+    }
+    if (!can_reset(row)) {
+        return "its deliver policy does not allow a reset";
+    }
+    if (json_is_true(config, "mem_storage")) {
+        return "it is in memory";
+    }
+    if (json_has(config, "priority_groups")) {
+        return "it has priority groups";
+    }
+    if (json_is_text(config, "replay_policy", "original")) {
+        return "its replay policy is original";
+    }
+    int64_t until_ns = 0;
+    if (json_get_time(config, "pause_until", &until_ns) && until_ns > 0) {
+        return "it has been paused";
+    }
+    return waiting != 0 && (waiting < BRIDGE_WAITING_LEAST || waiting > BRIDGE_WAITING_MOST)
+               ? "its max_waiting is too small or too large"
+               : NULL;
+}
+
+static bool is_reader(const struct plan_stream *stream, const char *name)
+{
+    for (struct json_list rows = json_list(json_span_text(stream->record), "mirror_consumers");
+         json_list_object(&rows);) {
+        if (json_is_text(rows.item, "name", name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *plan_bridge_obstacle(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                 struct json_span row)
+{
+    struct json_span bridge = json_get(json_span_text(stream->record), BRIDGE);
+    char text[ERR_TEXT_BYTES] = "";
+    if (bridge.length == 0) {
+        return "its stream is not bridged";
+    }
+    const char *obstacle = find_consumer_obstacle(row);
+    if (obstacle != NULL) {
+        return obstacle;
+    }
+    if (json_get_text(bridge, "obstacle", text, sizeof(text))) {
+        return plan_keep_clean(ctx->plan, text);
+    }
+    if (plan_may_end_in_gap(ctx, stream)) {
+        return "its stream allows message TTLs, or has other copies";
+    }
+    return is_reader(stream, plan_read_name(ctx->plan, row, "name"))
+               ? "the mirror has a consumer of that name"
+               : NULL;
+}
+
+static bool has_bridge(const struct plan_stream *stream, unsigned steps)
+{
+    return plan_has_steps(stream, steps) && stream->naming.emptied == EMPTY_NOT_CHOSEN &&
+           json_has(json_span_text(stream->record), BRIDGE);
+}
+
+/* The bridged rows of the record, or the names and reasons of the others. NULL if there are none. */
+static const char *list_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                  bool are_bridged)
+{
+    struct json_span record = json_span_text(stream->record);
+    struct strbuf text;
+    size_t bridged = 0, listed = 0;
+    if (!has_bridge(stream, STEPS_REMOVE) || json_has(record, BRIDGE ".obstacle")) {
+        return NULL;
+    }
+    strbuf_init(&text, ctx->plan->alloc);
+    struct json_out out = json_out(&text);
+    json_open(&out, NULL, '[');
+    for (struct json_list rows = json_list(record, "consumers"); json_list_object(&rows);) {
+        const char *obstacle = bridged < BRIDGE_CONSUMERS_MOST
+                                   ? plan_bridge_obstacle(ctx, stream, rows.item)
+                                   : "its stream has too many consumers";
+        bridged += obstacle == NULL ? 1 : 0;
+        listed += (obstacle == NULL) == are_bridged ? 1 : 0;
+        if (obstacle == NULL && are_bridged) {
+            json_raw_span(&out, NULL, rows.item);
+        } else if (obstacle != NULL && !are_bridged) {
+            json_open(&out, NULL, '{');
+            json_raw_span(&out, "name", json_get(rows.item, "name"));
+            json_text(&out, "reason", obstacle);
+            json_close(&out, '}');
+        }
+    }
+    json_close(&out, ']');
+    const char *list = plan_keep_end(ctx->plan, &text);
+    return listed > 0 ? list : NULL;
+}
+
+const char *plan_list_bridged(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    return list_consumers(ctx, stream, true);
+}
+
+/* ---- steps ---- */
+
+static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                  enum plan_kind kind, const char *id, const char *title)
+{
+    struct plan_step *step = plan_add_step_of(ctx, stream, kind, id, title);
+    step->stream = stream->origin;
+    step->expect = stream->mirror;
+    step->is_read = step_kind_has(kind, STEP_SENDS_NOTHING);
+    step->undo = "nothing to undo";
+    if (plan_is_past_origin(stream)) {
+        plan_add_value(step, PLAN_CONTINUES, "true");
+    }
+    return step;
+}
+
+static bool bridges_gets(const struct plan_stream *stream)
+{
+    return has_bridge(stream, STEPS_SWAP) &&
+           json_is_true(json_span_text(stream->record), BRIDGE ".gets");
+}
+
+/* STREAM.UPDATE that allows direct gets on the interim stream, to which they are then repeated. */
+DEFINE_STEP_KIND(bridge_gets, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+
+void plan_add_bridge_of_gets(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    if (bridges_gets(stream)) {
+        (void)add_step(ctx, stream, DO_BRIDGE_GETS, "bridge-gets",
+                       JOIN(ctx->plan, "serve the direct gets of ", stream->origin, " from ",
+                            stream->mirror, " until it has its name back"));
+    }
+}
+
+DEFINE_STEP_KIND(unbridge_gets, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
+
+void plan_end_bridge_of_gets(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    if (bridges_gets(stream)) {
+        (void)add_step(ctx, stream, DO_UNBRIDGE_GETS, "unbridge-gets",
+                       JOIN(ctx->plan, "leave the direct gets to ", stream->origin));
+    }
+}
+
+/* CONSUMER.CREATE on the interim stream, to which pull requests are then repeated. */
+DEFINE_STEP_KIND(bridge, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES);
+
+void plan_add_bridge(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    const char *bridged = has_bridge(stream, STEPS_SWAP) ? plan_list_bridged(ctx, stream) : NULL;
+    if (bridged == NULL) {
+        return;
+    }
+    const char *waiting = list_consumers(ctx, stream, false);
+    struct plan_step *step = add_step(ctx, stream, DO_BRIDGE, "bridge",
+                                      JOIN(plan, "serve the consumers of ", stream->origin,
+                                           " from ", stream->mirror, " during the copy"));
+    step->undo = "delete the consumers of the interim stream";
+    plan_add_value(step, PLAN_BRIDGED, bridged);
+    plan_add_value(step, PLAN_WAITING, waiting != NULL ? waiting : "[]");
+    (void)add_step(ctx, stream, DO_WAKE_CLIENTS, "wake-bridged",
+                   JOIN(plan, "make the waiting clients of ", stream->origin, " pull again"));
+}
+
+/* Move each consumer of the copy to the ack floor of its interim consumer, and resume it. */
+DEFINE_STEP_KIND(unbridge, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES);
+
+void plan_end_bridge(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const char *bridged = plan_list_bridged(ctx, stream);
+    if (bridged != NULL) {
+        struct plan_step *step = add_step(ctx, stream, DO_UNBRIDGE, PLAN_UNBRIDGE,
+                                          JOIN(ctx->plan, "hand the consumers' positions from ",
+                                               stream->mirror, " over to ", stream->origin));
+        step->undo = "not needed: the consumers go on";
+        if (versions_all_from(ctx->model, ctx->from, 2, 14, 0) == TRI_YES) {
+            plan_add_value(step, PLAN_CAN_RESET, "true");
+        }
+        if (text_equal(stream->retention, "workqueue")) {
+            plan_add_value(step, PLAN_IS_QUEUE, "true");
+        }
+        plan_add_value(step, PLAN_BRIDGED, bridged);
+    }
+}
