@@ -108,7 +108,6 @@ def report_loop(title, lines, written, run, lost_at):
 
 
 def report_stream(go, python, run, lost_at):
-    time.sleep(5)  # for a pause that begins with the last steps
     written = successes(go, PUBLISHER)
     loops = {title: (apps, client) for (title, client), apps in zip(LOOPS.items(), (go, python), strict=True)}
     until = time.time() + 45  # a message whose delivery was lost comes again after 30 s
@@ -123,7 +122,6 @@ def report_stream(go, python, run, lost_at):
 
 
 def report_bucket(go, client, run):
-    time.sleep(5)
     since, now = run.began - 1, time.time()
     errors = collections.Counter(line["error"] for line in go.results(client) if "error" in line and line["at"] >= since)
     times = [line["at"] for line in successes(go, client, since)]
@@ -158,6 +156,9 @@ def measure(args):
         floor_s = site.time_plain_mirror(name)
         time.sleep(max(0, lost_at + (0 if args.keys else OUTAGE_S) - time.time()))
         run = site.fail_over()
+        if args.keys:  # the recreated mirror responds to direct gets too
+            site.wait_for_copy(name + site.suffix, args.keys)
+        time.sleep(5)  # for a pause that begins with the last steps
         print(f"\nnats-server {'.'.join(map(str, server_version()))}, {f'{args.keys} keys' if args.keys else f'{args.megabytes} MB'}, "
               f"R{args.replicas}, {'at a distance' if args.far else 'on loopback'}, load average {os.getloadavg()[0]:.1f}")
         print(f"the copy {run.steps['mirror.' + name]['ms'] / 1000:.1f} s; the floor, a plain mirror, {floor_s:.1f} s; "

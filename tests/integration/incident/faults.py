@@ -138,12 +138,12 @@ class Schedule:
     pods: bool = True  # without the restarting pods, the incident is a control
     distance: str = "none"  # far puts the regions 80 ms apart and the operators 150 ms away; any lets the seed choose
     large: bool = False  # adds a stream, a bucket and a work queue of 120 MB each; the fault killed_in_copy implies it
+    fails_back: bool = True  # otherwise the incident ends when NEXT offers the failback, which saves minutes
     outage: str = "crash"  # or one of OUTAGES, in which east stays alive and each server has a watcher; any lets the seed choose
     # The other fields are for those outages.
     self_fence: bool = False
     encrypted: bool = False  # the stores, with AES if the seed is odd and else with ChaCha
     watchers: bool = True  # without them, the incident is a control, which must fail
-    fails_back: bool = True  # otherwise the incident ends when NEXT offers the failback, which saves a minute
     blocked: str = "outbound"  # in a one_way outage, what east sends; or inbound
     wake: str = "servers_first"  # frozen processes wake in this order; or watchers_first, or mixed
     resets: bool = False  # the connections that were stalled are reset when the network heals, and otherwise deliver their data

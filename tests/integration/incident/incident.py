@@ -171,12 +171,12 @@ class Story:
 
     def fail_back(self):
         self.site.return_primary()
-        self.move(HOME)
+        self.move(HOME, last=None if self.schedule.fails_back else "failback")
         self.outage.is_reconciled = True
 
-    def move(self, goal, first=None):
+    def move(self, goal, **options):
         began = time.time()
-        self.responder.follow(goal, first=first)
+        self.responder.follow(goal, **options)
         if self.schedule.topology == "domains":
             self.handovers.append((began, time.time()))
 
@@ -186,10 +186,10 @@ class Story:
             self.fail_over()
             self.fail_back()
         else:
-            self.move(SWITCHED, f"farshore --config {self.site.config} plan switchover --to west")
+            self.move(SWITCHED, first=f"farshore --config {self.site.config} plan switchover --to west")
             self.check("after the switchover", "west")
-            self.move(HOME, f"farshore --config {self.site.config} plan switchover --to east")
-        self.check("at the end", "east", is_last=True)
+            self.move(HOME, first=f"farshore --config {self.site.config} plan switchover --to east")
+        self.check("at the end", "east" if self.schedule.fails_back or self.schedule.story != "outage" else "west", is_last=True)
         self.site.wait_until_mirrored()
         if self.responder.trap:
             sys.exit(f"the fault never fired, because no plan of {self.schedule.verb} was run")
@@ -335,7 +335,7 @@ PARTS = {
     **{partial: pick_schedule(seed, fault="none", partial=partial, tail_s=0, **PLAIN) for seed, partial in enumerate(PARTIAL_FAULTS)},
     "region_returns": pick_schedule(1, fault="region_returns", verb="failover", step="0.9", tail_mirrors=True, **PLAIN),
     "far-large": pick_schedule(420, distance="far", large=True, fault="none", **PLAIN),
-    "killed_in_copy": pick_schedule(421, fault="killed_in_copy", **PLAIN),
+    "killed_in_copy": pick_schedule(421, fault="killed_in_copy", fails_back=False, **PLAIN),
 }
 
 
