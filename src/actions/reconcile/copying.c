@@ -20,6 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
 #include "actions/streams/bucket.h"
 #include "actions/streams/stored_message.h"
@@ -242,6 +243,64 @@ static enum fs_status query_own(struct copying *copying, struct stream_info *out
     return status;
 }
 
+enum query_part {
+    QUERY_OWN,
+    QUERY_RECORD,
+    QUERY_SUCCESSOR,
+    QUERY_PARTS
+};
+
+struct query {
+    struct copying *copying;
+    struct stream_info *own, *successors;
+    bool may_be_queue; /* the successor */
+    enum fs_status statuses[QUERY_PARTS];
+    struct err errs[QUERY_PARTS];
+    bool was_denied[QUERY_PARTS]; /* only the thread of a request knows that */
+    atomic_bool has_failed;
+};
+
+static void query_part(void *context, size_t part)
+{
+    struct query *query = context;
+    struct copying *copying = query->copying;
+    struct err *err = &query->errs[part];
+    if (atomic_load(&query->has_failed)) {
+        return;
+    }
+    query->statuses[part] =
+        part == QUERY_OWN ? query_own(copying, query->own, err)
+        : part == QUERY_RECORD
+            ? query_record(copying, err)
+            : query_info(copying, copying->options.successor_region, copying->options.successor,
+                         query->may_be_queue, query->successors, err);
+    if (query->statuses[part] != ST_OK) {
+        query->was_denied[part] = api_was_denied(copying->options.api, err->text);
+        atomic_store(&query->has_failed, true);
+    }
+}
+
+/* Both streams and the record, in one round trip. */
+static enum fs_status query_all(struct copying *copying, struct stream_info *own,
+                                struct stream_info *successors, struct err *err)
+{
+    struct query query = {.copying = copying,
+                          .own = own,
+                          .successors = successors,
+                          .may_be_queue =
+                              copying_is_of_deleted(copying) || copying->options.reads_queues};
+    api_together(copying->options.api, QUERY_PARTS, query_part, &query);
+    for (size_t i = 0; i < QUERY_PARTS; i++) {
+        if (query.was_denied[i]) {
+            api_note_denial(copying->options.api, query.errs[i].text);
+        }
+        if (query.statuses[i] != ST_OK) {
+            return err_set(err, query.statuses[i], "%s", query.errs[i].text);
+        }
+    }
+    return ST_OK;
+}
+
 /* ---- reading ---- */
 
 struct scan {
@@ -388,6 +447,10 @@ static enum fs_status take_successors(struct copying *copying, const struct stre
 {
     (void)err;
     copy_index_compare(copying->index, message, is_bare);
+    if (message->seq >
+        copying->successor_state.last_seq) { /* a bucket is read until it has caught up */
+        copying->successor_state.last_seq = message->seq;
+    }
     return ST_OK;
 }
 
@@ -597,12 +660,7 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
         options->is_across_domains || bulk_payload(options->api, options->region) > 0
             ? options->region
             : options->successor_region;
-    enum fs_status status = query_own(copying, &own, err);
-    status = status == ST_OK ? query_record(copying, err) : status;
-    status = status == ST_OK ? query_info(copying, options->successor_region, options->successor,
-                                          copying_is_of_deleted(copying) || options->reads_queues,
-                                          &successors, err)
-                             : status;
+    enum fs_status status = query_all(copying, &own, &successors, err);
     if (status == ST_OK && successors.is_mirror) {
         status = err_set(err, ST_REFUSED, "%s is a mirror: nothing can be written to it",
                          options->successor);
@@ -674,6 +732,7 @@ void copying_state(const struct copying *copying, struct copying_state *out)
                                   .renamed = copying->renamed,
                                   .is_refused_by_config = copying->is_refused_by_config,
                                   .held = copying->state,
+                                  .successor_last = copying->successor_state.last_seq,
                                   .finished = copying->finished,
                                   .boundary = copying->boundary,
                                   .read = copying->read};

@@ -82,6 +82,7 @@ struct copying_state {
     bool
         is_refused_by_config; /* the successor is sealed or full, and waiting will not change that */
     struct stream_state held;        /* the fenced stream's state */
+    uint64_t successor_last;         /* its last sequence when it was compared */
     uint64_t read;                   /* messages read from both streams, as a progress measure */
     struct tail_record record, goal; /* with what is copied now, and with all that can be */
     bool is_record_stale;            /* the mirror has to be given `record` */

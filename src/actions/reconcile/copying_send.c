@@ -31,7 +31,7 @@
 #include "farshore/core/json_out.h"
 #include "subject_route.h"
 
-#define IN_FLIGHT_MOST 2048
+#define IN_FLIGHT_MOST 4096
 #define IN_FLIGHT_BYTES ((size_t)2 << 20) /* a single message may be larger */
 #define FULL_WINDOWS 2                    /* more senders than this divide so many windows */
 #define BATCH_MOST 10000                  /* messages of one intent */

@@ -48,7 +48,7 @@ uint64_t tail_filter_start(const struct tail_filter *filter, const struct stream
     uint64_t seq = state->last_seq;
     uint64_t last = state->messages > SKIP_LEAST ? query_origin_seq(filter, &seq, true) : 0;
     uint64_t unreplicated = last > filter->after_seq ? last - filter->after_seq : 0;
-    if (last == 0 || unreplicated >= state->messages || unreplicated >= seq) {
+    if (last == 0 || unreplicated + SKIP_LEAST >= state->messages || unreplicated >= seq) {
         return 0;
     }
     seq -= unreplicated;

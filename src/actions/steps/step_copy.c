@@ -251,7 +251,6 @@ static bool is_tail_renewed(struct step_ctx *ctx)
 static enum step_check check_copied(struct step_ctx *ctx)
 {
     struct copying_state state = {0};
-    struct stream_state successor = {0};
     struct err err = {0};
     if (ctx->options != NULL && ctx->options->logged != NULL && is_tail_renewed(ctx)) {
         text_copy(ctx->text, sizeof(ctx->text), "the tail mirror was already replaced");
@@ -279,10 +278,7 @@ static enum step_check check_copied(struct step_ctx *ctx)
     }
     /* Folders are no stream that could be drained. */
     if (status == ST_OK && plan_step_value(ctx->step, PLAN_IMPORTS) == NULL) {
-        if (step_query_expected_state(ctx, &successor) != STEP_CHECK_YES) {
-            return STEP_CHECK_NO_RESPONSE;
-        }
-        status = step_keep_drained(ctx, &state.held, successor.last_seq, &err);
+        status = step_keep_drained(ctx, &state.held, state.successor_last, &err);
         if (status == ST_OK && !reads_tail_mirror(ctx)) {
             append_history_gap(ctx);
         }

@@ -30,9 +30,9 @@
 #include "farshore/core/json_out.h"
 #include "stored_message.h"
 
-#define PULL 1500 /* per request; two are in flight, and a connection buffers ten times that */
+#define PULL 3000 /* per request; two are in flight, and a connection buffers five times that */
 #define PULL_SHARED                                                                                \
-    (4 * (size_t)PULL) /* this and the next: of one request of every reader together */
+    (3 * (size_t)PULL) /* this and the next: of one request of every reader together */
 #define PULL_SHARED_BYTES ((size_t)6 << 20)
 #define QUIET_NS NS_PER_S /* after this much silence, check for the end */
 #define QUIET_MOST 8

@@ -109,7 +109,7 @@ enum fs_status __wrap_bulk_pull(struct bulk *bulk, const char *stream, const cha
     (void)bulk;
     (void)stream;
     (void)consumer;
-    assert_in_range(json_u64(json_span_text(body), "batch"), 1, world.is_limited ? 2 : 1500);
+    assert_in_range(json_u64(json_span_text(body), "batch"), 1, world.is_limited ? 2 : 5);
     world.pulled += json_u64(json_span_text(body), "batch");
     world.pull_bytes = json_u64(json_span_text(body), "max_bytes");
     (void)err;
