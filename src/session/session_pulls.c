@@ -4,10 +4,11 @@
  *
  * Why:    a run can make a client pull again only if it knows the client's inbox. A client repeats
  *         its request every 30 s, so the run itself starts too late to see it.
+ *         While the observer listens, servers do not answer "no responders" for a missing consumer.
+ *         Ten such answers end a consume loop of nats.net.
  * How:    each `observe` login of one living region gets a connection of its own, for as long as
  *         it is needed. A shard is written again until the bucket acknowledges it.
- * Rules:  never listen longer than needed: the subscription gets a copy of every pull request, and
- *         servers no longer answer "no responders" for a consumer that is missing.
+ * Rules:  never listen longer than needed: the subscription gets a copy of every pull request.
  * Thread: the loop's, except for the client's hooks.
  * See:    include/farshore/core/pull_log.h; tests/integration/keep_names/pull_again.py
  */
@@ -24,6 +25,7 @@
 #include "farshore/core/account.h"
 #include "farshore/core/pull_log.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_kept.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/view_run.h"
 #include "farshore/net/nats_client.h"
@@ -291,12 +293,27 @@ static bool is_alive(enum verdict verdict)
     return verdict == VERDICT_OK || verdict == VERDICT_DEGRADED;
 }
 
-/* True during a run that moves consumers, and while a primary that was not failed over is in doubt. */
+static bool has_consumers(const struct model *model, const char *region)
+{
+    for (size_t i = 0; i < view_kept_consumers(model); i++) {
+        struct kept_consumer consumer;
+        view_kept_consumer(model, i, &consumer);
+        if (text_equal(consumer.region, region)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True during a run that moves consumers, and while a primary is in doubt until all its consumers are
+ * failed over. */
 static bool is_needed(const struct model *model)
 {
     struct run_view run;
-    if (view_run(model, RUN_ELSEWHERE, &run) && run.state == ACT_RUNNING && !run.is_lost &&
-        (run.traits & (RUN_RELOCATES_STREAMS | RUN_RECLAIMS_NAMES)) != 0) {
+    bool is_unfinished = view_run(model, RUN_ELSEWHERE, &run) &&
+                         (run.state == ACT_RUNNING || run.state == ACT_STOPPED) &&
+                         (run.traits & (RUN_RELOCATES_STREAMS | RUN_RECLAIMS_NAMES)) != 0;
+    if (is_unfinished && run.state == ACT_RUNNING && !run.is_lost) {
         return true;
     }
     for (size_t i = 0; i < view_regions(model); i++) {
@@ -306,7 +323,7 @@ static bool is_needed(const struct model *model)
         if (region.role == ROLE_PRIMARY && region.verdict >= VERDICT_SUSPECT &&
             region.verdict <= VERDICT_DOWN) {
             view_moved(model, i, &moved);
-            return moved.displaced == 0;
+            return moved.displaced == 0 || is_unfinished || has_consumers(model, region.name);
         }
     }
     return false;

@@ -85,9 +85,12 @@ def check_woken(site, apps):
         check(f"{loop} goes on, and gets no message twice", len(ids) == len(set(ids)), ids)
 
 
+def is_listening(site):
+    return any("farshore pull requests" in json.dumps(site.monitor(name, "connz")) for name in site.servers.running)
+
+
 def wait_until_not_listening(site):
-    retry("the end of the observer's subscription",
-          lambda: not any("farshore pull requests" in json.dumps(site.monitor(name, "connz")) for name in site.servers.running))
+    retry("the end of the observer's subscription", lambda: not is_listening(site))
 
 
 def move(site):
@@ -102,6 +105,18 @@ def failover(site):
     site.wait_until_mirrored()
     fail_over(site, LOOPS)
     check_woken(site, apps)
+    wait_until_not_listening(site)
+
+
+def left_behind(site):
+    """Without a listener, a pull from a consumer that is not failed over gets "no responders", which ends a loop of nats.net."""
+    site.add_pair("LOGS", {"subjects": ["logs.>"]}, {("LOGS", "archiver"): {}})
+    site.wait_until_observed("archiver")
+    site.lose("east")
+    site.finish("failover", "--streams", "ORDERS", retry_on=AFTER_LOSS)
+    time.sleep(15)
+    check("the observer listens while a consumer is left in the dead region", is_listening(site))
+    site.finish("failover", retry_on=AFTER_LOSS)
     wait_until_not_listening(site)
 
 
@@ -120,7 +135,7 @@ def denied(site):
 
 
 def main(farshore):
-    for part in parts.select([move, failover, denied]):
+    for part in parts.select([move, failover, left_behind, denied]):
         if server_version() < (2, 10):
             print("keeping names needs nats-server 2.10: skipped")
             sys.exit(77)
