@@ -1,16 +1,19 @@
 /*
  * source_header.c - parse the header Nats-Stream-Source.
  *
- * Source: nats-server stream.go (genSourceHeader, composeIName)
+ * Source: nats-server stream.go (genSourceHeader, composeIName), events.go (getHash)
  */
 #include "source_header.h"
 
 #include <string.h>
 
+#include <openssl/evp.h>
+
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 
 #define TEXT_BYTES 4096
+#define HASH_BYTES 8
 
 bool source_header_read(const char *value, struct source_header *out)
 {
@@ -45,12 +48,34 @@ static bool take_pattern(struct source_field *list, struct json_span holder, con
     return source_field_is(first, is_set ? text : ">");
 }
 
+/* The entry's stream as a header names it: NAME, or NAME:HASH with a hash of its API prefix. */
+static bool read_stream(struct json_span entry, char out[TEXT_BYTES])
+{
+    static const char digits[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+    char api[TEXT_BYTES] = "";
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    bool has_name = json_get_text(entry, "name", out, TEXT_BYTES - HASH_BYTES - 1);
+    if (!has_name || !json_has(entry, "external")) {
+        return has_name;
+    }
+    (void)json_get_text(entry, "external.api", api, sizeof(api));
+    if (EVP_Digest(api, strlen(api), digest, NULL, EVP_sha256(), NULL) != 1) {
+        return false;
+    }
+    char *end = out + strlen(out);
+    *end++ = ':';
+    for (size_t i = 0; i < HASH_BYTES; i++) {
+        *end++ = digits[digest[i] % (sizeof(digits) - 1)];
+    }
+    *end = '\0';
+    return true;
+}
+
 bool source_header_matches(const struct source_header *header, struct json_span entry)
 {
     char name[TEXT_BYTES];
     struct source_field filters = header->filters, destinations = header->destinations;
-    if (json_has(entry, "external") || !json_get_text(entry, "name", name, sizeof(name)) ||
-        !source_field_is(header->stream, name)) {
+    if (!read_stream(entry, name) || !source_field_is(header->stream, name)) {
         return false;
     }
     if (filters.length == 0) { /* stored by a server before 2.10 */

@@ -16,12 +16,14 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/account.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_ref.h"
 #include "source_header.h"
 #include "step.h"
 
+#define PATTERN_BYTES 1024
 #define FIRST_WINDOW 256 /* sequences; each further window is four times as large */
 
 /* The newest message that a stream has from one source. */
@@ -124,14 +126,48 @@ static enum fs_status query_info(struct step_ctx *ctx, const char *stream, struc
 
 /* ---- RELINK ---- */
 
-static bool is_relinked(const struct step_ctx *ctx, struct json_span entry)
+/* The step's value "importer": {"name","account_key","api"} of a sourcing stream in another account. */
+static struct json_span importer_of(const struct step_ctx *ctx)
 {
-    char from[2 * STREAM_NAME_BYTES] = "";
-    (void)json_get_text(json_span_text(ctx->body), "from", from, sizeof(from));
-    return json_is_text(entry, "name", from) && !json_has(entry, "external");
+    return json_span_text(plan_step_value(ctx->step, "importer"));
 }
 
-static enum step_check check_relinked(struct step_ctx *ctx)
+/* Do both have this string, or both lack it? */
+static bool has_same_text(struct json_span one, const char *path, struct json_span other,
+                          const char *other_path)
+{
+    char text[PATTERN_BYTES];
+    return json_get_text(one, path, text, sizeof(text)) ? json_is_text(other, other_path, text)
+                                                        : !json_has(other, other_path);
+}
+
+static bool is_relinked(const struct step_ctx *ctx, struct json_span entry)
+{
+    return has_same_text(json_span_text(ctx->body), "from", entry, "name") &&
+           has_same_text(importer_of(ctx), "api", entry, "external.api");
+}
+
+/* A step that acts in the sourcing stream's account, and has that stream as `expect`. */
+struct relink {
+    struct step_ctx ctx;
+    struct plan_step step;
+    char name[STREAM_NAME_BYTES];
+};
+
+static struct step_ctx *enter_account(const struct step_ctx *ctx, struct relink *out)
+{
+    char key[ACCOUNT_BYTES] = "";
+    *out = (struct relink){.ctx = *ctx, .step = *ctx->step};
+    out->ctx.step = &out->step;
+    if (json_get_text(importer_of(ctx), "name", out->name, sizeof(out->name))) {
+        (void)json_get_text(importer_of(ctx), "account_key", key, sizeof(key));
+        out->step.expect = out->name;
+        out->ctx.api = api_for_step(api_in_account(ctx->api, key), DO_RELINK);
+    }
+    return &out->ctx;
+}
+
+static enum step_check check_source(struct step_ctx *ctx)
 {
     struct api_reply info = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->expect, &info);
@@ -150,14 +186,33 @@ static enum step_check check_relinked(struct step_ctx *ctx)
     return checked;
 }
 
+/* Another account's refusal must not stop a failover. The state holds it. */
+static enum step_check check_relinked(struct step_ctx *ctx)
+{
+    struct relink relink;
+    char *refusal = ctx->state;
+    struct step_ctx *inner = enter_account(ctx, &relink);
+    enum step_check checked = refusal[0] == '\0' ? check_source(inner) : STEP_CHECK_YES;
+    if (checked == STEP_CHECK_NO_RESPONSE && importer_of(ctx).length > 0) {
+        (void)api_was_denied(inner->api, refusal);
+    }
+    if (refusal[0] != '\0') {
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "WARN: %.100s may stall for 2 minutes, and then copy messages again: %.300s",
+                       relink.name, refusal);
+        return STEP_CHECK_YES;
+    }
+    text_copy(ctx->text, sizeof(ctx->text), inner->text);
+    return checked;
+}
+
 /* The source's last stored sequence, which servers report from 2.15 on; else 0. */
 static uint64_t reported_seq(struct json_span info, struct json_span entry, const char *name)
 {
-    struct json_span filter = json_get(entry, "filter_subject");
     for (struct json_list list = json_list(info, "sources"); json_list_object(&list);) {
-        struct json_span other = json_get(list.item, "filter_subject");
-        if (json_is_text(list.item, "name", name) && other.length == filter.length &&
-            (filter.length == 0 || memcmp(other.text, filter.text, filter.length) == 0)) {
+        if (json_is_text(list.item, "name", name) &&
+            has_same_text(entry, "filter_subject", list.item, "filter_subject") &&
+            has_same_text(entry, "external.api", list.item, "external.api")) {
             return json_u64(list.item, "seq");
         }
     }
@@ -179,7 +234,7 @@ static enum fs_status put_relinked(struct step_ctx *ctx, struct json_span info,
     return status == ST_OK ? put_entry(entry, to, last > 0 ? last + 1 : 0, out, err) : status;
 }
 
-static enum fs_status relink(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status send_relinked(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span name = json_get(json_span_text(ctx->body), "to");
     struct api_reply info = {0};
@@ -211,15 +266,25 @@ static enum fs_status relink(struct step_ctx *ctx, struct api_reply *reply, stru
 static enum fs_status execute_relink(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+    struct relink relink;
     enum fs_status status = step_await_record(ctx, err);
     pthread_mutex_lock(&mutex);
-    status = status == ST_OK ? relink(ctx, reply, err) : status;
+    status = status == ST_OK ? send_relinked(enter_account(ctx, &relink), reply, err) : status;
     pthread_mutex_unlock(&mutex);
+    bool is_pause = json_is_text(json_span_text(ctx->body), "from", ctx->step->stream);
+    if (is_pause && importer_of(ctx).length > 0 &&
+        (status == ST_OK ? reply->outcome == OUTCOME_REFUSED : status != ST_TIMEOUT)) {
+        text_copy(ctx->state, ERR_TEXT_BYTES, status == ST_OK ? reply->text : err->text);
+        reply->outcome = OUTCOME_OK;
+        return ST_OK;
+    }
     return status;
 }
 
-const struct step_ops step_ops_relink = {
-    .check = check_relinked, .execute = execute_relink, .timeout_ns = 20 * NS_PER_S};
+const struct step_ops step_ops_relink = {.check = check_relinked,
+                                         .execute = execute_relink,
+                                         .state_bytes = ERR_TEXT_BYTES,
+                                         .timeout_ns = 20 * NS_PER_S};
 
 /* ---- ATTACH ---- */
 
@@ -280,14 +345,15 @@ static enum fs_status find_start(struct step_ctx *ctx, struct json_span own,
     char name[STREAM_NAME_BYTES];
     struct position position = {0};
     uint64_t replicated = 0, first = json_u64(own, "state.first_seq");
-    bool is_recreated = false;
     *start = 0;
-    if (json_has(entry, "external") || !json_get_text(entry, "name", name, sizeof(name))) {
+    if (!json_get_text(entry, "name", name, sizeof(name))) {
         return ST_OK;
     }
-    bool is_failed_over = find_replicated(ctx, name, &replicated);
+    bool is_external = json_has(entry, "external");
+    bool is_recreated = is_external; /* it cannot be inspected, and a needless start is harmless */
+    bool is_failed_over = !is_external && find_replicated(ctx, name, &replicated);
     enum fs_status status = find_position(ctx, interim, entry, &position, err);
-    status = status == ST_OK
+    status = status == ST_OK && !is_external
                  ? inspect_source(ctx, name, is_failed_over, &position, &is_recreated, err)
                  : status;
     if (position.seq > 0) {

@@ -9,16 +9,20 @@
  *        unused that a copy in the dead region may have. A stream with `sources` gets its name back
  *        without them, and ATTACH adds them when all streams have their names. RELINK keeps the
  *        surviving sourcing streams away from the new stream while that is incomplete.
+ *        A source in another account is known only by its name, and cannot be read for FILL.
  * Rules: all steps are built from the move record.
  * See:   src/actions/steps; docs/OPERATIONS.md "Sources and other copies";
  *        tests/unit/core/plan/test_plan_reclaim.c
  */
 #include <string.h>
 
+#include "core/health/sourcing_rows.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_streams.h"
 #include "farshore/core/wide.h"
+#include "plan_accounts.h"
 #include "plan_move_copy.h"
 #include "plan_select.h"
 #include "plan_unfinished.h"
@@ -39,6 +43,7 @@ struct search {
     const char
         *starting_over; /* the first such copy that would source the new stream from its start */
     bool may_have_more; /* the origin may have had more than the mirror */
+    bool has_importers;
 };
 
 static bool is_reachable(const struct plan_ctx *ctx, const struct stream_row *row)
@@ -141,6 +146,45 @@ static void find_copies(struct search *search)
     }
 }
 
+/*
+ * The streams of other accounts that source the origin. No report says where an API prefix leads, so a
+ * source of that name counts if it has lost contact. A wrong guess only pauses it during the copy.
+ */
+static void find_importers(struct search *search)
+{
+    struct plan_ctx *ctx = search->ctx;
+    const struct model *model = ctx->model;
+    const struct stream_row *last = NULL;
+    for (uint32_t i = 0; i < model->sourcing.count; i++) {
+        const struct sourcing_row *source = &model->sourcing.rows[i];
+        const struct stream_row *row =
+            source->external != NULL && text_equal(source->origin, search->stream->origin)
+                ? sourcing_stream(model, source)
+                : NULL;
+        if (row == NULL || row == last || row->gone_mono_ns != NEVER ||
+            text_equal(row->account, search->stream->account) ||
+            (source->has_contact && is_reachable(ctx, row))) {
+            continue;
+        }
+        last = row;
+        if (search->may_have_more) {
+            const char *name =
+                JOIN(ctx->plan, "the sourcing stream ", row->stream, " of account ", row->account);
+            search->ahead = search->ahead != NULL ? search->ahead : name;
+            search->unreachable = search->unreachable != NULL ? search->unreachable : name;
+        }
+        if (is_reachable(ctx, row) && !plan_lacks_login(model, &ctx->facts->logins, row->account)) {
+            json_open(&search->out, NULL, '{');
+            json_text(&search->out, "name", row->stream);
+            json_text(&search->out, "account", row->account);
+            json_text(&search->out, "account_key", view_account_key(model, row->account));
+            json_text(&search->out, "api", source->external);
+            json_close(&search->out, '}');
+            search->has_importers = true;
+        }
+    }
+}
+
 /* Why the run cannot keep a copy whole, as a sentence. NULL if it can. */
 static const char *find_harm(const struct search *search, bool is_bounded)
 {
@@ -179,8 +223,12 @@ void plan_take_other_copies(struct plan_ctx *ctx, struct plan_stream *stream, in
     json_open(&search.out, "reachable", '[');
     size_t empty_length = text.length;
     find_copies(&search);
-    bool has_copies = text.length > empty_length || search.unreachable != NULL;
+    bool has_copies = text.length > empty_length;
     json_close(&search.out, ']');
+    json_open(&search.out, "importers", '[');
+    find_importers(&search);
+    json_close(&search.out, ']');
+    has_copies = has_copies || search.has_importers || search.unreachable != NULL;
     json_bool(&search.out, "has_unreachable", search.unreachable != NULL);
     if (is_bounded) {
         json_int(&search.out, "highest_seq",
@@ -234,27 +282,45 @@ static void add_fill(struct plan_ctx *ctx, const struct plan_stream *stream)
 DEFINE_STEP_KIND(relink, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_NEEDS_RECORD);
 
-static void add_relinks(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_pause)
+/* row: the sourcing stream, from the record. The step stays in the origin's account, and so in its lane. */
+static void add_relink(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_span row,
+                       bool is_pause)
 {
     struct plan *plan = ctx->plan;
     const char *own = plan_quote(plan, stream->origin);
     const char *paused = plan_quote(plan, JOIN(plan, PLAN_PAUSED, stream->origin));
-    for (struct json_list rows = list_copies(stream); json_list_object(&rows);) {
-        if (!json_is_text(rows.item, "kind", "sourcing")) {
-            continue;
-        }
-        const char *name = plan_read_name(plan, rows.item, "name");
-        struct plan_step *step = plan_add_step_of(
-            ctx, stream, DO_RELINK, is_pause ? "pause-source" : "resume-source",
-            JOIN(plan, is_pause ? "stop " : "let ", name, is_pause ? " from sourcing " : " source ",
-                 stream->origin, is_pause ? " until the new stream is complete" : " again"));
-        step->id = JOIN(plan, step->id, ".", name);
-        step->stream = stream->origin;
+    const char *name = plan_read_name(plan, row, "name");
+    const char *account = json_has(row, "account") ? plan_read_name(plan, row, "account") : NULL;
+    struct plan_step *step =
+        plan_add_step_of(ctx, stream, DO_RELINK, is_pause ? "pause-source" : "resume-source",
+                         JOIN(plan, is_pause ? "stop " : "let ", name,
+                              account != NULL ? JOIN(plan, " of account ", account) : "",
+                              is_pause ? " from sourcing " : " source ", stream->origin,
+                              is_pause ? " until the new stream is complete" : " again"));
+    step->id = JOIN(plan, step->id, ".", account != NULL ? JOIN(plan, account, ".") : "", name);
+    step->stream = stream->origin;
+    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
+    step->body =
+        JOIN(plan, "{\"from\":", is_pause ? own : paused, ",\"to\":", is_pause ? paused : own, "}");
+    step->undo = "change the name of the source back";
+    if (account != NULL) {
+        plan_add_value(step, "importer", plan_keep_json(plan, row));
+    } else {
         step->expect = name;
-        step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
-        step->body = JOIN(plan, "{\"from\":", is_pause ? own : paused,
-                          ",\"to\":", is_pause ? paused : own, "}");
-        step->undo = "change the name of the source back";
+    }
+}
+
+static void add_relinks(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_pause)
+{
+    for (struct json_list rows = list_copies(stream); json_list_object(&rows);) {
+        if (json_is_text(rows.item, "kind", "sourcing")) {
+            add_relink(ctx, stream, rows.item, is_pause);
+        }
+    }
+    for (struct json_list rows =
+             json_list(json_span_text(stream->record), PLAN_COPIES ".importers");
+         json_list_object(&rows);) {
+        add_relink(ctx, stream, rows.item, is_pause);
     }
 }
 

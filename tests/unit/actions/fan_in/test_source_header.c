@@ -39,6 +39,8 @@ static void a_message_belongs_to_one_entry_of_the_sources(void **state)
     assert_false(matches("A 7 a >", "{\"name\":\"A\"}"));
     assert_false(matches("AB 7 > >", "{\"name\":\"A\"}"));
     assert_false(matches("A 7 > >", "{\"name\":\"A\",\"external\":{\"api\":\"x\"}}"));
+    assert_true(matches("A:jpM4xcq6 7 > >", "{\"name\":\"A\",\"external\":{\"api\":\"x\"}}"));
+    assert_false(matches("A:jpM4xcq6 7 > >", "{\"name\":\"A\",\"external\":{\"api\":\"y\"}}"));
 }
 
 static void the_subject_shows_whether_a_message_was_sourced(void **state)
