@@ -149,6 +149,7 @@ fs_lab_test(keep_names_stranded keep_names/stranded.py 120 RUNS farshore stop_at
 fs_lab_test(keep_names_move_declaring keep_names/move_declaring.py 210 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_gate keep_names/gate.py 70 RUNS farshore stop_at PARTS DEFAULT asan:kept_names)
 fs_lab_test(namesakes failover/namesakes.py 60 RUNS farshore stop_at PARTS)
+fs_lab_test(keep_names_readers keep_names/readers.py 180 RUNS farshore PARTS)
 fs_lab_test(keep_names_pull_again keep_names/pull_again.py 180 RUNS farshore PARTS)
 fs_lab_test(keep_names_bridge keep_names/bridge.py 120 RUNS farshore stop_at PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_applications keep_names/applications.py 150 RUNS farshore PARTS)

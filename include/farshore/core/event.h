@@ -112,6 +112,7 @@
     EVENT(EVT_ACKNOWLEDGED, acknowledged, moved)       /* an operator has dealt with its harm */ \
     EVENT(EVT_APPLICATIONS, applications, applications) /* the move that they are compared across */ \
     EVENT(EVT_CLIENT, client, applications)            /* a region's connections of one name */ \
+    EVENT(EVT_READERS, readers, applications)          /* ordered consumers, or a source */     \
     EVENT(EVT_APPLICATION_LIST, application_list, applications) /* all of them were listed */   \
     EVENT(EVT_PAST_APPLICATION, past_application, applications) /* one, from another process */ \
     EVENT(EVT_PAST_INCIDENT, past_incident, incident)  /* its stages, from another process */   \

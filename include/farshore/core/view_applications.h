@@ -22,7 +22,7 @@
 enum application_state {
     APPLICATION_MISSING,
     APPLICATION_UNKNOWN, /* the new region has not listed it, or listed only a part */
-    APPLICATION_FEWER,   /* a client is back with fewer connections */
+    APPLICATION_FEWER,  /* a client is back with fewer connections, or some ordered consumers are */
     APPLICATION_STAYED, /* a client is still connected to the former region, and works from there */
     APPLICATION_NO_WORK, /* a consumer has no messages, and its client never left a request waiting */
     APPLICATION_BACK,

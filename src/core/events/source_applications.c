@@ -11,6 +11,7 @@
 #include "core/health/applications.h"
 #include "farshore/core/wide.h"
 #include "source.h"
+#include "stream_identity.h"
 
 #define OUTDATED_NS (30 * NS_PER_MINUTE)
 
@@ -51,6 +52,14 @@ static void apply_applications(struct model *model, const struct event *any)
 static void apply_client(struct model *model, const struct event *any)
 {
     applications_note_client(model, &any->u.client);
+}
+
+static void apply_readers(struct model *model, const struct event *any)
+{
+    const struct evt_readers *event = &any->u.readers;
+    if (!identity_is_foreign(model, event->server, event->account, event->stream)) {
+        applications_note_readers(model, event);
+    }
 }
 
 static void apply_list(struct model *model, const struct event *any)
@@ -145,6 +154,13 @@ static const struct event_field client_fields[] = {
     I64("settled", client.settled, UNIT_COUNT),
 };
 
+static const struct event_field readers_fields[] = {
+    KEY_TEXT("server", readers.server),          KEY_TEXT("account", readers.account),
+    TEXT("account_key", readers.account_key),    KEY_TEXT("stream", readers.stream),
+    KEY_TEXT("source", readers.source),          I64("count", readers.count, UNIT_COUNT),
+    I64("settled", readers.settled, UNIT_COUNT),
+};
+
 static const struct event_field list_fields[] = {
     KEY_TEXT("cluster", application_list.cluster),
     KEY_BOOL("is_consumers", application_list.is_consumers),
@@ -180,6 +196,13 @@ static const struct event_info events[] = {
      BODY(client),
      FIELDS(client_fields),
      .apply = apply_client,
+     .is_apart = true},
+    {.type = EVT_READERS,
+     .name = "readers",
+     BODY(readers),
+     FIELDS(readers_fields),
+     .apply = apply_readers,
+     HAS_ACCOUNT(readers),
      .is_apart = true},
     {.type = EVT_APPLICATION_LIST,
      .name = "application_list",

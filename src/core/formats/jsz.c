@@ -169,6 +169,7 @@ static void read_consumer_group(struct json_reader *in, void *target)
 static const struct json_field consumer_fields[] = {
     {"name", JSON_AS_NAME(struct jsz_consumer, name)},
     {"created", JSON_AS_TIME(struct jsz_consumer, created_ns)},
+    {"ts", JSON_AS_TIME(struct jsz_consumer, now_ns)},
     {"config", JSON_AS_SPAN(struct jsz_consumer, config)},
     {"delivered", JSON_AS_MEMBERS({"stream_seq", JSON_AS_U64(struct jsz_consumer, delivered_seq)},
                                   {"consumer_seq", JSON_AS_U64(struct jsz_consumer, deliveries)})},

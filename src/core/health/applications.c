@@ -6,6 +6,8 @@
  * Baseline: when a run begins to move streams, the usage of the region that they leave is copied.
  * Back:     a consumer or client of the baseline is back once it is seen in the new region after the run.
  *           That lasts. Nothing counts earlier, because a run itself pulls from some consumers.
+ * Readers:  ordered consumers get new names, so they are counted, in one row for each stream. A source
+ *           behind an API prefix is a row of the sourcing stream, in whichever region that is.
  * See:      include/farshore/core/view_applications.h; tests/unit/core/harm/test_applications.c
  */
 #include "applications.h"
@@ -28,6 +30,12 @@
 #define UNSEEN_OUTAGE_NS (360 * NS_PER_MINUTE) /* assumed, if this process never saw the region */
 #define LATE_NS (30 * NS_PER_S)                /* a list this long after its start is none either */
 #define RECONNECT_NS NS_PER_MINUTE
+#define RECREATE_NS                                                                                \
+    (5 * NS_PER_MINUTE)          /* every library creates an ordered consumer again in this time */
+#define SHARE_NS (25 * NS_PER_S) /* more than two of the shortest rounds of consumers */
+#define ORDERED "ordered consumers" /* no consumer's name has a space */
+#define ORDERED_SHARE "ordered consumers of a server"
+#define SOURCE "source "
 #define SAME_LIST_NS NS_PER_S /* from a row's event to the end of its list */
 
 static int64_t time_between(int64_t from_ns, int64_t to_ns)
@@ -44,6 +52,19 @@ static bool is_tracking(const struct model *model)
 static struct application_move_row *move_of(const struct model *model)
 {
     return model->applications.moves;
+}
+
+/* The name of the stream that the row's stream sources; NULL for any other row. */
+static const char *source_of(const struct application_row *row)
+{
+    return row->stream != NULL && strncmp(row->name, SOURCE, strlen(SOURCE)) == 0
+               ? row->name + strlen(SOURCE)
+               : NULL;
+}
+
+static bool is_ordered(const struct application_row *row)
+{
+    return row->stream != NULL && strcmp(row->name, ORDERED) == 0;
 }
 
 /* ---- usage ---- */
@@ -98,6 +119,74 @@ void applications_note_client(struct model *model, const struct evt_client *even
     struct application_row *row = is_tracking(model) ? application_take(model, key) : NULL;
     if (row != NULL) {
         note_use(model, row, event->count, event->settled);
+    }
+}
+
+/* Each server's share is a row with the server in place of the region, and `usual` as its settled count. */
+static void note_ordered(struct model *model, uint32_t region, struct application_key key,
+                         const struct evt_readers *event)
+{
+    struct application_key share_key = {event->server, key.account_key, key.stream, ORDERED_SHARE};
+    struct application_row *share = application_take(model, share_key);
+    int64_t count = 0, settled = 0;
+    int64_t recent_ns = wide_later(
+        SHARE_NS, wide_scale(judge_streams_interval(model, region), CONSUMER_IDLE_INTERVALS, 2));
+    if (share == NULL) {
+        return;
+    }
+    share->usual = 0;
+    note_use(model, share, event->count, event->settled);
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        share_key.region = model->servers[i].name;
+        share = model->servers[i].region == region ? application_find(model, share_key) : NULL;
+        if (share != NULL && time_between(share->seen_at_ns, model->at_ns) <=
+                                 recent_ns) { /* else its server is down */
+            count += share->count;
+            settled += share->usual;
+        }
+    }
+    struct application_row *row = application_take(model, key);
+    if (row != NULL) {
+        note_use(model, row, count, settled);
+    }
+}
+
+void applications_note_readers(struct model *model, const struct evt_readers *event)
+{
+    uint32_t at = model_find_stream(model, event->account, event->stream);
+    if (!is_tracking(model) || at == ROW_NONE || model->streams[at].region == ROW_NONE ||
+        !model_is_name(event->server) || coverage_is_own(event->stream)) {
+        return;
+    }
+    const struct stream_row *stream = &model->streams[at];
+    char name[NAME_MAX_BYTES + 1] = "";
+    LINE_ADD(name, sizeof(name), event->source != NULL ? SOURCE : ORDERED,
+             event->source != NULL ? event->source : "");
+    const struct application_key key = {model->regions[stream->region].name,
+                                        view_account_key(model, stream->account), stream->stream,
+                                        name};
+    if (event->source == NULL) {
+        note_ordered(model, stream->region, key, event);
+        return;
+    }
+    /* A source that has worked stays in the baseline, however long its origin is away. */
+    struct application_row *row =
+        event->count > 0 ? application_take(model, key) : application_find(model, key);
+    if (row != NULL) {
+        note_use(model, row, event->count, event->settled);
+        row->usual_at_ns = model->at_ns;
+    }
+}
+
+void applications_note_server(struct model *model, const char *server)
+{
+    for (uint32_t i = 0; i < model->applications.count; i++) {
+        struct application_row *row = &model->applications.rows[i];
+        if (time_between(row->seen_at_ns, model->at_ns) > SAME_LIST_NS &&
+            strcmp(row->name, ORDERED_SHARE) == 0 && row->stream != NULL &&
+            text_equal(row->region, server)) {
+            row->count = row->usual = 0;
+        }
     }
 }
 
@@ -212,7 +301,8 @@ static void take_baseline(struct model *model, bool is_consumers)
     for (uint32_t i = 0; i < model->applications.count; i++) {
         struct application_row *row = &model->applications.rows[i];
         if ((row->stream != NULL) == is_consumers && row->usual > 0 && row->move != move->id &&
-            text_equal(row->region, move->from)) {
+            (source_of(row) != NULL ||
+             (text_equal(row->region, move->from) && strcmp(row->name, ORDERED_SHARE) != 0))) {
             row->move = move->id;
             row->before = row->usual;
             row->back_at_ns = 0;
@@ -339,6 +429,70 @@ static int64_t judge_consumer(const struct model *model, const struct applicatio
     return 0;
 }
 
+static int64_t judge_ordered(const struct model *model, const struct application_row *row,
+                             struct application_view *out)
+{
+    const struct stream_row *stream = new_stream(model, row);
+    const struct application_row *found =
+        stream != NULL ? new_row(model, row, stream->stream) : NULL;
+    out->now = found != NULL ? found->count : 0;
+    if (found != NULL && found->count >= row->before) {
+        conclude(out, APPLICATION_BACK, "");
+        return found->seen_at_ns;
+    }
+    if (list_since_run(model, move_of(model)->to, true) == NULL) {
+        conclude(out, APPLICATION_UNKNOWN, "not sampled since the move");
+    } else if (stream == NULL) {
+        judge_unmoved(model, row, out);
+    } else if (found != NULL &&
+               time_between(move_of(model)->ended_at_ns, model->at_ns) > RECREATE_NS) {
+        conclude(out, APPLICATION_FEWER, "fewer are in use");
+    } else {
+        conclude(out, APPLICATION_MISSING, found != NULL ? "fewer are in use" : "not in use");
+    }
+    return 0;
+}
+
+/* Has another account a stream of the source's name in the new region? */
+static bool is_source_here(const struct model *model, const struct application_row *row)
+{
+    uint32_t to = model_find_region(model, move_of(model)->to);
+    const char *account = view_account_name(model, row->account_key);
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *stream = &model->streams[i];
+        if (stream->region == to && stream->gone_mono_ns == NEVER &&
+            text_equal(stream->stream, source_of(row)) && !text_equal(stream->account, account)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int64_t judge_source(const struct model *model, const struct application_row *row,
+                            struct application_view *out)
+{
+    const struct application_move_row *move = move_of(model);
+    bool has_left = text_equal(row->region, move->from);
+    const struct stream_row *stream = has_left ? new_stream(model, row) : NULL;
+    const struct application_row *now =
+        stream != NULL
+            ? application_find(model, (struct application_key){move->to, row->account_key,
+                                                               stream->stream, row->name})
+            : row;
+    if (now != NULL && now->count > 0 && now->seen_at_ns > move->ended_at_ns) {
+        conclude(out, APPLICATION_BACK, "");
+        return now->seen_at_ns;
+    }
+    if (!is_source_here(model, row)) {
+        conclude(out, APPLICATION_NOT_COMPARED, "");
+    } else if (list_since_run(model, move->to, true) == NULL) {
+        conclude(out, APPLICATION_UNKNOWN, "not sampled since the move");
+    } else {
+        conclude(out, APPLICATION_MISSING, "the source has no contact");
+    }
+    return 0;
+}
+
 static int64_t judge_client(const struct model *model, const struct application_row *row,
                             struct application_view *out)
 {
@@ -381,7 +535,10 @@ static int64_t judge(const struct model *model, const struct application_row *ro
         out->state = APPLICATION_BACK;
         return 0;
     }
-    return row->stream != NULL ? judge_consumer(model, row, out) : judge_client(model, row, out);
+    return row->stream == NULL      ? judge_client(model, row, out)
+           : is_ordered(row)        ? judge_ordered(model, row, out)
+           : source_of(row) != NULL ? judge_source(model, row, out)
+                                    : judge_consumer(model, row, out);
 }
 
 void applications_judge(const struct model *model, const struct application_row *row,
@@ -423,7 +580,9 @@ static void compare(struct model *model, struct application_move_row *move)
         }
         row->back_at_ns = row->back_at_ns > 0 ? row->back_at_ns : seen_at_ns;
         count_row(row->stream != NULL ? &move->consumers : &move->clients, row, view.state);
-        move->is_shown = move->is_shown || (row->stream != NULL && new_stream(model, row) != NULL);
+        move->is_shown =
+            move->is_shown || (row->stream != NULL && text_equal(row->region, move->from) &&
+                               new_stream(model, row) != NULL);
     }
 }
 

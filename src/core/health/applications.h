@@ -12,6 +12,10 @@
 void applications_note_consumer(struct model *model, const struct consumer_row *consumer,
                                 const struct evt_consumer *event);
 void applications_note_client(struct model *model, const struct evt_client *event);
+void applications_note_readers(struct model *model, const struct evt_readers *event);
+
+/* This server has listed its consumers, so its other ordered consumers are gone. */
+void applications_note_server(struct model *model, const char *server);
 
 /* A server has listed its consumers, or all servers their clients. */
 void applications_note_list(struct model *model, uint32_t region, bool is_consumers,

@@ -97,7 +97,8 @@ void application_print_detail(char out[APPLICATION_DETAIL_BYTES],
 {
     const size_t bytes = APPLICATION_DETAIL_BYTES;
     char clock[DURATION_TEXT_BYTES];
-    bool is_back = view->state == APPLICATION_BACK || view->state == APPLICATION_FEWER;
+    bool is_back =
+        view->state == APPLICATION_BACK || (view->state == APPLICATION_FEWER && view->is_client);
     bool has_count = view->is_client && (is_back || view->reason[0] == '\0');
     line_set(out, bytes, has_count ? "" : is_back ? "in use" : view->reason);
     if (has_count) {
@@ -107,6 +108,11 @@ void application_print_detail(char out[APPLICATION_DETAIL_BYTES],
             line_count(out, bytes, view->before);
         }
         line_add(out, bytes, " connected");
+    } else if (!view->is_client && !is_back && view->now > 0) {
+        line_add(out, bytes, ": ");
+        line_count(out, bytes, view->now);
+        line_add(out, bytes, " of ");
+        line_count(out, bytes, view->before);
     } else if (view->pending > 0) {
         line_add(out, bytes, "; ");
         line_count(out, bytes, view->pending);
@@ -180,6 +186,7 @@ enum severity view_applications_text(const struct model *model, int64_t names,
     add_missing(model, missing, names, out);
     add_count(out, "; ", (int64_t)consumers->unknown + clients->unknown, " unknown");
     add_count(out, "; ", clients->fewer, " with fewer connections");
+    add_count(out, "; ", consumers->fewer, " with fewer ordered consumers");
     add_count(out, "; ", clients->excused, " still connected to ");
     ADD(clients->excused > 0 ? view.from : "");
     add_count(out, "; ", consumers->excused, " without messages to pull");

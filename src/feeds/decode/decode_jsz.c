@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
@@ -22,6 +23,7 @@
 #include "farshore/core/mqtt.h"
 #include "farshore/core/promoted.h"
 
+#define SETTLED_NS (15 * NS_PER_S)
 #define SORTED_STREAMS 256 /* together; a longer list is sorted by parts */
 
 /* A stream that waits to be sorted. */
@@ -312,17 +314,41 @@ static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
                    }});
 }
 
+/* Listings and object reads use ordered consumers too, but briefly. */
+static void count_ordered(const struct jsz *jsz, const struct jsz_consumer *consumer,
+                          struct evt_readers *out)
+{
+    if (!consumer->is_durable && (consumer->waiting > 0 || consumer->is_push_bound) &&
+        (!consumer->has_cluster || strcmp(consumer->leader, jsz->server) == 0) &&
+        json_is_text(consumer->config, "ack_policy", "none") &&
+        json_is_true(consumer->config, "mem_storage")) {
+        out->count++;
+        out->settled += consumer->created_ns > 0 && consumer->now_ns > consumer->created_ns &&
+                                consumer->now_ns - consumer->created_ns > SETTLED_NS
+                            ? 1
+                            : 0;
+    }
+}
+
 static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream)
 {
     struct json_reader in = json_reader(stream->consumers);
     struct jsz_consumer consumer;
     bool is_fenced = stream->consumers.length > 0 && stream->config.length > 0 &&
                      config_is_fenced(stream->config.text, stream->config.length);
+    struct evt_readers ordered = {.server = jsz->server,
+                                  .account = jsz->account,
+                                  .account_key = jsz->account_key,
+                                  .stream = stream->name};
     int64_t count = 0;
     for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
         if (jsz_read_consumer(&in, &consumer) && count++ < DECODE_CONSUMERS) {
             put_consumer(jsz, stream, &consumer, is_fenced);
+            count_ordered(jsz, &consumer, &ordered);
         }
+    }
+    if (ordered.count > 0) {
+        decode_put(jsz->decode, &(struct event){.type = EVT_READERS, .u.readers = ordered});
     }
     decode_put_lost(jsz->decode, "consumers of a stream", count - DECODE_CONSUMERS);
 }

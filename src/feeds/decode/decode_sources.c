@@ -7,9 +7,11 @@
 
 #include <string.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#define SOURCES_MOST 4096 /* of one stream */
+#define CONTACT_NS (2 * NS_PER_S) /* heartbeats come each second */
+#define SOURCES_MOST 4096         /* of one stream */
 
 struct source {
     char name[JSZ_NAME_BYTES], external[JSZ_NAME_BYTES], error[JSZ_NAME_BYTES];
@@ -63,6 +65,20 @@ static const struct json_field source_fields[] = {
     {0},
 };
 
+static void put_reader(const struct decode *decode, const struct evt_source *source)
+{
+    int64_t count =
+        source->error == NULL && source->active_ns >= 0 && source->active_ns <= CONTACT_NS ? 1 : 0;
+    decode_put(decode, &(struct event){.type = EVT_READERS,
+                                       .u.readers = {.server = source->server,
+                                                     .account = source->account,
+                                                     .account_key = source->account_key,
+                                                     .stream = source->stream,
+                                                     .source = source->origin,
+                                                     .count = count,
+                                                     .settled = count}});
+}
+
 void decode_sources(const struct decode *decode, struct json_span sources,
                     const struct evt_source *stream)
 {
@@ -83,6 +99,9 @@ void decode_sources(const struct decode *decode, struct json_span sources,
         event.u.source.lag = source.lag;
         event.u.source.active_ns = source.active_ns;
         decode_put(decode, &event);
+        if (source.external[0] != '\0') {
+            put_reader(decode, &event.u.source);
+        }
     }
     decode_put_lost(decode, "sources of a stream", count - SOURCES_MOST);
 }

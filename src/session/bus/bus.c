@@ -84,6 +84,8 @@ static const char *stream_of(const struct event *event)
         return event->u.advisory.stream;
     case EVT_CONSUMER:
         return event->u.consumer.stream;
+    case EVT_READERS:
+        return event->u.readers.stream;
     case EVT_PAST_STREAM:
         return event->u.past_stream.stream;
     case EVT_STREAM_END:

@@ -30,9 +30,8 @@ static const struct {
         {SEV_WARN, "It was in use before the move, and has not been seen in the new region since. "
                    "Check that the application runs and can reach that region, or restart it."},
     [APPLICATION_UNKNOWN] = {SEV_UNKNOWN, "There is no complete sample of the new region yet."},
-    [APPLICATION_FEWER] =
-        {SEV_WARN,
-         "It has connected to the new region, with fewer connections than before the move."},
+    [APPLICATION_FEWER] = {SEV_WARN, "It is in the new region, with fewer connections or ordered "
+                                     "consumers than before the move."},
     [APPLICATION_STAYED] =
         {SEV_INFO,
          "It reaches its streams through the gateways, and still depends on the former region."},

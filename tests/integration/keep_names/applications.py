@@ -3,9 +3,7 @@
 
 Usage: applications.py FARSHORE
 """
-import base64
 import glob
-import json
 import os
 import subprocess
 import sys
@@ -38,8 +36,7 @@ def start_both(site):
     start(site, "billing", BILLING, ("east",))
 
     def stored():
-        reply = site.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.applications"})
-        lines = [json.loads(line) for line in base64.b64decode(reply.get("message", {}).get("data", "")).splitlines()]
+        lines = site.stored_lines("applications")
         time.sleep(1)
         return {line["name"] for line in lines if line.get("usual")} >= ALL
     retry("the observer's copy of the applications in use", stored)

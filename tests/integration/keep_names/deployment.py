@@ -273,6 +273,11 @@ class Deployment(SuperCluster):
             return all(wanted in text for wanted in (*subjects, *durables, *texts))
         retry("the observer's copy of the configs", stored)
 
+    def stored_lines(self, key):
+        """The events that the observer has stored under this key."""
+        reply = self.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
+        return [json.loads(line) for line in base64.b64decode(reply.get("message", {}).get("data", "")).splitlines()]
+
     def wait_until_saving(self):
         """Waits until the observer writes again, after its bucket was down."""
         saved = self.info("KV_FARSHORE_STATE")["state"]["last_seq"]

@@ -59,7 +59,8 @@ class Account:
         identity = Key(folder, "account", "account")
         self.signer = Key(folder, "signer", "account")
         self.key = identity.public
-        self.jwt = signer.claim(identity, name, {"limits": limits, "signing_keys": [self.signer.public]})
+        self.sign = lambda **more: signer.claim(identity, name, {"limits": limits, "signing_keys": [self.signer.public], **more})
+        self.jwt = self.sign()
         self.creds = self.user("app")
 
     def user(self, name, allow_publish=(), deny_publish=(), allow_subscribe=(), deny_subscribe=(), responds=False):

@@ -301,6 +301,72 @@ static void a_partial_list_proves_no_absence(void **state)
     assert_text(SEV_UNKNOWN, "1 of 1 consumer and 1 of 2 clients back in rg2; 1 unknown");
 }
 
+static void report_readers(unsigned server, const char *source, int64_t count)
+{
+    world_post(&world, &(struct event){.type = EVT_READERS,
+                                       .u.readers = {.server = world_server_name(server),
+                                                     .account = "APP",
+                                                     .stream = "ORDERS",
+                                                     .source = source,
+                                                     .count = count,
+                                                     .settled = count}});
+}
+
+static void ordered_consumers_are_counted_over_all_servers_of_a_region(void **state)
+{
+    (void)state;
+    char detail[APPLICATION_DETAIL_BYTES];
+    report_readers(0, NULL, 2);
+    report_readers(1, NULL, 1);
+    report_readers(0, NULL, 2);
+    kill_rg1();
+    fail_over_to_rg2();
+    bring_all_back();
+    report_readers(3, NULL, 2);
+    pass_with_clients(2);
+    assert_text(
+        SEV_WARN,
+        "1 of 2 consumers and 2 of 2 clients back in rg2; missing: ORDERS/ordered consumers");
+    struct application_view missing = first(APPLICATION_MISSING);
+    application_print_detail(detail, &missing);
+    assert_string_equal(detail, "fewer are in use: 2 of 3");
+    report_readers(4, NULL, 1); /* server 3 has since listed none */
+    pass_with_clients(2);
+    assert_false(applications().is_working);
+    report_readers(3, NULL, 2);
+    report_readers(4, NULL, 1);
+    pass_with_clients(2);
+    assert_true(applications().is_working);
+}
+
+static void fewer_ordered_consumers_are_not_missing_for_ever(void **state)
+{
+    (void)state;
+    report_readers(0, NULL, 2);
+    kill_rg1();
+    fail_over_to_rg2();
+    bring_all_back();
+    for (int minute = 0; minute < 6; minute++) {
+        report_readers(3, NULL, 1);
+        pass_with_clients(60);
+    }
+    assert_text(SEV_OK,
+                "2 of 2 consumers and 2 of 2 clients back in rg2; 1 with fewer ordered consumers");
+}
+
+static void a_source_whose_origin_has_not_moved_is_not_compared(void **state)
+{
+    (void)state;
+    report_readers(0, "PRICES", 1);
+    kill_rg1();
+    fail_over_to_rg2();
+    bring_all_back();
+    assert_text(SEV_OK, "1 of 1 consumer and 2 of 2 clients back in rg2");
+    report_readers(3, "PRICES", 1);
+    pass_with_clients(2);
+    assert_text(SEV_OK, "2 of 2 consumers and 2 of 2 clients back in rg2");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, applications_begin, names_end)
 
 int main(void)
@@ -320,6 +386,9 @@ int main(void)
         TEST(a_switchover_and_a_failback_each_have_their_own_baseline),
         TEST(a_stream_that_stayed_is_not_compared),
         TEST(a_partial_list_proves_no_absence),
+        TEST(ordered_consumers_are_counted_over_all_servers_of_a_region),
+        TEST(fewer_ordered_consumers_are_not_missing_for_ever),
+        TEST(a_source_whose_origin_has_not_moved_is_not_compared),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -31,6 +31,10 @@ static void put_source(void *context, const struct event *event)
                       source->origin, or_dash(source->external), or_dash(source->filter),
                       or_dash(source->transforms), or_dash(source->error), (long long)source->lag,
                       (long long)source->active_ns);
+    } else if (event->type == EVT_READERS) {
+        const struct evt_readers *readers = &event->u.readers;
+        strbuf_printf(context, "readers %s %lld %lld\n", or_dash(readers->source),
+                      (long long)readers->count, (long long)readers->settled);
     }
 }
 
@@ -39,7 +43,8 @@ static void assert_sources(const char *reply, const char *expected)
     struct strbuf text;
     struct decode_result result;
     strbuf_init(&text, alloc_heap());
-    decode_reply(reply, strlen(reply), &(struct decode_context){.kind = ASK_STREAMS},
+    decode_reply(reply, strlen(reply),
+                 &(struct decode_context){.kind = ASK_STREAMS, .keeps_raw = true},
                  &(struct event_sink){&text, put_source}, &result);
     assert_false(result.is_broken);
     assert_string_equal(text.text, expected);
@@ -51,7 +56,8 @@ static void a_leader_reports_each_source_that_has_a_name(void **state)
     (void)state;
     assert_sources(REPLY("west-n1"),
                    "APP/READ A|-|a.>|-|-|7|5\n"
-                   "APP/READ B|$JS.hub.API|b.1.* b.2|x.{{wildcard(1)}}|stream not found|0|-1\n");
+                   "APP/READ B|$JS.hub.API|b.1.* b.2|x.{{wildcard(1)}}|stream not found|0|-1\n"
+                   "readers B 0 0\n");
 }
 
 static void a_follower_reports_none(void **state)
@@ -60,11 +66,31 @@ static void a_follower_reports_none(void **state)
     assert_sources(REPLY("west-n2"), "");
 }
 
+#define CONSUMER(policy, second, waiting)                                                          \
+    "{\"name\":\"c\",\"config\":{\"ack_policy\":\"" policy                                         \
+    "\",\"mem_storage\":true},\"num_waiting\":" waiting ","                                        \
+    "\"created\":\"2026-01-01T00:00:" second "Z\",\"ts\":\"2026-01-01T00:00:30Z\"}"
+#define ORDERED CONSUMER("none", "00", "1")
+#define YOUNG CONSUMER("none", "29", "1")
+#define ABANDONED CONSUMER("none", "00", "0")
+#define ACKNOWLEDGED CONSUMER("explicit", "00", "1")
+
+static void ordered_consumers_that_are_in_use_are_counted(void **state)
+{
+    (void)state;
+    assert_sources(
+        "{\"server\":{\"name\":\"west-n1\",\"id\":\"N1\",\"cluster\":\"west\"},\"data\":{"
+        "\"account_details\":[{\"name\":\"APP\",\"stream_detail\":[{\"name\":\"A\","
+        "\"consumer_detail\":[" ORDERED "," YOUNG "," ABANDONED "," ACKNOWLEDGED "]}]}]}}",
+        "readers - 2 1\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_leader_reports_each_source_that_has_a_name),
         cmocka_unit_test(a_follower_reports_none),
+        cmocka_unit_test(ordered_consumers_that_are_in_use_are_counted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
