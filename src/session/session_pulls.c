@@ -305,7 +305,7 @@ static bool has_consumers(const struct model *model, const char *region)
     return false;
 }
 
-/* True during a run that moves consumers, and while a primary is in doubt until all its consumers are
+/* True during a run that moves consumers, and while a primary is not healthy until all its consumers are
  * failed over. */
 static bool is_needed(const struct model *model)
 {

@@ -31,7 +31,7 @@ class Shared(Deployment):
         return super().server_config(region, name)
 
     def adapt_settings(self, settings):
-        settings["nats"]["operator"]["app"] = [{"creds_file": self.accounts[name].creds} for name in (ACCOUNT, "BANK")]
+        settings["nats"]["operator"]["app"] = [{"creds_file": path} for path in (self.accounts[ACCOUNT].creds, self.accounts["BANK"].user("operator"))]
         return settings
 
     def add_importer(self, account, region, name):
@@ -90,6 +90,22 @@ def importers(farshore):
         check(f"it is BACK only when it copies again, and has {count} messages", count > 10)
 
 
+def refused(farshore):
+    """The operator's login in the other account may not read one sourcing stream, and may not update the other."""
+    with Shared(farshore, origins={"ORDERS": ORIGINS["ORDERS"]}) as site:
+        for name in ("HIDDEN", "LOCKED"):
+            site.add_importer("BANK", "west", name)
+        site.accounts["BANK"].user("operator", deny_publish=["$JS.API.STREAM.INFO.HIDDEN", "$JS.API.STREAM.UPDATE.LOCKED"])
+        site.publish("orders.new", range(1, 11), "east")
+        site.wait_until_mirrored()
+        site.wait_until_observed()
+        wait_until_in_use(site, "HIDDEN/source ORDERS", "LOCKED/source ORDERS")
+        site.lose("east")
+        lines = site.finish("failover", retry_on=AFTER_LOSS)["lines"]
+        texts = {line["step"]: line["text"] for line in lines if line.get("step", "").startswith("pause-source")}
+        check("both pauses warn", len(texts) == 2 and all(text.startswith("WARN") for text in texts.values()), texts)
+
+
 def ordered(farshore):
     command = ["env", f"NODE_PATH={find_libraries()}/node_modules", "node", HERE / "apps" / "apps.cjs"]
     with Deployment(farshore, origins={"ORDERS": ORIGINS["ORDERS"]}) as site:
@@ -108,7 +124,7 @@ def ordered(farshore):
 
 
 def main(farshore):
-    for part in parts.select([importers, ordered]):
+    for part in parts.select([importers, refused, ordered]):
         if server_version() < (2, 10):
             print("keeping names needs nats-server 2.10: skipped")
             sys.exit(77)
