@@ -14,10 +14,10 @@
 
 #include "farshore/actions/run.h"
 #include "farshore/base/array.h"
-#include "farshore/base/thread.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_limits.h"
 #include "step_adopt.h"
+#include "step_each.h"
 
 #define BRIDGED "bridged" /* the step's value: the names of the consumers that it has bridged */
 #define MARK "\"farshore: serves its clients while their stream is copied\""
@@ -26,45 +26,36 @@
 /* ---- tasks ---- */
 
 struct task_run {
-    struct bridge_task *task;
+    struct bridge_task *tasks;
     enum fs_status (*work)(struct bridge_task *task);
-    pthread_t thread;
-    bool has_thread;
 };
 
-static void *run_task(void *context)
+static bool run_task(void *context, size_t item)
 {
-    struct task_run *run = context;
-    run->task->status = run->work(run->task);
-    api_reply_end(&run->task->reply);
-    return NULL;
+    const struct task_run *run = context;
+    struct bridge_task *task = &run->tasks[item];
+    task->status = run->work(task);
+    api_reply_end(&task->reply);
+    return true;
 }
 
 enum fs_status bridge_run_tasks(struct step_ctx *ctx, struct stream_bridge *bridge,
                                 enum fs_status (*work)(struct bridge_task *task),
                                 struct bridge_tasks *out, struct err *err)
 {
-    struct task_run runs[BRIDGE_CONSUMERS_MOST];
     struct json_list rows = json_list(json_span_text(plan_step_value(ctx->step, PLAN_BRIDGED)), "");
     *out = (struct bridge_tasks){.rows = calloc(BRIDGE_CONSUMERS_MOST, sizeof(*out->rows))};
     if (out->rows == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    for (; out->count < BRIDGE_CONSUMERS_MOST && json_list_object(&rows); out->count++) {
-        struct bridge_task *task = &out->rows[out->count];
-        struct task_run *run = &runs[out->count];
+    while (out->count < BRIDGE_CONSUMERS_MOST && json_list_object(&rows)) {
+        struct bridge_task *task = &out->rows[out->count++];
         *task = (struct bridge_task){.ctx = *ctx, .bridge = bridge, .row = rows.item};
         task->ctx.info = (struct api_reply){0};
         (void)json_get_text(rows.item, "name", task->name, sizeof(task->name));
-        *run = (struct task_run){.task = task, .work = work};
-        run->has_thread = thread_start(&run->thread, run_task, run, NULL) == ST_OK;
     }
+    (void)step_each(ctx->spare_threads, out->count, run_task, &(struct task_run){out->rows, work});
     for (size_t i = 0; i < out->count; i++) {
-        if (runs[i].has_thread) {
-            pthread_join(runs[i].thread, NULL);
-        } else {
-            (void)run_task(&runs[i]);
-        }
         ctx->was_sent = ctx->was_sent || out->rows[i].ctx.was_sent;
     }
     return ST_OK;

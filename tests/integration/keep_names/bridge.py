@@ -26,7 +26,7 @@ from servers import Client
 
 APPS = pathlib.Path(__file__).resolve().parent / "apps"
 BULK = 210_000  # messages: enough for a bridge
-PUBLISHER, JOBS = "publish:orders.new", ["publish:jobs.mail", "consume:JOBS:runner"]
+PUBLISHER = "publish:orders.new"
 WORKER = "filtered:ORDERS:worker:orders.new"
 LIVE = {"filter_subject": "orders.new"}
 WAIVED = ["G23:*", "G33:*"]
@@ -166,25 +166,24 @@ def consumers(farshore, stop_at):
 
 def work_queue(farshore, stop_at):
     """It needs no CONSUMER.RESET, so 2.12 has this bridge too."""
-    with deploy(farshore, stop_at, ["JOBS"], {}) as site:
-        site.request("$JS.API.CONSUMER.DURABLE.CREATE.JOBS.runner",
-                     {"stream_name": "JOBS", "config": {"durable_name": "runner", "ack_policy": "explicit", "filter_subject": "jobs.mail"}})
-        fill(site, "JOBS", "jobs.bulk")
-        runner = "filtered:JOBS:runner:jobs.mail"
-        go = start(site, [JOBS[0], runner])
-        time.sleep(12)
+    declared = {("TASKS", "idle"): {"filter_subject": "jobs.bulk"}, ("TASKS", "runner"): {"filter_subject": "jobs.mail"}}
+    with Incident(farshore, stop_at, servers=2, origins={"TASKS": ORIGINS["JOBS"]}, consumers=declared) as site:
+        fill(site, "TASKS", "jobs.bulk")
+        runner = "filtered:TASKS:runner:jobs.mail"
+        go = start(site, ["publish:jobs.mail", runner])
+        site.wait_until_observed("runner", "idle")
         lost_ms = time.time() * 1000
         site.lose("east")
         wait_until_inboxes_are_stored(site, 1, lost_ms)
-        hold, since = Hold(site, "mirror.JOBS"), time.time()
+        hold, since = Hold(site, "mirror.TASKS"), time.time()
         run = begin(site.machine(), hold=hold)
         check_works(go, runner, go, time.time())
-        check_copying(site, "JOBS")
+        check_copying(site, "TASKS")
         hold.release()
-        check("the run is DONE", run.wait().code == DONE, run.text)
+        check("the run is DONE, and has handed over", run.wait().code == DONE and "handed over 2 consumers" in run.text, run.text)
         check_works(go, runner, go, time.time())
         check_delivered(site, go, runner, go, "jobs.mail", since)
-        retry("the end of the finished jobs", lambda: BULK <= site.info("JOBS")["state"]["messages"] <= BULK + 5)
+        retry("the end of the finished jobs", lambda: BULK <= site.info("TASKS")["state"]["messages"] <= BULK + 5)
 
 
 def bucket(farshore, stop_at):
