@@ -17,11 +17,13 @@
 /* How much the executor does at a time. Each is at least 1. */
 struct estimate_limits {
     int64_t streams, moves; /* at most PLAN_MOVES_MOST */
-    int64_t consumers;      /* of one stream */
-    int64_t large_copies;   /* as many as fit into its limit for bytes in flight */
+    int64_t consumers;      /* that are created side by side */
+    int64_t large_copies;   /* of ESTIMATE_LARGE_BYTES or more */
 };
 
 #define ESTIMATE_STREAMS 64
+#define ESTIMATE_CONSUMERS 128
+#define ESTIMATE_LARGE_BYTES (INT64_C(96) << 20)
 extern const struct estimate_limits estimate_default_limits; /* those of `farshore run` */
 
 struct estimate_time {
@@ -45,6 +47,7 @@ struct estimate {
     bool resumes_writes;            /* the plan promotes streams whose region is dead */
     struct estimate_time writes;    /* until the last of them accepts writes */
     struct estimate_time consumers; /* the latest estimate_stream.consumers of those streams */
+    bool has_noticed_copy; /* so applications depend on the run's process for a while */
     /* For how long clients may use the old addresses after the DNS phase; 0 without one, -1 unknown. */
     int64_t dns_ttl_ns;
     enum estimate_basis basis;
@@ -56,14 +59,18 @@ void estimate_plan(const struct plan *plan, const struct estimate_limits *limits
 
 /* When the applications of one stream work again. The times count from the run's first step. */
 struct estimate_stream {
-    bool is_failed_over;            /* the rest is valid only then */
-    bool is_copied;                 /* it gets its name by a copy of its promoted mirror */
-    bool awaits_copy;               /* `consumers` is after that copy */
-    struct estimate_time writes;    /* it first accepts writes */
-    struct estimate_time copy;      /* how long the copy takes, once it has begun */
-    struct estimate_time complete;  /* every kind of client works */
-    struct estimate_time consumers; /* its durable consumers work, and a bucket's gets */
-    uint32_t consumer_count;        /* durable ones */
+    bool is_failed_over; /* the rest is valid only then */
+    bool is_copied;      /* it gets its name by a copy of its promoted mirror */
+    bool is_copy_long; /* it takes more than 5 s, or an unknown time */
+    bool is_noticed; /* the copy is long, or is bridged */
+    bool awaits_copy;    /* `consumers` is after that copy */
+    bool bridges_gets;
+    struct estimate_time writes;           /* it first accepts writes */
+    struct estimate_time bridged;          /* its bridged consumers work */
+    struct estimate_time complete;         /* every kind of client works */
+    struct estimate_time consumers;        /* its durable consumers work, and a bucket's gets */
+    uint32_t consumer_count;               /* durable ones */
+    uint32_t bridged_count, waiting_count; /* of those, if it is copied */
 };
 
 /* estimate_plan(), which also returns a row for each of the plan's streams; NULL if there is none, or
@@ -74,8 +81,9 @@ struct estimate_stream *estimate_streams(const struct plan *plan,
 void estimate_streams_free(const struct plan *plan, const struct fs_alloc *alloc,
                            struct estimate_stream *rows);
 
-/* Append the clients that wait for the copy of the stream `name`, as "2 consumers, ordered consumers". */
-void estimate_put_waiting(const char *name, const struct estimate_stream *stream,
+/* Append the clients that wait for the copy of the stream, as "consumer audit (it takes no acks),
+ * ordered consumers". */
+void estimate_put_waiting(const struct plan_stream *planned, const struct estimate_stream *stream,
                           bool has_ephemerals, struct strbuf *out);
 
 /* Round up to whole seconds, and from 20 s on to steps of at most a quarter of the value. */

@@ -135,6 +135,8 @@ struct plan_stream {
     struct plan_naming naming;
     struct plan_recovery recovery; /* after a failover that deleted the origin */
     const char *record;            /* the move record (move.h) that a run stores first, or NULL */
+    /* The consumers of a large stream that are not bridged, as PLAN_WAITING; NULL for a small one. */
+    const char *waiting;
     struct plan_earlier earlier;
 };
 

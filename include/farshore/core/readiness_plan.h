@@ -37,9 +37,11 @@ struct ready_finding {
 /* When the clients that a stream has now would work again, counted from the run's first step. */
 struct ready_recovery {
     int64_t writes_ns, consumers_ns; /* rounded up; 0 if the plan does not fail it over */
-    bool is_partial;                 /* a part of the time is unknown */
-    const char *waiting;             /* the clients that wait for the stream's copy; NULL none */
-    bool needs_upgrade;              /* newer servers would let farshore bridge all of those */
+    int64_t unbridged_ns; /* for clients that the bridge cannot serve; 0 unless it serves all */
+    bool is_partial;      /* a part of the time is unknown */
+    const char *waiting;  /* the clients that wait for the stream's copy; NULL none */
+    bool needs_upgrade;   /* newer servers would let farshore bridge some of those */
+    bool needs_domains;   /* no version lets it bridge some of them */
 };
 
 /* What the plan says about one stream. */

@@ -6,6 +6,7 @@
  * See:   docs/SETUP.md "Recovery time"; tests/unit/core/readiness/test_readiness_rto.c
  */
 #include "core/model/model_impl.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/wide.h"
 #include "readiness_impl.h"
 
@@ -38,9 +39,8 @@ static void put_time(const struct ready_ctx *ctx, const struct ready_recovery *r
 
 static void add_remedies(struct ready_ctx *ctx, const struct ready_recovery *recovery)
 {
-    if (recovery->waiting != NULL) {
-        ready_add_remedy_once(ctx, recovery->needs_upgrade ? UPGRADE_REMEDY : DOMAINS_REMEDY);
-    }
+    ready_add_remedy_once(ctx, recovery->needs_upgrade ? UPGRADE_REMEDY : NULL);
+    ready_add_remedy_once(ctx, recovery->needs_domains ? DOMAINS_REMEDY : NULL);
     if (recovery->waiting == NULL || is_late(ctx, recovery->writes_ns)) {
         ready_add_remedy_once(ctx, OTHER_REMEDY);
     }
@@ -57,6 +57,13 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *strea
     put_time(ctx, recovery, &text);
     if (recovery->waiting != NULL) {
         STRBUF_PUT(&text, "; waiting for its copy: ", recovery->waiting);
+    } else if (recovery->unbridged_ns > 0) {
+        struct ready_number time;
+        STRBUF_PUT(&text, " on the bridge; ",
+                   stream_is_bucket(stream->name) ? "watches"
+                                                  : "consumers that another account imports",
+                   " would need ",
+                   ready_print_time(&time, wide_add(ctx->model->hold_ns, recovery->unbridged_ns)));
     }
     if (is_missed) {
         ready_add_effect(ctx, recovery->waiting != NULL ? "waits-for-copy" : "late", -1);

@@ -14,6 +14,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/estimate.h"
 #include "farshore/core/guard.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/view_topology.h"
@@ -240,8 +241,25 @@ static bool has_ephemerals(const struct ready_stream *origin, const struct estim
             origin->consumers > stream->consumer_count);
 }
 
-static void take_recovery(struct ready_stream *origin, const struct estimate_stream *stream,
-                          struct ready_facts *out)
+/* Which remedies would spare the waiting clients the copy? */
+static void find_remedies(const struct plan_stream *planned, const struct estimate_stream *stream,
+                          struct ready_recovery *recovery)
+{
+    bool is_large = planned->waiting != NULL; /* no version bridges a small stream */
+    bool has_waiting_gets = stream_is_bucket(planned->origin) && !stream->bridges_gets;
+    recovery->needs_upgrade = is_large && has_waiting_gets && stream_is_kv(planned->origin) &&
+                              planned->recipe != RECIPE_IN_PLACE;
+    recovery->needs_domains = !is_large || (has_waiting_gets && !recovery->needs_upgrade);
+    for (struct json_list rows = json_list(json_span_text(planned->waiting), "");
+         json_list_object(&rows);) {
+        *(json_is_text(rows.item, "reason", PLAN_BRIDGE_NEEDS_NEWER) ? &recovery->needs_upgrade
+                                                                     : &recovery->needs_domains) =
+            true;
+    }
+}
+
+static void take_recovery(struct ready_stream *origin, const struct plan_stream *planned,
+                          const struct estimate_stream *stream, struct ready_facts *out)
 {
     struct ready_recovery *recovery = &origin->planned.recovery;
     bool has_others = has_ephemerals(origin, stream);
@@ -252,8 +270,12 @@ static void take_recovery(struct ready_stream *origin, const struct estimate_str
     if (stream->awaits_copy || (stream->is_copied && has_others)) {
         struct strbuf text;
         strbuf_init(&text, out->alloc);
-        estimate_put_waiting(origin->name, stream, has_others, &text);
+        estimate_put_waiting(planned, stream, has_others, &text);
         recovery->waiting = keep_end(out, &text);
+        find_remedies(planned, stream, recovery);
+        recovery->needs_domains = recovery->needs_domains || has_others;
+    } else if (stream->bridged_count > 0 || stream->bridges_gets) {
+        recovery->unbridged_ns = estimate_round(stream->complete.ns);
     }
 }
 
@@ -270,7 +292,7 @@ static void take_estimate(const struct model *model, const struct plan *plan,
         struct ready_stream *origin =
             find_origin(model, out, plan->streams[i].account, plan->streams[i].origin);
         if (origin != NULL && streams[i].is_failed_over) {
-            take_recovery(origin, &streams[i], out);
+            take_recovery(origin, &plan->streams[i], &streams[i], out);
         }
     }
     estimate_streams_free(plan, out->alloc, streams);

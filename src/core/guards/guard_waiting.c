@@ -8,21 +8,15 @@
 #include "core/util/store.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/estimate.h"
+#include "farshore/core/pull_bridge.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/wide.h"
 #include "guard_impl.h"
-
-#define LONG_COPY_NS (5 * NS_PER_S)
 
 struct copied {
     const struct plan_stream *planned;
     const struct estimate_stream *times;
 };
-
-static bool is_long(const struct estimate_stream *times)
-{
-    return times->copy.is_partial || times->copy.ns > LONG_COPY_NS;
-}
 
 /* The longest first, because a large group of findings shows only its first one. */
 static bool is_before(const void *rows, uint32_t a, uint32_t b)
@@ -41,34 +35,50 @@ static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
     char time[DURATION_TEXT_BYTES];
     struct strbuf text;
     strbuf_init(&text, ctx->report->alloc);
-    (void)duration_print_exact(time,
-                               estimate_round(wide_minus(times->complete.ns, times->writes.ns)));
-    STRBUF_PUT(&text, name, " is copied for ",
-               times->copy.is_partial ? "an unknown time" : "about ",
-               times->copy.is_partial ? "" : time, ", which delays ");
-    estimate_put_waiting(name, times, true, &text);
+    (void)duration_print_exact(time, estimate_round(wide_minus(times->complete.ns, times->writes.ns)));
+    STRBUF_PUT(&text, name, " is copied for ", times->complete.is_partial ? "at least " : "about ", time,
+               ", which delays ");
+    estimate_put_waiting(copied->planned, times, true, &text);
+    strbuf_put(&text, times->bridged_count > 0 ? ", consumers that another account imports" : "");
     if (is_bucket) {
         STRBUF_PUT(&text, "; meanwhile, listings and new watches lack ",
                    stream_is_kv(name) ? "keys" : "objects", " without an error");
     }
-    const char *kind = !is_bucket ? "waiting" : is_long(times) ? "long-copy" : "copy";
+    const char *kind = !is_bucket ? "waiting" : times->is_copy_long ? "long-copy" : "copy";
     FIND_REASON(ctx, kind, copied->planned->account, name, GUARD_GO, 0, text.text);
     guard_set_note(ctx);
     if (is_bucket) {
         SET_REMEDY(ctx, "Until the run has ended, stop jobs that act on what a listing lacks, such "
                         "as garbage collectors.");
     }
-    guard_day(ctx)->check = is_bucket && is_long(times) ? guard_day(ctx)->check : NULL;
+    guard_day(ctx)->check = is_bucket && times->is_copy_long ? guard_day(ctx)->check : NULL;
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
     strbuf_destroy(&text);
 }
 
-static void note_process(struct guard_ctx *ctx)
+static void note_bridge(struct guard_ctx *ctx, const struct copied *all, uint32_t count)
 {
-    FIND_REASON(ctx, "process", NULL, NULL, GUARD_GO, 0,
-                "keep this process alive, or applications pause until farshore run --resume");
+    char stuck[DURATION_TEXT_BYTES];
+    struct strbuf text;
+    int64_t consumers = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        consumers += all[i].times->bridged_count;
+    }
+    if (consumers == 0) {
+        return;
+    }
+    strbuf_init(&text, ctx->report->alloc);
+    phase_put_count(consumers, "consumer", &text);
+    (void)duration_print_exact(stuck, BRIDGE_STUCK_NS);
+    FIND_REASON(ctx, "bridge", NULL, NULL, GUARD_GO, 0, "the bridge serves ", text.text,
+                "; one whose ack floor does not move for ", stuck,
+                " waits instead. At the hand-over, messages after the oldest unacknowledged one "
+                "are delivered again");
     guard_set_note(ctx);
+    SET_REMEDY(ctx, "Let consumers tolerate a message that is delivered twice.");
     guard_day(ctx)->check = NULL;
+    ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
+    strbuf_destroy(&text);
 }
 
 static void check_waiting(struct guard_ctx *ctx)
@@ -80,22 +90,18 @@ static void check_waiting(struct guard_ctx *ctx)
     struct copied *all =
         times != NULL ? alloc_zeroed(alloc, plan->stream_count, sizeof(*all)) : NULL;
     uint32_t count = 0;
-    bool has_long = false;
     ctx->report->has_failed = ctx->report->has_failed || (all == NULL && plan->stream_count > 0);
     for (uint32_t i = 0; all != NULL && i < plan->stream_count; i++) {
-        if (times[i].is_copied &&
-            (is_long(&times[i]) || stream_is_bucket(plan->streams[i].origin))) {
+        bool is_bucket = stream_is_bucket(plan->streams[i].origin);
+        if (times[i].is_noticed || (times[i].is_copied && is_bucket)) {
             all[count++] = (struct copied){&plan->streams[i], &times[i]};
-            has_long = has_long || is_long(&times[i]);
         }
     }
     table_sort(all, count, sizeof(*all), is_before);
     for (uint32_t i = 0; i < count; i++) {
         note_stream(ctx, &all[i]);
     }
-    if (has_long) {
-        note_process(ctx);
-    }
+    note_bridge(ctx, all, count);
     alloc_release(alloc, all, plan->stream_count * sizeof(*all));
     estimate_streams_free(plan, alloc, times);
 }
@@ -108,9 +114,10 @@ const struct guard guard_waiting = {
             .remedy = "make large buckets smaller, or let applications delete nothing merely "
                       "because a listing lacks it"},
     .verbs = VERB_LOSES_MESSAGES,
-    .remedy = "Start a long run where it outlives your connection, such as in tmux on a server.",
+    .remedy = "Keep less data in the stream, or use JetStream domains, which need no copy.",
     .go =
         "No bucket is copied under its name, and no other copy is long. Nothing is reported then.",
     .note = "The named clients wait for the estimated time, and a bucket's [listings are "
-            "incomplete](CLIENTS.md#listings-during-the-copy), which `check` shows above 5 s.",
+            "incomplete](CLIENTS.md#listings-during-the-copy), which `check` shows above 5 s. "
+            "Bridged consumers may get messages again.",
 };

@@ -19,13 +19,18 @@
 #include "farshore/core/wide.h"
 #include "plan_sizes.h"
 
-const struct estimate_limits estimate_default_limits = {
-    .streams = ESTIMATE_STREAMS, .moves = PLAN_MOVES_MOST, .consumers = 1, .large_copies = 2};
+#define LONG_COPY_NS (5 * NS_PER_S)
+
+const struct estimate_limits estimate_default_limits = {.streams = ESTIMATE_STREAMS,
+                                                        .moves = PLAN_MOVES_MOST,
+                                                        .consumers = ESTIMATE_CONSUMERS,
+                                                        .large_copies = 2};
 
 /* The large copies of one stream that take one route. */
 struct copies {
+    int64_t bytes;
     int64_t ns;      /* with all of the bandwidth */
-    int64_t own_ns;  /* the rest of those steps */
+    int64_t own_ns;  /* the rest of the time for which they hold a place for a large copy */
     int64_t done_ns; /* since the route's first copy began: when the last one so far has ended */
 };
 
@@ -39,7 +44,7 @@ struct lane {
 /* A lane, as an entry of the queue for one route. */
 struct queued {
     struct copies *copies;
-    uint32_t rank, index;
+    uint32_t rank;
 };
 
 struct estimate_ctx {
@@ -133,12 +138,53 @@ static uint32_t stream_of(struct estimate_ctx *ctx, const struct plan_step *step
                                  : plan_stream_of_step(ctx->plan, step, &ctx->cursor);
 }
 
+/* True if the step waits for all steps before it. Kubernetes steps of one kind run side by side. */
+static bool begins_stage(const struct plan_step *before, const struct plan_step *step)
+{
+    bool is_kube = step_kind_has(before->kind, STEP_IN_KUBERNETES) ||
+                   step_kind_has(step->kind, STEP_IN_KUBERNETES);
+    return is_of_whole_run(before) || is_of_whole_run(step) ||
+           (is_kube && before->kind != step->kind) ||
+           (step_kind_has(before->kind, STEP_BEFORE_STREAMS) &&
+            !step_kind_has(step->kind, STEP_BEFORE_STREAMS));
+}
+
+/* Adjacent steps of one stream, which one worker runs. Any other step is a batch by itself. */
+struct batch {
+    uint32_t first, end; /* end is exclusive */
+    uint32_t stream;     /* as of stream_of() */
+    bool is_move;
+};
+
+static struct batch find_batch(struct estimate_ctx *ctx, uint32_t first)
+{
+    const struct plan *plan = ctx->plan;
+    const struct plan_step *steps = plan->steps;
+    struct batch batch = {first, first, stream_of(ctx, &steps[first]), false};
+    do {
+        batch.is_move = step_kind_has(steps[batch.end++].kind, STEP_MOVES_STREAM) || batch.is_move;
+    } while (batch.stream < plan->stream_count && batch.end < plan->step_count &&
+             !begins_stage(&steps[batch.end - 1], &steps[batch.end]) &&
+             stream_of(ctx, &steps[batch.end]) == batch.stream);
+    return batch;
+}
+
+static bool is_of_consumer(const struct plan_step *step)
+{
+    return step_kind_has(step->kind, STEP_CREATES_CONSUMER) && step->consumer != NULL;
+}
+
 /* ---- the queue for the bandwidth ---- */
 
+/* By failover.priority, and then the smallest first. */
 static bool is_copied_before(const void *rows, uint32_t a, uint32_t b)
 {
-    const struct queued *queue = rows;
-    return queue[a].index < queue[b].index;
+    const struct queued *left = (const struct queued *)rows + a;
+    const struct queued *right = (const struct queued *)rows + b;
+    return left->rank != right->rank ? left->rank < right->rank
+           : left->copies->bytes != right->copies->bytes
+               ? left->copies->bytes < right->copies->bytes
+               : left->copies < right->copies;
 }
 
 /* A stream waits for the copies before its own, and shares the bandwidth with the next ones. */
@@ -149,7 +195,7 @@ static void queue_route(struct estimate_ctx *ctx, enum copy_route route, struct 
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         struct copies *copies = &ctx->lanes[i].copies[route];
         if (copies->ns > 0) {
-            queue[count++] = (struct queued){copies, ctx->plan->streams[i].rank, i};
+            queue[count++] = (struct queued){copies, ctx->plan->streams[i].rank};
             add(&after_ns, copies->ns);
         }
     }
@@ -164,17 +210,32 @@ static void queue_route(struct estimate_ctx *ctx, enum copy_route route, struct 
     }
 }
 
+static void weigh_batch(struct estimate_ctx *ctx, struct batch batch)
+{
+    struct copies *holder = NULL;
+    int64_t own_ns = 0;
+    for (uint32_t i = batch.first; i < batch.end; i++) {
+        const struct plan_step *step = &ctx->plan->steps[i];
+        const struct step_cost cost = rates_price(ctx->plan, step);
+        add(&own_ns, is_of_consumer(step) ? 0 : cost.own_ns);
+        if (rates_is_large(&step->copy)) {
+            struct copies *copies = &ctx->lanes[batch.stream].copies[rates_route_of(step->kind)];
+            add(&copies->bytes, step->copy.bytes);
+            add(&copies->ns, cost.copy_ns);
+            holder = step->copy.bytes >= ESTIMATE_LARGE_BYTES ? copies : holder;
+        }
+    }
+    if (holder != NULL) {
+        add(&holder->own_ns, own_ns);
+    }
+}
+
 static void queue_copies(struct estimate_ctx *ctx, struct queued *queue)
 {
-    const struct plan *plan = ctx->plan;
-    for (const struct plan_step *step = plan->steps; step < plan->steps + plan->step_count;
-         step++) {
-        uint32_t at = rates_is_large(&step->copy) ? stream_of(ctx, step) : plan->stream_count;
-        if (at < plan->stream_count) {
-            const struct step_cost cost = rates_price(plan, step);
-            struct copies *copies = &ctx->lanes[at].copies[rates_route_of(step->kind)];
-            add(&copies->ns, cost.copy_ns);
-            add(&copies->own_ns, cost.own_ns);
+    for (struct batch batch = {0}; batch.end < ctx->plan->step_count;) {
+        batch = find_batch(ctx, batch.end);
+        if (batch.stream < ctx->plan->stream_count) {
+            weigh_batch(ctx, batch);
         }
     }
     for (int route = 0; route < COPY_ROUTES; route++) {
@@ -189,13 +250,16 @@ static void advance(struct estimate_ctx *ctx, const struct plan_step *step,
                     const struct step_cost *cost, struct lane *lane)
 {
     int64_t wait_ns = wide_minus(compaction_wait_ns(ctx->plan, step), lane->end.ns);
-    bool is_consumer = step_kind_has(step->kind, STEP_CREATES_CONSUMER) && step->consumer != NULL;
+    bool is_consumer = is_of_consumer(step);
     bool is_beside = is_consumer && lane->consumers % ctx->limits.consumers != 0;
     lane->consumers = is_consumer ? lane->consumers + 1 : 0;
     ctx->out->compaction_ns = wide_later(ctx->out->compaction_ns, wait_ns);
     add(&lane->end.ns, wait_ns);
     add(&lane->end.ns, is_beside ? 0 : cost->own_ns);
-    add(&ctx->servers_ns, cost->servers_ns);
+    /* All streams share the threads that create consumers. */
+    int64_t shared_ns =
+        is_consumer ? cost->own_ns / (ctx->limits.consumers + ctx->limits.streams) : 0;
+    add(&ctx->servers_ns, wide_later(cost->servers_ns, shared_ns));
     lane->end.is_partial = lane->end.is_partial || cost->is_unknown;
     if (!rates_is_large(&step->copy)) {
         add(&lane->end.ns, cost->copy_ns);
@@ -222,7 +286,16 @@ static void take_outcome(struct estimate_ctx *ctx, const struct plan_step *step,
         out->writes = later(out->writes, end);
         stream->writes = end;
     }
-    if (class.role == STEP_ROLE_RESUMES_WRITES || is_consumer || step->kind == DO_WAKE_CLIENTS) {
+    if (class.phase == PHASE_BRIDGE) {
+        stream->bridged = end;
+        stream->bridges_gets = stream->bridges_gets || step->kind == DO_BRIDGE_GETS;
+        for (struct json_list rows =
+                 json_list(json_span_text(plan_step_value(step, PLAN_BRIDGED)), "");
+             json_list_object(&rows);) {
+            stream->bridged_count++;
+        }
+    } else if (class.role == STEP_ROLE_RESUMES_WRITES || is_consumer ||
+               step->kind == DO_WAKE_CLIENTS) {
         stream->is_failed_over = true;
         stream->complete = end;
         stream->consumer_count += is_consumer ? 1 : 0;
@@ -231,9 +304,12 @@ static void take_outcome(struct estimate_ctx *ctx, const struct plan_step *step,
 
 static void settle_stream(const struct plan_stream *planned, struct estimate_stream *stream)
 {
-    bool is_read = stream->consumer_count > 0 || stream_is_bucket(planned->origin);
-    stream->awaits_copy = stream->is_copied && is_read;
-    stream->consumers = is_read ? stream->complete : stream->writes;
+    uint32_t unbridged = (uint32_t)wide_minus(stream->consumer_count, stream->bridged_count);
+    bool is_last = unbridged > 0 || (stream_is_bucket(planned->origin) && !stream->bridges_gets);
+    stream->is_noticed = stream->is_copy_long || stream->bridged_count > 0 || stream->bridges_gets;
+    stream->waiting_count = stream->is_copied ? unbridged : 0;
+    stream->awaits_copy = stream->is_copied && is_last;
+    stream->consumers = is_last ? stream->complete : later(stream->writes, stream->bridged);
 }
 
 static enum phase count_step(struct phases *phases, const struct plan_step *step)
@@ -262,7 +338,7 @@ static void add_step(struct estimate_ctx *ctx, const struct plan_step *step, str
     out->total = later(out->total, end);
     if (step->kind == DO_CLONE && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
         stream->is_copied = true;
-        stream->copy = (struct estimate_time){lane->end.ns - begin_ns, cost.is_unknown};
+        stream->is_copy_long = cost.is_unknown || lane->end.ns - begin_ns > LONG_COPY_NS;
     }
     if (verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)) {
         take_outcome(ctx, step, phase, end, stream);
@@ -270,19 +346,6 @@ static void add_step(struct estimate_ctx *ctx, const struct plan_step *step, str
 }
 
 /* ---- all steps ---- */
-
-/* True if the step waits for all steps before it. Kubernetes steps of one kind run side by side. */
-static bool begins_stage(const struct plan_step *before, const struct plan_step *step)
-{
-    bool is_kube = step_kind_has(before->kind, STEP_IN_KUBERNETES) ||
-                   step_kind_has(step->kind, STEP_IN_KUBERNETES);
-    return is_of_whole_run(before) || is_of_whole_run(step) ||
-           (is_kube && before->kind != step->kind) ||
-           (step_kind_has(before->kind, STEP_BEFORE_STREAMS) &&
-            !step_kind_has(step->kind, STEP_BEFORE_STREAMS)) ||
-           (!step_kind_has(before->kind, STEP_AFTER_NAMES) &&
-            step_kind_has(step->kind, STEP_AFTER_NAMES));
-}
 
 /* The worker that is free first. */
 static int64_t *find_worker(struct estimate_ctx *ctx, bool is_move)
@@ -295,38 +358,30 @@ static int64_t *find_worker(struct estimate_ctx *ctx, bool is_move)
     return first;
 }
 
-/* Add the adjacent steps of one stream, from this step on. Returns the index after them. */
-static uint32_t add_batch(struct estimate_ctx *ctx, uint32_t first)
+static void add_batch(struct estimate_ctx *ctx, struct batch batch)
 {
-    const struct plan *plan = ctx->plan;
-    const struct plan_step *steps = plan->steps;
-    uint32_t at = stream_of(ctx, &steps[first]), end = first + 1;
-    bool has_lane = at < plan->stream_count && ctx->lanes != NULL;
-    bool is_move = step_kind_has(steps[first].kind, STEP_MOVES_STREAM);
-    while (has_lane && end < plan->step_count && !begins_stage(&steps[end - 1], &steps[end]) &&
-           stream_of(ctx, &steps[end]) == at) {
-        is_move = step_kind_has(steps[end++].kind, STEP_MOVES_STREAM) || is_move;
-    }
-    if (first > 0 && begins_stage(&steps[first - 1], &steps[first])) {
+    const struct plan_step *steps = ctx->plan->steps;
+    bool has_lane = batch.stream < ctx->plan->stream_count && ctx->lanes != NULL;
+    if (batch.first > 0 && begins_stage(&steps[batch.first - 1], &steps[batch.first])) {
         ctx->stage = ctx->out->total;
         ctx->servers_ns = ctx->stage.ns;
     }
-    struct lane alone = {0}, *lane = has_lane ? &ctx->lanes[at] : &alone;
+    struct lane alone = {0}, *lane = has_lane ? &ctx->lanes[batch.stream] : &alone;
     struct estimate_stream unused = {0};
-    int64_t *worker_ns = find_worker(ctx, is_move);
+    int64_t *worker_ns = find_worker(ctx, batch.is_move);
     lane->end = later(later(lane->end, ctx->stage), (struct estimate_time){*worker_ns, false});
-    for (uint32_t i = first; i < end; i++) {
-        add_step(ctx, &steps[i], lane, has_lane ? &ctx->streams[at] : &unused);
+    for (uint32_t i = batch.first; i < batch.end; i++) {
+        add_step(ctx, &steps[i], lane, has_lane ? &ctx->streams[batch.stream] : &unused);
     }
     *worker_ns = lane->end.ns;
-    return end;
 }
 
 static void add_steps(struct estimate_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->step_count;) {
-        i = add_batch(ctx, i);
+    for (struct batch batch = {0}; batch.end < plan->step_count;) {
+        batch = find_batch(ctx, batch.end);
+        add_batch(ctx, batch);
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan_reclaims(&plan->streams[i]) && plan_is_past_origin(&plan->streams[i])) {
@@ -334,6 +389,7 @@ static void add_steps(struct estimate_ctx *ctx)
         }
         if (ctx->streams != NULL && ctx->streams[i].is_failed_over) {
             settle_stream(&plan->streams[i], &ctx->streams[i]);
+            ctx->out->has_noticed_copy = ctx->out->has_noticed_copy || ctx->streams[i].is_noticed;
             ctx->out->consumers = later(ctx->out->consumers, ctx->streams[i].consumers);
         }
     }

@@ -188,11 +188,11 @@ const char *plan_bridge_obstacle(struct plan_ctx *ctx, const struct plan_stream 
     if (obstacle != NULL) {
         return obstacle;
     }
+    if (plan_may_end_in_gap(ctx, stream)) { /* first, because an upgrade would not help */
+        return "its stream allows message TTLs, or has other copies";
+    }
     if (json_get_text(bridge, "obstacle", text, sizeof(text))) {
         return plan_keep_clean(ctx->plan, text);
-    }
-    if (plan_may_end_in_gap(ctx, stream)) {
-        return "its stream allows message TTLs, or has other copies";
     }
     return is_reader(stream, plan_read_name(ctx->plan, row, "name"))
                ? "the mirror has a consumer of that name"

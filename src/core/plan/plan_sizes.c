@@ -1,5 +1,5 @@
 /*
- * plan_sizes.c - copy the sizes and round-trip times that an estimate needs into the plan.
+ * plan_sizes.c - copy the sizes, round-trip times and waiting consumers that an estimate needs into the plan.
  *
  * See: tests/unit/core/estimate/test_estimate.c
  */
@@ -9,10 +9,11 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/pull_bridge.h"
 #include "farshore/core/step_stream.h"
 #include "farshore/core/view.h"
 #include "farshore/core/wide.h"
-#include "plan_impl.h"
+#include "plan_bridge.h"
 
 uint32_t plan_stream_of_step(const struct plan *plan, const struct plan_step *step,
                              uint32_t *cursor)
@@ -97,6 +98,38 @@ static void take_round_trips(const struct model *model, struct plan *plan)
     }
 }
 
+/* plan_stream.waiting. A stream with many consumers has one obstacle for all of them. */
+static const char *list_waiting(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct json_span record = json_span_text(stream->record);
+    char obstacle[ERR_TEXT_BYTES] = "";
+    struct strbuf text;
+    size_t count = 0;
+    if (!json_has(record, "bridge")) {
+        return NULL;
+    }
+    (void)json_get_text(record, "bridge.obstacle", obstacle, sizeof(obstacle));
+    for (struct json_list rows = json_list(record, "consumers"); json_list_object(&rows);) {
+        count++;
+    }
+    strbuf_init(&text, ctx->plan->alloc);
+    struct json_out out = json_out(&text);
+    json_open(&out, NULL, '[');
+    for (struct json_list rows = json_list(record, "consumers"); json_list_object(&rows);) {
+        const char *reason = count > BRIDGE_CONSUMERS_MOST && obstacle[0] != '\0'
+                                 ? obstacle
+                                 : plan_bridge_obstacle(ctx, stream, rows.item);
+        if (reason != NULL) {
+            json_open(&out, NULL, '{');
+            json_raw_span(&out, "name", json_get(rows.item, "name"));
+            json_text(&out, "reason", reason);
+            json_close(&out, '}');
+        }
+    }
+    json_close(&out, ']');
+    return plan_keep_end(ctx->plan, &text);
+}
+
 void plan_take_sizes(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
@@ -105,6 +138,9 @@ void plan_take_sizes(struct plan_ctx *ctx)
         plan->rates.measured = *ctx->facts->measured;
     }
     take_round_trips(model, plan);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        plan->streams[i].waiting = list_waiting(ctx, &plan->streams[i]);
+    }
     for (uint32_t i = 0, cursor = 0; !plan->has_failed && i < plan->step_count; i++) {
         struct plan_step *step = &plan->steps[i];
         if (step_kind_has(step->kind, STEP_COPIES_DATA)) {

@@ -163,6 +163,10 @@ static void put_streams(const struct plan *plan, const struct estimate_stream *s
             put_ms("writes_resume_ms", streams[i].writes, out);
             put_ms("consumers_resume_ms", streams[i].consumers, out);
             put_ms("all_clients_resume_ms", streams[i].complete, out);
+            json_int(out, "bridged_consumers", streams[i].bridged_count);
+            json_bool(out, "bridged_gets", streams[i].bridges_gets);
+            json_raw(out, "waiting",
+                     plan->streams[i].waiting != NULL ? plan->streams[i].waiting : "null");
             json_close(out, '}');
         }
     }
@@ -187,6 +191,7 @@ void plan_estimate_json(const struct plan *plan, struct json_out *out)
     }
     if (estimate.consumers.ns > 0) {
         put_ms("consumers_resume_ms", estimate.consumers, out);
+        json_bool(out, "process_must_stay_alive", estimate.has_noticed_copy);
     }
     if (estimate.phases.steps[PHASE_DNS] > 0) {
         json_age(out, "dns_ttl_ms", estimate.dns_ttl_ns);

@@ -641,6 +641,10 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
     if (!plan->is_virtual && verb_has(plan->verb, VERB_PROMOTES)) {
         add_names(&summary);
     }
+    if (summary.estimate.has_noticed_copy) {
+        strbuf_put(&summary.text, "keep the run's process alive, or clients pause until a resume");
+        end_row(&summary, SUMMARY_FACT, SEV_INFO, "You must");
+    }
     add_frozen(&summary);
     if (plan->kube != NULL) {
         add_kube(&summary);

@@ -145,6 +145,24 @@ static void a_failover_that_keeps_names_says_what_is_deleted(void **state)
                                           "PERMANENTLY", "(G33, 2 waivers)", "run out (G34)"));
 }
 
+static void a_failover_of_a_large_stream_says_what_waits_for_its_copy(void **state)
+{
+    const struct plan_request request = {.verb = VERB_FAILOVER, .keeps_names = true};
+    (void)state;
+    make_plan(false, true);
+    plan_destroy(plan);
+    plan_world_consumer("agents", 1000, 1000,
+                        "{\"durable_name\":\"agents\",\"ack_policy\":\"explicit\"}");
+    plan_world_kill(false);
+    struct event large = world_stream("APP", "AGENTESE_MIRROR", 3, 1040);
+    large.u.stream.bytes = 3000000000;
+    world_post(&world, &large);
+    plan = plan_make(world.model, &facts, &request, alloc_heap());
+    fill_plan_form(PLAN_PAGE_SUMMARY);
+    shoot("failover-large", 80, 24, IN_VIEW("keep the run's process alive"));
+    shoot("failover-large", 120, 36, IN_VIEW("ordered consumers", "delivered again"));
+}
+
 static void a_refused_failover_says_what_to_do(void **state)
 {
     (void)state;
@@ -227,6 +245,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_failover_fits_at_every_size, end),
         cmocka_unit_test_teardown(a_failover_that_keeps_names_says_what_is_deleted, end),
+        cmocka_unit_test_teardown(a_failover_of_a_large_stream_says_what_waits_for_its_copy, end),
         cmocka_unit_test_teardown(a_refused_failover_says_what_to_do, end),
         cmocka_unit_test_teardown(progress_has_a_line_for_each_phase, end),
         cmocka_unit_test_teardown(a_step_that_failed_is_shown_in_full, end),

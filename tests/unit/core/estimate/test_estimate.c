@@ -225,6 +225,10 @@ static void consumers_wait_for_their_copy_and_for_those_before_it(void **state)
     expect_stream(two_copies, 0, 5 + 20, 5 + 20); /* at half the rate */
     expect_stream(two_copies, 2, 6 + 130, 6 + 130);
     expect_stream(two_copies, 3, 5, 5); /* a small stream waits for no other */
+    copies[0].copy.bytes = 200 * GB;
+    expect_stream(one_copy, 1, 5 + 20, 5 + 20); /* the smallest goes first, */
+    made.streams[1].rank = made.streams[2].rank = 1;
+    expect_stream(one_copy, 1, 6 + 220, 6 + 220); /* unless failover.priority says otherwise */
 }
 
 static void a_stream_without_consumers_waits_only_for_its_writes(void **state)

@@ -89,12 +89,47 @@ static void consumers_that_wait_for_a_long_copy_miss_the_rto(void **state)
     set_size("AGENTESE", 100 * GB);
     expect_text("rto", READY_WARN, "1 stream misses objectives.stream_rto 15m00s");
     expect_text("rto", READY_WARN, "about 17m10s (hold 10.0s + run 17m00s)");
-    expect_text("rto", READY_WARN, "waiting for its copy: 1 consumer");
+    expect_text("rto", READY_WARN,
+                "waiting for its copy: consumer worker (the servers are older than 2.14)");
+    expect_text("rto", READY_WARN, "upgrade all servers to nats-server 2.14");
+    assert_null(strstr(judge("rto")->remedy.text, "domains"));
+    assert_null(find_note("bridge"));
     assert_int_equal(judge("rto")->items[0].estimate_ns, 1030 * NS_PER_S);
     assert_null(strstr(judge("rto")->remedy.text, "verdict.hold"));
     expect("promotion", READY_GO);
-    expect_note("waiting", "AGENTESE is copied for about 17m, which delays 1 consumer");
-    expect_note("process", "keep this process alive");
+    expect_note("waiting", "AGENTESE is copied for about 17m, which delays consumer worker (the");
+}
+
+static void bridged_consumers_meet_the_rto_at_any_size(void **state)
+{
+    (void)state;
+    post_consumer("worker", 5, CONSUMER("worker", EXPLICIT));
+    set_size("AGENTESE", 100 * GB);
+    expect_text("rto", READY_GO, "another account imports would need 17m10s");
+    assert_true(judge("rto")->items[0].estimate_ns < 20 * NS_PER_S);
+    expect_note("waiting", "delays ordered consumers, consumers that another account imports");
+    expect_note("bridge", "serves 1 consumer; one whose ack floor does not move for 10s waits");
+    expect_note("bridge", "after the oldest unacknowledged one are delivered again");
+    stream("AGENTESE")->has_ephemerals = true;
+    expect_text("rto", READY_WARN, "waiting for its copy: ordered consumers");
+}
+
+static void an_upgrade_is_no_remedy_for_a_consumer_that_no_version_bridges(void **state)
+{
+    (void)state;
+    set_versions("2.12.15");
+    set_size("AGENTESE", 100 * GB);
+    post_consumer("audit", 5, CONSUMER("audit", "\"ack_policy\":\"none\""));
+    expect_text("rto", READY_WARN, "waiting for its copy: consumer audit (it takes no acks)");
+    expect_text("rto", READY_WARN, "JetStream domains");
+    assert_null(strstr(judge("rto")->remedy.text, "upgrade"));
+    post_consumer("a", 5, CONSUMER("a", EXPLICIT));
+    post_consumer("b", 5, CONSUMER("b", EXPLICIT));
+    expect_text("rto", READY_WARN, "than 2.14), consumer audit (it takes no acks), consumer b (");
+    expect_text("rto", READY_WARN, "upgrade");
+    post_consumer("c", 5, CONSUMER("c", EXPLICIT));
+    expect_text("rto", READY_WARN,
+                "3 consumers such as a (the servers are older than 2.14), consumer audit (it");
 }
 
 static void the_hold_counts(void **state)
@@ -146,7 +181,6 @@ static void the_plan_names_the_time_of_incomplete_listings_and_check_a_long_one(
     add_bucket("KV_USERS", "KV_USERS_MIRROR", 30);
     expect_note("copy", "watches; meanwhile, listings and new watches lack keys without an error");
     assert_null(strstr(judge("names")->remedy.text, "smaller"));
-    assert_null(find_note("process"));
     stream("KV_USERS_MIRROR")->bytes = 10 * GB;
     expect_text("names", READY_GO, "KV_USERS is copied for about 110s");
     expect_text("names", READY_GO, "smaller");
@@ -162,6 +196,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(consumers_that_wait_for_a_long_copy_miss_the_rto),
+        TEST(bridged_consumers_meet_the_rto_at_any_size),
+        TEST(an_upgrade_is_no_remedy_for_a_consumer_that_no_version_bridges),
         TEST(the_hold_counts),
         TEST(only_the_clients_that_exist_count),
         TEST(an_unknown_time_is_not_checked),
