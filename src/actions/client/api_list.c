@@ -4,7 +4,8 @@
  * A page of CONSUMER.LIST covers 256 consumers. Those that do not respond are named as missing; those whose
  * servers are offline are both listed and named. nats-server 2.10 sorts by a member that a config need not
  * have, so its pages may overlap, and 2.9 reports the page's size as the total. CONSUMER.NAMES has neither
- * fault, so it says what a list of several pages must contain.
+ * fault, so it says what a list of several pages must contain. Once the total is known, several pages are
+ * requested together.
  *
  * See: api.h; tests/unit/actions/client/test_api_list.c
  */
@@ -18,10 +19,23 @@
 
 #define NAME_BYTES 1024 /* 255 bytes, each perhaps shown as \xNN */
 #define PAGE 256
+#define NAMES_PAGE 1024
+#define PAGES_AHEAD 4 /* about 1 MB, which fits any max_pending */
 #define CONSUMERS_MOST 1000000
 #define NO_CONSUMER 10014
 
+/* Pages that were requested together. */
+struct pages {
+    const char *verb;     /* "LIST" or "NAMES" */
+    uint64_t first, size; /* the first one's offset, and the consumers on each */
+    size_t count;
+    struct api_reply replies[PAGES_AHEAD];
+    struct err errs[PAGES_AHEAD];
+};
+
 struct listing {
+    uint64_t total; /* as last reported */
+    struct pages pages;
     struct api *api;
     const char *region, *stream;
     struct json_out out;
@@ -91,18 +105,52 @@ static void put_missing(struct listing *listing, const char *name)
     }
 }
 
-/* verb: "LIST" or "NAMES". */
-static enum fs_status query_page(const struct listing *listing, const char *verb, uint64_t offset,
-                                 struct api_reply *reply)
+static void request_page(void *context, size_t index)
 {
+    struct listing *listing = context;
+    struct pages *pages = &listing->pages;
     char subject[NATS_SUBJECT_BYTES];
     char body[48];
-    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.%s.%s", verb, listing->stream);
-    (void)snprintf(body, sizeof(body), "{\"offset\":%llu}", (unsigned long long)offset);
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.%s.%s", pages->verb,
+                   listing->stream);
+    (void)snprintf(body, sizeof(body), "{\"offset\":%llu}",
+                   (unsigned long long)(pages->first + index * pages->size));
     const struct api_request request = {
         .region = listing->region, .subject = subject, .body = body};
-    enum fs_status status = api_read(listing->api, &request, reply, listing->err);
-    return status == ST_OK && reply->outcome != OUTCOME_OK
+    pages->errs[index].status =
+        api_read(listing->api, &request, &pages->replies[index], &pages->errs[index]);
+}
+
+static void drop_pages(struct pages *pages)
+{
+    while (pages->count > 0) {
+        api_reply_end(&pages->replies[--pages->count]);
+    }
+}
+
+/* Take the page at this offset. If it has not been requested, request those after it too. */
+static enum fs_status query_page(struct listing *listing, const char *verb, uint64_t size,
+                                 uint64_t offset, struct api_reply *reply)
+{
+    struct pages *pages = &listing->pages;
+    uint64_t index = (offset - pages->first) / size;
+    if (pages->size != size || index >= pages->count || pages->first + index * size != offset) {
+        uint64_t left = listing->total > offset ? (listing->total - offset - 1) / size + 1 : 1;
+        drop_pages(pages);
+        pages->verb = verb;
+        pages->first = offset;
+        pages->size = size;
+        pages->count = left < PAGES_AHEAD ? (size_t)left : PAGES_AHEAD;
+        api_together(listing->api, pages->count, request_page, listing);
+        index = 0;
+    }
+    enum fs_status status = pages->errs[index].status;
+    *reply = pages->replies[index];
+    pages->replies[index] = (struct api_reply){0};
+    if (status != ST_OK) {
+        return err_set(listing->err, status, "%s", pages->errs[index].text);
+    }
+    return reply->outcome != OUTCOME_OK
                ? err_set(listing->err, ST_TIMEOUT, "cannot list the consumers of %.200s: %.200s",
                          listing->stream, reply->text)
                : status;
@@ -112,7 +160,7 @@ static enum fs_status query_page(const struct listing *listing, const char *verb
 static enum fs_status take_page(struct listing *listing, uint64_t offset, bool *has_more)
 {
     struct api_reply reply = {0};
-    enum fs_status status = query_page(listing, "LIST", offset, &reply);
+    enum fs_status status = query_page(listing, "LIST", PAGE, offset, &reply);
     struct json_span page = json_span_buf(&reply.body);
     uint64_t count = 0;
     for (struct json_list rows = json_list(page, "consumers"); json_list_object(&rows); count++) {
@@ -123,7 +171,8 @@ static enum fs_status take_page(struct listing *listing, uint64_t offset, bool *
         (void)json_get_text(names.item, "", name, sizeof(name));
         put_missing(listing, name);
     }
-    *has_more = count >= PAGE || json_u64(page, "total") > offset + count;
+    listing->total = json_u64(page, "total");
+    *has_more = count >= PAGE || listing->total > offset + count;
     *has_more = *has_more && (count > 0 || offset == 0);
     api_reply_end(&reply);
     return status;
@@ -153,7 +202,7 @@ static enum fs_status take_unlisted(struct listing *listing)
     for (uint64_t offset = 0, total = 1; status == ST_OK && offset < total;) {
         struct api_reply reply = {0};
         uint64_t before = offset;
-        status = query_page(listing, "NAMES", offset, &reply);
+        status = query_page(listing, "NAMES", NAMES_PAGE, offset, &reply);
         struct json_span page = json_span_buf(&reply.body);
         total = json_u64(page, "total");
         for (struct json_list names = json_list(page, "consumers"); json_list_string(&names);
@@ -188,6 +237,7 @@ enum fs_status api_list_consumers(struct api *api, const char *region, const cha
     }
     status = status == ST_OK && offset > PAGE ? take_unlisted(&listing) : status;
     json_close(&listing.out, ']');
+    drop_pages(&listing.pages);
     for (size_t i = 0; i < listing.count; i++) {
         free(listing.names[i]);
     }

@@ -175,16 +175,20 @@ void consumer_set_add_sampled(struct consumer_set *set)
     }
 }
 
+struct sample {
+    const struct consumer_row *row;
+};
+
 /* The origin's sampled consumers, by name. */
 struct samples {
-    const struct consumer_row **rows;
+    struct sample *rows;
     uint32_t count, capacity;
 };
 
 static bool is_sample_before(const void *rows, uint32_t a, uint32_t b)
 {
-    const struct consumer_row *const *samples = (const struct consumer_row *const *)rows;
-    return strcmp(samples[a]->name, samples[b]->name) < 0;
+    const struct sample *samples = rows;
+    return strcmp(samples[a].row->name, samples[b].row->name) < 0;
 }
 
 static struct samples sort_samples(struct consumer_set *set)
@@ -195,10 +199,10 @@ static struct samples sort_samples(struct consumer_set *set)
         set->has_failed = table_add(set->alloc, (void **)&samples.rows, &samples.count,
                                     &samples.capacity, sizeof(*samples.rows)) == NULL;
         if (!set->has_failed) {
-            samples.rows[samples.count - 1] = &rows[at];
+            samples.rows[samples.count - 1].row = &rows[at];
         }
     }
-    table_sort((void *)samples.rows, samples.count, sizeof(*samples.rows), is_sample_before);
+    table_sort(samples.rows, samples.count, sizeof(*samples.rows), is_sample_before);
     return samples;
 }
 
@@ -211,7 +215,7 @@ static const struct consumer_row *find_same(const struct samples *samples, const
 {
     for (uint32_t low = 0, high = samples->count; low < high;) {
         uint32_t middle = low + (high - low) / 2;
-        const struct consumer_row *row = samples->rows[middle];
+        const struct consumer_row *row = samples->rows[middle].row;
         int order = strcmp(row->name, name);
         if (order == 0) {
             return created_ns > 0 && created_ns <= row->created_ns ? row : NULL;
@@ -246,7 +250,7 @@ void consumer_set_add_listed(struct consumer_set *set, const char *configs, cons
             consumer_set_add(set, name, config);
         }
     }
-    alloc_release(set->alloc, (void *)samples.rows, samples.capacity * sizeof(*samples.rows));
+    alloc_release(set->alloc, samples.rows, samples.capacity * sizeof(*samples.rows));
 }
 
 static bool is_before(const void *rows, uint32_t a, uint32_t b)

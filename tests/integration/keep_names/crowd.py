@@ -1,4 +1,4 @@
-"""A deployment whose stream DEVICES has many consumers. The consumer dN filters devices.dN, which has the messages N + 1 and count + N + 1."""
+"""A deployment whose stream DEVICES has many consumers. Each has two messages of its own: dN has N + 1 and count + N + 1."""
 import base64
 import json
 

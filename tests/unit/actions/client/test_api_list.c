@@ -5,6 +5,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +13,7 @@
 #include "farshore/core/json_decode.h"
 
 #define PAGE 256
-#define MOST 1200
+#define MOST 3000
 
 static struct world {
     unsigned count;
@@ -20,7 +21,7 @@ static struct world {
     bool is_offline;     /* and are listed as well as named */
     bool is_reordering;  /* each page is the first one, as 2.10 may send it */
     bool has_page_total; /* as 2.9 does */
-    unsigned requests;
+    atomic_uint requests;
 } world;
 
 static void put_list(unsigned offset, struct strbuf *out)
@@ -116,6 +117,13 @@ static void a_short_list_takes_one_request(void **state)
     assert_int_equal(list_all(&(struct world){0}), 0);
 }
 
+static void a_long_list_requests_each_page_once(void **state)
+{
+    (void)state;
+    assert_int_equal(list_all(&(struct world){.count = 3000}), 0);
+    assert_int_equal(world.requests, 12 + 3);
+}
+
 static void overlapping_pages_are_completed_by_name(void **state)
 {
     (void)state;
@@ -159,6 +167,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_short_list_takes_one_request),
+        cmocka_unit_test(a_long_list_requests_each_page_once),
         cmocka_unit_test(overlapping_pages_are_completed_by_name),
         cmocka_unit_test(a_silent_first_page_does_not_end_the_list),
         cmocka_unit_test(an_offline_consumer_appears_once_with_its_config),
