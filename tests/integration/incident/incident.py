@@ -83,6 +83,8 @@ class Story:
                 outage.floors.setdefault(match.groups(), step["values"]["ack_seq"])
             if match := re.fullmatch(r"unbridge\.(?:\w+/)?(\w+)", step["id"]):
                 outage.bridged.add(match[1])
+                for row in step["values"]["consumers"]:
+                    outage.floors.setdefault((match[1], row["name"]), row.get("ack_seq", 0))
         for guard in plan["guards"]:
             match = re.match(r"(\w+) keeps its retention \w+: (?:up to ([\d,]+)|.* has no message)", guard["text"])
             if guard["id"] == "G23" and match:
@@ -168,6 +170,8 @@ class Story:
         if site.observer.poll() is not None:
             site.start_observer()
         self.check("after the failover", "west")
+        if schedule.large and schedule.topology == "gateways" and server_version() >= (2, 14) and "BULK" not in self.outage.bridged:
+            sys.exit("no plan has bridged BULK, so the incident proves nothing about a bridge")
 
     def fail_back(self):
         self.site.return_primary()
