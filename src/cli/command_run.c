@@ -260,12 +260,11 @@ static void print_refusal(struct run_command *cmd, const char *why)
 
 /* ---- the loop ---- */
 
-static void begin_run(void *context)
+/* The run connects while the session takes its first look. */
+static enum fs_status begin_run(struct run_command *cmd, struct err *err)
 {
-    struct run_command *cmd = context;
-    struct ev_loop *loop = cmd->loop;
-    struct err err = {0};
-    const struct live_run_order order = {.loop = loop,
+    const struct live_run_order order = {.loop = cmd->loop,
+                                         .is_early = true,
                                          .session = cmd->session,
                                          .config = cmd->config,
                                          .options = cmd->options,
@@ -275,11 +274,12 @@ static void begin_run(void *context)
                                                    .on_progress = on_step_progress,
                                                    .waiting = on_waiting,
                                                    .ended = on_ended}};
-    if (live_run_begin(&cmd->live, &order, &err) != ST_OK) {
-        fprintf(stderr, "farshore: %s\n", err.text);
-        print_refusal(cmd, err.text);
-        ev_break(loop, EVBREAK_ALL);
-    }
+    return live_run_begin(&cmd->live, &order, err);
+}
+
+static void on_looked(void *context)
+{
+    live_run_proceed(((struct run_command *)context)->live);
 }
 
 static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
@@ -294,11 +294,8 @@ static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
               stderr);
         return;
     }
-    if (cmd->live != NULL) {
-        live_run_stop(cmd->live);
-    } else {
-        ev_break(loop, EVBREAK_ALL);
-    }
+    (void)loop;
+    live_run_stop(cmd->live);
 }
 
 static void start_watchers(struct run_command *cmd)
@@ -321,10 +318,11 @@ static enum fs_status start_session(struct run_command *cmd, struct err *err)
                                             .most_ns = plan_look_ns(cmd->options),
                                             .is_fixed = cmd->options->for_ns > 0,
                                             .use = AGREE_FOR_PLAN,
-                                            .done = begin_run,
+                                            .done = on_looked,
                                             .context = cmd};
     enum fs_status status = first_look_start(&cmd->look, &look, err);
-    return status == ST_OK ? session_start(cmd->session, err) : status;
+    status = status == ST_OK ? session_start(cmd->session, err) : status;
+    return status == ST_OK ? begin_run(cmd, err) : status;
 }
 
 /* Restore default signal handling, so that a signal can end the final wait for a slow reader. */

@@ -26,7 +26,9 @@ from measuring import judge
 
 REGIONS_MS, OPERATOR_MS = 80, 150
 CONSUMERS = ("a", "b", "c")
-RETRY_S = 0.05
+BUSY_STREAMS, BUSY_PAUSE_S, IDLE_PAUSE_S = 5, 0.05, 1  # between two publishes; only the busy streams show the write gap
+EXPIRY_S = 30
+COLUMNS = ("first ack", "consumers back", "write gap", "later pause")
 CONSUMERS_BACK_S, GAP_ROUND_TRIPS = 10, 8
 
 
@@ -35,13 +37,14 @@ class Timeline:
     """Seconds from the command."""
     began: float = 0
     acks: dict[str, list[float]] = field(default_factory=dict)  # by subject
-    first_messages: dict[str, float] = field(default_factory=dict)  # by consumer
+    messages: dict[str, list[float]] = field(default_factory=dict)  # by consumer
 
     def now(self) -> float:
         return time.monotonic() - self.began
 
-    def gaps(self) -> list[float]:
-        return [max(later - earlier for earlier, later in itertools.pairwise(acks)) for acks in self.acks.values()]
+
+def longest_gap(times: list[float]) -> float:
+    return max(later - earlier for earlier, later in itertools.pairwise(times))
 
 
 class FarOutage(Outage):
@@ -92,29 +95,30 @@ class FarOutage(Outage):
         super().lose_primary()
 
 
-async def publish(nats: Connection, stream: Stream, timeline: Timeline) -> None:
+async def publish(nats: Connection, stream: Stream, timeline: Timeline, pause_s: float) -> None:
     while True:
         if "error" not in await nats.request(stream.subject, {}, 0.5):
             timeline.acks.setdefault(stream.subject, []).append(timeline.now())
-        await asyncio.sleep(RETRY_S)
+        await asyncio.sleep(pause_s)
 
 
 async def consume(port: int, streams: list[Stream], timeline: Timeline, wakes_itself: bool) -> None:
-    """As the libraries do, a client whose request was lost pulls again only when a status ends that request. Before the command it
-    repeats the request each second, which stands in for the 30 s in which the observer sees every client."""
+    """As the libraries do, a client whose request was lost pulls again only after a status, or after its expiry. Before the
+    command it repeats the request sooner, which stands in for the 30 s in which the observer sees every client."""
     names = [f"{stream.origin['name']}.{consumer}" for stream in streams for consumer in CONSUMERS]
     reader, writer = await asyncio.open_connection("127.0.0.1", port)
-    request = json.dumps({"batch": 500, "expires": 30 * 10**9})
+    request = json.dumps({"batch": 100000, "expires": EXPIRY_S * 10**9})
 
     def pull(name: str) -> None:
-        if name not in timeline.first_messages:
-            writer.write(f"PUB $JS.API.CONSUMER.MSG.NEXT.{name} _INBOX.far.{name} {len(request)}\r\n{request}\r\n".encode())
+        writer.write(f"PUB $JS.API.CONSUMER.MSG.NEXT.{name} _INBOX.far.{name} {len(request)}\r\n{request}\r\n".encode())
 
     async def repeat() -> None:
-        while not timeline.began or wakes_itself:
-            for name in names:
+        while True:
+            for name in set(names) - set(timeline.messages):
                 pull(name)
-            await asyncio.sleep(0.25 if timeline.began else 1)
+            await asyncio.sleep(0.25)
+            if timeline.began and not wakes_itself:
+                await asyncio.sleep(EXPIRY_S)
 
     writer.write(b'CONNECT {"user":"app","pass":"app","verbose":false,"headers":true}\r\n')
     writer.write("".join(f"SUB _INBOX.far.{name} {number}\r\n" for number, name in enumerate(names)).encode())
@@ -126,7 +130,7 @@ async def consume(port: int, streams: list[Stream], timeline: Timeline, wakes_it
             elif words[0] in (b"MSG", b"HMSG"):
                 await reader.readexactly(int(words[-1]) + 2)
                 if words[3].startswith(b"$JS.ACK."):
-                    timeline.first_messages.setdefault(names[int(words[2])], timeline.now())
+                    timeline.messages.setdefault(names[int(words[2])], []).append(timeline.now())
                     writer.write(b"PUB " + words[3] + b" 0\r\n\r\n")
                 else:
                     pull(names[int(words[2])])
@@ -137,27 +141,33 @@ async def consume(port: int, streams: list[Stream], timeline: Timeline, wakes_it
 
 async def contend(outage: Outage, contender: str) -> dict[str, list[float]]:
     timeline, port = Timeline(), outage.lab.nodes["rg2-n1"]["client_port"]
+    busy = outage.streams[-BUSY_STREAMS:]
     async with Connection(port) as nats:
         apps = [asyncio.create_task(consume(port, outage.streams, timeline, wakes_itself=contender == "floor"))]
         await asyncio.sleep(4)  # for the observer to store the inboxes
         timeline.began = time.monotonic()
-        apps += [asyncio.create_task(publish(nats, stream, timeline)) for stream in outage.streams]
+        apps += [asyncio.create_task(publish(nats, stream, timeline, BUSY_PAUSE_S if stream in busy else IDLE_PAUSE_S))
+                 for stream in outage.streams]
         figures = await (asyncio.to_thread(time_floor, outage, timeline.began) if contender == "floor" else
                          asyncio.to_thread(time_farshore, outage, timeline.began, []))
         await asyncio.sleep(1)
         for app in apps:
             app.cancel()
     await outage.verify()
-    if len(timeline.first_messages) < len(outage.streams) * len(CONSUMERS):
-        raise Failure(f"{contender}: only these consumers work again: {sorted(timeline.first_messages)}")
-    return {"first ack": [acks[0] for acks in timeline.acks.values()], "consumers back": list(timeline.first_messages.values()),
-            "write gap": timeline.gaps(), "done": [figures.done_s], "peak MiB": [figures.peak_mib]}
+    if len(timeline.messages) < len(outage.streams) * len(CONSUMERS):
+        raise Failure(f"{contender}: only these consumers work again: {sorted(timeline.messages)}")
+    return {"first ack": [timeline.acks[stream.subject][0] for stream in busy],
+            "consumers back": [times[0] for times in timeline.messages.values()],
+            "write gap": [longest_gap(timeline.acks[stream.subject]) for stream in busy],
+            "later pause": [longest_gap(timeline.messages[f"{stream.origin['name']}.{name}"]) for stream in busy for name in CONSUMERS],
+            "done": [figures.done_s], "peak MiB": [figures.peak_mib]}
 
 
 def report(results: dict[str, dict[str, list[float]]]) -> None:
-    print("\nSeconds, as median / most.\n\n| by | first ack | consumers back | write gap | done | peak memory |\n" + "|---" * 6 + "|")
+    print("\nSeconds, as median / most.\n\n| by | first ack | consumers back | write gap | later pause | done | peak memory |\n"
+          + "|---" * 7 + "|")
     for contender, it in results.items():
-        spreads = " | ".join(f"{statistics.median(it[key]):.2f} / {max(it[key]):.2f}" for key in ("first ack", "consumers back", "write gap"))
+        spreads = " | ".join(f"{statistics.median(it[key]):.2f} / {max(it[key]):.2f}" for key in COLUMNS)
         print(f"| {contender} | {spreads} | {it['done'][0]:.1f} | {it['peak MiB'][0]:.1f} MiB |".replace(" 0.0 MiB", ""))
     if ours := results.get("farshore"):
         print()

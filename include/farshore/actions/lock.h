@@ -72,6 +72,7 @@ struct lock_options {
     const char *operator_, *host, *run;
     const struct permit *permit; /* outlives the lock */
     const char *dead_region; /* whose lock stream is deleted at once if it is silent; may be NULL */
+    bool is_regional;        /* a read has just shown that the regions have lock streams */
     bool
         works_without_meta; /* while no meta leader responds, the lock streams that respond are enough */
     bool acknowledges_split; /* erase the marks of two runs that each held one lock */

@@ -50,6 +50,8 @@ struct run_hooks {
                              char *text, size_t text_bytes);
     /* The size of the stream that the step copies; -1, or NULL: unknown. */
     int64_t (*bytes)(void *context, size_t step);
+    /* The place of the step's stream in failover.priority. NULL: all are equal. */
+    uint32_t (*rank)(void *context, size_t step);
     /* At the end, for each stream that failed or was rolled back: where it stopped, and why. May be NULL. */
     void (*unfinished)(void *context, const struct plan_step *step, const char *text);
     /* As run_copy_await(), before a step that another machine must not repeat. NULL: no wait. */

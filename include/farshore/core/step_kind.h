@@ -45,7 +45,7 @@ enum step_trait {
     STEP_BESIDE_STREAMS = 1 << 26, /* it does not wait for the streams, and DNS waits for it */
     STEP_CUSTOM =
         1 << 27, /* the configuration defines it, and may give it an `undo`: plan_custom.h */
-    STEP_AFTER_NAMES = 1 << 28, /* it waits until every stream has its name back, or has failed */
+    STEP_AFTER_NAMES = 1 << 28, /* it waits until its `sources` have their names, or have failed */
     STEP_ERASES_COPY =
         1 << 29, /* it removes messages from a mirror because its origin lacks them */
 };

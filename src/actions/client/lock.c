@@ -316,6 +316,9 @@ static enum fs_status take_any(struct lock *lock, const struct lock_options *opt
     if (own_regions_are_many(options->api)) {
         return lock_set_take(lock, options, err);
     }
+    if (options->is_regional && lock_list(lock->api, region_of(lock), &streams) == LAYOUT_REGIONS) {
+        return lock_regions_take(lock, options, &streams, err);
+    }
     enum lock_layout layout = options->subject == NULL ? lock_find(lock->api, region_of(lock),
                                                                    lock->run, &bucket, &streams)
                                                        : LAYOUT_BUCKET;

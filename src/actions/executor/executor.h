@@ -174,7 +174,7 @@ void run_close_moves(const struct executor *exec);
 
 /* Before an origin is deleted: make sure that the gates can see which origins this run replaces.
  * ST_TIMEOUT: trying again may help. */
-enum fs_status run_record_replaced(struct executor *exec, struct err *err);
+enum fs_status run_record_replaced(void *executor, struct err *err);
 /* After the last step: drop the entries of the streams that are back in their region. */
 void run_close_replaced(const struct executor *exec);
 /* Add to the report's text if the record was refused. */

@@ -11,6 +11,8 @@
 #include <string.h>
 
 #include "farshore/actions/run.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/plan_custom.h"
 #include "farshore/core/plan_kube.h"
 #include "farshore/core/step_kind.h"
@@ -132,9 +134,7 @@ static bool is_before_streams(const struct plan_step *step)
 
 static bool is_boundary(const struct plan_step *before, const struct plan_step *step)
 {
-    return (is_before_streams(before) && !is_before_streams(step)) ||
-           (!step_kind_has(before->kind, STEP_AFTER_NAMES) &&
-            step_kind_has(step->kind, STEP_AFTER_NAMES));
+    return is_before_streams(before) && !is_before_streams(step);
 }
 
 /* last is scratch space for each lane's newest batch. */
@@ -156,13 +156,50 @@ static void make_batches(struct run_graph *graph, const struct plan_step *steps,
             is_after_barrier || lane == RUN_LANE || is_boundary(&steps[before], &steps[i]);
         before = i;
         is_after_barrier = lane == RUN_LANE;
-        if (begins_stage || graph->nodes[i - 1].lane != lane) {
+        if (begins_stage || graph->nodes[i - 1].lane != lane ||
+            step_kind_has(steps[i].kind, STEP_AFTER_NAMES)) {
             graph->batches[graph->batch_count] = (struct run_batch){
                 .first = i, .previous = last[lane], .begins_stage = begins_stage};
             last[lane] = graph->batch_count++;
         }
         graph->batches[graph->batch_count - 1].end = i + 1;
     }
+}
+
+/* A source may be in another account, so only its name counts. */
+static bool changes_source(const struct run_batch *batch, const struct plan_step *steps,
+                           const char *name)
+{
+    size_t i = batch->first;
+    while (i < batch->end && !text_equal(steps[i].stream, name)) {
+        i++;
+    }
+    return i < batch->end;
+}
+
+/* False without memory. */
+static bool list_sources(struct run_graph *graph, const struct plan_step *steps, size_t index)
+{
+    struct run_batch *batch = &graph->batches[index];
+    const struct plan_step *step = &steps[batch->first];
+    char name[STREAM_NAME_BYTES];
+    if (!step_kind_has(step->kind, STEP_AFTER_NAMES)) {
+        return true;
+    }
+    for (struct json_list sources = json_list(json_span_text(step->body), "sources");
+         json_list_object(&sources) && json_get_text(sources.item, "name", name, sizeof(name));) {
+        for (size_t i = index; !graph->batches[i].begins_stage;) {
+            if (changes_source(&graph->batches[--i], steps, name)) {
+                size_t *rows = reallocarray(batch->sources, batch->source_count + 1, sizeof(*rows));
+                if (rows == NULL) {
+                    return false;
+                }
+                rows[batch->source_count++] = i;
+                batch->sources = rows;
+            }
+        }
+    }
+    return true;
 }
 
 /* Kubernetes steps start after the checks that can still refuse the whole run, and after the rescue. */
@@ -220,6 +257,9 @@ bool run_graph_make(struct run_graph *out, const struct plan_step *steps, size_t
         make_batches(out, steps, count, scratch);
         make_phases(out, steps, count);
     }
+    for (size_t i = 0; has_memory && i < out->batch_count; i++) {
+        has_memory = list_sources(out, steps, i);
+    }
     free(mentions);
     free(scratch);
     return has_memory;
@@ -227,6 +267,9 @@ bool run_graph_make(struct run_graph *out, const struct plan_step *steps, size_t
 
 void run_graph_end(struct run_graph *graph)
 {
+    for (size_t i = 0; i < graph->batch_count; i++) {
+        free(graph->batches[i].sources);
+    }
     free(graph->nodes);
     free(graph->lane_first);
     free(graph->batches);

@@ -39,6 +39,8 @@ struct run_kube_node {
 struct run_batch {
     size_t first, end; /* step indexes; end is exclusive */
     size_t previous;   /* the lane's batch before this one */
+    size_t *sources;   /* with STEP_AFTER_NAMES: the earlier batches of its stream's sources */
+    size_t source_count;
     bool begins_stage;
 };
 

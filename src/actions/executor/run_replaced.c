@@ -150,8 +150,9 @@ static enum fs_status update(const struct executor *exec, bool is_moved, struct 
     return status;
 }
 
-enum fs_status run_record_replaced(struct executor *exec, struct err *err)
+enum fs_status run_record_replaced(void *executor, struct err *err)
 {
+    struct executor *exec = executor;
     struct err why = {0};
     enum fs_status status = ST_OK;
     pthread_mutex_lock(&exec->moves_mutex);

@@ -2,7 +2,8 @@
  * run_schedule.c - run the batches of a plan on several threads.
  *
  * How:   a free worker takes the first batch of the stage whose lane is idle, and whose data fits
- *        alongside the copies in progress. With one worker, that is the plan's own order.
+ *        alongside the copies in progress. With one worker, that is the plan's own order. Otherwise
+ *        the smaller copies of one priority go first, and large ones have places of their own.
  *        A batch that moves a stream mostly waits for the servers, so it has a worker of its own and
  *        counts against parallel_moves instead. It keeps its place there if it stops halfway.
  * Rules: a failing stream stops only its own lane. Any other failure halts the run: batches in
@@ -22,9 +23,10 @@
 #include "farshore/base/thread.h"
 
 #define MIB (INT64_C(1) << 20)
-#define IN_FLIGHT_BYTES (256 * MIB)
-/* Caps a stream's weight, so that two large copies still leave space for small ones. */
-#define LARGE_BYTES (96 * MIB)
+#define TINY_BYTES (4 * MIB)        /* such copies keep the plan's order, and wait for no other */
+#define LARGE_BYTES (96 * MIB)      /* also assumed of an unknown size */
+#define IN_FLIGHT_BYTES (256 * MIB) /* of the copies in between */
+#define LARGE_COPIES_MOST 2
 #define FOLLOWS_MOST 2   /* of farshore's own streams move together; the lock moves after them */
 #define TIMEOUTS_LEAST 3 /* halt after this many, or one per worker if that is more */
 /* A reclaim of more data would delay DNS for longer than pods take to start, so it waits for the flip. */
@@ -34,7 +36,8 @@ struct batch_state {
     bool is_begun, is_over;
     bool is_deferred; /* a cutover step that runs after all other stages */
     bool is_move;     /* its stream needs both regions from its first change to its last move */
-    int64_t bytes;
+    int64_t bytes;    /* that it copies; 0 if they are few */
+    uint32_t rank;    /* of its stream, if it copies */
 };
 
 /* Guarded by exec->mutex. */
@@ -43,7 +46,8 @@ struct stage {
     pthread_cond_t changed;
     struct batch_state *states; /* of all batches of the plan */
     size_t next, end;           /* the first batch that has not begun, and the stage's end */
-    int64_t bytes;              /* of the batches in progress */
+    int64_t bytes;              /* of the copies in progress that are not large */
+    size_t large_copies;        /* in progress */
     size_t moves, others;       /* batches in progress */
     size_t stranded;            /* streams that stopped halfway through their moves */
 };
@@ -219,8 +223,9 @@ static size_t move_limit(const struct run_options *options)
     return options->parallel_moves > 1 ? options->parallel_moves : 1;
 }
 
-/* The share of IN_FLIGHT_BYTES that the batch holds from its first step to its last. */
-static int64_t weigh(const struct executor *exec, const struct run_batch *batch)
+/* A batch keeps its place among the copies from its first step to its last. */
+static void weigh(const struct executor *exec, const struct run_batch *batch,
+                  struct batch_state *state)
 {
     const struct run_options *options = exec->options;
     const struct run_hooks *hooks = &options->hooks;
@@ -228,10 +233,21 @@ static int64_t weigh(const struct executor *exec, const struct run_batch *batch)
         if (step_kind_has(options->steps[i].kind, STEP_COPIES_DATA) && !run_is_done(options, i) &&
             options->steps[i].kind != DO_COPY) { /* those divide a window of their own */
             int64_t bytes = hooks->bytes != NULL ? hooks->bytes(hooks->context, i) : -1;
-            return bytes < 0 || bytes > LARGE_BYTES ? LARGE_BYTES : bytes;
+            state->bytes = bytes < 0 ? LARGE_BYTES : bytes > TINY_BYTES ? bytes : 0;
+            state->rank = hooks->rank != NULL ? hooks->rank(hooks->context, i) : 0;
+            return;
         }
     }
-    return 0;
+}
+
+/* Under the mutex. */
+static void count_copy(struct stage *stage, const struct batch_state *state, bool begins)
+{
+    if (state->bytes >= LARGE_BYTES) {
+        stage->large_copies = begins ? stage->large_copies + 1 : stage->large_copies - 1;
+    } else {
+        stage->bytes += begins ? state->bytes : -state->bytes;
+    }
 }
 
 /* Under the mutex. True if no further stream may move, because too many have stopped halfway. */
@@ -246,25 +262,52 @@ static bool fits(const struct stage *stage, const struct batch_state *state)
     const struct run_options *options = stage->exec->options;
     bool has_place = state->is_move ? stage->moves + stage->stranded < move_limit(options)
                                     : stage->others == 0 || stage->others < options->parallel;
-    return is_blocked(stage, state) ||
-           (has_place && stage->bytes + state->bytes <= IN_FLIGHT_BYTES);
+    bool has_room = state->bytes >= LARGE_BYTES ? stage->large_copies < LARGE_COPIES_MOST
+                                                : stage->bytes + state->bytes <= IN_FLIGHT_BYTES;
+    return is_blocked(stage, state) || (has_place && has_room);
+}
+
+/* Under the mutex. True if the batch has not begun, and those that it waits for are over. */
+static bool is_due(const struct stage *stage, size_t index)
+{
+    const struct run_batch *batch = &stage->exec->graph.batches[index];
+    bool is_it = !stage->states[index].is_begun &&
+                 (batch->previous == RUN_NONE || stage->states[batch->previous].is_over);
+    for (size_t i = 0; is_it && i < batch->source_count; i++) {
+        is_it = stage->states[batch->sources[i]].is_over;
+    }
+    return is_it;
+}
+
+/* Under the mutex. Of the batches that do the same as `first` for streams of its priority, the one
+ * with the least data: its applications are back soonest, and the others lose little. */
+static size_t find_smallest(const struct stage *stage, size_t first)
+{
+    const struct run_batch *batches = stage->exec->graph.batches;
+    const struct plan_step *steps = stage->exec->options->steps;
+    size_t best = first;
+    for (size_t i = first + 1; stage->states[first].bytes > 0 && i < stage->end; i++) {
+        const struct batch_state *state = &stage->states[i];
+        if (state->bytes < stage->states[best].bytes && state->rank == stage->states[first].rank &&
+            steps[batches[i].first].kind == steps[batches[first].first].kind && is_due(stage, i) &&
+            fits(stage, state)) {
+            best = i;
+        }
+    }
+    return best;
 }
 
 /* Under the mutex. */
 static size_t find_ready(struct stage *stage)
 {
-    const struct run_batch *batches = stage->exec->graph.batches;
     /* An ending run ignores the limits, so that rollbacks do not wait for a copy. */
     bool is_ending = stage->exec->halted != RUN_NONE || run_is_stopping(stage->exec);
     while (stage->next < stage->end && stage->states[stage->next].is_begun) {
         stage->next++;
     }
     for (size_t i = stage->next; i < stage->end; i++) {
-        size_t previous = batches[i].previous;
-        if (!stage->states[i].is_begun &&
-            (previous == RUN_NONE || stage->states[previous].is_over) &&
-            (is_ending || fits(stage, &stage->states[i]))) {
-            return i;
+        if (is_due(stage, i) && (is_ending || fits(stage, &stage->states[i]))) {
+            return is_ending ? i : find_smallest(stage, i);
         }
     }
     return RUN_NONE;
@@ -284,7 +327,7 @@ static void *work(void *context)
         size_t *running = state->is_move ? &stage->moves : &stage->others;
         bool is_halted = exec->halted != RUN_NONE || is_blocked(stage, state);
         state->is_begun = true;
-        stage->bytes += state->bytes;
+        count_copy(stage, state, true);
         (*running)++;
         pthread_cond_signal(&stage->changed); /* another batch may be ready, too */
         pthread_mutex_unlock(&exec->mutex);
@@ -293,7 +336,7 @@ static void *work(void *context)
         move_space_count_stream(exec->space, state->is_move ? -1 : 0);
         pthread_mutex_lock(&exec->mutex);
         state->is_over = true;
-        stage->bytes -= state->bytes;
+        count_copy(stage, state, false);
         stage->stranded += state->is_move && is_stranded ? 1 : 0; /* not a skipped stream */
         (*running)--;
     }
@@ -316,7 +359,7 @@ static void run_stage(struct stage *stage)
     workers = most < workers ? most : workers;
     workers = RUN_PARALLEL_MOST < workers ? RUN_PARALLEL_MOST : workers;
     for (size_t i = stage->next; i < stage->end && workers > 1; i++) {
-        stage->states[i].bytes = weigh(exec, &exec->graph.batches[i]);
+        weigh(exec, &exec->graph.batches[i], &stage->states[i]);
     }
     while (started + 1 < workers && thread_start(&threads[started], work, stage, NULL) == ST_OK) {
         started++;

@@ -26,6 +26,7 @@
 #define QUERY_MOST_NS (2 * NS_PER_S)
 #define CODE_PEERS_OFFLINE 10118          /* err_code: all peers of the stream are offline */
 #define REOPEN_PAUSE_NS (100 * NS_PER_MS) /* time for an announcement to propagate */
+#define TIMEOUT_TRIPS 20 /* round trips that a step gets in addition to its timeout */
 #define REOPEN_TRIES 10
 #define RENEW_NS (10 * NS_PER_S)     /* an older announcement is sent again */
 #define CHECKED_NS (100 * NS_PER_MS) /* all workers share a quorum check this recent */
@@ -91,6 +92,8 @@ static void notify_progress(void *context, const char *text)
 enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
                          bool is_reported)
 {
+    int64_t trip_ns = api_round_trip_ns(ctx->api, ctx->step->region);
+    for_ns += for_ns > 0 ? TIMEOUT_TRIPS * trip_ns : 0;
     int64_t until_ns = clock_mono_ns() + for_ns;
     int64_t wait_ns = ops->pause_ns > 0 ? ops->pause_ns : NS_PER_MS;
     int64_t query_wait_ns = QUERY_FIRST_NS;
@@ -115,7 +118,7 @@ enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64
             return checked;
         }
         /* The wait for a distant reply is part of the pause. */
-        int64_t now_ns = clock_mono_ns(), trip_ns = api_round_trip_ns(ctx->api, ctx->step->region);
+        int64_t now_ns = clock_mono_ns();
         int64_t pause_ns = ctx->again_ns != 0
                                ? ctx->again_ns - now_ns
                                : wait_ns - (now_ns - began_ns >= trip_ns ? trip_ns : 0);
@@ -140,9 +143,6 @@ static void execute_step(struct step_ctx *ctx, const struct step_ops *ops,
     struct err err = {0};
     enum fs_status status =
         step_kind_has(ctx->step->kind, STEP_NEEDS_RECORD) ? step_await_record(ctx, &err) : ST_OK;
-    if (status == ST_OK && step_kind_has(ctx->step->kind, STEP_DELETES_ORIGIN)) {
-        status = run_record_replaced(ctx->executor, &err);
-    }
     status = status == ST_OK ? (ops->execute != NULL ? ops->execute : step_send)(ctx, &reply, &err)
                              : status;
     outcome->code = reply.code;
@@ -238,6 +238,7 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
                   .needs_copy = is_call,
                   .context = options->hooks.context},
         .await_record = run_store_moves,
+        .record_replaced = run_record_replaced,
         .executor = exec,
         .space = exec->space,
         .bridges = &exec->bridges,

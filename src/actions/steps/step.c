@@ -21,7 +21,7 @@
 #define INVALID_CONFIG 10052
 #define RECONFIGURING 10226
 #define BUSY_NS (30 * NS_PER_S)
-#define HANDOFF_NS (100 * NS_PER_MS) /* in addition to a round trip */
+#define HANDOFF_NS NS_PER_S /* as long as a read serves the proof before an update (api_drop.c) */
 #define BUSY_AGAIN_NS (500 * NS_PER_MS)
 
 #define STEP_KIND(constant, id, name) &step_ops_##id,
@@ -211,8 +211,7 @@ int64_t step_take_handoff(struct step_ctx *ctx)
     if (handoff == NULL || handoff->step == NULL || handoff->step + 1 != ctx->step ||
         !text_equal(handoff->step->stream, ctx->step->stream) ||
         !text_equal(handoff->step->region, ctx->step->region) ||
-        clock_mono_ns() - handoff->received_ns >
-            HANDOFF_NS + api_round_trip_ns(ctx->api, ctx->step->region)) {
+        clock_mono_ns() - handoff->received_ns > HANDOFF_NS) {
         return 0;
     }
     int64_t received_ns = handoff->received_ns;

@@ -64,6 +64,8 @@ struct step_ctx {
     void (*on_status)(void *listener, const char *text); /* progress of a long step */
     void *listener;
     enum fs_status (*await_record)(void *executor, struct err *err); /* may be NULL */
+    enum fs_status (*record_replaced)(void *executor,
+                                      struct err *err); /* for the gates; may be NULL */
     void *executor;
     struct move_space *space;       /* shared by the moves of a run; may be NULL */
     atomic_int *spare_threads;      /* for step_each.h; may be NULL */
@@ -160,11 +162,11 @@ enum step_check step_take_stream(struct step_ctx *ctx, struct api_reply *reply);
 /* Leave an info of the step's stream to the next step. The reply is empty afterwards. */
 void step_hand_over(struct step_ctx *ctx, struct api_reply *info, int64_t received_ns);
 /* Take the previous step's info into ctx->info, if it is of this step's stream, and younger than
- * about a round trip. Returns when it was received, or 0. */
+ * a second. Returns when it was received, or 0. */
 int64_t step_take_handoff(struct step_ctx *ctx);
 
 /*
- * Run count independent checks, which only read, in one round trip. Each gets a copy of ctx, of which
+ * Run count independent checks in one round trip. Each gets a copy of ctx, of which
  * it may change only the text. Returns the first result that is not YES, with its text.
  */
 enum step_check step_check_together(struct step_ctx *ctx, size_t count,

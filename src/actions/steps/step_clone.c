@@ -18,6 +18,7 @@
 #include "actions/streams/bucket.h"
 #include "actions/streams/stream_reader.h"
 #include "farshore/actions/mirror_link.h"
+#include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -42,9 +43,11 @@ struct step_clone {
     uint64_t goal;                 /* the origin's last sequence at the previous check */
     uint64_t first_bytes;          /* held at the first check */
     double first_missing;          /* bytes missing at the first check */
-    int64_t max_bytes;             /* overrides the planned limit unless 0 */
-    bool is_created;               /* by this process, and so not by a failed restore */
-    bool is_unconnected;           /* the wait for its link to the origin timed out */
+    struct stream_state origin;    /* as the last check has read it, if has_origin */
+    bool has_origin;
+    int64_t max_bytes;   /* overrides the planned limit unless 0 */
+    bool is_created;     /* by this process, and so not by a failed restore */
+    bool is_unconnected; /* the wait for its link to the origin timed out */
 };
 
 static struct step_clone *state_of(const struct step_ctx *ctx)
@@ -231,8 +234,9 @@ static enum step_check compare(struct step_ctx *ctx, struct json_span config,
 static enum step_check check_catch_up(struct step_ctx *ctx, struct json_span info,
                                       const struct stream_state *clone)
 {
-    struct stream_state origin = {0};
-    if (step_query_state(ctx, ctx->step->expect, &origin) != STEP_CHECK_YES) {
+    const struct stream_state origin = state_of(ctx)->origin;
+    if (!state_of(ctx)->has_origin) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s does not respond", ctx->step->expect);
         return STEP_CHECK_NO_RESPONSE;
     }
     uint64_t goal = state_of(ctx)->begun_ns != 0 ? state_of(ctx)->goal : origin.last_seq;
@@ -260,11 +264,29 @@ static bool is_replicated(const struct step_ctx *ctx, struct json_span info)
     return json_u64(info, "config.num_replicas") >= wanted && 2 * current > wanted;
 }
 
+static enum step_check query_side(struct step_ctx *ctx, size_t side, void *info)
+{
+    if (side == 0) {
+        return step_query_stream(ctx, ctx->step->stream, info);
+    }
+    state_of(ctx)->has_origin =
+        step_query_state(ctx, ctx->step->expect, &state_of(ctx)->origin) == STEP_CHECK_YES;
+    return STEP_CHECK_YES;
+}
+
+/* As step_check_stream(). With has_both, the same round trip reads the origin's state. */
+static enum step_check query_sides(struct step_ctx *ctx, bool has_both)
+{
+    ctx->info_checked = step_check_together(ctx, has_both ? 2 : 1, query_side, &ctx->info);
+    return ctx->info_checked;
+}
+
 static enum step_check check_cloned(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct stream_state clone = {0};
-    enum step_check checked = step_check_stream(ctx);
+    bool is_awaited = plan_step_value(step, PLAN_CATCH_UP) != NULL;
+    enum step_check checked = query_sides(ctx, is_awaited);
     struct json_span info = json_span_buf(&ctx->info.body);
     if (checked == STEP_CHECK_YES && (!json_is_text(info, "config.mirror.name", step->expect) ||
                                       !stream_state_read(json_get(info, "state"), &clone))) {
@@ -278,7 +300,7 @@ static enum step_check check_cloned(struct step_ctx *ctx)
         text_copy(ctx->text, sizeof(ctx->text),
                   "a failed restore has left the mirror without a replica and its consumers");
         checked = STEP_CHECK_NO;
-    } else if (checked == STEP_CHECK_YES && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
+    } else if (checked == STEP_CHECK_YES && is_awaited) {
         checked = check_catch_up(ctx, info, &clone);
     } else if (checked == STEP_CHECK_YES &&
                (state_of(ctx)->is_unconnected || json_has(info, "mirror.error"))) {
@@ -291,7 +313,6 @@ static enum step_check check_cloned(struct step_ctx *ctx)
                        "the mirror of %.255s exists, and catches up in the background",
                        step->expect);
     }
-    bool is_awaited = plan_step_value(step, PLAN_CATCH_UP) != NULL;
     if (checked == STEP_CHECK_YES &&
         (is_awaited ? !is_replicated(ctx, info)
                     : json_u64(info, "config.num_replicas") <
@@ -385,6 +406,35 @@ static enum fs_status delete_copy(struct step_ctx *ctx, struct api_reply *reply,
     return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
+/*
+ * Consumers that came with the clone deliver as soon as it has passed their floors, so their clients
+ * need not wait for the stream's WAKE_CLIENTS. That step remains, for those that this one misses.
+ */
+static void wake_early(const struct step_ctx *ctx)
+{
+    const struct plan_step *step = ctx->step, *wake = NULL;
+    if (!json_is_true(json_span_text(plan_step_value(step, PLAN_SERVES)), "")) {
+        return;
+    }
+    for (size_t i = 0; wake == NULL && i < ctx->options->step_count; i++) {
+        const struct plan_step *other = &ctx->options->steps[i];
+        bool is_it = other->kind == DO_WAKE_CLIENTS && text_equal(other->stream, step->stream) &&
+                     text_equal(other->account, step->account);
+        wake = is_it ? other : NULL;
+    }
+    if (wake != NULL && wake > step) { /* an earlier one has sent them to the interim stream */
+        struct step_ctx own = {.api = api_for_step(ctx->api, wake->kind),
+                               .right = ctx->right,
+                               .options = ctx->options,
+                               .step = wake,
+                               .values = ctx->values,
+                               .is_stopping = ctx->is_stopping};
+        struct api_reply reply = {0};
+        (void)step_ops_of(wake->kind)->execute(&own, &reply, NULL);
+        api_reply_end(&reply);
+    }
+}
+
 static enum fs_status send_create(struct step_ctx *ctx, uint64_t first_seq, bool is_single,
                                   struct api_reply *reply, struct err *err)
 {
@@ -397,6 +447,9 @@ static enum fs_status send_create(struct step_ctx *ctx, uint64_t first_seq, bool
     state_of(ctx)->is_created = status == ST_OK && reply->outcome == OUTCOME_OK;
     ctx->body = planned;
     strbuf_destroy(&body);
+    if (state_of(ctx)->is_created) {
+        wake_early(ctx);
+    }
     return status;
 }
 
@@ -432,9 +485,10 @@ static enum fs_status grow(struct step_ctx *ctx, uint64_t first_seq, struct api_
 static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *is_single,
                               struct err *err)
 {
-    struct stream_state origin = {0};
+    struct stream_state origin = state_of(ctx)->origin;
     if (!read_first_seq(ctx, first_seq) ||
-        step_query_state(ctx, ctx->step->expect, &origin) != STEP_CHECK_YES) {
+        (!state_of(ctx)->has_origin &&
+         step_query_state(ctx, ctx->step->expect, &origin) != STEP_CHECK_YES)) {
         return err_set(err, ST_TIMEOUT, "%.255s did not respond: %.200s", ctx->step->expect,
                        ctx->text);
     }
@@ -542,6 +596,7 @@ static enum fs_status restart(struct step_ctx *ctx, struct json_span info, struc
                        ctx->step->stream);
         ctx->on_status(ctx->listener, ctx->text);
     }
+    state_of(ctx)->has_origin = false; /* has_stalled() has waited since */
     enum fs_status status = delete_copy(ctx, reply, err);
     return status == ST_OK ? create(ctx, reply, err) : status;
 }

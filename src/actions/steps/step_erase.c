@@ -245,24 +245,58 @@ static enum fs_status delete_origin(struct step_ctx *ctx, struct api_reply *repl
                : ST_OK;
 }
 
-/* The two reads before a delete: is the origin fenced, and does its region respond? */
-static enum step_check query_before_delete(struct step_ctx *ctx, size_t index, void *responds)
+/* What precedes a delete. Its parts are independent. */
+enum {
+    PART_FENCE,
+    PART_PING,
+    PART_GATES,
+    PARTS
+};
+
+struct preparation {
+    bool responds;
+    int64_t pinged_ns;
+    enum fs_status recorded;
+    struct err unrecorded;
+};
+
+static enum step_check prepare_part(struct step_ctx *ctx, size_t part, void *context)
 {
+    struct preparation *preparation = context;
     char subject[STEP_SUBJECT_BYTES];
-    if (index > 0) {
-        *(bool *)responds = is_answering(ctx);
-        return STEP_CHECK_YES;
+    if (part == PART_FENCE) {
+        (void)subject_parking_of(ctx->step->stream, subject);
+        return step_query_listed(ctx, subject);
     }
-    (void)subject_parking_of(ctx->step->stream, subject);
-    return step_query_listed(ctx, subject);
+    if (part == PART_PING) {
+        preparation->responds = is_answering(ctx);
+        preparation->pinged_ns = clock_mono_ns();
+    } else if (ctx->record_replaced != NULL) {
+        preparation->recorded = ctx->record_replaced(ctx->executor, &preparation->unrecorded);
+    }
+    return STEP_CHECK_YES;
+}
+
+static enum fs_status prepare_delete(struct step_ctx *ctx, bool *responds, struct err *err)
+{
+    struct preparation preparation = {0};
+    enum step_check checked = step_check_together(ctx, PARTS, prepare_part, &preparation);
+    if (preparation.recorded != ST_OK) {
+        return err_set(err, preparation.recorded, "%s", preparation.unrecorded.text);
+    }
+    if (checked == STEP_CHECK_YES && clock_mono_ns() - preparation.pinged_ns >= SILENT_NS) {
+        checked = prepare_part(ctx, PART_FENCE, &preparation); /* another part was slow */
+        (void)prepare_part(ctx, PART_PING, &preparation);
+    }
+    *responds = preparation.responds;
+    return explain_fence(ctx, checked, err);
 }
 
 static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct run_hooks *hooks = &ctx->options->hooks;
     bool responds = false;
-    enum fs_status status =
-        explain_fence(ctx, step_check_together(ctx, 2, query_before_delete, &responds), err);
+    enum fs_status status = prepare_delete(ctx, &responds, err);
     if (status == ST_OK && responds) {
         status = ctx->step->expect != NULL
                      ? reconcile(ctx, reply, err)

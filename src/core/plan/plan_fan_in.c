@@ -7,7 +7,7 @@
  *        receive its own again from `reconcile`.
  * How:   FILL puts those messages into the mirror before it accepts writes, and leaves the sequences
  *        unused that a copy in the dead region may have. A stream with `sources` gets its name back
- *        without them, and ATTACH adds them when all streams have their names. RELINK keeps the
+ *        without them, and ATTACH adds them when those have their names. RELINK keeps the
  *        surviving sourcing streams away from the new stream while that is incomplete.
  *        A source in another account is known only by its name, and cannot be read for FILL.
  * Rules: all steps are built from the move record.

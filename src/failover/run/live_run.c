@@ -122,9 +122,31 @@ enum fs_status live_run_begin(struct live_run **out, const struct live_run_order
     return ST_OK;
 }
 
+void live_run_proceed(struct live_run *live)
+{
+    pthread_mutex_lock(&live->mutex);
+    live->order.is_early = false;
+    pthread_cond_broadcast(&live->moved);
+    pthread_mutex_unlock(&live->mutex);
+}
+
+bool live_run_await_session(struct live_run *live)
+{
+    pthread_mutex_lock(&live->mutex);
+    while (live->order.is_early && !atomic_load(&live->is_stopping)) {
+        pthread_cond_wait(&live->moved, &live->mutex);
+    }
+    bool is_ready = !live->order.is_early;
+    pthread_mutex_unlock(&live->mutex);
+    return is_ready;
+}
+
 void live_run_stop(struct live_run *live)
 {
+    pthread_mutex_lock(&live->mutex);
     atomic_store(&live->is_stopping, true);
+    pthread_cond_broadcast(&live->moved);
+    pthread_mutex_unlock(&live->mutex);
     if (!atomic_exchange(&live->is_dns_settled, true)) {
         atomic_store(&live->is_dns_cancelled, true);
     }

@@ -70,7 +70,7 @@ struct live_run_canary {
 /* The parameters of a run. Everything that they point to must stay valid until ended(). */
 struct live_run_order {
     struct ev_loop *loop;
-    struct session *session; /* must have run long enough to know the deployment */
+    struct session *session; /* must know the deployment, at the latest at live_run_proceed() */
     const struct config *config;
     /* Used here: reason, confirm (the typed confirmation phrase), hash (NULL accepts any plan),
      * assert_death, waive and parallel; for a resumed run also skip and reread. */
@@ -81,6 +81,7 @@ struct live_run_order {
      * findings of the plan that the run builds. */
     const char *shown;
     const struct live_run_canary *canary; /* NULL: an ordinary run */
+    bool is_early;                        /* the run only connects, until live_run_proceed() */
     struct live_run_hooks hooks;
 };
 
@@ -92,6 +93,9 @@ struct live_run_order {
  */
 enum fs_status live_run_begin(struct live_run **out, const struct live_run_order *order,
                               struct err *err);
+
+/* Let an early run plan. */
+void live_run_proceed(struct live_run *live);
 
 /* Stop after the steps in progress; the run can be resumed. A signal watcher may call this. */
 void live_run_stop(struct live_run *live);

@@ -230,6 +230,19 @@ static void draft_first(struct live_run *live)
     }
 }
 
+/* The consumers have their own storage. */
+static void fetch_part(void *context, size_t part)
+{
+    struct live_run *live = context;
+    if (part == 0) {
+        plan_fetch_consumers(live->api, live->plan, &live->received);
+    } else {
+        plan_fetch_origins(live->api, live->plan, &live->received);
+        plan_fetch_capacity(live->api, live->plan, &live->received);
+        plan_fetch_watched(live->api, live->plan, &live->received);
+    }
+}
+
 /*
  * Fetch the same facts as `farshore plan`, so that both reach the same result. If the plan fences,
  * subject owners are queried at each step instead, as thousands of queries would delay the fence.
@@ -244,10 +257,7 @@ static void fetch_plan_facts(struct live_run *live)
     }
     if (is_fencing && !plan_promotes_only_orphans(plan)) { /* that fences only the former mirror */
         plan_fetch_configs(live->api, plan, &live->received);
-        plan_fetch_consumers(live->api, plan, &live->received);
-        plan_fetch_origins(live->api, plan, &live->received);
-        plan_fetch_capacity(live->api, plan, &live->received);
-        plan_fetch_watched(live->api, plan, &live->received);
+        api_together(live->api, 2, fetch_part, live);
     } else {
         plan_fetch(live->api, plan, live->lock_region, live->run, NULL, &live->received);
     }
@@ -489,4 +499,11 @@ int64_t live_run_bytes(void *context, size_t step)
     struct size_query size_query = {.step = &live->judged.steps[step]};
     live_run_on_loop(live, get_step_bytes, &size_query);
     return size_query.bytes;
+}
+
+uint32_t live_run_rank(void *context, size_t step)
+{
+    const struct live_run *live = context;
+    const struct plan_stream *stream = stream_of(live->plan, &live->judged.steps[step]);
+    return stream != NULL ? stream->rank : UINT32_MAX;
 }

@@ -103,6 +103,9 @@ struct live_run {
     bool has_copy_error;   /* an error in copying the journal was already reported */
 };
 
+/* Wait for live_run_proceed(). False if the run was stopped before. */
+bool live_run_await_session(struct live_run *live);
+
 /* Call `question` on the event loop and wait for it to return. Any thread of the run may do so. */
 void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *live, void *context),
                       void *context);
@@ -117,6 +120,7 @@ enum fs_status live_run_evaluate(void *context, size_t step, bool *is_of_stream,
 void live_run_take_remedy(struct live_run *live);
 /* The run_hooks.bytes callback: the size of the step's stream, or -1 if unknown. */
 int64_t live_run_bytes(void *context, size_t step);
+uint32_t live_run_rank(void *context, size_t step);
 
 /* The run_hooks.served callback: checks that the name servers return the flipped records. */
 enum fs_status live_run_served(void *context, const struct record_change *changes, size_t count,

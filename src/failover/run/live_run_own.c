@@ -28,6 +28,7 @@ void live_run_prepare_lock(const struct live_run *live, struct lock_options *opt
     options->dead_region = verb_has(verb, VERB_NEEDS_DEATH) ? live->plan->from : NULL;
     options->works_without_meta =
         begins_with_rescue(live) || verb_has(verb, VERB_ONLY_RESCUES | VERB_ONLY_KUBERNETES);
+    options->is_regional = live->received.lock.is_regional && !options->works_without_meta;
 }
 
 static struct own_streams_options options_in(struct live_run *live, const char *region)

@@ -310,6 +310,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
                   .on_progress = live_run_emit_step,
                   .served = live_run_served,
                   .bytes = live_run_bytes,
+                  .rank = live_run_rank,
                   .unfinished = note_unfinished,
                   .await_copy = await_copy,
                   .keep = start_watchdog}};
@@ -432,6 +433,9 @@ static enum fs_status connect_operator(struct live_run *live, struct err *err)
     live->lock_region = region != NULL ? region->name : NULL;
     enum fs_status status = operator_open(&live->link, &options, err);
     live->api = status == ST_OK ? operator_api(live->link) : NULL;
+    if (!live_run_await_session(live)) {
+        return err_set(err, ST_END, "interrupted before the first step");
+    }
     return status == ST_OK ? open_records(live, err) : status;
 }
 

@@ -159,12 +159,32 @@ static void each_wave_of_freezes_is_a_phase_and_a_verify_follows_the_unfreezes(v
     assert_phases(steps, 9, "0@0 1@0 1@0? 2@0 3@0 4@8! 5@9!");
 }
 
+static void a_stream_gets_its_sources_when_those_have_their_names(void **state)
+{
+    struct plan_step steps[] = {STEP(DO_CLONE, "mirror.LARGE", "LARGE"),
+                                STEP(DO_CLONE, "mirror.A", "A"), STEP(DO_CLONE, "mirror.B", "B"),
+                                STEP(DO_CLONE, "mirror.SUM", "SUM"),
+                                STEP(DO_ATTACH, "attach.SUM", "SUM")};
+    struct run_graph graph;
+    (void)state;
+    steps[2].account = "OTHER";
+    steps[4].body =
+        "{\"sources\":[{\"name\":\"A\"},{\"name\":\"B\",\"external\":{}},{\"name\":\"C\"}]}";
+    ASSERT_GRAPH(steps, "1 2 3 4 4");
+    assert_true(run_graph_make(&graph, steps, sizeof(steps) / sizeof(steps[0])));
+    assert_int_equal(graph.batches[4].source_count, 2);
+    assert_int_equal(graph.batches[4].sources[0], 1);
+    assert_int_equal(graph.batches[4].sources[1], 2);
+    run_graph_end(&graph);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_failover_has_barriers_only_at_the_steps_of_the_whole_run),
         cmocka_unit_test(a_pair_stays_one_lane_when_its_roles_are_reversed),
         cmocka_unit_test(one_name_in_two_accounts_is_two_lanes),
+        cmocka_unit_test(a_stream_gets_its_sources_when_those_have_their_names),
         cmocka_unit_test(every_comparison_ends_before_the_first_fence),
         cmocka_unit_test(kubernetes_steps_start_after_the_rescue_and_add_no_barrier),
         cmocka_unit_test(a_freeze_waits_for_the_comparisons_and_an_unfreeze_for_the_streams),

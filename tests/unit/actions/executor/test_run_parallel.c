@@ -25,10 +25,11 @@ static struct world {
     struct journal_step known[STEPS];
     char ids[STEPS][16];
     size_t parallel_moves;
-    size_t company;             /* the first steps wait until so many run at once */
-    bool refuses[STEPS];        /* its guard does */
-    bool is_general;            /* for a reason that is not in one stream */
-    int64_t bytes[STREAMS];     /* of each stream */
+    size_t company;         /* the first steps wait until so many run at once */
+    bool refuses[STEPS];    /* its guard does */
+    bool is_general;        /* for a reason that is not in one stream */
+    int64_t bytes[STREAMS]; /* of each stream */
+    uint32_t ranks[STREAMS];
     size_t running, most;       /* steps */
     size_t order[STEPS], begun; /* as they began */
     bool has_ended[STEPS], is_out_of_order;
@@ -103,6 +104,12 @@ static int64_t bytes_of(void *context, size_t step)
     return world.bytes[step];
 }
 
+static uint32_t rank_of(void *context, size_t step)
+{
+    (void)context;
+    return world.ranks[step];
+}
+
 static void note_unfinished(void *context, const struct plan_step *step, const char *text)
 {
     size_t length = strlen(world.unfinished);
@@ -130,15 +137,17 @@ static void run(size_t parallel)
 {
     world.known[0].sent = 1; /* so that the run has changed something */
     const struct journal_state story = {.steps = world.known, .step_count = STEPS};
-    const struct run_options options = {
-        .steps = world.steps,
-        .step_count = STEPS,
-        .logged = &story,
-        .parallel = parallel,
-        .parallel_moves = world.parallel_moves,
-        .is_stopping = &world.is_stopping,
-        .hooks = {
-            .judge = judge, .on_progress = hear, .bytes = bytes_of, .unfinished = note_unfinished}};
+    const struct run_options options = {.steps = world.steps,
+                                        .step_count = STEPS,
+                                        .logged = &story,
+                                        .parallel = parallel,
+                                        .parallel_moves = world.parallel_moves,
+                                        .is_stopping = &world.is_stopping,
+                                        .hooks = {.judge = judge,
+                                                  .on_progress = hear,
+                                                  .bytes = bytes_of,
+                                                  .rank = rank_of,
+                                                  .unfinished = note_unfinished}};
     run_steps(&options, &world.report);
     assert_false(world.is_out_of_order);
     assert_int_equal(world.report.result, RESULT_STOPPED);
@@ -277,9 +286,35 @@ static void small_copies_do_not_wait_for_large_ones(void **state)
     (void)state;
     copy_all(DO_CLONE, MIB);
     world.bytes[0] = world.bytes[1] = world.bytes[2] = 9000 * MIB;
+    world.bytes[3] = 73 * MIB;
+    for (size_t i = 3; i < STREAMS; i++) {
+        world.ranks[i] = 1;
+    }
     world.company = STREAMS - 1;
     run(RUN_PARALLEL_DEFAULT);
     assert_int_equal(world.order[STREAMS - 1], 2);
+}
+
+/* Two large copies begin together, in either order. */
+static void smaller_copies_of_one_priority_go_first(void **state)
+{
+    static const struct {
+        size_t listed; /* streams with a priority */
+        size_t first, second;
+    } rows[] = {{0, STREAMS - 2, STREAMS - 1}, {3, 1, 2}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        (void)make_plan(state);
+        copy_all(DO_CLONE, 0);
+        for (size_t k = 0; k < STREAMS; k++) {
+            world.bytes[k] = (9000 - (int64_t)k) * MIB;
+            world.ranks[k] = k < rows[i].listed ? 0 : 1;
+        }
+        world.company = 2;
+        run(RUN_PARALLEL_DEFAULT);
+        bool is_swapped = world.order[0] > world.order[1];
+        assert_int_equal(world.order[is_swapped ? 1 : 0], rows[i].first);
+        assert_int_equal(world.order[is_swapped ? 0 : 1], rows[i].second);
+    }
 }
 
 int main(void)
@@ -295,6 +330,7 @@ int main(void)
         cmocka_unit_test_setup(a_stream_that_stops_halfway_keeps_its_place_in_the_limit, make_plan),
         cmocka_unit_test(copies_are_bounded_by_their_bytes),
         cmocka_unit_test_setup(small_copies_do_not_wait_for_large_ones, make_plan),
+        cmocka_unit_test(smaller_copies_of_one_priority_go_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
