@@ -20,8 +20,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, *(os.path.join(HERE, "..", "integration", folder) for folder in ("support", "keep_names"))]
 from deployment import check  # noqa: E402
 from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE  # noqa: E402
-from reclaim_size import LIVE, PUBLISHER, Site, successes  # noqa: E402
-from relay import OPERATOR_RTT  # noqa: E402
+from reclaim_size import LIVE, OUTAGE_S, PUBLISHER, Site, successes  # noqa: E402
+from relay import OPERATOR_RTT, REGIONS_RTT  # noqa: E402
 
 LOOP = f"filtered:ORDERS:worker:{LIVE}"
 SLACK_S = 1  # estimates are rounded up to whole seconds
@@ -85,6 +85,7 @@ def measure(site, apps, verb, rtt):
     if verb == "failover":
         site.wait_for_observed_consumers()
         site.lose(site.region_of("ORDERS"))
+        time.sleep(OUTAGE_S)
     estimate, began, steps = run(site, verb)
     apps.wait_until_working()
     new = {line["id"] for line in successes(apps, PUBLISHER, began)}
@@ -118,22 +119,21 @@ def main():
     words.add_argument("--megabytes", type=int, default=300)
     words.add_argument("--message-bytes", type=int, default=16 * 1024)
     words.add_argument("--replicas", type=int, choices=(1, 2, 3), default=3, help="also the number of servers in each region")
-    words.add_argument("--far", action="store_true", help="the regions are 80 ms apart, and the operator is 150 ms away")
-    words.add_argument("--same-site", action="store_true", help="with --far: only the operator is far, to count a step's round trips")
+    words.add_argument("--regions-rtt", type=float, default=REGIONS_RTT, help="in seconds; 0 to count a step's round trips")
+    words.add_argument("--operator-rtt", type=float, default=OPERATOR_RTT, help="in seconds")
     words.add_argument("--verbs", nargs="+", default=["failover"], help="any switchovers, then at most one failover")
     words.add_argument("--built-in", action="store_true", help="delete the lab's journals before each plan")
     options = words.parse_args()
     results = []
     with Lab(options) as site:
         site.fill_origin("ORDERS", "orders.bulk", options.megabytes * 10**6 // options.message_bytes, options.message_bytes)
-        if options.far:
-            site.set_distance(**({"regions": 0} if options.same_site else {}))
+        site.set_distance(options.regions_rtt, options.operator_rtt)
         apps = site.start_apps("a", [PUBLISHER, LOOP])
         apps.wait_until_working()
         for verb in options.verbs:
             if options.built_in:
                 site.delete_journals()
-            results.append(measure(site, apps, verb, OPERATOR_RTT if options.far else 0))
+            results.append(measure(site, apps, verb, options.operator_rtt))
     sys.exit(0 if all(results) else 1)
 
 

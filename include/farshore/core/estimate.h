@@ -47,7 +47,7 @@ struct estimate {
     bool resumes_writes;            /* the plan promotes streams whose region is dead */
     struct estimate_time writes;    /* until the last of them accepts writes */
     struct estimate_time consumers; /* the latest estimate_stream.consumers of those streams */
-    bool has_noticed_copy; /* so applications depend on the run's process for a while */
+    bool has_noticed_copy;          /* so applications depend on the run's process for a while */
     /* For how long clients may use the old addresses after the DNS phase; 0 without one, -1 unknown. */
     int64_t dns_ttl_ns;
     enum estimate_basis basis;
@@ -61,8 +61,8 @@ void estimate_plan(const struct plan *plan, const struct estimate_limits *limits
 struct estimate_stream {
     bool is_failed_over; /* the rest is valid only then */
     bool is_copied;      /* it gets its name by a copy of its promoted mirror */
-    bool is_copy_long; /* it takes more than 5 s, or an unknown time */
-    bool is_noticed; /* the copy is long, or is bridged */
+    bool is_copy_long;   /* it takes more than 5 s, or an unknown time */
+    bool is_noticed;     /* the copy is long, or is bridged */
     bool awaits_copy;    /* `consumers` is after that copy */
     bool bridges_gets;
     struct estimate_time writes;           /* it first accepts writes */

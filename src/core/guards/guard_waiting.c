@@ -35,9 +35,10 @@ static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
     char time[DURATION_TEXT_BYTES];
     struct strbuf text;
     strbuf_init(&text, ctx->report->alloc);
-    (void)duration_print_exact(time, estimate_round(wide_minus(times->complete.ns, times->writes.ns)));
-    STRBUF_PUT(&text, name, " is copied for ", times->complete.is_partial ? "at least " : "about ", time,
-               ", which delays ");
+    (void)duration_print_exact(time,
+                               estimate_round(wide_minus(times->complete.ns, times->writes.ns)));
+    STRBUF_PUT(&text, name, " is copied for ", times->complete.is_partial ? "at least " : "about ",
+               time, ", which delays ");
     estimate_put_waiting(copied->planned, times, true, &text);
     strbuf_put(&text, times->bridged_count > 0 ? ", consumers that another account imports" : "");
     if (is_bucket) {
