@@ -113,10 +113,10 @@ def left_behind(site):
     site.add_pair("LOGS", {"subjects": ["logs.>"]}, {("LOGS", "archiver"): {}})
     site.wait_until_observed("archiver")
     site.lose("east")
-    site.finish("failover", "--streams", "ORDERS", retry_on=AFTER_LOSS)
+    site.finish("failover", "--streams", "ORDERS", waive=["G4"], retry_on=AFTER_LOSS)
     time.sleep(15)
     check("the observer listens while a consumer is left in the dead region", is_listening(site))
-    site.finish("failover", retry_on=AFTER_LOSS)
+    site.finish("failover", waive=["G4", "G33:LOGS"], retry_on=AFTER_LOSS)
     wait_until_not_listening(site)
 
 
@@ -128,7 +128,7 @@ def denied(site):
     limited = site.accounts[ACCOUNT].user("limited", deny_publish=["$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.pulls.*"])
     config["nats"]["operator"]["app"] = {"creds_file": limited}
     write_private(site.config, json.dumps(config))
-    site.finish("switchover", retry_on=BEFORE_MOVE)
+    site.finish("switchover", waive=["G38"], retry_on=BEFORE_MOVE)
     outcomes = read_outcomes(site)
     check("both steps warn", all(outcomes[step].text.startswith("WARN") for step in ("listen", "wake-clients.ORDERS")), outcomes)
     apps.wait_until_working()
