@@ -420,7 +420,7 @@ static void tick_pulls(void *context, const struct feed_env *env)
         if (clock_mono_ns() - listener->stopped_ns >= CLOSE_NS) {
             (void)disconnect_pulls(pulls, 0);
         }
-    } else if (region != listener->region) {
+    } else if (region == NULL || region != listener->region) {
         nats_client_stop(listener->client);
         listener->stopped_ns = clock_mono_ns();
     } else {

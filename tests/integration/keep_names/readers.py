@@ -31,7 +31,8 @@ class Shared(Deployment):
         return super().server_config(region, name)
 
     def adapt_settings(self, settings):
-        settings["nats"]["operator"]["app"] = [{"creds_file": path} for path in (self.accounts[ACCOUNT].creds, self.accounts["BANK"].user("operator"))]
+        paths = self.accounts[ACCOUNT].creds, self.accounts["BANK"].user("operator")
+        settings["nats"]["operator"]["app"] = [{"creds_file": path} for path in paths]
         return settings
 
     def add_importer(self, account, region, name):
@@ -113,8 +114,8 @@ def ordered(farshore):
         apps = Apps(site, "js", ["ordered:ORDERS"], command)
         site.children.append(apps.process)
         apps.wait_until_working()
-        retry("both ordered consumers in the baseline",
-              lambda: time.sleep(1) or any(line.get("name") == ORDERED and line["usual"] == 2 for line in site.stored_lines("applications")))
+        retry("both ordered consumers in the baseline", lambda: time.sleep(1) or any(
+            line.get("name") == ORDERED and line["usual"] == 2 for line in site.stored_lines("applications")))
         site.lose("east")
         site.finish("failover", retry_on=AFTER_LOSS)
         wait_for_states(site, {f"ORDERS/{ORDERED}": "MISSING"}, 30)
