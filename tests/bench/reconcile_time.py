@@ -44,7 +44,8 @@ def copy_plainly(site, name):
 
     tail = "FARSHORE_TAIL_" + name
     with connect("east") as reader, connect("west") as writer:
-        info = reader.request("$JS.API.CONSUMER.CREATE." + tail, {"stream_name": tail, "config": {"ack_policy": "none", "mem_storage": True}})
+        config = {"ack_policy": "none", "mem_storage": True}
+        info = reader.request("$JS.API.CONSUMER.CREATE." + tail, {"stream_name": tail, "config": config})
         count = info["num_pending"]
         for first in range(0, count, BATCH):
             batch = str(min(BATCH, count - first))
@@ -76,7 +77,7 @@ def measure(args):
         print(plan.err, run.out, sep="", file=sys.stderr)
         site.check_counts(counts)
     missing = sum(tail["missing"] for tail in json.loads(plan.out)["tails"])
-    print(f"{len(site.origins)} streams, {missing} unreplicated messages, {args.messages * args.bytes / 1e6:.0f} MB; the floor: {floor:.1f} s")
+    print(f"{len(site.origins)} streams, {missing} messages, {args.messages * args.bytes / 1e6:.0f} MB; the floor: {floor:.1f} s")
     for title, command in (("plan", plan), ("run", run)):
         print(f"{title}: {command.seconds:.1f} s, {command.read_mb:.1f} MB downloaded, a peak of {command.peak_mib:.0f} MiB")
     return all([judge("plan and run together", plan.seconds + run.seconds, TARGET_S, "s"),

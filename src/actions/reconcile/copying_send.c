@@ -482,10 +482,11 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     strbuf_init(&sender->subject, alloc_heap());
     strbuf_init(&sender->original, alloc_heap());
     strbuf_init(&sender->headers, alloc_heap());
-    enum fs_status status = bulk_open_writer(options->api, options->successor_region,
-                                             counts.missing, &sender->writer, err);
-    status =
-        status == ST_OK ? copy_reader_open(&sender->reader, copying, &range, true, err) : status;
+    /* The reader may wait for its turn, and a writer would hold a part of the window meanwhile. */
+    enum fs_status status = copy_reader_open(&sender->reader, copying, &range, true, err);
+    status = status == ST_OK ? bulk_open_writer(options->api, options->successor_region,
+                                                counts.missing, &sender->writer, err)
+                             : status;
     while (status == ST_OK && first != 0) {
         status = change(sender, first, err);
         first = copy_index_next(copying->index, first);
