@@ -272,6 +272,13 @@ enum fs_status step_empty_tail(struct step_ctx *ctx, const char *tail, uint64_t 
 /* Send the step's STREAM.CREATE, and retry while a just-deleted stream still holds the name. */
 enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
 
+/* ---- mirror_start.c ---- */
+
+/* Read the state of `expect`, and whether a new mirror of it must begin with one replica. */
+bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, bool *needs_single);
+/* Before the step's mirror gets more replicas: if it answers direct gets, wait until it has caught up. */
+enum fs_status step_await_direct_copy(struct step_ctx *ctx, struct err *err);
+
 /* ---- step_fence.c ---- */
 
 /* Does the meta group assign the subjects of the step's request to its stream, and not the old ones? */

@@ -42,13 +42,8 @@ enum fs_status bridge_send(struct bridge_task *task, const char *verb, const cha
 /* Must this consumer of the step's stream be created paused? */
 bool bridge_pauses(const struct step_ctx *ctx, const char *consumer);
 
-/*
- * A mirror inherits mirror_direct whenever it is created or updated, and its followers then answer the
- * interim stream's direct gets from a half-empty copy. A leader does not until it has caught up. So a
- * copy whose gets are bridged has one replica until then, and gets the others by bridge_scale_up().
- */
-bool bridge_needs_single_copy(const struct step_ctx *ctx);
-/* As api_change(), while the interim stream has direct gets switched off. */
+/* As api_change(), for the update that adds the copy's replicas. The interim stream's direct gets are
+ * off meanwhile, so that the copy stops answering them: it loses its link to that stream for a moment. */
 enum fs_status bridge_scale_up(struct step_ctx *ctx, const struct api_request *request,
                                struct api_reply *reply, struct err *err);
 /* The copy is about to be created with all its replicas, so the gets must wait for it. */

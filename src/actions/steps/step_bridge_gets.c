@@ -108,11 +108,6 @@ const struct step_ops step_ops_unbridge_gets = {.execute = execute_end};
 
 /* ---- the copy ---- */
 
-bool bridge_needs_single_copy(const struct step_ctx *ctx)
-{
-    return find_bridge(ctx) != NULL;
-}
-
 void bridge_give_up_gets(const struct step_ctx *ctx)
 {
     stream_bridge_close(find_bridge(ctx));

@@ -44,7 +44,7 @@ struct step_clone {
     uint64_t first_bytes;          /* held at the first check */
     double first_missing;          /* bytes missing at the first check */
     struct stream_state origin;    /* as the last check has read it, if has_origin */
-    bool has_origin;
+    bool has_origin, needs_single;
     int64_t max_bytes;   /* overrides the planned limit unless 0 */
     bool is_created;     /* by this process, and so not by a failed restore */
     bool is_unconnected; /* the wait for its link to the origin timed out */
@@ -270,7 +270,7 @@ static enum step_check query_side(struct step_ctx *ctx, size_t side, void *info)
         return step_query_stream(ctx, ctx->step->stream, info);
     }
     state_of(ctx)->has_origin =
-        step_query_state(ctx, ctx->step->expect, &state_of(ctx)->origin) == STEP_CHECK_YES;
+        step_query_mirrored(ctx, &state_of(ctx)->origin, &state_of(ctx)->needs_single);
     return STEP_CHECK_YES;
 }
 
@@ -342,31 +342,6 @@ static void wait_begun(struct step_ctx *ctx)
     }
 }
 
-/* Wait until the clone has caught up, or has stalled. check_cloned() reports the latter. */
-static enum fs_status wait_caught_up(struct step_ctx *ctx, struct err *err)
-{
-    struct stream_state origin = {0}, clone = {0};
-    uint64_t copied = 0;
-    for (int64_t until_ns = clock_mono_ns() + BEGIN_NS; clock_mono_ns() < until_ns;
-         clock_sleep_ns(5 * POLL_NS)) {
-        if (step_is_stopping(ctx)) {
-            return err_set(err, ST_REFUSED, "interrupted during the copy: %.300s", ctx->text);
-        }
-        if (step_query_state(ctx, ctx->step->expect, &origin) != STEP_CHECK_YES ||
-            step_query_state(ctx, ctx->step->stream, &clone) != STEP_CHECK_YES) {
-            continue;
-        }
-        report_progress(ctx, &origin, &clone);
-        if (step_has_copied(ctx, ctx->step->expect, clone.last_seq, origin.last_seq) ==
-            STEP_CHECK_YES) {
-            break;
-        }
-        until_ns = clone.last_seq > copied ? clock_mono_ns() + BEGIN_NS : until_ns;
-        copied = clone.last_seq;
-    }
-    return ST_OK;
-}
-
 /* No later step depends on a mirror that catches up in the background, and `status` shows if it does not. */
 static enum fs_status restore_link(struct step_ctx *ctx, struct err *err)
 {
@@ -388,7 +363,7 @@ static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,
     strbuf_init(&body, alloc_heap());
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", ctx->step->stream);
     wait_begun(ctx);
-    enum fs_status status = bridge_needs_single_copy(ctx) ? wait_caught_up(ctx, err) : ST_OK;
+    enum fs_status status = step_await_direct_copy(ctx, err);
     status = status == ST_OK ? put_config(ctx, first_seq, false, &body, err) : status;
     const struct api_request request = {
         .region = ctx->step->region, .subject = subject, .body = body.text};
@@ -486,15 +461,15 @@ static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *i
                               struct err *err)
 {
     struct stream_state origin = state_of(ctx)->origin;
+    bool needs_single = state_of(ctx)->needs_single;
     if (!read_first_seq(ctx, first_seq) ||
-        (!state_of(ctx)->has_origin &&
-         step_query_state(ctx, ctx->step->expect, &origin) != STEP_CHECK_YES)) {
+        (!state_of(ctx)->has_origin && !step_query_mirrored(ctx, &origin, &needs_single))) {
         return err_set(err, ST_TIMEOUT, "%.255s did not respond: %.200s", ctx->step->expect,
                        ctx->text);
     }
     state_of(ctx)->max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
                                               *first_seq <= origin.first_seq ? origin.bytes : 0);
-    *is_single = (*first_seq > 1 || origin.first_seq > 1 || bridge_needs_single_copy(ctx) ||
+    *is_single = (*first_seq > 1 || needs_single ||
                   json_is_true(json_span_text(plan_step_value(ctx->step, PLAN_SERVES)), "")) &&
                  json_u64(json_span_text(ctx->step->body), "num_replicas") > 1;
     return ST_OK;

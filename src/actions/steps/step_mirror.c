@@ -180,7 +180,8 @@ static enum fs_status add_replicas(struct step_ctx *ctx, struct api_reply *reply
         .region = ctx->step->region, .subject = subject, .body = ctx->body};
     api_reply_end(reply);
     *reply = (struct api_reply){0};
-    enum fs_status status = api_change(ctx->api, &ctx->right, &request, reply, err);
+    enum fs_status status = step_await_direct_copy(ctx, err);
+    status = status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
     return status == ST_OK && reply->outcome != OUTCOME_REFUSED
                ? mirror_link_restore(ctx->api, &ctx->right, request.region, ctx->step->stream, err)
                : status;
@@ -278,16 +279,13 @@ static enum fs_status create_single(struct step_ctx *ctx, struct api_reply *repl
     return status;
 }
 
-/* If its origin has dropped old messages, create the mirror with one replica first. Should more
- * expire before its first message arrives, the servers stop its other replicas permanently (2.15.3:
- * "expected sequence does not match store"). */
 static enum fs_status create_and_scale(struct step_ctx *ctx, bool is_there, struct api_reply *reply,
                                        struct err *err)
 {
     struct stream_state successor = {0};
+    bool needs_single = false;
     if (json_u64(json_span_text(ctx->body), "num_replicas") <= 1 ||
-        (!is_there && step_query_expected_state(ctx, &successor) == STEP_CHECK_YES &&
-         successor.first_seq <= 1)) {
+        (!is_there && step_query_mirrored(ctx, &successor, &needs_single) && !needs_single)) {
         return step_create_mirror(ctx, reply, err);
     }
     enum fs_status status = is_there ? ST_OK : create_single(ctx, reply, err);

@@ -200,6 +200,7 @@ def bucket(farshore, stop_at):
         check_copying(site, "KV_PREFS")
         hold.release()
         check("the run is DONE", run.wait().code == DONE, run.text)
+        retry("the new mirror", lambda: site.info("KV_PREFS_MIRROR")["state"]["last_seq"] >= BULK, 120)
         go.wait_until_working(10)
         errors = collections.Counter(line["error"] for line in go.results(reader) if "error" in line and line["at"] > since)
         check(f"no key was reported missing; other errors: {dict(errors)}", "nats: key not found" not in errors)
