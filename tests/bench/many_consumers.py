@@ -58,7 +58,7 @@ class Site(Distant, Crowd):
                 print(line, file=sys.stderr)
             if not step.startswith("consumer.") or number % 100 == 0:
                 peak_kib = proc_status(run.pid).get("VmHWM", peak_kib)
-        check("the failover is DONE", run.wait() == 0)
+        check("the failover is DONE", run.wait() == 0, line)
         return time.monotonic() - began, restore_s + max(spans) - min(spans), peak_kib / 1024
 
 

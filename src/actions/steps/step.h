@@ -219,6 +219,11 @@ enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
 enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct json_span consumers,
                               struct err *err);
 
+/* ---- consumer_replicas.c ---- */
+
+/* If this STREAM.INFO of the step's stream shows many consumers, wait until they have their replicas. */
+void step_await_consumers(const struct step_ctx *ctx, struct json_span info);
+
 /* ---- adopt_presets.c ---- */
 
 /* As step_send() of a STREAM.CREATE, but the stream also gets the consumers in PLAN_PRESETS. */

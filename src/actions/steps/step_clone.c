@@ -320,6 +320,9 @@ static enum step_check check_cloned(struct step_ctx *ctx)
         text_copy(ctx->text, sizeof(ctx->text), "the mirror's replicas have not caught up yet");
         checked = STEP_CHECK_NO;
     }
+    if (checked == STEP_CHECK_YES && is_awaited) {
+        step_await_consumers(ctx, info);
+    }
     return checked == STEP_CHECK_YES && is_awaited ? step_keep_mirrored(ctx, clone.last_seq)
                                                    : checked;
 }

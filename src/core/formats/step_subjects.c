@@ -148,8 +148,7 @@ DECLARE(trial,
 DECLARE(clone,
         LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), FETCHES("{expect}"),
              STREAM(SOMETIMES, "DELETE.{stream}"), STREAM(SOMETIMES, "RESTORE.{stream}"),
-             APP(SOMETIMES, "$JS.SNAPSHOT.RESTORE.{stream}.*"),
-             CONSUMER(SOMETIMES, "INFO.{stream}.*")),
+             APP(SOMETIMES, "$JS.SNAPSHOT.RESTORE.{stream}.*"), LISTS(SOMETIMES, "{stream}")),
         .reclaim = ORIGIN);
 DECLARE(prune, LIST(READS_BOTH, FETCHES("{stream}"), STREAM(SOMETIMES, "PURGE.{stream}")));
 DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),

@@ -7,6 +7,7 @@ fs_test(remove SUPPORT actions/marked_stream WRAP api_read api_change journal_va
         stream_reader_open stream_reader_next stream_reader_close)
 fs_test(snapshot SUPPORT actions/marked_stream WRAP api_read stream_reader_open stream_reader_next
         stream_reader_close)
+fs_test(consumer_replicas WRAP api_read nanosleep clock_mono_ns)
 fs_test(step_clone WRAP api_read mirror_link_restore)
 fs_test(step_clone_stalled WRAP api_read api_change nanosleep clock_mono_ns)
 fs_test(step_consumer WRAP api_read api_change nanosleep)
