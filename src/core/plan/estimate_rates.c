@@ -14,19 +14,35 @@
 
 #define MB INT64_C(1000000)
 
-/* ---- the built-in rates, as measured on loopback ---- */
+/* ---- the built-in rates, ---- */
 
 static const struct kind_rate {
     int64_t ms;          /* of one step on idle servers, with an empty stream of three replicas */
     int64_t round_trips; /* one after another */
     int64_t changes;     /* the servers' work, counted in stream updates */
 } kind_rates[PLAN_KINDS] = {
+    /* A failover, in the order of its steps. */
     [DO_RESCUE] = {5000, 6, 1},
-    [DO_TRIAL] = {130, 12, 6},
-    [DO_ERASE] = {270, 6, 1},
-    [DO_CLONE] = {160, 6, 3},
-    [DO_DRAIN] = {550, 4, 0},
-    [DO_REMOVE] = {300, 6, 1},
+    [DO_ANNOUNCE] = {1, 0, 0},
+    [DO_FENCE] = {30, 3, 1},
+    [DO_WITHDRAW] = {1, 0, 0},
+    [DO_KEEP] = {30, 0, 0},
+    [DO_BRIDGE_GETS] = {10, 2, 0},
+    [DO_PROMOTE] = {30, 2, 1},
+    [DO_BRIDGE] = {150, 6, 2},
+    [DO_WAKE_CLIENTS] = {10, 2, 0},
+    [DO_VERIFY] = {10, 1, 0},
+    [DO_HOLD] = {30, 3, 1},
+    [DO_TRIAL] = {130, 6, 6},
+    [DO_ERASE] = {270, 8, 1},
+    [DO_CLONE] = {160, 4, 3},
+    [DO_UNBRIDGE] = {1000, 13, 3},
+    [DO_DRAIN] = {550, 2, 0},
+    [DO_UNRESERVE] = {30, 1, 1},
+    [DO_ADOPT] = {20, 2, 1},
+    [DO_PROVE] = {30, 2, 1},
+    [DO_REMOVE] = {500, 14, 1},
+    /* Other verbs and recipes. */
     [DO_MIRROR] = {600, 6, 3},
     [DO_RESTORE] = {300, 6, 3},
     [DO_SOURCE] = {500, 6, 3},
