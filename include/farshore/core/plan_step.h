@@ -144,7 +144,7 @@ static inline bool plan_has_home(const char *config)
 
 /* The bridge (core/pull_bridge.h). */
 #define PLAN_BRIDGED "consumers"   /* the rows of the move record's consumers that are bridged */
-#define PLAN_WAITING "waiting"     /* BRIDGE: [{"name","reason"}] of the stream's other consumers */
+#define PLAN_HAS_TTLS "has_ttls"   /* UNBRIDGE: the stream allows message TTLs */
 #define PLAN_CONTINUES "continues" /* an earlier run may have begun the bridge */
 #define PLAN_IS_QUEUE "is_queue"   /* UNBRIDGE: the stream is a work queue */
 #define PLAN_UNBRIDGE "unbridge"   /* the prefix of that step's id */

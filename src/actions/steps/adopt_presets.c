@@ -38,6 +38,7 @@ static size_t list_presetting(const struct adoption *adoption, char expires[NUMB
     bool is_open = json_is_true(json_span_text(plan_step_value(ctx->step, PLAN_SERVES)), "") &&
                    !json_is_true(adoption->config, "mem_storage") &&
                    !json_is_text(json_span_text(ctx->body), "storage", "memory");
+    is_open = is_open || bridge_pauses(ctx, adoption->name);
     count = is_open ? 1 : count;
     if (json_u64(adoption->config, "num_replicas") > 1) { /* the copy may begin with one replica */
         out[count++] = (struct edit){"num_replicas", "0"};

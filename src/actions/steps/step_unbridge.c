@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_limits.h"
 #include "step_adopt.h"
@@ -139,6 +140,20 @@ static enum fs_status purge_finished(struct bridge_task *task, uint64_t floor)
     return adopt_purge_finished(&adoption);
 }
 
+/* The copy may reuse the sequences of messages that expired before it had them. */
+static enum fs_status lower_floor(struct bridge_task *task, uint64_t *floor)
+{
+    struct adoption adoption = {.ctx = &task->ctx,
+                                .name = task->name,
+                                .floor = *floor,
+                                .may_reuse = true,
+                                .err = &task->err};
+    text_copy(adoption.interim, sizeof(adoption.interim), task->ctx.step->expect);
+    enum fs_status status = adopt_find_floor(&adoption, true);
+    *floor = adoption.floor;
+    return status;
+}
+
 static enum fs_status move_copy(struct bridge_task *task, uint64_t floor)
 {
     const struct plan_step *step = task->ctx.step;
@@ -197,6 +212,9 @@ static enum fs_status hand_over(struct bridge_task *task)
     uint64_t delivered = json_u64(info_of(task), "delivered.stream_seq");
     enum fs_status stopped = stop_interim(task, &floor);
     enum fs_status status = stopped == ST_NOT_FOUND ? ST_OK : stopped;
+    if (status == ST_OK && is_ours && plan_step_value(task->ctx.step, PLAN_HAS_TTLS) != NULL) {
+        status = lower_floor(task, &floor);
+    }
     if (status == ST_OK && is_ours) {
         status = delivered < floor ? move_copy(task, floor) : ST_OK;
         status = status == ST_OK && is_marked ? unmark(task) : status;

@@ -206,7 +206,8 @@ DECLARE(unbridge,
              CONSUMER(SOMETIMES, "PAUSE.{stream}.*"), CONSUMER(SOMETIMES, "PAUSE.{expect}.*"),
              CONSUMER(SOMETIMES, "RESET.{stream}.*"), CONSUMER(SOMETIMES, "DELETE.{expect}.*"),
              CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"),
-             CONSUMER(SOMETIMES, "CREATE.{stream}.*"), STREAM(SOMETIMES, "PURGE.{stream}")));
+             CONSUMER(SOMETIMES, "CREATE.{stream}.*"), STREAM(SOMETIMES, "PURGE.{stream}"),
+             STREAM(SOMETIMES, "MSG.GET.{expect}")));
 DECLARE(bridge_gets,
         LIST(STREAM(SOMETIMES, "UPDATE.{expect}"), APP(SOMETIMES, "$JS.API.DIRECT.GET.{expect}"),
              APP(SOMETIMES, "$JS.API.DIRECT.GET.{expect}.>")));

@@ -193,7 +193,7 @@ static void find_sources(struct guard_ctx *ctx, const struct plan_stream *stream
         note_difference(ctx, &start, stream->account, stream->origin, cause);
     }
     char name[STREAM_NAME_BYTES];
-    for (struct json_list copies = json_list(json_span_text(stream->naming.copies), "");
+    for (struct json_list copies = json_list(json_span_text(stream->naming.copies), "reachable");
          json_list_object(&copies);) {
         if (json_is_text(copies.item, "kind", "sourcing") &&
             json_get_text(copies.item, "name", name, sizeof(name))) {

@@ -188,8 +188,10 @@ const char *plan_bridge_obstacle(struct plan_ctx *ctx, const struct plan_stream 
     if (obstacle != NULL) {
         return obstacle;
     }
-    if (plan_may_end_in_gap(ctx, stream)) { /* first, because an upgrade would not help */
-        return "its stream allows message TTLs, or has other copies";
+    /* Such a stream is handed over after the swap, but ADOPT needs its consumers before it. This
+     * comes first, because an upgrade would not help. */
+    if (text_equal(stream->retention, "interest") && plan_may_end_in_gap(ctx, stream)) {
+        return "its stream has interest retention, and message TTLs or other copies";
     }
     if (json_get_text(bridge, "obstacle", text, sizeof(text))) {
         return plan_keep_clean(ctx->plan, text);
@@ -205,42 +207,27 @@ static bool has_bridge(const struct plan_stream *stream, unsigned steps)
            json_has(json_span_text(stream->record), BRIDGE);
 }
 
-/* The bridged rows of the record, or the names and reasons of the others. NULL if there are none. */
-static const char *list_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                  bool are_bridged)
+const char *plan_list_bridged(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct json_span record = json_span_text(stream->record);
     struct strbuf text;
-    size_t bridged = 0, listed = 0;
+    size_t count = 0;
     if (!has_bridge(stream, STEPS_REMOVE) || json_has(record, BRIDGE ".obstacle")) {
         return NULL;
     }
     strbuf_init(&text, ctx->plan->alloc);
     struct json_out out = json_out(&text);
     json_open(&out, NULL, '[');
-    for (struct json_list rows = json_list(record, "consumers"); json_list_object(&rows);) {
-        const char *obstacle = bridged < BRIDGE_CONSUMERS_MOST
-                                   ? plan_bridge_obstacle(ctx, stream, rows.item)
-                                   : "its stream has too many consumers";
-        bridged += obstacle == NULL ? 1 : 0;
-        listed += (obstacle == NULL) == are_bridged ? 1 : 0;
-        if (obstacle == NULL && are_bridged) {
+    for (struct json_list rows = json_list(record, "consumers");
+         count < BRIDGE_CONSUMERS_MOST && json_list_object(&rows);) {
+        if (plan_bridge_obstacle(ctx, stream, rows.item) == NULL) {
             json_raw_span(&out, NULL, rows.item);
-        } else if (obstacle != NULL && !are_bridged) {
-            json_open(&out, NULL, '{');
-            json_raw_span(&out, "name", json_get(rows.item, "name"));
-            json_text(&out, "reason", obstacle);
-            json_close(&out, '}');
+            count++;
         }
     }
     json_close(&out, ']');
     const char *list = plan_keep_end(ctx->plan, &text);
-    return listed > 0 ? list : NULL;
-}
-
-const char *plan_list_bridged(struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    return list_consumers(ctx, stream, true);
+    return count > 0 ? list : NULL;
 }
 
 /* ---- steps ---- */
@@ -298,13 +285,11 @@ void plan_add_bridge(struct plan_ctx *ctx, const struct plan_stream *stream)
     if (bridged == NULL) {
         return;
     }
-    const char *waiting = list_consumers(ctx, stream, false);
     struct plan_step *step = add_step(ctx, stream, DO_BRIDGE, "bridge",
                                       JOIN(plan, "serve the consumers of ", stream->origin,
                                            " from ", stream->mirror, " during the copy"));
     step->undo = "delete the consumers of the interim stream";
     plan_add_value(step, PLAN_BRIDGED, bridged);
-    plan_add_value(step, PLAN_WAITING, waiting != NULL ? waiting : "[]");
     (void)add_step(ctx, stream, DO_WAKE_CLIENTS, "wake-bridged",
                    JOIN(plan, "make the waiting clients of ", stream->origin, " pull again"));
 }
@@ -326,6 +311,9 @@ void plan_end_bridge(struct plan_ctx *ctx, const struct plan_stream *stream)
         }
         if (text_equal(stream->retention, "workqueue")) {
             plan_add_value(step, PLAN_IS_QUEUE, "true");
+        }
+        if (json_is_true(json_span_text(stream->record), "config.allow_msg_ttl")) {
+            plan_add_value(step, PLAN_HAS_TTLS, "true");
         }
         plan_add_value(step, PLAN_BRIDGED, bridged);
     }

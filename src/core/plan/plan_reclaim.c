@@ -676,7 +676,11 @@ static void add_handover(struct plan_ctx *ctx, const struct plan_stream *stream,
         add_copying(ctx, stream, configs->copying);
         plan_add_prune(ctx, stream, "prune");
     }
-    plan_end_bridge(ctx, stream);
+    /* Clients must not see ALIGN's marker, which is in the copy during the swap. */
+    bool is_bridged_through_swap = plan_may_end_in_gap(ctx, stream);
+    if (!is_bridged_through_swap) {
+        plan_end_bridge(ctx, stream);
+    }
     if (are_consumers_first) {
         add_recorded_consumers(ctx, stream);
     }
@@ -685,6 +689,9 @@ static void add_handover(struct plan_ctx *ctx, const struct plan_stream *stream,
     } else {
         add_swap(ctx, stream, configs);
         plan_end_bridge_of_gets(ctx, stream);
+    }
+    if (is_bridged_through_swap) {
+        plan_end_bridge(ctx, stream);
     }
     if (!are_consumers_first) {
         add_recorded_consumers(ctx, stream);

@@ -123,10 +123,12 @@ def check_delivered(site, apps, client, publisher, subject, since):
     retry(f"all messages for {client}", lambda: wanted <= set(apps.ids(client)), 45)
     repeated = [name for name, count in collections.Counter(apps.ids(client)).items() if count > 1 and name in wanted]
     check(f"{client} has handled {len(wanted)} messages, {len(repeated)} of them twice", wanted and len(repeated) <= 2, repeated)
-    check("its loop has not ended", not [line for line in apps.results(client) if "eleted" in line.get("error", "") or line["id"] == "ended"])
+    ends = [line for line in apps.results(client) if "eleted" in line.get("error", "") or line["id"] == "ended"]
+    check("its loop has not ended", not ends, ends)
     stream, name = client.split(":")[1:3]
     config = site.ask(f"CONSUMER.INFO.{stream}.{name}")["config"]
-    check("its consumer has its own config", config["deliver_policy"] == "all" and not {"pause_until", "description"} & set(config), config)
+    is_own = config["deliver_policy"] == "all" and not {"pause_until", "description"} & set(config)
+    check("its consumer has its own config", is_own, config)
 
 
 def consumers(farshore, stop_at):
@@ -233,6 +235,22 @@ def killed(farshore, stop_at):
         check_delivered(site, go, WORKER, go, "orders.new", since)
 
 
+def expiring(farshore, stop_at):
+    """A stream with message TTLs is handed over after its swap."""
+    with Incident(farshore, stop_at, servers=2, origins={"ORDERS": {**ORIGINS["ORDERS"], "allow_msg_ttl": True}}) as site:
+        fill(site, "ORDERS", "orders.bulk")
+        go = start(site, [PUBLISHER, WORKER])
+        lose_primary(site, 1)
+        hold, since = Hold(site, "mirror.ORDERS"), time.time()
+        run = begin(site.machine(), hold=hold)
+        check_works(go, WORKER, go, time.time())
+        check_copying(site, "ORDERS")
+        hold.release()
+        check("the run is DONE, and has handed over", run.wait().code == DONE and "handed over 1 consumer" in run.text, run.text)
+        check_works(go, WORKER, go, time.time())
+        check_delivered(site, go, WORKER, go, "orders.new", since)
+
+
 def edit_config(site, change):
     with open(site.config, encoding="utf-8") as file:
         config = json.load(file)
@@ -276,7 +294,7 @@ def denied(farshore, stop_at):
 
 
 def main(farshore, stop_at):
-    for part in parts.select([consumers, work_queue, bucket, killed, without_acks, denied]):
+    for part in parts.select([consumers, work_queue, bucket, killed, expiring, without_acks, denied]):
         skip_old_servers()
         if server_version() >= (2, 14) or part in (work_queue, bucket):
             part(farshore, stop_at)

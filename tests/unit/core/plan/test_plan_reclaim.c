@@ -651,6 +651,12 @@ static void a_surviving_sourcing_stream_is_paused_while_its_source_is_copied(voi
     put_fan_in(3);
     expect("G35", GUARD_GO, "");
     assert_non_null(strstr(plan_world_ids(plan), " trial.X pause-source.X.F erase.X mirror.X "));
+    bool is_noted = false;
+    for (uint32_t i = 0; i < report.count; i++) {
+        is_noted =
+            is_noted || strstr(report.rows[i].text, "F may get an opt_start_seq for its source X");
+    }
+    assert_true(is_noted);
     assert_non_null(
         strstr(plan_world_ids(plan), " verify.X_M resume-source.X.F wake-clients.X prove.X_M "));
 }
