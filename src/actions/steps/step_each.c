@@ -3,15 +3,22 @@
  *
  * How:   the calling thread works too, so the work ends even if no thread can be started. Before
  *        each of its items it starts the threads that have become free.
- * See:   step_each.h; tests/unit/actions/executor/test_run_consumers.c
+ * Rules: each quick item admits one more at a time, and each slow one admits one fewer. Hundreds of
+ *        replicated consumers at once can keep busy servers from holding their meta leader.
+ * See:   step_each.h; tests/unit/actions/steps/test_step_each.c
  */
 #include "step_each.h"
 
 #include <stdlib.h>
 
+#include "farshore/base/clock.h"
 #include "farshore/base/thread.h"
 
 #define OWN_THREADS 3 /* need no spare one, so that a large stream cannot slow the small ones */
+#define WIDTH_FIRST 32
+#define WIDTH_LEAST (OWN_THREADS + 1)
+#define WIDTH_MOST (WIDTH_LEAST + STEP_SPARE_THREADS)
+#define SLOW_NS (1500 * NS_PER_MS)
 
 struct each {
     bool (*work)(void *context, size_t item);
@@ -19,16 +26,48 @@ struct each {
     size_t count;
     atomic_size_t next;
     atomic_bool has_stopped;
+    pthread_mutex_t mutex; /* guards the rest, and every change of the two above */
+    pthread_cond_t changed;
+    size_t running, width; /* items in progress, and how many may be */
 };
+
+/* Wait until an item may begin. False if none is left. */
+static bool begin_item(struct each *each, size_t *item)
+{
+    pthread_mutex_lock(&each->mutex);
+    while (each->running >= each->width && each->next < each->count && !each->has_stopped) {
+        pthread_cond_wait(&each->changed, &each->mutex);
+    }
+    bool has_item = each->next < each->count && !each->has_stopped;
+    if (has_item) {
+        *item = each->next++;
+        each->running++;
+    }
+    if (!has_item ||
+        each->running < each->width) { /* the next thread that waits is not held either */
+        pthread_cond_signal(&each->changed);
+    }
+    pthread_mutex_unlock(&each->mutex);
+    return has_item;
+}
 
 /* False if no item is left. */
 static bool do_next(struct each *each)
 {
-    size_t item = each->has_stopped ? each->count : atomic_fetch_add(&each->next, 1);
-    if (item < each->count && !each->work(each->context, item)) {
-        each->has_stopped = true;
+    size_t item = 0;
+    if (!begin_item(each, &item)) {
+        return false;
     }
-    return item < each->count;
+    int64_t begin_ns = clock_mono_ns();
+    bool goes_on = each->work(each->context, item);
+    bool is_slow = clock_mono_ns() - begin_ns > SLOW_NS;
+    pthread_mutex_lock(&each->mutex);
+    each->has_stopped = each->has_stopped || !goes_on;
+    each->running--;
+    each->width += !is_slow && each->width < WIDTH_MOST ? 1 : 0;
+    each->width -= is_slow && each->width > WIDTH_LEAST ? 1 : 0;
+    pthread_mutex_unlock(&each->mutex);
+    return true;
 }
 
 static void *do_rest(void *each)
@@ -53,7 +92,12 @@ static bool start_helper(struct each *each, atomic_int *spare, size_t number, pt
 size_t step_each(atomic_int *spare, size_t count, bool (*work)(void *context, size_t item),
                  void *context)
 {
-    struct each each = {.work = work, .context = context, .count = count};
+    struct each each = {.work = work,
+                        .context = context,
+                        .count = count,
+                        .mutex = PTHREAD_MUTEX_INITIALIZER,
+                        .changed = PTHREAD_COND_INITIALIZER,
+                        .width = WIDTH_FIRST};
     pthread_t threads[OWN_THREADS + STEP_SPARE_THREADS];
     size_t started = 0;
     do {
@@ -67,7 +111,9 @@ size_t step_each(atomic_int *spare, size_t count, bool (*work)(void *context, si
         pthread_join(threads[--started], NULL);
         atomic_fetch_add(spare, started < OWN_THREADS ? 0 : 1);
     }
-    return each.next < count ? each.next : count;
+    pthread_cond_destroy(&each.changed);
+    pthread_mutex_destroy(&each.mutex);
+    return each.next;
 }
 
 /* ---- the objects of an array ---- */

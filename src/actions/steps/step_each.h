@@ -14,6 +14,8 @@
  * Call work() for the items 0 to count - 1, which begin in that order. After one has returned
  * false, no further item begins. Returns the number of items that began; all of them have ended.
  *
+ * Fewer items run at a time while they are slow, so none may wait for a later one.
+ *
  * spare    the threads that are left. NULL: one item after another, on the calling thread.
  */
 size_t step_each(atomic_int *spare, size_t count, bool (*work)(void *context, size_t item),

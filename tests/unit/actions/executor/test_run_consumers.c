@@ -225,7 +225,7 @@ static void missing_consumers_cost_one_request_each_side_by_side(void **state)
     static const enum plan_kind kinds[] = {DO_ADOPT, DO_CONSUMER};
     for (size_t i = 0; i < 2; i++) {
         (void)begin(state);
-        world.company = 100;
+        world.company = 24;
         run(kinds[i]);
         assert_all_done();
         assert_true(world.had_company);
