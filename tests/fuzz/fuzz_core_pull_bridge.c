@@ -1,5 +1,5 @@
 /*
- * fuzz_core_pull_bridge.c - any bytes as a client's pull request and as both consumers' info.
+ * fuzz_core_pull_bridge.c - any bytes as a client's pull request and as a consumer's or stream's info.
  *
  * Rules: a repeated request is valid JSON, and ends soon.
  */
@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "farshore/base/assert.h"
+#include "farshore/core/get_bridge.h"
 #include "farshore/core/pull_bridge.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -34,6 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     while (pull_bridge_fills(bridge)) {
         FS_ASSERT(++fillers <= BRIDGE_WAITING_MOST);
     }
+    get_bridge_take_info(&(struct get_bridge){0}, all);
     strbuf_destroy(&body);
     free(bridge);
     return 0;

@@ -2,7 +2,7 @@
  * stream_bridge.c - the connection and the thread of a bridge.
  *
  * How:   nats.c's threads pass requests and replies to core/pull_bridge.h, and the bridge's thread
- *        sends what that decides. Direct gets are repeated at once. Each consumer's fillers have an
+ *        sends what that decides. Direct gets are repeated at once (core/get_bridge.h). Each consumer's fillers have an
  *        inbox of their own, because servers drop them only when it loses its subscriber.
  * See:   stream_bridge.h; tests/integration/keep_names/bridge.py
  */
@@ -19,6 +19,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/get_bridge.h"
 #include "farshore/core/wide.h"
 
 #define BUSY_NS (5 * NS_PER_MS)  /* between two passes while a request waits */
@@ -27,11 +28,11 @@
 #define LEASE_NS (3 * NS_PER_S) /* requests are repeated for this long after the lock was ours */
 #define OPEN_NS (5 * NS_PER_S)
 #define FILLERS_AT_ONCE 128 /* the connection's send queue also takes the clients' requests */
-#define HELD_GETS 4096
 #define PENDING_MSGS 4096
 #define PENDING_BYTES (1024 * 1024)
 #define CLOSE_MS 200
 #define PROBE "farshore-probe"
+#define COPY "copy"
 
 /* The subscriptions. Those of the consumers' fillers follow. */
 enum {
@@ -47,13 +48,6 @@ struct bridged_consumer {
     bool is_unfilled;
 };
 
-struct held_get {
-    struct held_get *next;
-    char *subject, *reply;
-    size_t length;
-    char body[];
-};
-
 struct stream_bridge {
     struct stream_bridge *next;
     struct stream_bridges *all;
@@ -66,13 +60,12 @@ struct stream_bridge {
     pthread_mutex_t mutex; /* guards the rest */
     pthread_cond_t changed;
     struct nats_conn *conn;
-    bool is_up, is_closing, is_proved, is_held;
+    bool is_up, is_closing, is_proved;
     char problem[NATS_TEXT_BYTES]; /* why it is not up, or the first denial */
     bool is_denied;
     int64_t probed_ns, rtt_ns;
     int64_t lease_ns; /* of clock_boot_ns() */
-    struct held_get *gets, **gets_end;
-    size_t get_count;
+    struct get_bridge gets;
     size_t count;
     struct bridged_consumer consumers[];
 };
@@ -114,59 +107,18 @@ static void send_to_consumer(const struct stream_bridge *bridge, const char *pre
     send_to(bridge, prefix, stream, rest, (struct nats_outgoing){.reply = reply, .body = body});
 }
 
-/* ---- direct gets, under the mutex ---- */
-
-static void repeat_get(const struct stream_bridge *bridge, const char *subject, const char *reply,
-                       const char *body, size_t length)
-{
-    if (clock_boot_ns() < bridge->lease_ns) {
-        send_to(bridge, DIRECT_GET_PREFIX, bridge->options.interim,
-                subject + strlen(DIRECT_GET_PREFIX) + strlen(bridge->options.stream),
-                (struct nats_outgoing){
-                    .reply = reply, .body = length > 0 ? body : NULL, .body_bytes = length});
-    }
-}
-
-static void take_get(struct stream_bridge *bridge, const struct nats_message *message)
-{
-    if (!bridge->is_held) {
-        repeat_get(bridge, message->subject, message->reply, message->data, message->length);
-        return;
-    }
-    size_t subject_bytes = strlen(message->subject) + 1, reply_bytes = strlen(message->reply) + 1;
-    size_t bytes = message->length + subject_bytes + reply_bytes;
-    struct held_get *get = bridge->get_count < HELD_GETS && bytes < NATS_SUBJECT_BYTES
-                               ? calloc(1, sizeof(*get) + bytes)
-                               : NULL;
-    if (get != NULL) {
-        get->length = message->length;
-        get->subject = memcpy(get->body + get->length, message->subject, subject_bytes);
-        get->reply = memcpy(get->subject + subject_bytes, message->reply, reply_bytes);
-        if (get->length > 0) {
-            memcpy(get->body, message->data, get->length);
-        }
-        *bridge->gets_end = get;
-        bridge->gets_end = &get->next;
-        bridge->get_count++;
-    }
-}
-
-/* Repeat, or only drop, at most so many of the gets that were kept back. */
-static void release_gets(struct stream_bridge *bridge, size_t most, bool are_repeated)
-{
-    for (; bridge->gets != NULL && most > 0; most--) {
-        struct held_get *get = bridge->gets;
-        bridge->gets = get->next;
-        bridge->get_count--;
-        if (are_repeated) {
-            repeat_get(bridge, get->subject, get->reply, get->body, get->length);
-        }
-        free(get);
-    }
-    bridge->gets_end = bridge->gets == NULL ? &bridge->gets : bridge->gets_end;
-}
-
 /* ---- nats.c's threads ---- */
+
+static void take_get(const struct stream_bridge *bridge, const struct nats_message *message)
+{
+    if (clock_boot_ns() < bridge->lease_ns && get_bridge_is_open(&bridge->gets, message->mono_ns)) {
+        send_to(bridge, DIRECT_GET_PREFIX, bridge->options.interim,
+                message->subject + strlen(DIRECT_GET_PREFIX) + strlen(bridge->options.stream),
+                (struct nats_outgoing){.reply = message->reply,
+                                       .body = message->length > 0 ? message->data : NULL,
+                                       .body_bytes = message->length});
+    }
+}
 
 static void take_pull(struct stream_bridge *bridge, const struct nats_message *message)
 {
@@ -182,7 +134,7 @@ static void take_pull(struct stream_bridge *bridge, const struct nats_message *m
     }
 }
 
-/* The last token of a reply's subject is PROBE, or twice the consumer's index plus the side. */
+/* The last token of a reply's subject is PROBE, COPY, or twice the consumer's index plus the side. */
 static void take_reply(struct stream_bridge *bridge, const struct nats_message *message)
 {
     const char *token = strrchr(message->subject, '.') + 1;
@@ -191,6 +143,8 @@ static void take_reply(struct stream_bridge *bridge, const struct nats_message *
     if (strcmp(token, PROBE) == 0 && !bridge->is_proved) {
         bridge->is_proved = true;
         bridge->rtt_ns = message->mono_ns - bridge->probed_ns;
+    } else if (strcmp(token, COPY) == 0) {
+        get_bridge_take_info(&bridge->gets, body);
     } else if (number_parse_u64(token, strlen(token), &number) && number / 2 < bridge->count) {
         struct pull_bridge *pulls = &bridge->consumers[number / 2].pulls;
         pull_bridge_take_info(pulls, (enum bridge_side)(number % 2), body, message->mono_ns);
@@ -330,9 +284,15 @@ static void *work(void *context)
     pthread_mutex_lock(&bridge->mutex);
     while (!bridge->is_closing) {
         size_t fillers = FILLERS_AT_ONCE;
-        bool is_busy = bridge->gets != NULL;
+        bool is_busy = false;
         renew_lease(bridge);
-        release_gets(bridge, bridge->is_held ? 0 : 2 * FILLERS_AT_ONCE, true);
+        if (bridge->options.kind == BRIDGE_OF_GETS &&
+            get_bridge_asks(&bridge->gets, clock_mono_ns())) {
+            char inbox[NATS_SUBJECT_BYTES];
+            (void)snprintf(inbox, sizeof(inbox), "%s." COPY, bridge->inbox);
+            send_to(bridge, "$JS.API.STREAM.INFO.", bridge->options.stream, "",
+                    (struct nats_outgoing){.reply = inbox});
+        }
         for (size_t i = 0; i < bridge->count && clock_boot_ns() < bridge->lease_ns; i++) {
             serve(bridge, i, &fillers, &body);
             is_busy = is_busy || bridge->consumers[i].pulls.held_count > 0;
@@ -449,7 +409,7 @@ static struct stream_bridge *create(struct stream_bridges *bridges,
     bridge->all = bridges;
     bridge->options = *options;
     bridge->options.right.step = bridge->step = strdup(options->right.step);
-    bridge->gets_end = &bridge->gets;
+    bridge->gets.waits_until_ns = options->may_have_copy ? clock_mono_ns() + OPEN_NS : 0;
     for (struct json_list rows = json_list(options->consumers, ""); json_list_object(&rows);) {
         char *name = bridge->consumers[bridge->count++].name;
         (void)json_get_text(rows.item, "name", name, STREAM_NAME_BYTES);
@@ -516,7 +476,6 @@ void stream_bridge_close(struct stream_bridge *bridge)
         pthread_join(bridge->thread, NULL);
     }
     (void)nats_conn_close(bridge->conn, CLOSE_MS);
-    release_gets(bridge, SIZE_MAX, false);
     pthread_cond_destroy(&bridge->changed);
     pthread_mutex_destroy(&bridge->mutex);
     free(bridge->step);
@@ -562,16 +521,6 @@ const char *stream_bridge_fault(struct stream_bridge *bridge, const char *consum
         pthread_mutex_unlock(&bridge->mutex);
     }
     return fault;
-}
-
-void stream_bridge_hold(struct stream_bridge *bridge, bool is_held)
-{
-    if (bridge != NULL) {
-        pthread_mutex_lock(&bridge->mutex);
-        bridge->is_held = is_held;
-        pthread_cond_broadcast(&bridge->changed);
-        pthread_mutex_unlock(&bridge->mutex);
-    }
 }
 
 void stream_bridges_close(struct stream_bridges *bridges)

@@ -35,6 +35,7 @@ struct stream_bridge_options {
     struct api *api;
     const char *region, *stream, *interim; /* borrowed until the bridge is closed */
     struct json_span consumers;            /* of pulls: an array of objects with a `name` */
+    bool may_have_copy; /* of gets: none is repeated before the stream was looked at */
     /* For pausing an interim consumer that leaves the bridge. Its `step` is copied. */
     struct api_right right;
 };
@@ -62,9 +63,6 @@ void stream_bridge_advance(struct stream_bridge *bridge, const char *consumer,
 
 /* Why the consumer has left the bridge early; NULL if it has not. */
 const char *stream_bridge_fault(struct stream_bridge *bridge, const char *consumer);
-
-/* Keep the direct gets back while the interim stream cannot answer them, or send them on. */
-void stream_bridge_hold(struct stream_bridge *bridge, bool is_held);
 
 /* Send CONSUMER.PAUSE with the bridge's time, or with none. */
 enum fs_status stream_bridge_pause(struct api *api, const struct api_right *right,

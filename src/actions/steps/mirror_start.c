@@ -20,15 +20,17 @@
 #define STALLED_NS (30 * NS_PER_S)
 #define POLL_NS (100 * NS_PER_MS)
 
-bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, bool *needs_single)
+bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum mirror_start *start)
 {
     struct api_reply reply = {0};
     bool is_read = step_query_expected(ctx, &reply) == STEP_CHECK_YES &&
                    stream_state_read(json_get(json_span_buf(&reply.body), "state"), state);
-    *needs_single = is_read && (state->first_seq > 1 ||
-                                (json_is_true(json_span_buf(&reply.body), "config.allow_direct") &&
-                                 ctx->step->expect_region == NULL &&
-                                 (state->messages > QUICK_MESSAGES || state->bytes > QUICK_BYTES)));
+    *start = state->first_seq > 1 ? MIRROR_STARTS_SINGLE : MIRROR_STARTS_WHOLE;
+    if (json_is_true(json_span_buf(&reply.body), "config.allow_direct") &&
+        ctx->step->expect_region == NULL &&
+        (state->messages > QUICK_MESSAGES || state->bytes > QUICK_BYTES)) {
+        *start = MIRROR_COPIES_SINGLE;
+    }
     api_reply_end(&reply);
     return is_read;
 }

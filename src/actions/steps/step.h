@@ -279,8 +279,15 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
 
 /* ---- mirror_start.c ---- */
 
-/* Read the state of `expect`, and whether a new mirror of it must begin with one replica. */
-bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, bool *needs_single);
+enum mirror_start {
+    MIRROR_STARTS_WHOLE,
+    MIRROR_STARTS_SINGLE, /* it has one replica until its first message */
+    MIRROR_COPIES_SINGLE, /* and until it has caught up */
+};
+
+/* Read the state of `expect`, and how a new mirror of it must begin. */
+bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state,
+                         enum mirror_start *start);
 /* Before the step's mirror gets more replicas: if it answers direct gets, wait until it has caught up. */
 enum fs_status step_await_direct_copy(struct step_ctx *ctx, struct err *err);
 

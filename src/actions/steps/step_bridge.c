@@ -132,12 +132,14 @@ static enum fs_status find_earlier(struct bridge_task *task)
                : ST_OK;
 }
 
+bool bridge_may_exist(const struct step_ctx *ctx)
+{
+    return ctx->options->logged != NULL || plan_step_value(ctx->step, PLAN_CONTINUES) != NULL;
+}
+
 static enum fs_status bridge_consumer(struct bridge_task *task)
 {
-    const struct step_ctx *ctx = &task->ctx;
-    bool may_exist =
-        ctx->options->logged != NULL || plan_step_value(ctx->step, PLAN_CONTINUES) != NULL;
-    enum fs_status status = may_exist ? find_earlier(task) : ST_NOT_FOUND;
+    enum fs_status status = bridge_may_exist(&task->ctx) ? find_earlier(task) : ST_NOT_FOUND;
     if (status == ST_NOT_FOUND) {
         status = create_interim(task);
         task->is_bridged = status == ST_OK;

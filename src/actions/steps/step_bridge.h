@@ -37,16 +37,12 @@ enum step_check bridge_query(struct bridge_task *task, const char *stream);
 enum fs_status bridge_send(struct bridge_task *task, const char *verb, const char *stream,
                            const char *body);
 
+/* May an earlier process have begun the bridge, or the copy? */
+bool bridge_may_exist(const struct step_ctx *ctx);
+
 /* ---- for CLONE ---- */
 
 /* Must this consumer of the step's stream be created paused? */
 bool bridge_pauses(const struct step_ctx *ctx, const char *consumer);
-
-/* As api_change(), for the update that adds the copy's replicas. The interim stream's direct gets are
- * off meanwhile, so that the copy stops answering them: it loses its link to that stream for a moment. */
-enum fs_status bridge_scale_up(struct step_ctx *ctx, const struct api_request *request,
-                               struct api_reply *reply, struct err *err);
-/* The copy is about to be created with all its replicas, so the gets must wait for it. */
-void bridge_give_up_gets(const struct step_ctx *ctx);
 
 #endif

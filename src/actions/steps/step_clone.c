@@ -30,7 +30,7 @@
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
-#include "step_bridge.h"
+#include "step.h"
 
 #define BEGIN_NS (30 * NS_PER_S) /* wait for the clone's first message */
 #define SKIP_NS (10 * NS_PER_S)
@@ -44,7 +44,10 @@ struct step_clone {
     uint64_t first_bytes;          /* held at the first check */
     double first_missing;          /* bytes missing at the first check */
     struct stream_state origin;    /* as the last check has read it, if has_origin */
-    bool has_origin, needs_single;
+    bool has_origin;
+    enum mirror_start start; /* likewise */
+    uint64_t replica_lag;    /* the sum of its followers' lags, which last fell at replica_ns */
+    int64_t replica_ns;
     int64_t max_bytes;   /* overrides the planned limit unless 0 */
     bool is_created;     /* by this process, and so not by a failed restore */
     bool is_unconnected; /* the wait for its link to the origin timed out */
@@ -254,14 +257,30 @@ static enum step_check check_catch_up(struct step_ctx *ctx, struct json_span inf
                                      : checked;
 }
 
-/* True if the clone has all planned replicas, and a majority (with the leader) is current. */
-static bool is_replicated(const struct step_ctx *ctx, struct json_span info)
+/*
+ * True if the clone has all planned replicas, and a majority (with the leader) is current. A follower
+ * answers direct gets from the promotion on, so those of a large stream are awaited while they advance.
+ */
+static bool is_replicated(struct step_ctx *ctx, struct json_span info)
 {
+    struct step_clone *seen = state_of(ctx);
     uint64_t wanted = json_u64(json_span_text(ctx->step->body), "num_replicas"), current = 1;
+    uint64_t lag = 0;
     for (struct json_list peers = json_list(info, "cluster.replicas"); json_list_object(&peers);) {
-        current += json_is_true(peers.item, "current") ? 1 : 0;
+        bool is_current = json_is_true(peers.item, "current");
+        current += is_current ? 1 : 0;
+        lag += is_current || json_is_true(peers.item, "offline")
+                   ? 0
+                   : 1 + (json_u64(peers.item, "lag") & UINT32_MAX);
     }
-    return json_u64(info, "config.num_replicas") >= wanted && 2 * current > wanted;
+    if (seen->replica_ns == 0 || lag < seen->replica_lag) {
+        seen->replica_ns = clock_mono_ns();
+        ctx->progress++;
+    }
+    seen->replica_lag = lag;
+    bool is_awaited = seen->start == MIRROR_COPIES_SINGLE && lag > 0 &&
+                      clock_mono_ns() - seen->replica_ns < STALLED_NS;
+    return json_u64(info, "config.num_replicas") >= wanted && 2 * current > wanted && !is_awaited;
 }
 
 static enum step_check query_side(struct step_ctx *ctx, size_t side, void *info)
@@ -270,7 +289,7 @@ static enum step_check query_side(struct step_ctx *ctx, size_t side, void *info)
         return step_query_stream(ctx, ctx->step->stream, info);
     }
     state_of(ctx)->has_origin =
-        step_query_mirrored(ctx, &state_of(ctx)->origin, &state_of(ctx)->needs_single);
+        step_query_mirrored(ctx, &state_of(ctx)->origin, &state_of(ctx)->start);
     return STEP_CHECK_YES;
 }
 
@@ -366,11 +385,12 @@ static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,
     strbuf_init(&body, alloc_heap());
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", ctx->step->stream);
     wait_begun(ctx);
-    enum fs_status status = step_await_direct_copy(ctx, err);
+    bool is_quick = state_of(ctx)->has_origin && state_of(ctx)->start != MIRROR_COPIES_SINGLE;
+    enum fs_status status = is_quick ? ST_OK : step_await_direct_copy(ctx, err);
     status = status == ST_OK ? put_config(ctx, first_seq, false, &body, err) : status;
     const struct api_request request = {
         .region = ctx->step->region, .subject = subject, .body = body.text};
-    status = status == ST_OK ? bridge_scale_up(ctx, &request, reply, err) : status;
+    status = status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
     strbuf_destroy(&body);
     return status == ST_OK && reply->outcome != OUTCOME_REFUSED ? restore_link(ctx, err) : status;
 }
@@ -435,9 +455,6 @@ static enum fs_status create_whole(struct step_ctx *ctx, uint64_t first_seq,
                                    struct api_reply *reply, struct err *err)
 {
     int64_t until_ns = clock_mono_ns() + LIMIT_NS;
-    if (json_u64(json_span_text(ctx->step->body), "num_replicas") > 1) {
-        bridge_give_up_gets(ctx);
-    }
     enum fs_status status = send_create(ctx, first_seq, false, reply, err);
     while (status == ST_OK && step_is_over_limit(reply) && clock_mono_ns() < until_ns) {
         clock_sleep_ns(10 * POLL_NS);
@@ -464,15 +481,15 @@ static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *i
                               struct err *err)
 {
     struct stream_state origin = state_of(ctx)->origin;
-    bool needs_single = state_of(ctx)->needs_single;
+    enum mirror_start start = state_of(ctx)->start;
     if (!read_first_seq(ctx, first_seq) ||
-        (!state_of(ctx)->has_origin && !step_query_mirrored(ctx, &origin, &needs_single))) {
+        (!state_of(ctx)->has_origin && !step_query_mirrored(ctx, &origin, &start))) {
         return err_set(err, ST_TIMEOUT, "%.255s did not respond: %.200s", ctx->step->expect,
                        ctx->text);
     }
     state_of(ctx)->max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
                                               *first_seq <= origin.first_seq ? origin.bytes : 0);
-    *is_single = (*first_seq > 1 || needs_single ||
+    *is_single = (*first_seq > 1 || start != MIRROR_STARTS_WHOLE ||
                   json_is_true(json_span_text(plan_step_value(ctx->step, PLAN_SERVES)), "")) &&
                  json_u64(json_span_text(ctx->step->body), "num_replicas") > 1;
     return ST_OK;

@@ -283,9 +283,10 @@ static enum fs_status create_and_scale(struct step_ctx *ctx, bool is_there, stru
                                        struct err *err)
 {
     struct stream_state successor = {0};
-    bool needs_single = false;
+    enum mirror_start start = MIRROR_STARTS_WHOLE;
     if (json_u64(json_span_text(ctx->body), "num_replicas") <= 1 ||
-        (!is_there && step_query_mirrored(ctx, &successor, &needs_single) && !needs_single)) {
+        (!is_there && step_query_mirrored(ctx, &successor, &start) &&
+         start == MIRROR_STARTS_WHOLE)) {
         return step_create_mirror(ctx, reply, err);
     }
     enum fs_status status = is_there ? ST_OK : create_single(ctx, reply, err);

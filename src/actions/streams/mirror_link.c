@@ -22,6 +22,7 @@
 struct link {
     bool is_elected;    /* it has several replicas, and a leader */
     bool is_current;    /* every replica is current */
+    uint64_t lag;       /* the sum of the replicas' lags */
     int64_t contact_ns; /* lower bound of its last contact; monotonic, 0 never */
 };
 
@@ -39,6 +40,7 @@ static struct link read_link(struct api *api, const char *region, const char *mi
              json_list_object(&peers);) {
             link.is_elected = json_has(info, "cluster.leader");
             link.is_current = link.is_current && json_is_true(peers.item, "current");
+            link.lag += json_u64(peers.item, "lag") & UINT32_MAX;
         }
         if (json_get_i64(info, "mirror.active", &active_ns) && active_ns >= 0) {
             link.contact_ns = asked_ns - active_ns;
@@ -64,9 +66,14 @@ enum fs_status mirror_link_restore(struct api *api, const struct api_right *righ
                                    const char *region, const char *mirror, struct err *err)
 {
     int64_t elected_ns = 0, patience_ns = FIRST_SILENT_NS;
+    uint64_t lag = 0;
     for (int64_t until_ns = clock_mono_ns() + MOST_NS; clock_mono_ns() < until_ns;) {
         struct link link = read_link(api, region, mirror);
         int64_t now_ns = clock_mono_ns();
+        if (!link.is_current && link.lag < lag) { /* the followers of a large mirror take long */
+            until_ns = now_ns + MOST_NS;
+        }
+        lag = link.lag;
         if (!link.is_elected) {
             elected_ns = 0;
         } else if (elected_ns == 0) {

@@ -1,5 +1,6 @@
 fs_test(consumer_fit)
 fs_test(consumer_set SUPPORT core/plan_world core/world)
 fs_test(consumer_text SUPPORT core/ready_world core/world)
+fs_test(get_bridge)
 fs_test(pull_bridge)
 fs_test(pull_log)
