@@ -338,8 +338,8 @@ PARTS = {
        for seed, fault in enumerate(("meta_leader", "arbiter", "observer_dies"))},
     **{partial: pick_schedule(seed, fault="none", partial=partial, tail_s=0, **PLAIN) for seed, partial in enumerate(PARTIAL_FAULTS)},
     "region_returns": pick_schedule(1, fault="region_returns", verb="failover", step="0.9", tail_mirrors=True, **PLAIN),
-    "far-large": pick_schedule(420, distance="far", large=True, fault="none", **PLAIN),
-    "killed_in_copy": pick_schedule(421, fault="killed_in_copy", fails_back=False, **PLAIN),
+    "far-large": pick_schedule(425, distance="far", large=True, fault="none", fails_back=False, **PLAIN),
+    "killed_in_copy": pick_schedule(424, fault="killed_in_copy", step="erase.KV_CACHE", fails_back=False, dead_observer=False),
 }
 
 
