@@ -71,10 +71,10 @@ static void note_bridge(struct guard_ctx *ctx, const struct copied *all, uint32_
     strbuf_init(&text, ctx->report->alloc);
     phase_put_count(consumers, "consumer", &text);
     (void)duration_print_exact(stuck, BRIDGE_STUCK_NS);
-    FIND_REASON(ctx, "bridge", NULL, NULL, GUARD_GO, 0, "the bridge serves ", text.text,
-                "; one whose ack floor does not move for ", stuck,
-                " waits instead. At the hand-over, messages after the oldest unacknowledged one "
-                "are delivered again");
+    FIND_REASON(
+        ctx, "bridge", NULL, NULL, GUARD_GO, 0, "the bridge serves ", text.text,
+        "; one whose ack floor does not move for ", stuck, " waits instead. ",
+        "At the hand-over, messages after the oldest unacknowledged one are delivered again");
     guard_set_note(ctx);
     SET_REMEDY(ctx, "Let consumers tolerate a message that is delivered twice.");
     guard_day(ctx)->check = NULL;

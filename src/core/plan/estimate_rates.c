@@ -65,11 +65,12 @@ static const int64_t copy_bytes_per_s[COPY_ROUTES] = {
     [COPY_THROUGH_FARSHORE] = 150 * MB,
 };
 
-#define MESSAGE_BYTES 1000        /* storing a message costs at least as much as so many bytes */
-#define REPUBLISHED_PER_S 3000    /* messages of a reconcile */
-#define CHANGE_NS (2 * NS_PER_MS) /* of one change by the meta group, */
-#define CHANGE_PER_STREAM_NS 3000 /* plus this for each stream, as it searches them all */
-#define WINDOW_BYTES (4 * MB)     /* per round trip: Linux's default limit of a TCP send buffer */
+#define MESSAGE_BYTES 1000         /* storing a message costs at least as much as so many bytes */
+#define REPUBLISHED_PER_S 3000     /* messages of a reconcile */
+#define CHANGE_NS (2 * NS_PER_MS)  /* of one change by the meta group, */
+#define CHANGE_PER_STREAM_NS 3000  /* plus this for each stream, as it searches them all */
+#define REPLICA_NS (8 * NS_PER_MS) /* to start one member of a consumer's Raft group */
+#define WINDOW_BYTES (4 * MB)      /* per round trip: Linux's default limit of a TCP send buffer */
 #define ASSUMED_RTT_NS (30 * NS_PER_MS)
 #define LARGE_BYTES (32 * MB)
 
@@ -168,7 +169,11 @@ struct step_cost rates_price(const struct plan *plan, const struct plan_step *st
         !coverage_is_own(step->stream)) {
         cost.own_ns += PLAN_LINGER_S * NS_PER_S;
     }
-    if (step->copy.replicas > 0) {
+    if (step_kind_has(step->kind, STEP_CREATES_CONSUMER)) {
+        /* A measured time is that of one step, and says little about hundreds at once. */
+        int64_t members = step->copy.replicas > 1 ? step->copy.replicas : 0;
+        cost.servers_ns = wide_add(cost.servers_ns, wide_scale(members, REPLICA_NS, 1));
+    } else if (step->copy.replicas > 0) {
         price_copy(rates, step, &cost);
     }
     return cost;

@@ -148,6 +148,11 @@ void plan_take_sizes(struct plan_ctx *ctx)
             step->copy = at < plan->stream_count
                              ? find_copy(model, step, &plan->streams[at])
                              : (struct copy_size){.replicas = 1, .bytes = -1, .messages = -1};
+        } else if (step_kind_has(step->kind, STEP_CREATES_CONSUMER) && step->consumer != NULL) {
+            uint32_t at = plan_stream_of_step(plan, step, &cursor);
+            int64_t replicas =
+                at < plan->stream_count ? find_copy(model, step, &plan->streams[at]).replicas : 1;
+            step->copy = (struct copy_size){.replicas = replicas, .bytes = -1, .messages = -1};
         }
     }
 }

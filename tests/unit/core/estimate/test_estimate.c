@@ -254,6 +254,23 @@ static void the_consumers_of_a_stream_overlap_up_to_the_limit(void **state)
     expect_stream((struct estimate_limits){64, 64, 4, 64}, 0, 1 + 6, 1 + 6);
 }
 
+static void replicated_consumers_keep_the_servers_busy(void **state)
+{
+    int64_t took_ns[2];
+    (void)state;
+    for (size_t k = 0; k < 2; k++) {
+        (void)begin(VERB_FAILOVER);
+        for (size_t i = 0; i < 4 * (size_t)STREAMS; i++) {
+            struct plan_step *step = add(DO_CONSUMER, "consumer", 1, 0);
+            step->consumer = "worker";
+            step->copy = (struct copy_size){.replicas = k == 0 ? 1 : 5, .bytes = -1};
+        }
+        took_ns[k] = estimate_with(wide).total.ns;
+        assert_false(estimate_with(wide).total.is_partial);
+    }
+    assert_true(took_ns[1] > took_ns[0]);
+}
+
 static void many_small_messages_take_longer_than_their_bytes(void **state)
 {
     (void)state;
@@ -386,6 +403,19 @@ static void a_plan_has_the_sizes_but_its_hash_has_not(void **state)
     strbuf_destroy(&hashed[1]);
 }
 
+static void a_consumer_step_has_the_replicas_of_its_stream(void **state)
+{
+    const struct plan_request request = {.verb = VERB_FAILOVER, .keeps_names = true};
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    plan_world_kill(false);
+    struct plan *plan = plan_make(world.model, &plan_world_told, &request, alloc_heap());
+    int64_t replicas = plan_world_step(plan, "mirror.AGENTESE")->copy.replicas;
+    assert_true(replicas > 0);
+    assert_int_equal(plan_world_step(plan, "consumer.AGENTESE.agents")->copy.replicas, replicas);
+    plan_destroy(plan);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -398,6 +428,7 @@ int main(void)
         cmocka_unit_test(consumers_wait_for_their_copy_and_for_those_before_it),
         cmocka_unit_test(a_stream_without_consumers_waits_only_for_its_writes),
         cmocka_unit_test(the_consumers_of_a_stream_overlap_up_to_the_limit),
+        cmocka_unit_test(replicated_consumers_keep_the_servers_busy),
         cmocka_unit_test(many_small_messages_take_longer_than_their_bytes),
         cmocka_unit_test(rates_from_a_nearer_machine_still_grow_with_the_round_trip),
         cmocka_unit_test(what_cannot_be_predicted_is_unknown),
@@ -406,6 +437,7 @@ int main(void)
         cmocka_unit_test(a_measured_run_is_predicted_again),
         cmocka_unit_test(times_are_rounded_up),
         cmocka_unit_test_teardown(a_plan_has_the_sizes_but_its_hash_has_not, plan_world_end),
+        cmocka_unit_test_teardown(a_consumer_step_has_the_replicas_of_its_stream, plan_world_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
