@@ -5,7 +5,7 @@ It sends nothing, so that audit_test.py can give it any ledger. Each event of a 
     written     id, seq, sent      a publish or a KV put was acknowledged
     unanswered  id, sent           an attempt had no response, so it may have been stored
     delivered   consumer, id, seq  a Consume loop got the message; `via` names the stream that it came from
-    acked       consumer, id, seq  the server confirmed its acknowledgement; it also has `via`
+    acked       consumer, id, seq  the server confirmed its acknowledgement; it also has `via`, and both have `attempt`
     dropped     consumer, id, seq  a Consume loop got the message and ignored it, so it must come again; it also has `via`
     missed      id                 a KV get returned "key not found"
     paused      consumer           the consumer is paused, although no run is under way
@@ -20,6 +20,7 @@ import math
 import time
 
 IN_FLIGHT_S = 1  # a delivery and an acknowledgement may cross
+OVERTAKEN_S = 30  # a delivery may wait for so long in a gateway that carries a large move
 BALLAST = "ballast."  # starts the id of a message that only makes its stream large
 UNSAVED_S = 2  # a server writes a consumer's state in the background, so a killed one forgets the last acknowledgements
 
@@ -189,6 +190,12 @@ def find_handed_over(books, consumer):
     return min(unsettled, default=math.inf)
 
 
+def is_overtaken(delivery, ack):
+    """The server sent this delivery first, and repeated it to another client while it was still under way."""
+    return (delivery.get("attempt", 1) < ack.get("attempt", 1) and (delivery["via"], delivery["seq"]) == (ack["via"], ack["seq"])
+            and delivery["by"] != ack["by"] and delivery["at"] < ack["at"] + OVERTAKEN_S)
+
+
 def check_redelivery(books):
     outage, name = books.outage, books.name
     for consumer in () if books.isolation else books.consumers:  # both regions have consumed, which count_harm() reports
@@ -199,6 +206,8 @@ def check_redelivery(books):
             is_tail = is_from_old_region and delivery["id"] not in books.replicated  # its sequence may be used again
             is_second_copy = delivery["id"] in books.resent and (is_tail or delivery["seq"] != ack["seq"])
             if is_second_copy or any(kill - UNSAVED_S < ack["at"] < kill + IN_FLIGHT_S for kill in books.evidence.kills):
+                continue
+            if not is_from_old_region and is_overtaken(delivery, ack):
                 continue
             if ack["via"] != name == delivery["via"] and delivery["seq"] >= handed_over:
                 continue

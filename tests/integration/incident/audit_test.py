@@ -124,6 +124,15 @@ class Doctored(unittest.TestCase):
         self.outage.copied["ORDERS"] = 1
         self.expect()
 
+    def test_redelivery_that_overtakes_a_slow_first_delivery_passes(self):
+        self.drop(stream="ORDERS", consumer="a", id="m4")
+        line = {"consumer": "a", "id": "m4", "seq": 4, "via": "ORDERS"}
+        self.add(135, "acked", "ORDERS", **line, attempt=2)
+        self.add(140, "delivered", "ORDERS", **line, attempt=1, by="east")
+        self.expect()
+        self.add(141, "delivered", "ORDERS", **line, attempt=3, by="east")
+        self.expect("redelivery ORDERS")
+
     def bridge(self, dropped=None):
         """ORDERS got m5 to m8 during the copy, which came from the promoted mirror. One of them may not have been acknowledged."""
         self.outage.bridged.add("ORDERS")

@@ -238,7 +238,8 @@ func (c *client) consume(durable string) {
 	handle := func(message jetstream.Msg) {
 		meta, err := message.Metadata()
 		check(err)
-		line := fields{"consumer": durable, "id": idOf(message.Data()), "seq": meta.Sequence.Stream, "via": meta.Stream}
+		line := fields{"consumer": durable, "id": idOf(message.Data()), "seq": meta.Sequence.Stream, "via": meta.Stream,
+			"attempt": meta.NumDelivered}
 		if c.Ballast > 0 && meta.NumDelivered == 1 && pick(1, 25) == 1 { // as if its worker had died
 			record("dropped", c.Name, line)
 			return
