@@ -168,8 +168,8 @@ static enum fs_status open_bridge(struct step_ctx *ctx, struct stream_bridge **o
 }
 
 /* Journal the names, and describe the result. */
-static enum fs_status keep_names(struct step_ctx *ctx, const struct bridge_tasks *tasks,
-                                 struct api_reply *reply, struct err *err)
+static enum fs_status record_bridged(struct step_ctx *ctx, const struct bridge_tasks *tasks,
+                                     struct api_reply *reply, struct err *err)
 {
     const struct bridge_task *failed = NULL;
     struct strbuf names;
@@ -213,7 +213,7 @@ static enum fs_status execute_bridge(struct step_ctx *ctx, struct api_reply *rep
         return ST_OK;
     }
     enum fs_status status = bridge_run_tasks(ctx, bridge, bridge_consumer, &tasks, err);
-    status = status == ST_OK ? keep_names(ctx, &tasks, reply, err) : status;
+    status = status == ST_OK ? record_bridged(ctx, &tasks, reply, err) : status;
     free(tasks.rows);
     return status;
 }

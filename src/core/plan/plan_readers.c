@@ -169,7 +169,7 @@ static void put_in_array(struct strbuf *array, const char *name)
 }
 
 /* Keep the list with this ending, and free the buffer. NULL if it has no name. */
-static const char *keep_names(struct plan *plan, struct strbuf *list, const char *ending)
+static const char *end_list(struct plan *plan, struct strbuf *list, const char *ending)
 {
     bool has_any = list->length > 0;
     strbuf_put(list, ending);
@@ -237,7 +237,7 @@ void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
             put_listed(&names, row->consumer);
         }
     }
-    stream->readers = keep_names(plan, &names, "");
+    stream->readers = end_list(plan, &names, "");
 }
 
 bool plan_knows_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -312,7 +312,7 @@ const char *plan_put_followers(struct plan_ctx *ctx, const struct plan_stream *s
     }
     json_close(out, ']');
     consumer_set_end(&set);
-    return keep_names(plan, &names, "");
+    return end_list(plan, &names, "");
 }
 
 const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -327,7 +327,7 @@ const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *st
             put_in_array(&list, row->consumer);
         }
     }
-    return keep_names(plan, &list, "]");
+    return end_list(plan, &list, "]");
 }
 
 void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -405,7 +405,7 @@ const char *plan_list_recorded_readers(struct plan *plan, const struct plan_stre
          json_list_object(&rows);) {
         put_in_array(&list, plan_read_name(plan, rows.item, "name"));
     }
-    return keep_names(plan, &list, "]");
+    return end_list(plan, &list, "]");
 }
 
 void plan_add_recorded_readers(struct plan_ctx *ctx, const struct plan_stream *stream,

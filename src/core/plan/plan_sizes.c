@@ -49,8 +49,12 @@ static bool waits_for_copy(const struct model *model, const struct plan_step *st
         return !is_recreated &&
                (target == NULL || target->region != model_find_region(model, step->expect));
     }
-    return step->kind != DO_COPY &&
-           (step->kind != DO_CLONE || plan_step_value(step, PLAN_CATCH_UP) != NULL);
+    if (step->kind != DO_CLONE || plan_step_value(step, PLAN_CATCH_UP) != NULL) {
+        return step->kind != DO_COPY;
+    }
+    /* A mirror that answers direct gets catches up before it gets its replicas. */
+    return json_is_true(json_span_text(stream->record), "config.allow_direct") &&
+           json_u64(json_span_text(step->body), "num_replicas") > 1;
 }
 
 static struct copy_size find_copy(const struct model *model, const struct plan_step *step,
@@ -67,7 +71,9 @@ static struct copy_size find_copy(const struct model *model, const struct plan_s
         return (struct copy_size){0};
     }
     /* A snapshot and a restore are one transfer, however many replicas there are. */
-    int64_t replicas = step_kind_has(step->kind, STEP_USES_DISK | STEP_SETS_SUCCESSOR) ? 1
+    bool is_single = step_kind_has(step->kind, STEP_USES_DISK | STEP_SETS_SUCCESSOR) ||
+                     (step->kind == DO_CLONE && plan_step_value(step, PLAN_CATCH_UP) == NULL);
+    int64_t replicas = is_single                                ? 1
                        : stream->naming.replicas > 0            ? stream->naming.replicas
                        : target != NULL && target->replicas > 0 ? target->replicas
                        : source != NULL && source->replicas > 0 ? source->replicas

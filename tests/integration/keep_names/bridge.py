@@ -218,7 +218,8 @@ def killed(farshore, stop_at):
         check("the run is killed", begin(machine, stop=site.killed_at("hold.ORDERS")).code == KILLED)
         site.expire_lock()
         resumed = machine.resume(machine.last_run(), retry_on=AFTER_KILLED_RUN, stop=site.killed_at("mirror.ORDERS"))
-        check("its resume opens the bridge again", resumed.code == KILLED and "consumer works on ORDERS_MIRROR" in resumed.text, resumed.text)
+        is_bridged = "consumer works on ORDERS_MIRROR" in resumed.text
+        check("its resume opens the bridge again", resumed.code == KILLED and is_bridged, resumed.text)
         machine.lose()
         site.expire_lock()
         hold = Hold(site, "mirror.ORDERS")

@@ -15,8 +15,9 @@
 static void expect(const char *version, const char *app, const char *system, enum guard_state state,
                    const char *part)
 {
-    const struct login_permissions logins[] = {
-        {"rg1", "APP", true, DENY(">")}, {"rg2", "APP", true, app}, {"rg2", NULL, false, system}};
+    const struct login_permissions logins[] = {{"rg1", "APP", true, DENY(">"), NULL},
+                                               {"rg2", "APP", true, app, NULL},
+                                               {"rg2", NULL, false, system, NULL}};
     struct plan_facts facts = {.is_dry = true};
     struct guard_report report;
     size_t count = 0;

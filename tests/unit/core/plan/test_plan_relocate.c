@@ -690,7 +690,7 @@ static void a_switchover_says_why_a_stream_gets_no_copy(void **state)
     expect_no_copy(&facts, "the limits of account APP");
 
     const struct login_permissions login = {
-        "rg2", "APP", true, "{\"deny\":[\"$JS.API.STREAM.CREATE." IN_RG1_COPY "\"]}"};
+        "rg2", "APP", true, "{\"deny\":[\"$JS.API.STREAM.CREATE." IN_RG1_COPY "\"]}", NULL};
     facts = plan_world_told;
     facts.logins.permissions = &login;
     facts.logins.permission_count = 1;
