@@ -67,6 +67,7 @@ struct executor {
     bool has_left_clients; /* a KICK was left out; written only between stages */
     struct run_kube kube;
     struct stream_bridges bridges;
+    bool had_bridges; /* some were still open when the run stopped */
 
     pthread_mutex_t announce_mutex;
     /* dead servers are announced as online for the fences; withdraw this later */

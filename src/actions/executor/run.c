@@ -162,6 +162,7 @@ void run_steps(const struct run_options *options, struct run_report *report)
         approval_journal_operators(options);
         api_together(options->api, 2, prepare, &exec);
         run_stages(&exec);
+        exec.had_bridges = exec.bridges.first != NULL;
         stream_bridges_close(&exec.bridges);
         end(&exec);
     } else if (options->logged != NULL) {

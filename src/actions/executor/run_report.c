@@ -182,6 +182,9 @@ static void put_others(const struct executor *exec, const struct summary *summar
         strbuf_printf(out, "; %zu other stream%s writes again", rollbacks[ROLLBACK_DONE],
                       rollbacks[ROLLBACK_DONE] == 1 ? " accepts" : "s accept");
     }
+    if (exec->had_bridges) {
+        strbuf_put(out, "; CONSUMERS AND GETS OF THE STREAMS BEING COPIED ARE DOWN UNTIL A RESUME");
+    }
     put_other_failures(exec, summary, out);
     put_unrecovered(exec, out);
     if (done > 0 && exec->failed_lanes > 0 && exec->postponed.count == 0) {

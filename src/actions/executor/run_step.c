@@ -503,8 +503,11 @@ static void try_with_retries(struct attempt *attempt)
 
 static bool was_interrupted(const struct attempt *attempt)
 {
-    return attempt->outcome.outcome == OUTCOME_REFUSED && attempt->ctx.step->is_read &&
-           !attempt->is_guarded && run_is_stopping(attempt->exec);
+    const struct plan_step *step = attempt->ctx.step;
+    bool was_waiting = step->is_read
+                           ? attempt->outcome.outcome == OUTCOME_REFUSED
+                           : step->kind == DO_CLONE && attempt->outcome.outcome != OUTCOME_OK;
+    return was_waiting && !attempt->is_guarded && run_is_stopping(attempt->exec);
 }
 
 /* What the outcome means for the step's lane and for the run. */

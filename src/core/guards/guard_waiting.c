@@ -37,14 +37,17 @@ static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
     strbuf_init(&text, ctx->report->alloc);
     (void)duration_print_exact(time,
                                estimate_round(wide_minus(times->complete.ns, times->writes.ns)));
-    STRBUF_PUT(&text, name, " is copied for ", times->complete.is_partial ? "at least " : "about ",
-               time, ", which delays ");
+    STRBUF_PUT(&text, name, ": for ", times->complete.is_partial ? "at least " : "about ", time,
+               ", ");
+    if (is_bucket) { /* first, because the console's form shows only one line */
+        STRBUF_PUT(
+            &text, "listings miss ", stream_is_kv(name) ? "keys" : "objects",
+            " without an error, and so do new watches and gets that are not direct, such as those "
+            "of Kvm.open in nats.js; ");
+    }
+    strbuf_put(&text, "its copy delays ");
     estimate_put_waiting(copied->planned, times, true, &text);
     strbuf_put(&text, times->bridged_count > 0 ? ", consumers that another account imports" : "");
-    if (is_bucket) {
-        STRBUF_PUT(&text, "; meanwhile, listings and new watches lack ",
-                   stream_is_kv(name) ? "keys" : "objects", " without an error");
-    }
     const char *kind = !is_bucket ? "waiting" : times->is_copy_long ? "long-copy" : "copy";
     FIND_REASON(ctx, kind, copied->planned->account, name, GUARD_GO, 0, text.text);
     guard_set_note(ctx);
@@ -72,9 +75,11 @@ static void note_bridge(struct guard_ctx *ctx, const struct copied *all, uint32_
     phase_put_count(consumers, "consumer", &text);
     (void)duration_print_exact(stuck, BRIDGE_STUCK_NS);
     FIND_REASON(
-        ctx, "bridge", NULL, NULL, GUARD_GO, 0, "the bridge serves ", text.text,
-        "; one whose ack floor does not move for ", stuck, " waits instead. ",
-        "At the hand-over, messages after the oldest unacknowledged one are delivered again");
+        ctx, "bridge", NULL, NULL, GUARD_GO, 0, "messages may repeat for ", text.text,
+        " that this process serves during the copy: those after the last known ack floor, and "
+        "after the copy "
+        "those after the oldest unacknowledged one. A consumer whose ack floor does not move for ",
+        stuck, " waits instead");
     guard_set_note(ctx);
     SET_REMEDY(ctx, "Let consumers tolerate a message that is delivered twice.");
     guard_day(ctx)->check = NULL;

@@ -97,7 +97,7 @@ static void consumers_that_wait_for_a_long_copy_miss_the_rto(void **state)
     assert_int_equal(judge("rto")->items[0].estimate_ns, 1030 * NS_PER_S);
     assert_null(strstr(judge("rto")->remedy.text, "verdict.hold"));
     expect("promotion", READY_GO);
-    expect_note("waiting", "AGENTESE is copied for about 17m, which delays consumer worker (the");
+    expect_note("waiting", "AGENTESE: for about 17m, its copy delays consumer worker (the");
 }
 
 static void bridged_consumers_meet_the_rto_at_any_size(void **state)
@@ -108,7 +108,7 @@ static void bridged_consumers_meet_the_rto_at_any_size(void **state)
     expect_text("rto", READY_GO, "another account imports would need 17m10s");
     assert_true(judge("rto")->items[0].estimate_ns < 20 * NS_PER_S);
     expect_note("waiting", "delays ordered consumers, consumers that another account imports");
-    expect_note("bridge", "serves 1 consumer; one whose ack floor does not move for 10s waits");
+    expect_note("bridge", "may repeat for 1 consumer that this process serves");
     expect_note("bridge", "after the oldest unacknowledged one are delivered again");
     stream("AGENTESE")->has_ephemerals = true;
     expect_text("rto", READY_WARN, "waiting for its copy: ordered consumers");
@@ -179,14 +179,14 @@ static void the_plan_names_the_time_of_incomplete_listings_and_check_a_long_one(
     (void)state;
     assert_null(find_note("copy"));
     add_bucket("KV_USERS", "KV_USERS_MIRROR", 30);
-    expect_note("copy", "watches; meanwhile, listings and new watches lack keys without an error");
+    expect_note("copy", "listings miss keys without an error, and so do new watches and gets");
     assert_null(strstr(judge("names")->remedy.text, "smaller"));
     stream("KV_USERS_MIRROR")->bytes = 10 * GB;
-    expect_text("names", READY_GO, "KV_USERS is copied for about 110s");
+    expect_text("names", READY_GO, "KV_USERS: for about 110s");
     expect_text("names", READY_GO, "smaller");
     add_bucket("OBJ_FILES", "OBJ_FILES_MIRROR", 40 * GB); /* shares the bandwidth */
-    expect_text("names", READY_GO, "KV_USERS is copied for about 210s");
-    expect_note("long-copy", "OBJ_FILES is copied for about 9m"); /* the longest comes first */
+    expect_text("names", READY_GO, "KV_USERS: for about 210s");
+    expect_note("long-copy", "OBJ_FILES: for about 9m"); /* the longest comes first */
     expect_note("long-copy", "lack objects");
 }
 
