@@ -40,10 +40,10 @@ static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
     STRBUF_PUT(&text, name, ": for ", times->complete.is_partial ? "at least " : "about ", time,
                ", ");
     if (is_bucket) { /* first, because the console's form shows only one line */
-        STRBUF_PUT(
-            &text, "listings miss ", stream_is_kv(name) ? "keys" : "objects",
-            " without an error, and so do new watches and gets that are not direct, such as those "
-            "of Kvm.open in nats.js; ");
+        STRBUF_PUT(&text, "listings miss ", stream_is_kv(name) ? "keys" : "objects",
+                   " without an error, and so do new watches",
+                   stream_is_kv(name) ? " and gets that are not direct (Kvm.open in nats.js); "
+                                      : "; ");
     }
     strbuf_put(&text, "its copy delays ");
     estimate_put_waiting(copied->planned, times, true, &text);
@@ -75,7 +75,7 @@ static void note_bridge(struct guard_ctx *ctx, const struct copied *all, uint32_
     phase_put_count(consumers, "consumer", &text);
     (void)duration_print_exact(stuck, BRIDGE_STUCK_NS);
     FIND_REASON(
-        ctx, "bridge", NULL, NULL, GUARD_GO, 0, "messages may repeat for ", text.text,
+        ctx, "bridge", NULL, NULL, GUARD_GO, 0, "messages may be delivered again to ", text.text,
         " that this process serves during the copy: those after the last known ack floor, and "
         "after the copy "
         "those after the oldest unacknowledged one. A consumer whose ack floor does not move for ",

@@ -108,8 +108,8 @@ static void bridged_consumers_meet_the_rto_at_any_size(void **state)
     expect_text("rto", READY_GO, "another account imports would need 17m10s");
     assert_true(judge("rto")->items[0].estimate_ns < 20 * NS_PER_S);
     expect_note("waiting", "delays ordered consumers, consumers that another account imports");
-    expect_note("bridge", "may repeat for 1 consumer that this process serves");
-    expect_note("bridge", "after the oldest unacknowledged one are delivered again");
+    expect_note("bridge", "delivered again to 1 consumer that this process serves");
+    expect_note("bridge", "after the oldest unacknowledged one");
     stream("AGENTESE")->has_ephemerals = true;
     expect_text("rto", READY_WARN, "waiting for its copy: ordered consumers");
 }
@@ -187,7 +187,7 @@ static void the_plan_names_the_time_of_incomplete_listings_and_check_a_long_one(
     add_bucket("OBJ_FILES", "OBJ_FILES_MIRROR", 40 * GB); /* shares the bandwidth */
     expect_text("names", READY_GO, "KV_USERS: for about 210s");
     expect_note("long-copy", "OBJ_FILES: for about 9m"); /* the longest comes first */
-    expect_note("long-copy", "lack objects");
+    expect_note("long-copy", "miss objects");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
