@@ -114,14 +114,15 @@ static enum fs_status create_interim(struct bridge_task *task)
                : status;
 }
 
-/* What an earlier process has left. ST_NOT_FOUND: the interim consumer must be created. */
+/* What an earlier process has left. ST_NOT_FOUND: the interim consumer must be created.
+ * ST_END: the copy serves the consumer. */
 static enum fs_status find_earlier(struct bridge_task *task)
 {
     const struct plan_step *step = task->ctx.step;
     task->ctx.query_wait_ns = DEAD_NS;
     if (bridge_query(task, step->stream) == STEP_CHECK_YES &&
         !bridge_has_paused(json_span_buf(&task->reply.body))) {
-        return err_set(&task->err, ST_REFUSED, "%.200s serves it already", step->stream);
+        return ST_END;
     }
     if (bridge_query(task, step->expect) != STEP_CHECK_YES) {
         return ST_NOT_FOUND;
@@ -173,7 +174,7 @@ static enum fs_status record_bridged(struct step_ctx *ctx, const struct bridge_t
 {
     const struct bridge_task *failed = NULL;
     struct strbuf names;
-    size_t served = 0;
+    size_t served = 0, failures = 0;
     strbuf_init(&names, alloc_heap());
     struct json_out out = json_out(&names);
     json_open(&out, NULL, '[');
@@ -182,17 +183,22 @@ static enum fs_status record_bridged(struct step_ctx *ctx, const struct bridge_t
             json_text(&out, NULL, task->name);
         }
         served += task->status == ST_OK ? 1 : 0;
-        failed = failed == NULL && task->status != ST_OK ? task : failed;
+        if (task->status != ST_OK && task->status != ST_END && failures++ == 0) {
+            failed = task;
+        }
     }
     json_close(&out, ']');
-    if (failed == NULL) {
+    if (failed == NULL && served == 0) {
+        (void)snprintf(reply->text, sizeof(reply->text), "%.200s serves its consumers itself",
+                       ctx->step->stream);
+    } else if (failed == NULL) {
         (void)snprintf(reply->text, sizeof(reply->text),
                        "%zu consumer%s on %.200s for as long as this process runs", served,
                        served == 1 ? " works" : "s work", ctx->step->expect);
     } else {
         (void)snprintf(reply->text, sizeof(reply->text),
-                       "WARN: %zu of %zu consumers are not bridged; %.100s: %.300s",
-                       tasks->count - served, tasks->count, failed->name, failed->err.text);
+                       "WARN: %zu of %zu consumers are not bridged; %.100s: %.300s", failures,
+                       tasks->count, failed->name, failed->err.text);
     }
     enum fs_status status = names.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                              : step_keep(ctx, BRIDGED, names.text, err);

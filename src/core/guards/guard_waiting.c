@@ -5,6 +5,8 @@
  *        consumers are unknown, so both are named in general.
  * See:   docs/CLIENTS.md "Listings during the copy"; tests/unit/core/readiness/test_readiness_rto.c
  */
+#include <string.h>
+
 #include "core/util/store.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/estimate.h"
@@ -54,6 +56,11 @@ static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
     if (is_bucket) {
         SET_REMEDY(ctx, "Until the run has ended, stop jobs that act on what a listing lacks, such "
                         "as garbage collectors.");
+    } else if (copied->planned->waiting != NULL &&
+               strstr(copied->planned->waiting, PLAN_BRIDGE_NEEDS_NEWER) != NULL) {
+        SET_REMEDY(
+            ctx,
+            "Upgrade to nats-server 2.14 or later, with which consumers work during the copy.");
     }
     guard_day(ctx)->check = is_bucket && times->is_copy_long ? guard_day(ctx)->check : NULL;
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
