@@ -9,6 +9,7 @@
  *
  * See: api.h; tests/unit/actions/client/test_api_list.c
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -113,8 +114,8 @@ static void request_page(void *context, size_t index)
     char body[48];
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.%s.%s", pages->verb,
                    listing->stream);
-    (void)snprintf(body, sizeof(body), "{\"offset\":%llu}",
-                   (unsigned long long)(pages->first + index * pages->size));
+    (void)snprintf(body, sizeof(body), "{\"offset\":%" PRIu64 "}",
+                   (uint64_t)pages->first + (uint64_t)index * pages->size);
     const struct api_request request = {
         .region = listing->region, .subject = subject, .body = body};
     pages->errs[index].status =

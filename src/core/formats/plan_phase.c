@@ -175,7 +175,7 @@ static const struct {
     [PHASE_CLIENTS] = {"disconnect the old side's clients", NULL},
     [PHASE_LISTEN] = {"find pull clients", NULL},
     [PHASE_WAKE_CLIENTS] = {"wake pull clients", NULL},
-    [PHASE_BRIDGE] = {"serve large streams' readers", NULL},
+    [PHASE_BRIDGE] = {"keep readers working", NULL},
     [PHASE_APPROVAL] = {"wait for", "approval"},
     [PHASE_CUSTOM_FIRST] = {"run", "custom step"},
     [PHASE_CUSTOM_SECOND] = {"run", "custom step"},

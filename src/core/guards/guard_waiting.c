@@ -81,12 +81,11 @@ static void note_bridge(struct guard_ctx *ctx, const struct copied *all, uint32_
     strbuf_init(&text, ctx->report->alloc);
     phase_put_count(consumers, "consumer", &text);
     (void)duration_print_exact(stuck, BRIDGE_STUCK_NS);
-    FIND_REASON(
-        ctx, "bridge", NULL, NULL, GUARD_GO, 0, "messages may be delivered again to ", text.text,
-        " that this process serves during the copy: those after the last known ack floor, and "
-        "after the copy "
-        "those after the oldest unacknowledged one. A consumer whose ack floor does not move for ",
-        stuck, " waits instead");
+    FIND_REASON(ctx, "bridge", NULL, NULL, GUARD_GO, 0, "messages may be delivered again to ",
+                text.text,
+                " that this process serves during the copy: those after the last known ack floor, ",
+                "and after the copy those after the oldest unacknowledged one. ",
+                "A consumer whose ack floor does not move for ", stuck, " waits instead");
     guard_set_note(ctx);
     SET_REMEDY(ctx, "Let consumers tolerate a message that is delivered twice.");
     guard_day(ctx)->check = NULL;
