@@ -100,7 +100,8 @@ static bool is_stuck(const struct model *model, const struct mirror_row *mirror)
         judge_lag(model, mirror, &lag_ns, &is_at_least) <= 0) {
         return false;
     }
-    bool is_idle = origin->last_ts_ns > 0 && model_at_ns(model) - origin->last_ts_ns > STUCK_NS;
+    bool is_idle =
+        origin->last_ts_ns > 0 && wide_minus(model_at_ns(model), origin->last_ts_ns) > STUCK_NS;
     int64_t moved_ns = history_time_of(&copy->history, copy->last_seq, &is_at_least);
     return (lag_ns > STUCK_NS || is_idle) &&
            copy->sample_mono_ns - moved_ns >= (is_at_least ? model->interval_ns : STUCK_NS);
