@@ -144,6 +144,10 @@ static enum fs_status bridge_consumer(struct bridge_task *task)
     if (status == ST_NOT_FOUND) {
         status = create_interim(task);
         task->is_bridged = status == ST_OK;
+        if (status == ST_OK && task->reply.outcome != OUTCOME_OK &&
+            bridge_query(task, task->ctx.step->expect) != STEP_CHECK_YES) {
+            status = err_set(&task->err, ST_TIMEOUT, "the servers did not confirm its creation");
+        }
     }
     stream_bridge_advance(task->bridge, task->name,
                           status == ST_OK ? BRIDGE_SERVING : BRIDGE_ENDED);

@@ -30,8 +30,10 @@ static enum fs_status allow_direct(struct step_ctx *ctx, struct err *err)
         status =
             status == ST_OK ? api_change(ctx->api, &ctx->right, &request, &reply, err) : status;
     }
-    if (status == ST_OK && reply.outcome == OUTCOME_REFUSED) {
-        status = err_set(err, ST_REFUSED, "%s", reply.text);
+    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+        status =
+            err_set(err, ST_REFUSED, "the servers did not confirm allow_direct on %.200s: %.200s",
+                    ctx->step->expect, reply.text);
     }
     api_reply_end(&reply);
     strbuf_destroy(&body);

@@ -188,6 +188,11 @@ const char *plan_bridge_obstacle(struct plan_ctx *ctx, const struct plan_stream 
     if (obstacle != NULL) {
         return obstacle;
     }
+    /* The ack floor passes a job that has run out of deliveries, so the hand-over would delete it. */
+    if ((text_equal(stream->retention, "workqueue") || text_equal(stream->retention, "interest")) &&
+        json_u64(row, "config.max_deliver") > 0) {
+        return "it has max_deliver, and its stream must keep the messages that reach it";
+    }
     /* Such a stream is handed over after the swap, but ADOPT needs its consumers before it. This
      * comes first, because an upgrade would not help. */
     if (text_equal(stream->retention, "interest") && plan_may_end_in_gap(ctx, stream)) {

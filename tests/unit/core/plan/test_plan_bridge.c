@@ -141,6 +141,15 @@ static void an_older_server_bridges_only_gets_and_work_queues(void **state)
     assert_false(mentions("unbridge.X", PLAN_CAN_RESET, "true"));
 }
 
+static void a_job_that_can_run_out_of_deliveries_is_not_bridged(void **state)
+{
+    (void)state;
+    put_pair("2.15.3", ORIGIN(",\"retention\":\"workqueue\""), LARGE);
+    put_consumer("w", "{\"durable_name\":\"w\",\"max_deliver\":5," ACKS "}");
+    fail_over();
+    assert_true(has("mirror.X") && !has("bridge.X"));
+}
+
 static void a_login_that_may_not_subscribe_gets_no_bridge(void **state)
 {
     (void)state;
@@ -166,6 +175,7 @@ int main(void)
         TEST(a_small_stream_has_no_bridge),
         TEST(a_consumer_that_could_skip_messages_waits),
         TEST(an_older_server_bridges_only_gets_and_work_queues),
+        TEST(a_job_that_can_run_out_of_deliveries_is_not_bridged),
         TEST(a_login_that_may_not_subscribe_gets_no_bridge),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
