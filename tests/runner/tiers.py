@@ -86,7 +86,8 @@ class Tier:
         self.name, self.labels, self.only, self.logs = name, set(labels), only, logs
         self.has_labs = bool(self.labels & SERVER_LABELS)
         self.servers = dict.fromkeys(("FARSHORE_NATS_SERVERS", "FARSHORE_DNS_SERVERS", "FARSHORE_KUBERNETES", "FARSHORE_MOTO",
-                                      "FARSHORE_PROMTOOL", "FARSHORE_OPERATORS", "FARSHORE_CLIENTS"), "")
+                                      "FARSHORE_PROMTOOL", "FARSHORE_OPERATORS", "FARSHORE_CLIENTS",
+                                      "FARSHORE_STATIC", "FARSHORE_STATIC_ARM64"), "")
         self.idle = [str(ROOT / "scripts/idle")] if self.has_labs else []  # labs must not wait for a compiler
         self.without_aslr = without_aslr()
 
@@ -101,7 +102,8 @@ class Tier:
     # --- before the builds ---
 
     def set_up(self):
-        found = [Job("packages", ["scripts/deps"], rank=(0,), slots=WHOLE_POOL, then=list)]
+        packages = "extended" if self.name in (EXTENDED, FULL) else "test"
+        found = [Job("packages", ["scripts/deps", packages], rank=(0,), slots=WHOLE_POOL, then=list)]
         if self.has_labs:
             found += [self.find_server(f"nats-server {kind}", "FARSHORE_NATS_SERVERS", "scripts/servers", kind)
                       for kind in ("debian", "newest")]
@@ -111,6 +113,8 @@ class Tier:
                 found.append(self.find_server("moto", "FARSHORE_MOTO", "scripts/moto"))
                 found.append(self.find_server("promtool", "FARSHORE_PROMTOOL", "scripts/promtool"))
                 found.append(self.find_server("client libraries", "FARSHORE_CLIENTS", "scripts/clients"))
+                found.append(self.find_server("static amd64", "FARSHORE_STATIC", "scripts/static", "amd64"))
+                found.append(self.find_server("static arm64", "FARSHORE_STATIC_ARM64", "scripts/static", "arm64"))
             if self.name == FULL:
                 found.append(self.find_server("operators", "FARSHORE_OPERATORS", "scripts/operators", "all"))
         return found
