@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 
 static int64_t read_clock(clockid_t clock)
 {
@@ -41,7 +42,7 @@ int64_t clock_suspended_ns(void)
     int64_t least_ns = INT64_MAX;
     for (int i = 0; i < 3; i++) {
         int64_t mono_ns = read_clock(CLOCK_MONOTONIC);
-        int64_t suspended_ns = read_clock(CLOCK_BOOTTIME) - mono_ns;
+        int64_t suspended_ns = system_boot_clock_ns() - mono_ns;
         least_ns = suspended_ns < least_ns ? suspended_ns : least_ns;
     }
     return least_ns;

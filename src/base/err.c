@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
 #define SLACK_BYTES 8 /* more than one UTF-8 sequence */
@@ -51,7 +52,7 @@ enum fs_status err_set_errno(struct err *err, enum fs_status status, int errno_v
 {
     if (err != NULL && err->status == ST_OK) {
         char number[32];
-        const char *reason = strerrordesc_np(errno_value);
+        const char *reason = system_error_text(errno_value);
         if (reason == NULL) {
             (void)snprintf(number, sizeof number, "errno %d", errno_value);
             reason = number;

@@ -12,17 +12,15 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
+#include "farshore/base/spawn.h"
+#include "farshore/base/system.h"
 
 #define POLL_MS 50 /* between checks of is_stopping, and of the exit on a kernel without pidfd */
 #define READ_BYTES 65536 /* what a pipe holds */
@@ -49,9 +47,9 @@ static void close_fd(int *fd)
 static int open_input(const char *input)
 {
     if (input == NULL) {
-        return open("/dev/null", O_RDONLY | O_CLOEXEC);
+        return system_open_null(O_RDONLY);
     }
-    int fd = memfd_create("input", MFD_CLOEXEC);
+    int fd = system_memory_file("input");
     if (fd >= 0 && !file_write_at(fd, 0, input, strlen(input))) {
         close_fd(&fd);
     }
@@ -59,7 +57,7 @@ static int open_input(const char *input)
 }
 
 /*
- * PR_SET_PDEATHSIG would reach only the program, and not its children. The watchdog has a name of its own, so that
+ * A signal on the parent's exit would reach only the program, and not its children. The watchdog has a name of its own, so that
  * it survives a `pkill farshore`. It calls only what is safe after a fork in a process with threads.
  */
 static _Noreturn void run_watchdog(int fd)
@@ -68,9 +66,9 @@ static _Noreturn void run_watchdog(int fd)
     char byte = 0;
     sigfillset(&all);
     (void)sigprocmask(SIG_SETMASK, &all, NULL);
-    (void)prctl(PR_SET_NAME, "step-watchdog");
+    system_set_name("step-watchdog");
     if (setpgid(0, 0) == 0 && dup2(fd, 0) == 0) {
-        closefrom(1);
+        system_close_from(1);
         (void)!read(0, &byte, 1);
         (void)kill(0, SIGKILL);
     }
@@ -81,7 +79,7 @@ static _Noreturn void run_watchdog(int fd)
 static int start_watchdog(struct child *child)
 {
     int life[2];
-    if (pipe2(life, O_CLOEXEC) != 0) {
+    if (!system_pipe(life)) {
         return errno;
     }
     pid_t pid = fork();
@@ -98,38 +96,18 @@ static int start_watchdog(struct child *child)
 /* fds become its standard input, output and error. Returns 0 or an errno value. */
 static int spawn(const struct subprocess *program, const int fds[3], pid_t group, pid_t *pid)
 {
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    sigset_t none;
-    sigset_t standard;
-    int cause = 0;
-    sigemptyset(&none);
-    sigemptyset(&standard);
-    sigaddset(&standard, SIGPIPE);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
-                                              POSIX_SPAWN_SETSIGDEF);
-    posix_spawnattr_setpgroup(&attributes, group);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setsigdefault(&attributes, &standard);
-    posix_spawn_file_actions_init(&actions);
-    for (int i = 0; i < 3 && cause == 0; i++) {
-        cause = posix_spawn_file_actions_adddup2(&actions, fds[i], i);
-    }
-    if (cause == 0 && !program->inherits_descriptors) {
-        cause = posix_spawn_file_actions_addclosefrom_np(&actions, 3);
-    }
-    if (cause == 0 && program->directory != NULL) {
-        cause = posix_spawn_file_actions_addchdir_np(&actions, program->directory);
-    }
-    if (cause == 0) {
-        cause = posix_spawnp(
-            pid, program->argv[0], &actions, &attributes, (char *const *)(uintptr_t)program->argv,
-            program->envp != NULL ? (char *const *)(uintptr_t)program->envp : environ);
-    }
-    posix_spawnattr_destroy(&attributes);
-    posix_spawn_file_actions_destroy(&actions);
-    return cause;
+    const struct process_spawn how = {.path = program->argv[0],
+                                      .argv = program->argv,
+                                      .stdin_fd = fds[0],
+                                      .stdout_fd = fds[1],
+                                      .stderr_fd = fds[2],
+                                      .envp = program->envp,
+                                      .directory = program->directory,
+                                      .group = &group,
+                                      .searches_path = true,
+                                      .inherits_descriptors = program->inherits_descriptors,
+                                      .outlives_parent = true};
+    return spawn_process(&how, program->name, pid, NULL) == ST_OK ? 0 : errno;
 }
 
 static enum fs_status start(struct child *child, struct err *err)
@@ -137,7 +115,7 @@ static enum fs_status start(struct child *child, struct err *err)
     int output[2] = {-1, -1};
     int errors[2] = {-1, -1};
     int input = open_input(child->program->input);
-    bool is_open = input >= 0 && pipe2(output, O_CLOEXEC) == 0 && pipe2(errors, O_CLOEXEC) == 0;
+    bool is_open = input >= 0 && system_pipe(output) && system_pipe(errors);
     bool is_job = child->program->is_job;
     int cause = !is_open ? errno : is_job ? start_watchdog(child) : 0;
     if (is_open && cause == 0) {
@@ -153,7 +131,9 @@ static enum fs_status start(struct child *child, struct err *err)
         return err_set_errno(err, cause == ENOENT ? ST_NOT_FOUND : ST_IO, cause,
                              "%s: cannot be started", child->program->name);
     }
-    child->exit_fd = (int)syscall(SYS_pidfd_open, child->pid, 0);
+    struct system_process process;
+    (void)system_process_open(&process, child->pid);
+    child->exit_fd = process.fd;
     return ST_OK;
 }
 

@@ -11,6 +11,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "farshore/base/system.h"
+
 #define UTF8_MARK "\xef\xbb\xbf"
 #define KIB ((size_t)1 << 10)
 #define MIB ((size_t)1 << 20)
@@ -96,7 +98,7 @@ enum fs_status text_file_read(const char *path, enum file_kind kind, size_t limi
         return too_large(limit_bytes, err);
     }
     if (status != ST_OK) {
-        const char *cause = status == ST_REFUSED ? "not a regular file" : strerrordesc_np(errno);
+        const char *cause = status == ST_REFUSED ? "not a regular file" : system_error_text(errno);
         return err_set(err, status, "%s", cause != NULL ? cause : "cannot read the file");
     }
     status = text_file_decode(out, err);

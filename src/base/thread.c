@@ -5,13 +5,19 @@
  */
 #include "farshore/base/thread.h"
 
+#include <stdatomic.h>
 #include <stddef.h>
+#include <stdio.h>
+#include <unistd.h>
 
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 
 #define PAUSE_NS NS_PER_MS
+
+static atomic_bool has_abandoned;
 
 void thread_block_signals(sigset_t *before)
 {
@@ -40,11 +46,24 @@ enum fs_status thread_start(pthread_t *out, void *(*entry)(void *context), void 
 /* Polled: ThreadSanitizer of gcc 12 does not know glibc's join with a monotonic limit. */
 bool thread_join_until(pthread_t thread, int64_t until_mono_ns)
 {
-    while (pthread_tryjoin_np(thread, NULL) != 0) {
+    while (!system_thread_try_join(thread)) {
         if (clock_mono_ns() >= until_mono_ns) {
             return false;
         }
         clock_sleep_ns(PAUSE_NS);
     }
     return true;
+}
+
+void thread_note_abandoned(void)
+{
+    atomic_store(&has_abandoned, true);
+}
+
+void thread_exit_if_abandoned(int code)
+{
+    if (atomic_load(&has_abandoned)) {
+        (void)fflush(NULL);
+        _exit(code);
+    }
 }

@@ -5,7 +5,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <unistd.h>
 
 #include "commands.h"
@@ -13,6 +12,7 @@
 #include "config/secret.h"
 #include "failover/run/domain_watcher.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "gate/gate.h"
 #include "gate/gate_print.h"
 #include "gate/gate_removed.h"
@@ -63,11 +63,10 @@ static void keep_erased_streams(const struct gate_store *store, const struct gat
     struct stat owner;
     /* The server's user could not change what root had created there. */
     if (geteuid() == 0 && stat(store->root, &owner) == 0) {
-        (void)setfsgid(owner.st_gid);
-        (void)setfsuid(owner.st_uid);
+        system_access_files_as(owner.st_uid, owner.st_gid);
     }
     enum fs_status status = gate_tend_links(&judging, false, false, &err);
-    (void)setfsuid(geteuid());
+    system_access_files_as(geteuid(), getegid());
     if (status != ST_OK) {
         gate_print(stderr, "WARNING: the links in %s are not exported: %s", store->aside, err.text);
     }

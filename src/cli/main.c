@@ -13,6 +13,8 @@
 #include "commands.h"
 #include "config/version.h"
 #include "farshore/base/log.h"
+#include "farshore/base/system.h"
+#include "farshore/base/thread.h"
 #include "farshore/net/nats_version.h"
 
 #ifdef FARSHORE_LAB_PROGRAM
@@ -76,7 +78,7 @@ static void keep_standard_fds(void)
     for (int fd = 0; fd <= 2; fd++) {
         if (fcntl(fd, F_GETFD) == -1 && errno == EBADF) {
             /* Read-only, so that writes still fail as on a closed descriptor. */
-            (void)open("/dev/null", O_RDONLY);
+            (void)fcntl(system_open_null(O_RDONLY), F_SETFD, 0);
         }
     }
 }
@@ -106,5 +108,6 @@ int main(int argc, char **argv)
                    ? check_output(dispatch(&line, argc, argv))
                    : usage_error("%s", err.text);
     command_line_destroy(&line);
+    thread_exit_if_abandoned(code);
     return code;
 }

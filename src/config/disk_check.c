@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "farshore/base/file.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
 /* Find the nearest existing ancestor; if that is writable, the folder can be created. */
@@ -37,9 +38,8 @@ void place_look(const char *folder, struct place *out)
     text_clean(out->path, sizeof(out->path), path, strlen(path));
     climb_to_existing(path);
     if (access(path, W_OK | X_OK) != 0) {
-        char name[64];
-        const char *text = strerror_r(errno, name, sizeof(name));
-        (void)snprintf(why, sizeof(why), "%.80s: %s", path, text);
+        const char *text = system_error_text(errno);
+        (void)snprintf(why, sizeof(why), "%.80s: %s", path, text != NULL ? text : "not writable");
         text_clean(out->why, sizeof(out->why), why, strlen(why));
     } else {
         out->free_bytes = dir_free_bytes(path);

@@ -25,6 +25,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/feeds/account_scan.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/nats_queue.h"
@@ -69,14 +70,6 @@ struct discovery_ctx {
 
 /* ---- links ---- */
 
-/* Skips the library's exit handler, which would free what a connecting thread still uses. */
-static void exit_at_once(int code, void *context)
-{
-    (void)context;
-    (void)fflush(NULL);
-    _exit(code);
-}
-
 /* Close them side by side, and set each to NULL. NULL entries are fine. */
 static void close_links(struct discovery_link **links, size_t count)
 {
@@ -91,7 +84,7 @@ static void close_links(struct discovery_link **links, size_t count)
         int64_t left_ms = (until_ns - clock_mono_ns()) / NS_PER_MS;
         nats_queue_close(links[i]->queue);
         if (nats_client_close(links[i]->client, left_ms > 0 ? (int)left_ms : 0) == ST_TIMEOUT) {
-            (void)on_exit(exit_at_once, NULL);
+            thread_note_abandoned();
         }
         free(links[i]);
         links[i] = NULL;

@@ -8,12 +8,12 @@
  */
 #include "gate_folders.h"
 
-#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/json_out.h"
@@ -86,7 +86,7 @@ void gate_folders_tend(struct gate_folders *folders)
     }
     if (folders->listed != NULL && clock_mono_ns() - folders->listed_ns > LISTING_KEPT_NS) {
         gate_listing_forget(folders);
-        (void)malloc_trim(0);
+        system_heap_trim();
     }
     pthread_mutex_unlock(&folders->listing_mutex);
 }
@@ -169,7 +169,7 @@ static void *run_job(void *context)
     if (is_last_user) {
         destroy(folders);
     }
-    (void)malloc_trim(0);
+    system_heap_trim();
     return NULL;
 }
 

@@ -10,11 +10,13 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/core/own_names.h"
 #include "farshore/core/replaced.h"
 #include "farshore/core/tail_record.h"
@@ -39,13 +41,10 @@ void gate_store_begin(struct gate_store *store)
 static bool is_aside_inside(const char *base, const char *root)
 {
     struct stat outer, inner;
-    struct statx mount;
     if (!is_folder(root, &inner) || !is_folder(base, &outer)) {
         return false;
     }
-    bool is_mounted =
-        inner.st_dev != outer.st_dev || (statx(AT_FDCWD, root, 0, 0, &mount) == 0 &&
-                                         (mount.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0);
+    bool is_mounted = inner.st_dev != outer.st_dev || system_mounts_differ(root, base);
     return is_mounted || (!dir_has(base, "set-aside") &&
                           (dir_has(root, ".set-aside") || access(base, W_OK) != 0));
 }

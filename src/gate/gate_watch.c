@@ -10,12 +10,12 @@
  * See:   gate.h; docs/RETURN.md; tests/integration/keep_names/watcher.py
  */
 #include <errno.h>
-#include <malloc.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "gate.h"
 #include "gate_aside.h"
 #include "gate_compare.h"
@@ -327,7 +327,7 @@ static void take_step(struct watcher *watcher)
     bool is_calm = !watcher->is_unchecked && began_ns - contact->relayed_ns < 3 * CALM_STEP_NS / 2;
     if (began_ns >= watcher->connect_ns) {
         gate_query_connect(watcher->query);
-        (void)malloc_trim(0);
+        system_heap_trim();
         watcher->connect_ns = clock_mono_ns() + CONNECT_NS;
     }
     if (watcher->round_ns == 0 && watcher->pid == 0) {

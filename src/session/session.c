@@ -24,6 +24,7 @@
 #include "farshore/base/log.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/net/bridge.h"
 #include "farshore/net/nats_lib.h"
 #include "feed.h"
@@ -341,14 +342,6 @@ enum fs_status session_start(struct session *session, struct err *err)
     return status;
 }
 
-/* Exit before exit handlers tear down anything that an abandoned thread may still use. */
-static void exit_immediately(int code, void *context)
-{
-    (void)context;
-    (void)fflush(NULL);
-    _exit(code);
-}
-
 /* The screen is closed by now, so recording errors go to standard error. */
 static void end_recording(struct session *session)
 {
@@ -391,7 +384,7 @@ void session_close(struct session *session)
     }
     is_closed = is_closed && are_joined;
     if (!is_closed) {
-        (void)on_exit(exit_immediately, NULL);
+        thread_note_abandoned();
     }
     if (are_joined) {
         bridge_close(session->bridge);

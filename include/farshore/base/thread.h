@@ -33,4 +33,10 @@ enum fs_status thread_start(pthread_t *out, void *(*entry)(void *context), void 
 /* Join with a clock_mono_ns() deadline. On false, the thread must still be joined. */
 bool thread_join_until(pthread_t thread, int64_t until_mono_ns);
 
+/* Note that a thread was left running. The libraries' exit handlers would free what it uses. */
+void thread_note_abandoned(void);
+
+/* For the end of main(): after thread_note_abandoned(), exit without those handlers. */
+void thread_exit_if_abandoned(int code);
+
 #endif

@@ -25,6 +25,7 @@
 #include "client.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/lab/lab.h"
@@ -274,7 +275,7 @@ static void daemon_run(const struct up *up, int starter_fd)
         dup2(log_fd, 2) < 0 || dup2(lock, LOCK_FD) < 0 || chdir("/") != 0) {
         _exit(127);
     }
-    (void)close_range(LOCK_FD + 1, ~0U, 0);
+    system_close_from(LOCK_FD + 1);
     execl("/proc/self/exe", "farshore", "lab", "supervise", up->layout.dir, (char *)NULL);
     _exit(127);
 }

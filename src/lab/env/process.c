@@ -2,25 +2,23 @@
  * process.c - start and signal the lab's processes safely.
  *
  * Why:   a leftover nats-server blocks the next lab's ports, and a reused pid must not be killed.
- * How:   a pidfd is opened before the start time is checked, so the pid cannot be reused in
+ * How:   a process is opened before the start time is checked, so the pid cannot be reused in
  *        between.
  * Rules: call process_spawn() from the main thread only.
- * See:   base/spawn.h; pidfd_open(2), proc(5).
+ * See:   base/spawn.h; base/system.h; proc(5).
  */
 #include "process.h"
 
-#include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "farshore/base/file.h"
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
 enum fs_status process_spawn(const struct process_spawn *spawn, const char *name,
@@ -69,33 +67,22 @@ bool process_is_alive(const struct process_id *id)
 
 bool process_signal(const struct process_id *id, int signal_number)
 {
-    int fd = id->pid > 0 ? pidfd_open(id->pid, 0) : -1;
+    struct system_process process;
+    bool is_sent = system_process_open(&process, id->pid) && process_is_alive(id) &&
+                   system_process_signal(&process, signal_number);
 
-    if (fd < 0) {
-        return false;
-    }
-    bool is_sent = process_is_alive(id) && pidfd_send_signal(fd, signal_number, NULL, 0) == 0;
-    close(fd);
+    file_close(process.fd);
     return is_sent;
 }
 
 bool process_wait_gone(const struct process_id *id, int timeout_ms)
 {
-    int fd = id->pid > 0 ? pidfd_open(id->pid, 0) : -1;
+    struct system_process process;
+    bool is_gone = !system_process_open(&process, id->pid) || !process_is_alive(id) ||
+                   system_process_wait(&process, timeout_ms);
 
-    if (fd < 0 || !process_is_alive(id)) {
-        if (fd >= 0) {
-            close(fd);
-        }
-        return true;
-    }
-    struct pollfd wait = {.fd = fd, .events = POLLIN};
-    int ready;
-    do {
-        ready = poll(&wait, 1, timeout_ms);
-    } while (ready < 0 && errno == EINTR);
-    close(fd);
-    return ready > 0;
+    file_close(process.fd);
+    return is_gone;
 }
 
 enum fs_status process_save(const char *dir, const struct process_id *ids, int count,

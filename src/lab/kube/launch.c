@@ -10,18 +10,18 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <poll.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "clusters.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
+#include "farshore/base/system.h"
 
 #define POLL_NS 200000000
 
@@ -89,12 +89,12 @@ static bool may_start(const struct lab_kube_site *site, enum lab_kube_start star
 /* Lead a new process group, and leave a child in it that kills the group when we have exited. */
 static enum fs_status guard_children(struct err *err)
 {
-    struct pollfd leader = {.fd = pidfd_open(getpid(), 0), .events = POLLIN};
-    pid_t pid = leader.fd >= 0 && setpgid(0, 0) == 0 ? fork() : -1;
+    struct system_process leader;
+    pid_t pid = system_process_open(&leader, getpid()) && setpgid(0, 0) == 0 ? fork() : -1;
 
     if (pid == 0) {
         (void)signal(SIGHUP, SIG_IGN); /* sent to an orphaned group that has a stopped member */
-        while (poll(&leader, 1, -1) < 0 && errno == EINTR) {
+        while (!system_process_wait(&leader, INT_MAX)) {
         }
         (void)kill(0, SIGKILL);
         _exit(1);

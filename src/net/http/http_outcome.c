@@ -15,6 +15,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
 static void set_reason(char *reason, const char *text)
@@ -33,7 +34,7 @@ static enum http_outcome of_errno(int number, char *reason)
     } else if (number == ETIMEDOUT || number == EHOSTUNREACH || number == EHOSTDOWN) {
         outcome = HTTP_TIMEOUT; /* the peer did not respond */
     }
-    const char *words = strerrordesc_np(number);
+    const char *words = system_error_text(number);
     set_reason(reason, number != 0 && words != NULL ? words : "no connection");
     if (reason[0] >= 'A' && reason[0] <= 'Z') {
         reason[0] = (char)(reason[0] - 'A' + 'a');

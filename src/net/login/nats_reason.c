@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
 #define NUMBER_PREFIX " error: "
@@ -46,7 +47,7 @@ void nats_reason_copy(char *out, size_t size, const char *text)
     const char *reason = text == NULL ? "" : skip_location(text);
     size_t kept = 0;
     int number = number_of(reason, &kept);
-    const char *words = number > 0 ? strerrordesc_np(number) : NULL;
+    const char *words = number > 0 ? system_error_text(number) : NULL;
     text_copy(out, size, reason[0] == '\0' ? "connection lost" : reason);
     if (strstr(reason, "unable to get local issuer certificate") != NULL) {
         text_copy(out, size,

@@ -2,24 +2,21 @@
  * nats_lib.c - open and close nats.c, once in a process.
  *
  * How:   signals, except faults, are blocked around nats_Open(), so that its threads never take one
- *        that belongs to the loop. A fixed mmap threshold returns large blocks to the system at
- *        once; otherwise glibc adapts to the largest reply, and retains that much.
+ *        that belongs to the loop.
  * Rules: after nats_lib_open(), fork only to exec at once.
  * See:   include/farshore/net/nats_lib.h
  */
 #include "farshore/net/nats_lib.h"
-#include "farshore/base/thread.h"
 
-#include <malloc.h>
 #include <signal.h>
 
 #include <nats/nats.h>
 #include <openssl/crypto.h>
 
-#define LARGE_BYTES (128 * 1024)
-#define TRIM_BYTES (512 * 1024) /* retains a poll's memory, to avoid page faults */
-#define ARENAS 2                /* of malloc; one for each thread would fragment */
-#define DELIVERY_THREADS 3      /* assigned round-robin to all subscriptions */
+#include "farshore/base/system.h"
+#include "farshore/base/thread.h"
+
+#define DELIVERY_THREADS 3 /* assigned round-robin to all subscriptions */
 
 /*
  * The exit handler of nats.c frees OpenSSL's list of compression methods but leaves OpenSSL's
@@ -39,9 +36,7 @@ enum fs_status nats_lib_open(struct err *err)
                        "nats.c %s is not the version that farshore was built with",
                        nats_GetVersion());
     }
-    (void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
-    (void)mallopt(M_TRIM_THRESHOLD, TRIM_BYTES);
-    (void)mallopt(M_ARENA_MAX, ARENAS);
+    system_heap_tune();
     sigset_t before;
     thread_block_signals(&before);
     natsStatus status = nats_Open(-1);

@@ -5,7 +5,6 @@
  * See:   tests/unit/providers/route53/test_aws.c; tests/fuzz/fuzz_providers_aws.c
  */
 #include <expat.h>
-#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,6 +12,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/redact.h"
+#include "farshore/base/system.h"
 #include "farshore/core/json.h"
 
 #define SECRET_MOST_BYTES 256
@@ -174,7 +174,7 @@ enum fs_status aws_parse_json(const char *text, size_t length, bool is_process,
 static void wiped_free(void *memory)
 {
     if (memory != NULL) {
-        explicit_bzero(memory, malloc_usable_size(memory));
+        explicit_bzero(memory, system_heap_block_bytes(memory));
     }
     free(memory);
 }
@@ -183,7 +183,7 @@ static void *wiped_realloc(void *memory, size_t bytes)
 {
     void *moved = malloc(bytes);
     if (moved != NULL && memory != NULL) {
-        size_t old_bytes = malloc_usable_size(memory);
+        size_t old_bytes = system_heap_block_bytes(memory);
         memcpy(moved, memory, old_bytes < bytes ? old_bytes : bytes);
         wiped_free(memory);
     }

@@ -99,7 +99,7 @@ uint64_t outfile_retain(const struct outfile *file, const char *folder, int64_t 
     struct dirent **rows = NULL;
     uint64_t removed = 0;
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int count = fd >= 0 ? scandirat(fd, ".", &rows, is_recording, alphasort) : -1;
+    int count = fd >= 0 ? scandir(folder, &rows, is_recording, alphasort) : -1;
     struct limits limits = {.oldest_ns = keep_ns < 0 ? INT64_MIN : now_ns - keep_ns,
                             .bytes = keep_bytes < 0 ? INT64_MIN / 2 : -keep_bytes};
     for (int i = 0; i < count; i++) {
