@@ -313,6 +313,11 @@ const char *system_program_to_run(char out[FILE_PATH_BYTES])
     return out;
 }
 
+bool system_program_is_static(void)
+{
+    return getauxval(AT_BASE) == 0; /* the address of the dynamic loader */
+}
+
 void system_set_name(const char *name)
 {
     (void)prctl(PR_SET_NAME, name);

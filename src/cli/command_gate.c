@@ -1,5 +1,5 @@
 /*
- * command_gate.c - `farshore gate`, which runs before a nats-server starts, `gate watch` and `gate export`.
+ * command_gate.c - `farshore gate`, which runs before a nats-server starts, and its subcommands.
  *
  * See: gate/gate.h; docs/RETURN.md
  */
@@ -11,11 +11,14 @@
 #include "config/config.h"
 #include "config/secret.h"
 #include "failover/run/domain_watcher.h"
+#include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
 #include "gate/gate.h"
 #include "gate/gate_print.h"
+#include "gate/gate_process.h"
 #include "gate/gate_removed.h"
+#include "own_process.h"
 #include "store/store_export.h"
 
 #define EXIT_NOTHING_TO_EXPORT 1
@@ -25,7 +28,8 @@
 struct gate_args {
     const char *store, *region, *name, *key_env, *key_file, *pid_file;
     int64_t wait_ns;
-    bool strict;
+    bool strict, supervise;
+    char *const *server; /* the command after `--`; NULL if none */
 };
 
 #define OWN(member) OPTION_IN(struct gate_args, member)
@@ -35,10 +39,12 @@ static const struct option_spec own_table[] = {
     {"--region", "REGION", "the server's region", OWN(region)},
     {"--name", "NAME", "the server's server_name, so that the gate does not wait for its reply",
      OWN(name)},
-    {"--pid-file", "FILE", "the server's pid_file, if `watch` does not find its process",
-     OWN(pid_file)},
+    {"--pid-file", "FILE",
+     "the server's pid_file: `watch` reads it, and a gate with a PROGRAM writes it", OWN(pid_file)},
     {"--wait", "TIME", "how long to wait for the other regions (2m)", OWN(wait_ns)},
     {"--strict", NULL, "wait for the other regions without a limit", OWN(strict)},
+    {"--supervise", NULL, "start `watch` again whenever it fails, also on a wrong configuration",
+     OWN(supervise)},
     {"--key-env", "VAR", "the variable that holds the key of an encrypted store", OWN(key_env)},
     {"--key-file", "FILE", "the file that holds that key", OWN(key_file)},
     {0},
@@ -174,21 +180,52 @@ static bool is_subcommand(const struct options *options, const char *word)
     return options->operand_count > 0 && strcmp(options->operands[0], word) == 0;
 }
 
+static const char *const subcommands[] = {"export", "watch", "copy"};
+
+/* `gate -- watch` still names the subcommand. */
+static bool take_server(struct options *options, char *const *words)
+{
+    struct gate_args *args = options->own;
+    bool is_operand = options->operand_count > 0;
+    for (size_t i = 0; i < ARRAY_COUNT(subcommands); i++) {
+        is_operand = is_operand || strcmp(words[0], subcommands[i]) == 0;
+    }
+    args->server = is_operand ? NULL : words;
+    return !is_operand;
+}
+
+static int copy_program(const struct options *options)
+{
+    struct err err = {0};
+    const char *misplaced = option_first_given(own_table, options->own, NULL);
+    if (misplaced != NULL) {
+        return usage_error("gate copy does not take %s", misplaced);
+    }
+    if (options->operand_count != 2) {
+        return usage_error("gate copy needs one folder to copy the program into");
+    }
+    return own_process_copy_program(options->operands[1], &err) == ST_OK
+               ? 0
+               : command_fail(EXIT_REFUSED, "gate copy: %s", err.text);
+}
+
 static int check_arguments(const struct options *options)
 {
-    static const char *const words[] = {"export", "watch"};
     const struct gate_args *args = options->own;
     bool is_export = is_subcommand(options, "export"), is_watcher = is_subcommand(options, "watch");
-    const char *misplaced = option_first_given(
-        own_table, args,
-        is_export    ? TEXT_PARTS("--region", "--name", "--wait", "--strict", "--pid-file")
-        : is_watcher ? TEXT_PARTS("--wait", "--strict")
-                     : TEXT_PARTS("--pid-file"));
+    const char *misplaced =
+        option_first_given(own_table, args,
+                           is_export    ? TEXT_PARTS("--region", "--name", "--wait", "--strict",
+                                                     "--pid-file", "--supervise")
+                           : is_watcher ? TEXT_PARTS("--wait", "--strict")
+                           : args->server != NULL ? TEXT_PARTS("--supervise")
+                                                  : TEXT_PARTS("--pid-file", "--supervise"));
     if (options->operand_count > 1) {
         return usage_error("gate: unexpected argument '%s'", options->operands[1]);
     }
     if (options->operand_count > 0 && !is_export && !is_watcher) {
-        return unknown_word("gate subcommand", options->operands[0], words, 2);
+        return unknown_word("gate subcommand", options->operands[0], subcommands,
+                            ARRAY_COUNT(subcommands));
     }
     if (misplaced != NULL) {
         return usage_error("gate%s does not take %s",
@@ -208,7 +245,7 @@ static int check_arguments(const struct options *options)
                : 0;
 }
 
-static int run_gate(const struct options *options)
+static int run_with_key(const struct options *options)
 {
     const struct gate_args *args = options->own;
     const struct config_secret source = {.source = args->key_env != NULL    ? SECRET_ENV
@@ -218,37 +255,56 @@ static int run_gate(const struct options *options)
                                                                        : args->key_file};
     struct err err = {0};
     char *key = NULL;
-    int code = check_arguments(options);
-    if (code == 0 && secret_fetch(&source, NULL, -1, &key, &err) != ST_OK) {
-        code = command_fail(EXIT_CONFIG, "gate: the store's key: %s", err.text);
+    if (secret_fetch(&source, NULL, -1, &key, &err) != ST_OK) {
+        return command_fail(EXIT_CONFIG, "gate: the store's key: %s", err.text);
     }
-    if (code == 0) {
-        code = is_subcommand(options, "export")
+    int code = is_subcommand(options, "export")
                    ? export_folders(args, key)
                    : pass_gate(options, key, is_subcommand(options, "watch"));
-    }
     secret_forget(key);
     return code;
 }
 
+static int run_gate(const struct options *options)
+{
+    const struct gate_args *args = options->own;
+    if (is_subcommand(options, "copy")) {
+        return copy_program(options);
+    }
+    int code = check_arguments(options);
+    if (code != 0) {
+        return code;
+    }
+    if (args->server != NULL) {
+        /* The pid file of a running server is not the gate's to replace. */
+        bool is_free = args->pid_file != NULL && gate_find_server("", args->pid_file) == 0;
+        return own_process_exec_after(run_with_key, options, is_free ? args->pid_file : NULL,
+                                      args->server);
+    }
+    return args->supervise ? own_process_supervise(run_with_key, options) : run_with_key(options);
+}
+
 const struct command cmd_gate = {
     .name = "gate",
-    .arguments = "[watch | export]",
+    .arguments = "[watch|export] | copy DIR | -- PROGRAM...",
     .summary = "make a nats-server safe to start after a failover",
     .details =
-        "Run it before each start of a nats-server, as ExecStartPre or in an init container;\n"
-        "`farshore setup gate` prints both. It asks the other regions whether a failover has\n"
-        "superseded this server's streams. If so, it renames them and the meta state into\n"
-        "DIR/set-aside. If it cannot decide, it keeps hard links to the store there. It opens\n"
-        "only the view login.\n"
+        "Run it before each start of a nats-server: as ExecStartPre, or with the server's command\n"
+        "after the options and --. The server then replaces the gate's process. `farshore setup\n"
+        "gate` prints both. The gate asks the other regions whether a failover has superseded\n"
+        "this server's streams. If so, it renames them and the meta state into DIR/set-aside. If\n"
+        "it cannot decide, it keeps hard links to the store there. It opens only the view login.\n"
         "  watch   stay beside the running server: keep such links all the time, restart the\n"
         "          server on proof of a failover, and supply `reconcile` with the messages\n"
         "  export  print the unreplicated messages in DIR/set-aside, for `reconcile --import`\n"
+        "  copy    copy this program, if it is static, into DIR, for the containers of a pod\n"
         "docs/RETURN.md has the details. Exit codes:\n"
-        "  0  the server may start, or the export is complete\n"
-        "  1  there is nothing to export\n"
-        "  2  the server must not start, or the export is incomplete\n",
+        "  0    the server may start, or the export is complete\n"
+        "  1    there is nothing to export\n"
+        "  2    the server must not start, or the export or the copy is incomplete\n"
+        "  127  PROGRAM cannot be executed\n",
     .options = {&own_options},
     .needs_config_file = true,
     .run = run_gate,
+    .take_program = take_server,
 };

@@ -228,6 +228,10 @@ enum fs_status command_line_parse(int argc, char **argv, struct command_line *ou
                 out->subcommand_at = argc - parser.count - 1;
                 return ST_OK;
             }
+        } else if (parser.has_only_operands && out->command != NULL &&
+                   out->command->take_program != NULL && options->own != NULL &&
+                   out->command->take_program(options, argv + argc - parser.count - 1)) {
+            break;
         } else if (options->operand_count < OPTIONS_OPERANDS) {
             options->operands[options->operand_count++] = parser.arg;
         } else {

@@ -52,6 +52,9 @@ struct command {
     /* Optional. Gets the unparsed line from the command's name on, if an operand follows that. */
     int (*run_subcommand)(int argc, char **argv);
 
+    /* Optional. Is offered the words after `--`, which end with NULL. False: they are operands. */
+    bool (*take_program)(struct options *options, char *const *words);
+
     /* Optional parts of --help that are computed: after the details, and at the very end. */
     void (*put_details)(struct strbuf *out);
     void (*put_epilogue)(struct strbuf *out);

@@ -4,9 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/lab/lab_program.h"
@@ -16,6 +14,7 @@
 #include "farshore/base/system.h"
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_version.h"
+#include "own_process.h"
 
 #ifdef FARSHORE_LAB_PROGRAM
 static const struct lab_program *const linked_lab =
@@ -102,8 +101,7 @@ int main(int argc, char **argv)
     struct err err = {0};
     lab_program_init(argv, linked_lab);
     keep_standard_fds();
-    umask(077);
-    signal(SIGPIPE, SIG_IGN);
+    own_process_init();
     int code = command_line_parse(argc, argv, &line, &err) == ST_OK
                    ? check_output(dispatch(&line, argc, argv))
                    : usage_error("%s", err.text);

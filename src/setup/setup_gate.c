@@ -360,81 +360,113 @@ static void put_watcher_unit(const struct setup_gate *gate, const char *region, 
 
 /* ---- Helm ---- */
 
-/* The chart evaluates a $tplYaml value, so the volume, the store and the user follow its other values. */
-#define FROM_CHART(expression) "{$tplYaml: '{{ " expression " }}'}"
-#define CHART_STORE FROM_CHART(".Values.config.jetstream.fileStore.dir | quote")
-#define CHART_VOLUME FROM_CHART(".Values.config.jetstream.fileStore.pvc.name | quote")
-#define CHART_NAME FROM_CHART("printf \"%s$(POD_NAME)\" .Values.config.serverNamePrefix | quote")
-#define CHART_USER                                                                                 \
-    FROM_CHART("dig \"securityContext\" \"runAsUser\" (dig \"spec\" \"securityContext\" "          \
-               "\"runAsUser\" 0 .Values.podTemplate.merge) .Values.container.merge | int")
-
-static const char helm_head[] =
-    "# Add these values to those of the chart nats/nats. Helm replaces lists: if yours have\n"
-    "# server_tags, initContainers or podTemplate.patch, join the entries.\n"
-    "# Set the image to one that you built from packaging/Containerfile. Put gate.yaml, from\n"
-    "# `farshore setup gate config`, and the files that it names into a folder, and run:\n"
+/*
+ * The chart evaluates each $tplYaml, and applies podTemplate.patch last, so the
+ * added containers follow whatever a team's other values make of the server's. There is no
+ * $tplYamlSpread, because within a list the chart then miscounts the later entries, also a team's.
+ *
+ * The watcher runs in the server's image, because only that gives it the server's user and group
+ * when no value names them. It finds the server by the pid file: without capabilities, it may not
+ * read /proc/PID/root of a server that has some.
+ */
+/* clang-format off */
+static const char helm_settings[] =
+    "# Add them to your values for the chart nats/nats. Helm replaces lists, so if you have a podTemplate.patch or a\n"
+    "# config.patch, append these entries to yours.\n"
+    "# Put gate.yaml, from `farshore setup gate config`, and the files that it names into a folder, and run:\n"
     "#   kubectl -n NAMESPACE create secret generic farshore-gate --from-file=FOLDER\n"
+    "farshore:\n"
+    "  # Set this to your build of packaging/Containerfile. global.image.registry and pullPolicy apply.\n"
+    "  image: \"farshore:" FARSHORE_VERSION "\"\n"
+    "  # The added containers get each of these where the server's has a request or a limit, so the QoS class stays.\n"
+    "  resources: {cpu: 200m, memory: 256Mi, ephemeral-storage: 64Mi}\n"
+    "  # For an encrypted store, add --key-env=VARIABLE, with a variable of the server's container.\n"
+    "  options:\n"
+    "    - --config=/farshore/gate/gate.yaml\n"
+    "    - --name=$(SERVER_NAME)\n"
+    "    - --pid-file=/var/run/nats/nats.pid\n";
+
+static const char helm_templates[] =
+    "\n"
+    "  # Nothing below needs a change. These templates derive the added containers from the server's.\n"
+    "  server: '{{ include \"nats.loadMergePatch\" (merge (dict \"file\" \"stateful-set/nats-container.yaml\" \"ctx\" $) .Values.container) }}'\n"
+    "  arguments: '{{ range .Values.farshore.options }}{{ quote . }}, {{ end }}\"--store={{ .Values.config.jetstream.fileStore.dir }}\"'\n"
+    "  container: |\n"
+    "    {{- $server := tpl .Values.farshore.server $ | fromYaml }}\n"
+    "    securityContext:\n"
+    "      {{- range $key, $value := omit (default dict $server.securityContext) \"privileged\" \"allowPrivilegeEscalation\" \"readOnlyRootFilesystem\" \"capabilities\" }}\n"
+    "      {{ $key }}: {{ toJson $value }}\n"
+    "      {{- end }}\n"
+    "      allowPrivilegeEscalation: false\n"
+    "      readOnlyRootFilesystem: true\n"
+    "      capabilities: {drop: [ALL]}\n"
+    "    resources:\n"
+    "      {{- range $kind, $amounts := pick (default dict $server.resources) \"requests\" \"limits\" }}\n"
+    "      {{ $kind }}:\n"
+    "        {{- range $name, $amount := $.Values.farshore.resources }}\n"
+    "        {{ if get (default dict $amounts) $name }}{{ $name }}: {{ quote $amount }}{{ end }}\n"
+    "        {{- end }}\n"
+    "      {{- end }}\n";
+
+static const char helm_watcher[] =
     "podTemplate:\n"
     "  patch:\n"
+    "    - {op: add, path: /spec/shareProcessNamespace, value: true}\n"
+    "    - {op: add, path: /spec/volumes/-, value: {name: farshore, emptyDir: {}}}\n"
+    "    - {op: add, path: /spec/volumes/-, value: {name: farshore-gate, secret: {secretName: farshore-gate, optional: true}}}\n"
+    "    - {op: add, path: /spec/containers/0/volumeMounts/-, value: {name: farshore, mountPath: /farshore/bin, readOnly: true}}\n"
+    "    - {op: add, path: /spec/containers/0/volumeMounts/-, value: {name: farshore-gate, mountPath: /farshore/gate, readOnly: true}}\n"
+    "    # After your own init containers, one more copies the program into the pod.\n"
     "    - op: add\n"
-    "      path: /spec/volumes/-\n"
-    "      value: {name: farshore-gate, secret: {secretName: farshore-gate, optional: true}}\n"
-    "    # The watcher. A container that exits would make the pod unready, so a shell restarts "
-    "it.\n"
-    "    - op: add\n"
-    "      path: /spec/containers/-\n"
+    "      path: /spec/initContainers\n"
     "      value:\n"
-    "        name: farshore\n"
-    "        image: &image \"farshore:" FARSHORE_VERSION "\"\n"
-    "        securityContext: &security\n"
-    "          runAsUser: " CHART_USER "\n"
-    "          allowPrivilegeEscalation: false\n"
-    "          readOnlyRootFilesystem: true\n"
-    "        env: &env\n"
-    "          - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}\n"
-    "        volumeMounts: &mounts\n"
-    "          - name: " CHART_VOLUME "\n"
-    "            mountPath: " CHART_STORE "\n"
-    "          - {name: farshore-gate, mountPath: " FOLDER ", readOnly: true}\n"
-    "        command:\n"
-    "          - sh\n"
-    "          - -c\n"
-    "          - trap 'kill $!; exit 0' TERM; while :; do farshore gate watch \"$@\" & wait; "
-    "sleep 5 & wait; done\n"
-    "          - watcher\n"
-    "        args: &args\n"
-    "          - --config=" CONFIG_FILE "\n"
-    "          - --store\n"
-    "          - " CHART_STORE "\n"
-    "          - --name\n"
-    "          - " CHART_NAME "\n";
+    "        $tplYaml: |\n"
+    "          {{- range dig \"spec\" \"initContainers\" list .Values.podTemplate.merge }}\n"
+    "          - {{ (include \"tplYaml\" (dict \"doc\" . \"ctx\" $) | fromJson).doc | toJson }}\n"
+    "          {{- end }}\n"
+    "          - name: farshore-copy\n"
+    "            image: {{ list .Values.global.image.registry .Values.farshore.image | compact | join \"/\" | quote }}\n"
+    "            {{ with .Values.global.image.pullPolicy }}imagePullPolicy: {{ . }}{{ end }}\n"
+    "            args: [gate, copy, /farshore/bin]\n"
+    "            volumeMounts: [{name: farshore, mountPath: /farshore/bin}]\n"
+    "            {{- tpl .Values.farshore.container $ | nindent 2 }}\n"
+    "    # The watcher runs that program with the server's image, user, variables and volumes.\n"
+    "    - op: add\n"
+    "      path: /watcher\n"
+    "      value:\n"
+    "        $tplYaml: |\n"
+    "          name: farshore\n"
+    "          command: [farshore, gate, watch, --supervise, {{ tpl .Values.farshore.arguments $ }}]\n"
+    "          {{- range $key, $value := pick (tpl .Values.farshore.server $ | fromYaml) \"imagePullPolicy\" \"envFrom\" }}\n"
+    "          {{ $key }}: {{ toJson $value }}\n"
+    "          {{- end }}\n"
+    "          {{ tpl .Values.farshore.container $ }}\n"
+    "    - {op: copy, from: /spec/containers/0/image, path: /watcher/image}\n"
+    "    - {op: copy, from: /spec/containers/0/volumeMounts, path: /watcher/volumeMounts}\n"
+    "    - {op: copy, from: /spec/containers/0/env, path: /watcher/env}\n"
+    "    - {op: add, path: /watcher/env/-, value: {name: PATH, value: /farshore/bin}}\n"
+    "    - {op: move, from: /watcher, path: /spec/containers/-}\n";
 
 static const char helm_gate[] =
-    "          # For an encrypted store, add --key-env VARIABLE here, and that variable to env.\n"
-    "  merge:\n"
-    "    spec:\n"
-    "      # The watcher kills its server after a failover. The kubelet then restarts only the\n"
-    "      # server's container, so the watcher sets the store aside itself.\n"
-    "      shareProcessNamespace: true\n"
-    "      # The server's probes begin after this container has ended, so they allow for any "
-    "wait.\n"
-    "      initContainers:\n"
-    "        - name: farshore-gate\n"
-    "          image: *image\n"
-    "          securityContext: *security\n"
-    "          env: *env\n"
-    "          volumeMounts: *mounts\n"
-    "          command: [farshore, gate, --wait=" WAIT "]\n"
-    "          args: *args\n"
+    "    # The gate runs at each start of the server's container, and is then replaced by your command or nats-server.\n"
+    "    - op: add\n"
+    "      path: /spec/containers/0/command\n"
+    "      value:\n"
+    "        $tplYaml: |\n"
+    "          {{- $server := tpl .Values.farshore.server $ | fromYaml }}\n"
+    "          {{- $program := $server.command | default (ternary (list \"nats-server\") list (hasPrefix \"-\" (first $server.args))) }}\n"
+    "          [/farshore/bin/farshore, gate, --wait=" WAIT ", {{ tpl .Values.farshore.arguments $ }}, \"--\"{{ range $program }}, {{ toJson . }}{{ end }}]\n"
     "config:\n"
-    "  merge:\n"
-    "    server_tags: [\"" GATE_SERVER_TAG "\"]\n";
+    "  patch:\n"
+    "    - op: add\n"
+    "      path: /server_tags\n"
+    "      value: {$tplYaml: '{{ append (toStrings (include \"tplYaml\" (dict \"doc\" .Values.config.merge \"ctx\" $) | fromJson).doc.server_tags) \"" GATE_SERVER_TAG "\" | uniq | toJson }}'}\n";
+/* clang-format on */
 
 static void put_helm(const struct config *config, const char *region, struct strbuf *out)
 {
-    STRBUF_PUT(out, "# Helm values for the servers of ", region, ".\n", helm_head,
-               "          - \"--region=", region, "\"\n",
+    STRBUF_PUT(out, "# Helm values for the servers of ", region, ".\n", helm_settings,
+               "    - \"--region=", region, "\"\n", helm_templates, helm_watcher,
                is_fenced_on_return(config) ? "" : helm_gate);
 }
 

@@ -109,6 +109,9 @@ bool system_program_path(char out[FILE_PATH_BYTES]);
 /* A path that executes this program. With /proc it does so even after an upgrade. Returns out. */
 const char *system_program_to_run(char out[FILE_PATH_BYTES]);
 
+/* Whether this program runs without shared libraries. */
+bool system_program_is_static(void);
+
 /* Set the name that ps shows: at most 15 bytes. Safe after fork(). */
 void system_set_name(const char *name);
 

@@ -6,7 +6,6 @@ usage: gate_tags.py FARSHORE
 """
 import json
 import os
-import pathlib
 import re
 import shlex
 import shutil
@@ -70,30 +69,6 @@ def check_units(site):
     check("systemd accepts every line of the units", done.returncode == 0 and not re.search(r"(service|conf):\d+:", done.stderr), done)
 
 
-def check_sidecar(site):
-    """Its command runs a farshore that fails at once."""
-    try:
-        import yaml
-    except ImportError:
-        print("SKIPPED: no PyYAML")
-        return
-    pod = yaml.safe_load(site.farshore("setup", "gate", "helm", "--region", "east").stdout)["podTemplate"]
-    sidecar, spec = pod["patch"][1]["value"], pod["merge"]["spec"]
-    check("gate and watcher have the same arguments, and see the server",
-          spec["shareProcessNamespace"] and spec["initContainers"][0]["args"] == sidecar["args"], pod)
-    folder = pathlib.Path(site.dir, "sidecar")
-    folder.mkdir()
-    (folder / "calls").touch()
-    (folder / "farshore").write_text(f'#!/bin/sh\necho "$*" >> {folder}/calls\nexit 78\n', encoding="utf-8")
-    (folder / "farshore").chmod(0o700)
-    with subprocess.Popen([*sidecar["command"], "--region=east"], env={"PATH": f"{folder}:/usr/bin:/bin"}) as shell:
-        try:
-            retry("two starts", lambda: (folder / "calls").read_text(encoding="utf-8").count("gate watch --region=east") > 1)
-        finally:
-            shell.terminate()
-    check("the sidecar outlives a watcher that fails, and ends on SIGTERM", shell.returncode == 0, shell)
-
-
 def check_watchers(site):
     def judged(name):
         checks = {row["id"]: row for row in site.json("check")["checks"]}
@@ -137,7 +112,6 @@ def main():
     with Tagged(sys.argv[1], origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False) as site:
         check_setup(site)
         check_units(site)
-        check_sidecar(site)
         site.publish("orders.new", ["one"], "east")
         site.wait_until_mirrored()
         checks = {row["id"]: row for row in site.json("check")["checks"]}

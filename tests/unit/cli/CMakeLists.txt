@@ -1,1 +1,2 @@
 fs_test(command_line)
+fs_test(own_process)

@@ -50,6 +50,19 @@ static void words_after_the_command_are_kept_in_order(void **state)
     assert_string_equal(line.options.operands[1], "--odd.yaml");
 }
 
+static void the_servers_command_is_left_alone(void **state)
+{
+    (void)state;
+    assert_int_equal(PARSE("gate", "--", "nats-server", "-c", "a", "b", "c", "--help"), ST_OK);
+    assert_int_equal(line.options.operand_count, 0);
+    assert_null(line.options.config);
+    assert_false(line.options.help);
+    assert_int_equal(PARSE("gate", "--", "watch"), ST_OK);
+    assert_string_equal(line.options.operands[0], "watch");
+    assert_int_equal(PARSE("gate", "copy", "--", "-dir"), ST_OK);
+    assert_string_equal(line.options.operands[1], "-dir");
+}
+
 static void the_labs_words_are_left_alone(void **state)
 {
     (void)state;
@@ -210,6 +223,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(options_stand_before_and_after_the_word),
         cmocka_unit_test(words_after_the_command_are_kept_in_order),
+        cmocka_unit_test(the_servers_command_is_left_alone),
         cmocka_unit_test(the_labs_words_are_left_alone),
         cmocka_unit_test(mistakes_are_named),
         cmocka_unit_test(the_command_decides_what_an_option_means),
