@@ -8,6 +8,7 @@
 #include "region_loss.h"
 
 #include "farshore/base/clock.h"
+#include "farshore/lab/lab_programs.h"
 
 #define TAIL_NS (200 * NS_PER_MS)
 #define HEALTHY_NS (180 * NS_PER_S)
@@ -98,7 +99,8 @@ static enum fs_status prepare(struct drill *drill, struct err *err)
 {
     return drill->report->names == DRILL_NAMES_KEPT
                ? ST_OK
-               : err_set(err, ST_UNSUPPORTED, "this drill needs nats-server 2.10 or later");
+               : err_set(err, ST_UNSUPPORTED,
+                         "this drill needs nats-server 2.10 or later. " LAB_SERVER_ADVICE);
 }
 
 static const struct drill_step phases[] = {

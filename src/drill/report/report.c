@@ -13,6 +13,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/lab/lab_programs.h"
 
 const struct drill_client_kind drill_client_kinds[DRILL_CLIENT_KINDS] = {
     {"publisher", "publishers"}, {"consumer", "consumers"},        {"work_queue", "work queue"},
@@ -29,8 +30,8 @@ const char *drill_names_text(enum drill_names names)
                "measured.";
     case DRILL_NAMES_OLD_SERVER:
         return "Streams do not keep their names, because that needs nats-server 2.10 or later. "
-               "Only "
-               "publishers are measured.";
+               "Only publishers are measured, and no consumer, work queue, KV bucket or object "
+               "store. " LAB_SERVER_ADVICE ".";
     case DRILL_NAMES_KEPT:
         return "Streams keep their names, and the applications bind to them by name.";
     }

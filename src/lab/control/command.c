@@ -106,8 +106,8 @@ static const struct option_spec up_options[] = {
      "from 14200 on)",
      ARG(lab.base_port), .range = &port_range},
     {"--nats-server", "PATH",
-     "the server to run (default: $FARSHORE_NATS_SERVER, else the "
-     "newest\n~/.cache/farshore/servers/nats-server-VERSION, else the one in $PATH)",
+     "the server to run (default: $FARSHORE_NATS_SERVER, else the newest\n"
+     "in $PATH and ~/.cache/farshore/servers)",
      ARG(lab.nats_server)},
     {"--topology", "T",
      "3+3+1 (default): regions rg1, rg2 and the arbiter rg3; 3+3: no arbiter;\n"

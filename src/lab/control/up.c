@@ -29,6 +29,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/lab/lab.h"
+#include "farshore/lab/lab_programs.h"
 #include "lab/auth/certificates.h"
 #include "lab/auth/client_config.h"
 #include "lab/auth/credentials.h"
@@ -165,7 +166,7 @@ static void log_progress(const struct up *up, const char *text)
 static enum fs_status choose_programs(const struct lab_options *options, struct up *up,
                                       struct err *err)
 {
-    char text[256];
+    char text[ERR_TEXT_BYTES];
     enum fs_status status =
         server_find(options->nats_server, up->layout.nats_server, sizeof(up->layout.nats_server),
                     up->version, sizeof(up->version), err);
@@ -173,15 +174,15 @@ static enum fs_status choose_programs(const struct lab_options *options, struct 
     if (status == ST_OK && up->layout.keeps_names &&
         server_compare_versions(up->version, "2.10.0") < 0) {
         if (layout_has_domains(&up->layout)) {
-            return err_set(
-                err, ST_UNSUPPORTED,
-                "--topology %s needs nats-server 2.10 or later, and its failover 2.12; this is %s",
-                options->topology, up->version);
+            return err_set(err, ST_UNSUPPORTED,
+                           "--topology %s needs nats-server 2.10 or later, and its failover 2.12; "
+                           "this is %s. " LAB_SERVER_ADVICE,
+                           options->topology, up->version);
         }
         up->layout.keeps_names = up->layout.has_single_replica = false;
         (void)snprintf(text, sizeof(text),
                        "nats-server %s cannot keep stream names (2.10 or later can): starting "
-                       "without --keep-names",
+                       "without --keep-names. " LAB_SERVER_ADVICE,
                        up->version);
         log_progress(up, text);
     }

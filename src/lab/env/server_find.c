@@ -1,7 +1,8 @@
 /*
  * server_find.c - find the nats-server that a lab runs, its version, and the DNS servers.
  *
- * How:   an explicit path wins, then the cache that scripts/servers fills, then $PATH.
+ * How:   an explicit path wins. Otherwise every server in $PATH and in the cache of scripts/servers
+ *        is run for its version, and the newest wins.
  */
 #include "server_find.h"
 
@@ -15,6 +16,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/lab/lab_programs.h"
 #include "layout.h"
 
 int server_compare_versions(const char *a, const char *b)
@@ -45,50 +47,6 @@ bool server_cache_path(char *out, size_t out_bytes, const char *name)
     return (is_own || home != NULL) &&
            (size_t)snprintf(out, out_bytes, "%s%s/farshore/%s", is_own ? cache : home,
                             is_own ? "" : "/.cache", name) < out_bytes;
-}
-
-static bool find_in_cache(char *out, size_t out_bytes)
-{
-    static const char prefix[] = "nats-server-";
-    char dir_path[LAB_PATH_BYTES];
-    char best[128] = "";
-    struct dirent *entry;
-
-    if (!server_cache_path(dir_path, sizeof(dir_path), "servers")) {
-        return false;
-    }
-    DIR *dir = opendir(dir_path);
-    if (dir == NULL) {
-        return false;
-    }
-    while ((entry = readdir(dir)) != NULL) {
-        const char *version = entry->d_name + strlen(prefix);
-        if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0 && *version >= '0' &&
-            *version <= '9' && strlen(version) < sizeof(best) &&
-            faccessat(dirfd(dir), entry->d_name, X_OK, 0) == 0 &&
-            (best[0] == '\0' || server_compare_versions(best, version) < 0)) {
-            text_copy(best, sizeof(best), version);
-        }
-    }
-    closedir(dir);
-    return best[0] != '\0' &&
-           (size_t)snprintf(out, out_bytes, "%s/%s%s", dir_path, prefix, best) < out_bytes;
-}
-
-static bool find_in_path(char *out, size_t out_bytes)
-{
-    const char *path = getenv("PATH");
-    char all[8192];
-    char *rest = all;
-
-    (void)snprintf(all, sizeof(all), "%s:/usr/local/bin:/usr/sbin", path != NULL ? path : "");
-    for (char *dir = strsep(&rest, ":"); dir != NULL; dir = strsep(&rest, ":")) {
-        if (dir[0] == '/' && (size_t)snprintf(out, out_bytes, "%s/nats-server", dir) < out_bytes &&
-            access(out, X_OK) == 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* "nats-server: v2.9.10" */
@@ -127,24 +85,75 @@ static enum fs_status read_version(const char *path, char *out, size_t out_bytes
     return ST_OK;
 }
 
+struct newest_server {
+    char path[PATH_MAX]; /* "": none yet */
+    char version[64];
+};
+
+/* A file that is missing, or does not run here, is passed over. */
+static void consider(struct newest_server *newest, const char *folder, const char *name)
+{
+    struct newest_server found;
+    if ((size_t)snprintf(found.path, sizeof(found.path), "%s/%s", folder, name) <
+            sizeof(found.path) &&
+        access(found.path, X_OK) == 0 &&
+        read_version(found.path, found.version, sizeof(found.version), NULL) == ST_OK &&
+        (newest->path[0] == '\0' || server_compare_versions(newest->version, found.version) < 0)) {
+        *newest = found;
+    }
+}
+
+static void search_path(struct newest_server *newest)
+{
+    const char *path = getenv("PATH");
+    char all[8192];
+    char *rest = all;
+
+    (void)snprintf(all, sizeof(all), "%s:/usr/local/bin:/usr/sbin", path != NULL ? path : "");
+    for (char *folder = strsep(&rest, ":"); folder != NULL; folder = strsep(&rest, ":")) {
+        if (folder[0] == '/') {
+            consider(newest, folder, "nats-server");
+        }
+    }
+}
+
+static void search_cache(struct newest_server *newest)
+{
+    static const char prefix[] = "nats-server-";
+    char folder[LAB_PATH_BYTES];
+    DIR *dir = server_cache_path(folder, sizeof(folder), "servers") ? opendir(folder) : NULL;
+
+    if (dir == NULL) {
+        return;
+    }
+    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+        if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0) {
+            consider(newest, folder, entry->d_name);
+        }
+    }
+    closedir(dir);
+}
+
 enum fs_status server_find(const char *wanted, char *path_out, size_t path_bytes, char *version_out,
                            size_t version_bytes, struct err *err)
 {
-    char found[PATH_MAX];
+    struct newest_server newest = {.path = ""};
     char real[PATH_MAX];
 
     if (wanted == NULL) {
         wanted = getenv("FARSHORE_NATS_SERVER");
     }
-    if (wanted != NULL && wanted[0] != '\0') {
-        text_copy(found, sizeof(found), wanted);
-    } else if (!find_in_cache(found, sizeof(found)) && !find_in_path(found, sizeof(found))) {
-        return err_set(err, ST_NOT_FOUND,
-                       "no nats-server was found: install one (apt-get install nats-server), or "
-                       "set FARSHORE_NATS_SERVER to its path");
+    if (wanted == NULL || wanted[0] == '\0') {
+        search_path(&newest);
+        search_cache(&newest);
+        wanted = newest.path;
     }
-    if (realpath(found, real) == NULL || access(real, X_OK) != 0) {
-        return err_set(err, ST_NOT_FOUND, "%s: no such program", found);
+    if (wanted[0] == '\0') {
+        return err_set(err, ST_NOT_FOUND,
+                       "the lab needs a nats-server, and none was found. " LAB_SERVER_ADVICE);
+    }
+    if (realpath(wanted, real) == NULL || access(real, X_OK) != 0) {
+        return err_set(err, ST_NOT_FOUND, "%s: no such program", wanted);
     }
     if (strlen(real) >= path_bytes) {
         return err_set(err, ST_INVALID, "%.64s…: path is too long", real);

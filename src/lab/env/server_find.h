@@ -10,9 +10,9 @@
 #include "farshore/base/err.h"
 
 /*
- * wanted        a path, or NULL: $FARSHORE_NATS_SERVER, else the newest of the cache
- *               (${XDG_CACHE_HOME:-~/.cache}/farshore/servers/nats-server-VERSION), else
- *               nats-server in the path, /usr/local/bin, /usr/sbin.
+ * wanted        a path, or NULL: $FARSHORE_NATS_SERVER, else the newest of those in $PATH,
+ *               /usr/local/bin, /usr/sbin and the cache
+ *               (${XDG_CACHE_HOME:-~/.cache}/farshore/servers/nats-server-VERSION).
  * path_out      absolute.
  * version_out   as `nats-server --version` says it, "2.9.10".
  *

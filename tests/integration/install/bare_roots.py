@@ -30,7 +30,7 @@ def check_advice_without_a_server(root: Root) -> None:
     for command, code in (("lab up", 1), ("drill region-loss", 3)):
         done = root.as_user(f"farshore {command}")
         assert done.returncode == code, f"{command} exited with {done.returncode}"
-        assert "apt-get install nats-server" in done.stdout and "FARSHORE_NATS_SERVER" in done.stdout
+        assert "nats-io/nats-server/releases" in done.stdout and "FARSHORE_NATS_SERVER" in done.stdout
         done = root.as_user(f"FARSHORE_NATS_SERVER=/missing/server farshore {command}")
         assert "/missing/server: no such program" in done.stdout
 

@@ -195,6 +195,51 @@ static void versions_compare_by_number(void **state)
     assert_true(server_compare_versions("2.12.0-RC.1", "2.12.0") < 0);
 }
 
+/* A script in the test's folder that reports a version; one that fails if version is NULL. */
+static void add_server(const char *folder, const char *name, const char *version)
+{
+    char path[256];
+    (void)snprintf(path, sizeof(path), "%s/%s", dir, folder);
+    (void)mkdir(path, 0700);
+    (void)snprintf(path, sizeof(path), "%s/%s/%s", dir, folder, name);
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0700);
+    assert_true(dprintf(fd, "#!/bin/sh\necho nats-server: v%s\nexit %d\n",
+                        version != NULL ? version : "99.0.0", version == NULL) > 0);
+    assert_int_equal(close(fd), 0);
+}
+
+static void expect_server(const char *version)
+{
+    char path[LAB_PATH_BYTES], found[32];
+    assert_int_equal(server_find(NULL, path, sizeof(path), found, sizeof(found), NULL), ST_OK);
+    assert_string_equal(found, version);
+}
+
+/* The versions are above those of any server that is installed. */
+static void the_newest_server_that_runs_is_chosen_unless_one_is_named(void **state)
+{
+    char text[256];
+    (void)state;
+    (void)snprintf(text, sizeof(text), "%s/first:%s/second", dir, dir);
+    assert_int_equal(setenv("PATH", text, 1), 0);
+    assert_int_equal(setenv("XDG_CACHE_HOME", dir, 1), 0);
+    assert_int_equal(unsetenv("FARSHORE_NATS_SERVER"), 0);
+    add_server("first", "nats-server", "9.9.10");
+    add_server("second", "nats-server", "9.10.2");
+    expect_server("9.10.2");
+
+    add_server("farshore", "other", NULL);
+    add_server("farshore/servers", "nats-server-9.9.11", "9.9.11");
+    add_server("farshore/servers", "nats-server-99.0.0", NULL);
+    expect_server("9.10.2");
+    add_server("farshore/servers", "nats-server-9.12.0", "9.12.0");
+    expect_server("9.12.0");
+
+    (void)snprintf(text, sizeof(text), "%s/first/nats-server", dir);
+    assert_int_equal(setenv("FARSHORE_NATS_SERVER", text, 1), 0);
+    expect_server("9.9.10");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +252,8 @@ int main(void)
                                         drop_dir),
         cmocka_unit_test_setup_teardown(a_process_is_known_by_its_start_time, make_dir, drop_dir),
         cmocka_unit_test(versions_compare_by_number),
+        cmocka_unit_test_setup_teardown(the_newest_server_that_runs_is_chosen_unless_one_is_named,
+                                        make_dir, drop_dir),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
