@@ -5,6 +5,8 @@
 # In the default tier, tests of 90 seconds or more get only half of the labs at a time.
 #   RUNS words…        the script's arguments; the name of a target stands for its file
 #   PARTS              the script calls parts.select(), and scripts/test runs each part by itself
+#   QUICK builds…      release or release:PATTERN: it is part of the main journey, and runs in every tier.
+#                      With --quick it gets Debian 13's nats-server, and no other server.
 #   DEFAULT builds…    where it runs in the default tier: release, asan or tsan. BUILD:PATTERN runs only
 #                      the parts that match. That tier has 15 minutes: add only what no other test covers.
 #                      CPU time is the limit: a lab with a workload takes up to a whole core.
@@ -15,7 +17,7 @@
 add_custom_target(lab_programs) # all that these tests need
 
 function(fs_lab_test name script seconds)
-    cmake_parse_arguments(T "PARTS;FULL_ONLY" "TIMEOUT" "RUNS;DEFAULT;EXTENDED;HEAVY" ${ARGN})
+    cmake_parse_arguments(T "PARTS;FULL_ONLY" "TIMEOUT" "RUNS;QUICK;DEFAULT;EXTENDED;HEAVY" ${ARGN})
     get_filename_component(kind ${CMAKE_CURRENT_SOURCE_DIR} NAME)
     set(command ${CMAKE_SOURCE_DIR}/tests/integration/run ${CMAKE_CURRENT_SOURCE_DIR}/${script})
     foreach(word IN LISTS T_RUNS)
@@ -28,10 +30,11 @@ function(fs_lab_test name script seconds)
     if(NOT T_FULL_ONLY)
         list(APPEND T_EXTENDED release)
     endif()
+    list(TRANSFORM T_QUICK PREPEND quick=)
     list(TRANSFORM T_DEFAULT PREPEND default=)
     list(TRANSFORM T_EXTENDED PREPEND extended=)
     list(TRANSFORM T_HEAVY PREPEND heavy=)
-    set(labels ${kind} ${T_DEFAULT} ${T_EXTENDED} ${T_HEAVY})
+    set(labels ${kind} ${T_QUICK} ${T_DEFAULT} ${T_EXTENDED} ${T_HEAVY})
     if(T_PARTS)
         list(APPEND labels parts)
     endif()
@@ -198,7 +201,7 @@ fs_lab_test(busy_origin setup/busy_origin.py 20 RUNS farshore)
 fs_lab_test(check setup/check.py 140 RUNS farshore PARTS EXTENDED asan)
 fs_lab_test(check_accounts setup/check_accounts.py 50 RUNS farshore DEFAULT release)
 fs_lab_test(discover setup/discover.py 60 RUNS farshore DEFAULT release)
-fs_lab_test(setup_create setup/setup_command.py 60 RUNS farshore create DEFAULT release)
+fs_lab_test(setup_create setup/setup_command.py 60 RUNS farshore create QUICK release)
 fs_lab_test(setup_users setup/setup_command.py 70 RUNS farshore users)
 fs_lab_test(setup_users_names setup/setup_command.py 85 RUNS farshore names)
 fs_lab_test(setup_tiers setup/tiers.py 60 RUNS farshore)

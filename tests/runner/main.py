@@ -1,7 +1,9 @@
 """Build everything and run the tests of one tier.
 
+  --quick     the release build, its unit and golden tests, and the main journey with real servers: set-up, the loss of a
+              region, the failover, the return and the failback. Under 10 minutes on 2 cores, from an empty cache.
   default     all unit, golden and lint tests, in the release build and under ASan; the fuzz seeds; the linters;
-              and a selection of the tests with real servers. CI runs this tier: at most 20 minutes on 2 cores.
+              and a selection of the tests with real servers. CI runs this tier: at most 30 minutes on 2 cores.
   --extended  also: every test with servers once, the unit tests under TSan, the clang build, cppcheck, clang-tidy's
               analyzer, and 4 s of fuzzing for each target.
   --full      also: every row of every matrix with every server, with its time limits enforced; every test with servers
@@ -23,7 +25,7 @@ import time
 from jobs import CPU, FAIL, LAB, Result
 from results import Results
 from scheduler import Scheduler
-from tiers import CORES, DEFAULT, EXTENDED, FULL, LABELS, ROOT, Tier
+from tiers import CORES, DEFAULT, EXTENDED, FULL, LABELS, QUICK, ROOT, Tier, labels_of
 
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
@@ -31,7 +33,7 @@ INTERRUPTS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 def parse_options():
     parser = argparse.ArgumentParser("scripts/test", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     tier = parser.add_mutually_exclusive_group()
-    for name in (EXTENDED, FULL):
+    for name in (QUICK, EXTENDED, FULL):
         tier.add_argument(f"--{name}", dest="tier", action="store_const", const=name, default=DEFAULT, help="see above")
     parser.add_argument("--resume", action="store_true", help="skip what passed in the last run of this tier")
     parser.add_argument("--jobs", type=int, metavar="N", help="labs at a time (default: 2 a core; with --full, cores + 1)")
@@ -44,6 +46,8 @@ def parse_options():
         options.jobs = CORES + 1 if options.tier == FULL else 2 * CORES
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
+    if absent := sorted(set(options.label or ()) - set(labels_of(options.tier))):
+        parser.error(f"the {options.tier} tier has no tests with the label {absent[0]}; remove --{options.tier}")
     return options
 
 

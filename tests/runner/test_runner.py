@@ -3,6 +3,7 @@ import contextlib
 import io
 import os
 import pathlib
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -12,7 +13,7 @@ import jobs
 from jobs import CPU, LAB, Job
 from results import Results
 from scheduler import Scheduler
-from tiers import DEFAULT, EXTENDED, FULL, LABELS, ROOT, Tier, part_patterns, runs_without_servers
+from tiers import DEFAULT, EXTENDED, FULL, LABELS, QUICK, ROOT, TIERS, Tier, part_patterns, runs_without_servers
 
 FAILS_ONCE = "test -e tried || { touch tried; exit 1; }"
 LEAVES_A_PROCESS = "setsid -f sh -c 'touch left; sleep 600; exit'; until test -e left; do sleep 0.05; done"
@@ -189,9 +190,9 @@ class Pools(Case):
 
 class Tiers(Case):
     def test_each_tier_includes_the_one_before(self):
-        labels = ["integration", "default=asan:idle-*", "extended=release"]
-        found = [[part_patterns(tier, preset, labels) for preset in ("release", "asan", "tsan")] for tier in (DEFAULT, EXTENDED, FULL)]
-        self.assertEqual(found, [[[], ["idle-*"], []], [["*"], ["idle-*"], []], [["*"]] * 3])
+        labels = ["integration", "quick=release:main", "default=asan:idle-*", "extended=release"]
+        found = [[part_patterns(tier, preset, labels) for preset in ("release", "asan", "tsan")] for tier in TIERS]
+        self.assertEqual(found, [[["main"], [], []], [["main"], ["idle-*"], []], [["main", "*"], ["idle-*"], []], [["*"]] * 3])
 
     def test_every_unit_test_runs_in_the_release_build_of_every_tier(self):
         labels = ["unit", "slow-asan", "not-tsan"]
@@ -231,6 +232,38 @@ class Tiers(Case):
             with mock.patch.dict(os.environ, CI=ci):
                 job = Tier(DEFAULT, LABELS, None, self.folder).find_server("server", "FARSHORE_NATS_SERVERS", "sh", "-c", "exit 3")
             self.assertEqual(self.summary(job)[-1], line)
+
+
+class Quick(Case):
+    CTESTS = {"unit": ["unit"], "golden": ["golden"], "lint": ["lint"], "journey": ["e2e", "quick=release", "extended=release"],
+              "other": ["integration", "default=release", "default=asan"]}
+
+    def planned(self, labels=LABELS, only=None):
+        """The commands of the set-up, and the names of the jobs after it."""
+        tier = Tier(QUICK, labels, only, self.folder)
+        tests = [(name, ["true"], {"LABELS": labels, "WORKING_DIRECTORY": "."}) for name, labels in self.CTESTS.items()]
+        with mock.patch("tiers.ctest_tests", return_value=tests):
+            names = [job.name for first in tier.first_jobs() for job in (first, *(first.then or list)())]
+        return [" ".join(job.command[-2:]) for job in tier.set_up()], names
+
+    def test_it_has_one_build_one_server_and_no_linter(self):
+        self.assertEqual(self.planned(), (["scripts/deps quick", "scripts/servers debian-13"],
+                                          ["build release lab_programs", "release journey", "build release all", "release unit",
+                                           "release golden", "test runner"]))
+
+    def test_a_label_without_servers_fetches_none(self):
+        self.assertEqual(self.planned(["golden"]), (["scripts/deps quick"], ["build release all", "release golden"]))
+
+    def test_a_pattern_selects_only_within_the_tier(self):
+        self.assertEqual(self.planned(only=["journey", "other"])[1], ["build release lab_programs", "release journey", "build release all"])
+        self.assertEqual(self.planned(only=["asan*other"])[1], [])
+
+    def test_options_that_contradict_it_are_refused(self):
+        for options, message in ((["--label", "static"], "no tests with the label static"), (["--full"], "not allowed with")):
+            command = [sys.executable, "-B", ROOT / "tests/runner/main.py", "--quick", *options]
+            done = subprocess.run(command, capture_output=True, text=True)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(message, done.stderr)
 
 
 if __name__ == "__main__":

@@ -15,8 +15,9 @@ import sys
 
 from jobs import CPU, LAB, WHOLE_POOL, Job
 
-DEFAULT, EXTENDED, FULL = "default", "extended", "full"  # each includes those before it
+TIERS = QUICK, DEFAULT, EXTENDED, FULL = "quick", "default", "extended", "full"  # each includes those before it
 LABELS = ("unit", "lint", "golden", "integration", "e2e", "fuzz", "static")
+QUICK_LABELS = ("unit", "golden", "integration", "e2e")
 SERVER_LABELS = {"integration", "e2e"}
 PRESETS = ("release", "asan", "tsan")
 CTEST_PROPERTIES = {"COST", "ENVIRONMENT", "LABELS", "SKIP_REGULAR_EXPRESSION", "SKIP_RETURN_CODE", "TIMEOUT", "WORKING_DIRECTORY"}
@@ -52,6 +53,11 @@ def ctest_tests(preset):
             for test in json.loads(done.stdout)["tests"]]
 
 
+def labels_of(tier):
+    """The kinds of tests that a tier has."""
+    return QUICK_LABELS if tier == QUICK else LABELS
+
+
 def part_patterns(tier, preset, labels):
     """Which parts of a test with servers run in a tier, by its labels TIER=PRESET and TIER=PRESET:PATTERN."""
     if tier == FULL:
@@ -60,7 +66,7 @@ def part_patterns(tier, preset, labels):
     for label in labels:
         label_tier, _, value = label.partition("=")
         label_preset, _, pattern = value.partition(":")
-        if label_tier in (DEFAULT, tier) and label_preset == preset:
+        if label_tier in TIERS[:TIERS.index(tier) + 1] and label_preset == preset:
             found.append(pattern or "*")
     return found
 
@@ -83,7 +89,8 @@ class Tier:
     """Creates the jobs. Those that depend on a build are created when it has passed."""
 
     def __init__(self, name, labels, only, logs):
-        self.name, self.labels, self.only, self.logs = name, set(labels), only, logs
+        self.name, self.labels, self.only, self.logs = name, set(labels) & set(labels_of(name)), only, logs
+        self.presets = ("release",) if name == QUICK else PRESETS
         self.has_labs = bool(self.labels & SERVER_LABELS)
         self.servers = dict.fromkeys(("FARSHORE_NATS_SERVERS", "FARSHORE_DNS_SERVERS", "FARSHORE_KUBERNETES", "FARSHORE_MOTO",
                                       "FARSHORE_PROMTOOL", "FARSHORE_OPERATORS", "FARSHORE_CLIENTS",
@@ -102,9 +109,11 @@ class Tier:
     # --- before the builds ---
 
     def set_up(self):
-        packages = "extended" if self.name in (EXTENDED, FULL) else "test"
+        packages = {QUICK: "quick", DEFAULT: "test"}.get(self.name, "extended")
         found = [Job("packages", ["scripts/deps", packages], rank=(0,), slots=WHOLE_POOL, then=list)]
-        if self.has_labs:
+        if self.has_labs and self.name == QUICK:  # a download, while Go takes a minute to build the newest server
+            found.append(self.find_server("nats-server debian-13", "FARSHORE_NATS_SERVERS", "scripts/servers", "debian-13"))
+        elif self.has_labs:
             found += [self.find_server(f"nats-server {kind}", "FARSHORE_NATS_SERVERS", "scripts/servers", kind)
                       for kind in ("debian", "newest")]
             found.append(self.find_server("DNS servers", "FARSHORE_DNS_SERVERS", "scripts/dns-servers"))
@@ -140,7 +149,7 @@ class Tier:
     def first_jobs(self):
         """The programs that labs need are built first, so that everything else runs while labs wait."""
         found = []
-        for preset in filter(self.needs_build, PRESETS):
+        for preset in filter(self.needs_build, self.presets):
             if self.has_labs:
                 found.append(self.build(preset, "lab_programs", -3, lambda preset=preset: self.lab_tests(preset)))
             if any(runs_without_servers(self.name, preset, [label]) for label in self.labels & {"unit", "golden", "lint"}):
