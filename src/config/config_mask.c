@@ -13,7 +13,6 @@
 #include "farshore/base/text.h"
 #include "farshore/net/nats_secret.h"
 
-#define MASK "…"
 #define TOKEN_WITH_DIGITS_LEAST 12 /* the last group of a UUID */
 #define TOKEN_LEAST 20
 
@@ -26,8 +25,7 @@ static const char *find_any(const char *at, const char *end, const char *set)
     return at;
 }
 
-/* Tokens, unlike names, have long runs of letters and digits. */
-static bool has_token(const char *at, const char *end)
+bool config_mask_has_token(const char *at, const char *end)
 {
     size_t run = 0;
     bool has_digit = false;
@@ -66,7 +64,7 @@ static void put_url(struct strbuf *out, const char *host, const char *end, bool 
     const char *path = find_any(host, end, "/?#");
     const char *login_end = memrchr(host, '@', (size_t)((is_wrong ? end : path) - host));
     if (login_end != NULL) {
-        strbuf_put(out, MASK);
+        strbuf_put(out, CONFIG_MASK);
         if (find_any(host, login_end, "?#") < login_end) {
             return; /* what follows the @ may be the rest of a query */
         }
@@ -76,11 +74,11 @@ static void put_url(struct strbuf *out, const char *host, const char *end, bool 
     const char *hidden = is_wrong ? find_bad_port(host, end) : NULL;
     for (const char *at = path; hidden == NULL && at < end;) {
         const char *next = find_any(at + 1, end, "/?#");
-        hidden = *at != '/' || has_token(at + 1, next) ? at + 1 : NULL;
+        hidden = *at != '/' || config_mask_has_token(at + 1, next) ? at + 1 : NULL;
         at = next;
     }
     put_range(out, host, hidden != NULL ? hidden : end);
-    strbuf_put(out, hidden != NULL && hidden < end ? MASK : "");
+    strbuf_put(out, hidden != NULL && hidden < end ? CONFIG_MASK : "");
 }
 
 void config_mask_urls(struct strbuf *out, const char *text)
@@ -116,11 +114,11 @@ void config_mask_value(enum config_kind kind, const char *text, size_t length, c
         /* "Authorization: Bearer …" or "TOKEN=…" as a name, or a PEM key as a path */
         const char *cut = find_any(text, end, kind == KIND_NAME ? ":=\n" : "\n");
         put_range(&masked, text, cut < end ? cut + 1 : end);
-        strbuf_put(&masked, cut + 1 < end ? MASK : "");
+        strbuf_put(&masked, cut + 1 < end ? CONFIG_MASK : "");
     }
     bool is_key = kind == KIND_PATH && nats_secret_name(masked.text) != masked.text;
-    (void)text_clean(out, out_bytes, is_key ? MASK : masked.text,
-                     is_key ? strlen(MASK) : masked.length);
+    (void)text_clean(out, out_bytes, is_key ? CONFIG_MASK : masked.text,
+                     is_key ? strlen(CONFIG_MASK) : masked.length);
     strbuf_destroy(&masked);
 }
 

@@ -13,6 +13,11 @@
 #include "config_schema.h"
 #include "farshore/base/strbuf.h"
 
+#define CONFIG_MASK "…"
+
+/* Tokens, unlike names, have long runs of letters and digits. */
+bool config_mask_has_token(const char *at, const char *end);
+
 /*
  * Append a text. In each of its URLs, "…" replaces the login, the query, the fragment, and the path from
  * a segment that looks like a token. A valid URL stays valid, and masking it again changes nothing.

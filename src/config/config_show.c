@@ -14,6 +14,8 @@
 #include "config.h"
 #include "config_mask.h"
 #include "config_schema.h"
+#include "config_steps.h"
+#include "config_steps_mask.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
@@ -46,10 +48,13 @@ static void put_text(struct strbuf *out, const char *text)
     if (is_plain(text)) {
         strbuf_put(out, text);
     } else {
-        struct strbuf masked;
+        struct strbuf named, masked;
+        strbuf_init(&named, alloc_heap());
         strbuf_init(&masked, alloc_heap());
-        config_mask_urls(&masked, text);
+        step_mask_text(&named, text, "", NULL);
+        config_mask_urls(&masked, named.text);
         strbuf_put_json(out, masked.text); /* a JSON string is a YAML one */
+        strbuf_destroy(&named);
         strbuf_destroy(&masked);
     }
 }
@@ -80,6 +85,16 @@ static void put_secret(struct strbuf *out, const struct config *config,
     put_text(out, secret->written != NULL ? secret->written : is_shown ? secret->text : "***");
 }
 
+static void put_masked(struct strbuf *out, __typeof__(step_mask_text) *mask, const char *text,
+                       const char *context)
+{
+    struct strbuf masked;
+    strbuf_init(&masked, alloc_heap());
+    mask(&masked, text, context, NULL);
+    put_text(out, masked.text);
+    strbuf_destroy(&masked);
+}
+
 /* The value of an option such as --password is masked, in either form. */
 static void put_argument(struct strbuf *out, const char *text, const char *before)
 {
@@ -94,7 +109,7 @@ static void put_argument(struct strbuf *out, const char *text, const char *befor
         (void)snprintf(masked, sizeof(masked), "%.*s***", (int)name + 1, text);
         put_text(out, masked);
     } else {
-        put_text(out, text);
+        put_masked(out, step_mask_text, text, before);
     }
 }
 
@@ -235,6 +250,11 @@ static void put_value(struct strbuf *out, const struct config *config, const str
     if (written != NULL) {
         strbuf_put(out, " ");
         put_text(out, written);
+        strbuf_put(out, "\n");
+    } else if (key == config_step_value_key) {
+        const struct config_step_value *row = (const void *)base;
+        strbuf_put(out, " ");
+        put_masked(out, step_mask_value, config_shown(config, row->value), row->name);
         strbuf_put(out, "\n");
     } else if (key->kind == KIND_MAP && !has_members(key->map, at)) {
         strbuf_put(out, " {}\n");

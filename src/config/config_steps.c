@@ -3,14 +3,19 @@
  *
  * Rules: a description holds no secret, and nothing about where one comes from, so that two machines with
  *        different key files make the same plan. A value with ${NAME} appears as it is written, except in a
- *        command's arguments, which every user of the machine can see anyway.
+ *        command's arguments, which every user of the machine can see anyway. A literal that may be a secret
+ *        is hidden (config_steps_mask.h).
  * See:   docs/FORMATS.md "Custom steps"; tests/unit/config/steps/test_config_steps.c
  */
 #include "config_steps.h"
 
 #include <string.h>
 
+#include <openssl/sha.h>
+
+#include "config.h"
 #include "config_schema.h"
+#include "config_steps_mask.h"
 #include "config_walk.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
@@ -32,18 +37,64 @@ struct custom_steps config_custom_steps(const struct config *config, enum plan_v
                                  .count = steps->planned != NULL ? steps->list.count : 0};
 }
 
-const struct config_step *config_find_step(const struct config *config, enum plan_verb verb,
-                                           const struct plan_step *step)
+/* Writes the texts of one step. */
+struct writer {
+    const struct config *config;
+    bool is_verbatim; /* as 0.3.0 wrote them into journals */
+    struct strbuf out, shown;
+    struct step_hidden hidden;
+};
+
+static void begin_writer(struct writer *writer, const struct config *config, bool is_verbatim)
 {
-    const struct custom_steps steps = config_custom_steps(config, verb);
-    for (size_t i = 0; i < steps.count; i++) {
-        const struct custom_step *row = &steps.rows[i];
-        if (row->kind == step->kind && text_equal(row->name, custom_step_name(step)) &&
-            text_equal(row->body, step->body) && custom_step_is_in(step, row->phase)) {
-            return (const struct config_step *)config_steps_of(config, verb)->list.rows + i;
-        }
+    *writer = (struct writer){.config = config, .is_verbatim = is_verbatim};
+    strbuf_init(&writer->out, alloc_wiped());
+    strbuf_init(&writer->shown, alloc_heap());
+    step_hidden_init(&writer->hidden);
+}
+
+/* False if memory ran out. */
+static bool end_writer(struct writer *writer)
+{
+    bool has_failed = writer->out.has_failed || writer->hidden.compared.has_failed ||
+                      writer->hidden.secrets.has_failed;
+    strbuf_destroy(&writer->out);
+    strbuf_destroy(&writer->shown);
+    step_hidden_destroy(&writer->hidden);
+    return !has_failed;
+}
+
+/* The result is valid until the next call. NULL stays NULL. */
+static const char *show(struct writer *writer, __typeof__(step_mask_text) *mask, const char *text,
+                        const char *context)
+{
+    if (text == NULL || writer->is_verbatim) {
+        return text;
     }
-    return NULL;
+    strbuf_reset(&writer->shown);
+    mask(&writer->shown, text, context, &writer->hidden);
+    writer->out.has_failed = writer->out.has_failed || writer->shown.has_failed;
+    return writer->shown.text;
+}
+
+/* A text of the request, with ${NAME} as it is written. */
+static const char *show_written(struct writer *writer, const char *text)
+{
+    return show(writer, step_mask_text, text != NULL ? config_shown(writer->config, text) : NULL,
+                "");
+}
+
+static const char *show_value(struct writer *writer, const struct config_step_value *row)
+{
+    return show(writer, step_mask_value,
+                row->value != NULL ? config_shown(writer->config, row->value) : NULL, row->name);
+}
+
+static const char *show_argument(struct writer *writer, const struct config_list *command,
+                                 size_t index)
+{
+    const char *const *rows = command->rows;
+    return show(writer, step_mask_text, rows[index], index > 0 ? rows[index - 1] : "");
 }
 
 static void put_member(struct strbuf *out, const char *name, const char *text)
@@ -54,116 +105,190 @@ static void put_member(struct strbuf *out, const char *name, const char *text)
     }
 }
 
-static void put_texts(struct strbuf *out, const char *name, const struct config_list *list)
+static void put_arguments(struct writer *writer, const char *name, const struct config_list *list)
 {
-    const char *const *rows = list->rows;
     for (size_t i = 0; i < list->count; i++) {
-        strbuf_printf(out, i == 0 ? ",\"%s\":[" : ",", name);
-        strbuf_put_json(out, rows[i]);
+        strbuf_printf(&writer->out, i == 0 ? ",\"%s\":[" : ",", name);
+        strbuf_put_json(&writer->out, show_argument(writer, list, i));
     }
-    strbuf_put(out, list->count > 0 ? "]" : "");
+    strbuf_put(&writer->out, list->count > 0 ? "]" : "");
 }
 
-static void put_values(struct strbuf *out, const struct config *config, const char *name,
-                       const struct config_list *list)
+static void put_values(struct writer *writer, const char *name, const struct config_list *list)
 {
     const struct config_step_value *rows = list->rows;
+    struct strbuf *out = &writer->out;
     for (size_t i = 0; i < list->count; i++) {
         strbuf_printf(out, i == 0 ? ",\"%s\":[{\"name\":" : ",{\"name\":", name);
         strbuf_put_json(out, rows[i].name);
-        put_member(out, "value",
-                   rows[i].value != NULL ? config_shown(config, rows[i].value) : NULL);
+        put_member(out, "value", show_value(writer, &rows[i]));
         put_member(out, "scheme", rows[i].scheme);
         strbuf_put(out, rows[i].value == NULL ? ",\"secret\":true}" : "}");
     }
     strbuf_put(out, list->count > 0 ? "]" : "");
 }
 
-static void put_http(struct strbuf *out, const struct config *config,
-                     const struct config_step_http *http)
+static void put_http(struct writer *writer, const struct config_step_http *http)
 {
+    struct strbuf *out = &writer->out;
     put_member(out, "method", name_of(&config_http_methods, http->method));
-    put_member(out, "url", http->url != NULL ? config_shown(config, http->url) : NULL);
+    put_member(out, "url", show_written(writer, http->url));
     strbuf_put(out, http->url == NULL ? ",\"secret_url\":true" : "");
-    put_values(out, config, "headers", &http->headers);
-    put_member(out, "body", http->body != NULL ? config_shown(config, http->body) : NULL);
+    put_values(writer, "headers", &http->headers);
+    put_member(out, "body", show_written(writer, http->body));
     if (http->expect != 0) {
         strbuf_printf(out, ",\"expect\":%d", (int)http->expect);
     }
 }
 
-static void put_body(struct strbuf *out, const struct config *config,
-                     const struct config_step *step)
+/* Steps that differ only in what is hidden must not be taken for each other. 32 bits find a mistake,
+ * and are too few to single out a token. */
+static void put_digest(struct writer *writer)
 {
-    strbuf_printf(out, "{\"phase\":\"%s\",\"timeout_ms\":%lld",
+    const struct strbuf *compared = &writer->hidden.compared;
+    unsigned char digest[SHA256_DIGEST_LENGTH];
+    if (compared->length == 0) {
+        return;
+    }
+    if (SHA256((const unsigned char *)compared->text, compared->length, digest) == NULL) {
+        writer->out.has_failed = true;
+        return;
+    }
+    strbuf_printf(&writer->out, ",\"hidden\":\"%02x%02x%02x%02x\"", digest[0], digest[1], digest[2],
+                  digest[3]);
+}
+
+static void put_body(struct writer *writer, const struct config_step *step)
+{
+    strbuf_printf(&writer->out, "{\"phase\":\"%s\",\"timeout_ms\":%lld",
                   name_of(&names_custom_phase, step->phase),
                   (long long)(step->timeout_ns / NS_PER_MS));
-    put_texts(out, "command", &step->command);
+    put_arguments(writer, "command", &step->command);
     if (step->http.place.line != 0) {
-        put_http(out, config, &step->http);
+        put_http(writer, &step->http);
     }
-    put_member(out, "prompt", step->approval);
-    put_texts(out, "verify", &step->verify);
-    put_values(out, config, "env", &step->env);
-    strbuf_put_char(out, '}');
+    put_member(&writer->out, "prompt", show(writer, step_mask_text, step->approval, ""));
+    put_arguments(writer, "verify", &step->verify);
+    put_values(writer, "env", &step->env);
+    put_digest(writer);
+    strbuf_put_char(&writer->out, '}');
 }
 
-static void put_command(struct strbuf *out, const struct config_list *command)
+static void put_command(struct writer *writer, const struct config_list *command)
 {
-    const char *const *rows = command->rows;
     for (size_t i = 0; i < command->count; i++) {
-        strbuf_put(out, i > 0 ? " " : "");
-        strbuf_put_shell(out, rows[i]);
+        strbuf_put(&writer->out, i > 0 ? " " : "");
+        strbuf_put_shell(&writer->out, show_argument(writer, command, i));
     }
 }
 
-static void put_action(struct strbuf *out, const struct config *config,
-                       const struct config_step *step)
+static void put_action(struct writer *writer, const struct config_step *step)
 {
     const struct config_step_http *http = &step->http;
     if (step->command.count > 0) {
-        strbuf_put(out, "run ");
-        put_command(out, &step->command);
+        strbuf_put(&writer->out, "run ");
+        put_command(writer, &step->command);
     } else if (http->place.line != 0) {
-        strbuf_printf(out, "%s %s", name_of(&config_http_methods, http->method),
-                      http->url != NULL ? config_shown(config, http->url) : "to a secret URL");
+        STRBUF_PUT(&writer->out, name_of(&config_http_methods, http->method), " ",
+                   http->url != NULL ? show_written(writer, http->url) : "to a secret URL");
     } else {
-        strbuf_printf(out, "wait for a second person's approval: %s", step->approval);
+        STRBUF_PUT(&writer->out, "wait for a second person's approval: ",
+                   show(writer, step_mask_text, step->approval, ""));
     }
 }
 
-static void put_request(struct strbuf *out, const struct config *config,
-                        const struct config_step *step)
+static void put_request(struct writer *writer, const struct config_step *step)
 {
     const struct config_step_value *headers = step->http.headers.rows;
-    put_action(out, config, step);
+    put_action(writer, step);
     for (size_t i = 0; i < step->http.headers.count; i++) {
-        strbuf_printf(out, "; %s: %s", headers[i].name,
-                      headers[i].value != NULL ? config_shown(config, headers[i].value) : "***");
+        STRBUF_PUT(&writer->out, "; ", headers[i].name, ": ",
+                   headers[i].value != NULL ? show_value(writer, &headers[i]) : "***");
     }
     if (step->http.body != NULL) {
-        strbuf_printf(out, "; %s", config_shown(config, step->http.body));
+        STRBUF_PUT(&writer->out, "; ", show_written(writer, step->http.body));
     }
     if (step->verify.count > 0) {
-        strbuf_put(out, "; verify with ");
-        put_command(out, &step->verify);
+        strbuf_put(&writer->out, "; verify with ");
+        put_command(writer, &step->verify);
     }
+}
+
+static void put_undo(struct writer *writer, const struct config_step *step)
+{
+    strbuf_put(&writer->out, show(writer, step_mask_text, step->undo, ""));
+}
+
+static bool has_verbatim_body(const struct config *config, const struct config_step *step,
+                              const char *body)
+{
+    struct writer writer;
+    begin_writer(&writer, config, true);
+    put_body(&writer, step);
+    bool is_equal = text_equal(writer.out.text, body);
+    return end_writer(&writer) && is_equal;
+}
+
+const struct config_step *config_find_step(const struct config *config, enum plan_verb verb,
+                                           const struct plan_step *step)
+{
+    const struct custom_steps steps = config_custom_steps(config, verb);
+    const struct config_step *entries = config_steps_of(config, verb)->list.rows;
+    for (size_t i = 0; i < steps.count; i++) {
+        const struct custom_step *row = &steps.rows[i];
+        if (row->kind == step->kind && text_equal(row->name, custom_step_name(step)) &&
+            custom_step_is_in(step, row->phase) &&
+            (text_equal(row->body, step->body) ||
+             has_verbatim_body(config, &entries[i], step->body))) {
+            return &entries[i];
+        }
+    }
+    return NULL;
+}
+
+bool config_step_secrets(const struct config *config, const struct config_step *step,
+                         struct strbuf *out)
+{
+    struct writer writer;
+    begin_writer(&writer, config, false);
+    put_body(&writer, step);
+    strbuf_put_bytes(out, writer.hidden.secrets.text, writer.hidden.secrets.length);
+    return end_writer(&writer) && !out->has_failed;
+}
+
+void config_check_literals(const struct config *config, const struct config_step *step,
+                           struct config_problems *problems)
+{
+    struct writer writer;
+    if (problems->errors > 0 || step->approval != NULL) {
+        return; /* a list may be incomplete; a text for people has no other form */
+    }
+    begin_writer(&writer, config, false);
+    put_body(&writer, step);
+    if (writer.hidden.has_credential) {
+        config_problem_add(problems, CONFIG_NOTE, step->place,
+                           "step %.48s seems to contain a secret. Plans and journals hide it, but "
+                           "this file does not: use %s",
+                           step->name,
+                           step->command.count > 0
+                               ? "\"env\" with value_env or value_file"
+                               : "url_env, value_env, or ${NAME} with expand_env");
+    }
+    (void)end_writer(&writer);
 }
 
 /* NULL without memory. */
 static const char *describe(struct config *config, const struct config_step *step,
-                            void (*put)(struct strbuf *, const struct config *,
-                                        const struct config_step *))
+                            void (*put)(struct writer *, const struct config_step *))
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
-    put(&text, config, step);
-    char *copy = text.has_failed ? NULL : config_alloc(config, text.length + 1);
+    struct writer writer;
+    begin_writer(&writer, config, false);
+    put(&writer, step);
+    char *copy = config_alloc(config, writer.out.length + 1);
     if (copy != NULL) {
-        memcpy(copy, text.text, text.length);
+        memcpy(copy, writer.out.text, writer.out.length);
     }
-    strbuf_destroy(&text);
-    return copy;
+    return end_writer(&writer) ? copy : NULL;
 }
 
 static bool fill_step(struct config *config, struct config_step *step, struct custom_step *out)
@@ -181,8 +306,10 @@ static bool fill_step(struct config *config, struct config_step *step, struct cu
                                 .body = describe(config, step, put_body),
                                 .request = describe(config, step, put_request),
                                 .undo = is_approval ? "nothing to undo: an approval changes nothing"
-                                                    : step->undo};
-    return out->title != NULL && out->body != NULL && out->request != NULL;
+                                        : step->undo != NULL ? describe(config, step, put_undo)
+                                                             : NULL};
+    return out->title != NULL && out->body != NULL && out->request != NULL &&
+           (out->undo != NULL || step->undo == NULL);
 }
 
 enum fs_status config_fill_steps(struct config *config)

@@ -28,11 +28,10 @@ static void check_value(const struct config *config, const struct config_step_va
         ERROR(row->place, "%.64s: \"scheme\" is only for a secret value", row->name);
     } else if (!has_secret && config_mask_is_secret_name(row->name, strlen(row->name)) &&
                config_written(config, row->value) == NULL) {
-        ERROR(
-            row->place,
-            "%.64s is named like a secret, and plans and journals show \"value\": use value_file, "
-            "value_env or value_command",
-            row->name);
+        ERROR(row->place,
+              "%.64s is named like a secret, and \"value\" is not for secrets: use value_file, "
+              "value_env or value_command",
+              row->name);
     }
 }
 
@@ -127,6 +126,7 @@ static void check_step(const struct config *config, const struct config_step *st
     check_command(&step->verify, step->verify_place, "verify", problems);
     check_values(config, &step->env, true, problems);
     config_check_placeholders(config, step, problems);
+    config_check_literals(config, step, problems);
 }
 
 void config_check_steps(const struct config *config, struct config_problems *problems)

@@ -4,6 +4,7 @@
  * See:   config_schema.c; docs/CUSTOM-STEPS.md
  */
 #include "config_schema.h"
+#include "config_steps.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/plan_custom.h"
@@ -36,6 +37,7 @@ static const struct config_key value_keys[] = {
      .offset = AT(config_step_value, scheme),
      .help = "a word and a space before the secret value, such as Bearer"},
 };
+const struct config_key *const config_step_value_key = &value_keys[1];
 static const struct config_map header_map = {"headers", value_keys, ARRAY_COUNT(value_keys),
                                              sizeof(struct config_step_value)};
 /* All keys but `scheme`. */

@@ -16,6 +16,7 @@
 #include "farshore/core/custom_placeholders.h"
 
 #define PATH_BYTES 4096
+#define FETCHED_MOST (2 * CONFIG_MAX_STEP_VALUES + 1) /* headers, variables and the URL */
 
 static const char *const variables[PLACEHOLDERS] = {
     "FARSHORE_RUN", "FARSHORE_VERB", "FARSHORE_FROM", "FARSHORE_TO", "FARSHORE_STEP"};
@@ -32,7 +33,7 @@ struct owned_call {
     const struct config *config;
     const char *values[PLACEHOLDERS];
     struct http_header headers[CONFIG_MAX_STEP_VALUES];
-    const char *secrets[2 * CONFIG_MAX_STEP_VALUES + 2];
+    const char **secrets;
     size_t secret_count;
     struct block *blocks;
     enum fs_status status; /* of the first failure */
@@ -193,6 +194,28 @@ static void make_request(struct owned_call *own, const struct config_step_http *
     own->call.expect = (int)http->expect;
 }
 
+/* Begin the list of secrets with the literals that plans hide. False without memory. */
+static bool list_secrets(struct owned_call *own, const struct config_step *entry)
+{
+    struct strbuf literals;
+    size_t count = 0;
+    strbuf_init(&literals, alloc_wiped());
+    if (!config_step_secrets(own->config, entry, &literals)) {
+        own->status = err_set(own->err, ST_NO_MEMORY, "out of memory");
+    }
+    for (size_t at = 0; at < literals.length; at++) {
+        count += literals.text[at] == '\0';
+    }
+    own->call.secrets = own->secrets =
+        (const char **)allocate(own, (count + FETCHED_MOST + 1) * sizeof(*own->secrets));
+    for (const char *at = literals.text; own->status == ST_OK && count-- > 0;
+         at += strlen(at) + 1) {
+        own->secrets[own->secret_count++] = join(own, at, "", "");
+    }
+    strbuf_destroy(&literals);
+    return own->status == ST_OK;
+}
+
 static bool is_plain_name(const char *text)
 {
     return text != NULL && text[0] != '-' && text[0] != '.' &&
@@ -220,10 +243,14 @@ enum fs_status custom_call_open(const struct config *config, const struct custom
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     *own = (struct owned_call){
-        .call = {.timeout_ns = entry->timeout_ns, .secrets = own->secrets},
+        .call = {.timeout_ns = entry->timeout_ns},
         .config = config,
         .values = {run->run, name_of(&names_plan_verb, run->verb), run->from, run->to, entry->name},
         .err = err};
+    if (!list_secrets(own, entry)) {
+        custom_call_close(&own->call);
+        return ST_NO_MEMORY;
+    }
     own->call.command = make_argv(own, &entry->command);
     own->call.verify = make_argv(own, &entry->verify);
     own->call.environment = make_environment(own, &entry->env);

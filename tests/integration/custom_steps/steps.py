@@ -20,6 +20,7 @@ from failover_scene import Run, Scene
 from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 
 Json = dict[str, Any]
+URL_TOKEN = "7q-z"  # written into the URL
 SECRET = "s3cret pass!"
 LAB = ["--rate", "0"]
 # It records its start, and hangs in a child of its own while a file says so.
@@ -42,7 +43,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
         if status:
             self.send_response(status)
             self.end_headers()
-            self.wfile.write(f"you sent {self.headers['Authorization']}".encode())
+            self.wfile.write(f"you sent {self.headers['Authorization']} to {self.path}".encode())
 
     def log_message(self, *_: Any) -> None:
         pass
@@ -59,7 +60,7 @@ def receiver(*statuses: int) -> Iterator[Json]:
                 "name": "page",
                 "phase": "after-dns",
                 "http": {
-                    "url": f"http://127.0.0.1:{server.server_port}/{{to}}",
+                    "url": f"http://127.0.0.1:{server.server_port}/{{to}}?token={URL_TOKEN}",
                     "body": '{"run":"{run}"}',
                     "headers": [{"name": "Authorization", "scheme": "Bearer", "value_env": "STEP_PIN"}],
                 },
@@ -168,9 +169,11 @@ def check_record(scene: Scene) -> None:
     scene.say.check(
         "promoted with ***" in json.dumps(journal) and SECRET not in json.dumps(journal), "the journal has the output, without the secret"
     )
+    scene.say.check("?token=" in json.dumps(journal) and URL_TOKEN not in json.dumps(journal), "the journal lacks the URL's token")
     recordings = list((folder(scene) / "state").rglob("*-run-*.frec"))
     exported = "".join(farshore(scene, "export", str(path), "--format", "json").stdout for path in recordings)
     scene.say.check("taken as done by" in exported and SECRET not in exported, "the export has the steps, without the secret")
+    scene.say.check(URL_TOKEN not in exported, "the export lacks the URL's token")
 
 
 def failover(scene: Scene) -> None:
@@ -196,10 +199,11 @@ def failover(scene: Scene) -> None:
         expect(scene, resume(scene, "--take-as-done", "cache"), "STOPPED", "custom.page: outcome unknown", "no response")
         expect(scene, resume(scene), "STOPPED", "custom.page: outcome unknown")
         scene.say.check(len(Receiver.requests) == 1, "a request that lost its response is not repeated")
-        expect(scene, resume(scene, "--run-again", "page"), "STOPPED", "HTTP 403: you sent Bearer ***")
+        expect(scene, resume(scene, "--run-again", "page"), "STOPPED", "HTTP 403: you sent Bearer *** to /rg2?token=***")
         expect(scene, resume(scene, "--run-again", "page"), "DONE")
         scene.say.check(
-            Receiver.requests == 3 * [("/rg2", f"Bearer {SECRET}", f'{{"run":"{last_run(scene)}"}}')], "the requests are as configured"
+            Receiver.requests == 3 * [(f"/rg2?token={URL_TOKEN}", f"Bearer {SECRET}", f'{{"run":"{last_run(scene)}"}}')],
+            "the requests are as configured",
         )
         scene.say.check(calls(scene) == ran, "no command ran once more")
         check_record(scene)

@@ -268,6 +268,15 @@ static void output_is_clean_bounded_and_without_secrets(void **state)
     assert_in_range(strlen(world.text), 200, 300);
 }
 
+static void a_hidden_literal_reaches_the_command_but_not_its_result(void **state)
+{
+    (void)state;
+    configure("{name: db, command: [sh, -c, 'echo $0 > ran; echo $0 4x2; exit 1', "
+              "'http://h/?pin=4x2']}");
+    expect(STEP_NOT_STARTED, OUTCOME_REFUSED, "status 1: http://h/?pin=*** ***",
+           "http://h/?pin=4x2\n");
+}
+
 /* The grandchild holds the pipe open, so the pipe ends when it dies. */
 static void a_command_dies_with_farshore(void **state)
 {
@@ -335,6 +344,7 @@ int main(void)
         TEST(the_operator_settles_a_step),
         TEST(only_the_configuration_names_a_command),
         TEST(output_is_clean_bounded_and_without_secrets),
+        TEST(a_hidden_literal_reaches_the_command_but_not_its_result),
         TEST(a_command_dies_with_farshore),
         TEST(what_is_missing_is_named),
         TEST(a_missing_variable_is_named_unless_it_looks_like_a_secret),

@@ -144,12 +144,115 @@ static void unknown_placeholders_get_a_warning(void **state)
     }
 }
 
+/* Each row has "s3cr" in its secret, and the part of the request that must remain. */
+static void literal_secrets_are_hidden(void **state)
+{
+    static const char *const rows[][2] = {
+        {"http: {url: 'http://h/p?token=s3cr&to={to}&k=${K}'}", "/p?token=…&to={to}&k=${K}"},
+        {"http: {url: 'http://h/?s3cr#s3cr'}", "http://h/?…#…"},
+        {"http: {url: 'http://h/#access_token=s3cr'}", "#access_token=…"},
+        {"http: {url: 'http://h/?s3crAAAAAAAAAAAAAA=='}", "http://h/?…"},
+        {"http: {url: 'http://h/${K}?sig={run}s3cr'}", "/${K}?sig={run}…"},
+        {"http: {url: 'http://h/bot1:s3cr567890ab/send'}", "http://h/…/send"},
+        {"http: {url: 'http://h/s3cr-Abcd_efgh-ijkl-mnop'}", "http://h/…"},
+        {"http: {url: 'http://hooks.test/services/T01234/s3crAb'}", "/services/…/…"},
+        {"http: {url: 'http://h/key/s3crAb/v1'}", "/key/…/v1"},
+        {"http: {url: 'http://h', headers: [{name: X-Auth, value: s3cr}]}", "X-Auth: …"},
+        {"http: {url: 'http://h', headers: [{name: A, value: Bearer s3cr}]}", "A: Bearer …"},
+        {"http: {url: 'http://h', headers: [{name: A, value: s3cr567890ab}]}", "A: …"},
+        {"http: {url: 'http://h', body: '{\"token\": \"a s3cr\",\"key\":\"b\"}'}",
+         "{\"token\": \"…\",\"key\":\"b\"}"},
+        {"http: {url: 'http://h', body: 'routing_key=s3cr567890ab&a=b'}", "routing_key=…&a=b"},
+        {"command: [psql, 'postgres://u:s3cr@db.{to}/d']", "postgres://…:…@db.{to}/d"},
+        {"command: [curl, -u, 'ada:s3cr', --password, s3cr, x]", "'ada:…' --password '…' x"},
+        {"command: [curl, -H, 'Authorization: Bearer s3cr']", "Authorization: Bearer …"},
+        {"command: [sh, -c, 'p --token s3cr \"http://h?a=$A\"']", "--token … \"http://h?a=$A\""},
+        {"command: p, verify: [curl, 'http://s3cr@h/']", "http://…@h/"},
+        {"command: p, env: [{name: DB, value: 'db://u:s3cr@h'}]", "run p"},
+        {"command: p, undo: 'open http://h/undo?t=s3cr'", "run p"},
+        {"approval: 'See http://h/d?t=s3cr first'", "See http://h/d?t=… first"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct config config;
+        struct strbuf all;
+        char step[256];
+        (void)snprintf(step, sizeof(step), "{name: a, %s}", rows[i][0]);
+        assert_int_equal(parse(step, &config), ST_OK);
+        const struct custom_step *row = config_custom_steps(&config, VERB_FAILBACK).rows;
+        strbuf_init(&all, alloc_heap());
+        STRBUF_PUT(&all, row->title, row->body, row->request, row->undo != NULL ? row->undo : "");
+        config_show(&config, &all);
+        if (strstr(all.text, "s3cr") != NULL || strstr(row->request, rows[i][1]) == NULL) {
+            fail_msg("%s: %s", step, all.text);
+        }
+        strbuf_destroy(&all);
+        config_destroy(&config);
+    }
+}
+
+static void parse_url(const char *url, struct config *config)
+{
+    char step[256];
+    (void)snprintf(step, sizeof(step), "{name: a, http: {url: '%s'}}", url);
+    assert_int_equal(parse(step, config), ST_OK);
+}
+
+static bool finds(const char *url, const char *body)
+{
+    struct config config;
+    const struct plan_step step = {.kind = DO_HTTP,
+                                   .id = "custom.a",
+                                   .body = body,
+                                   .values = {{CUSTOM_STEP_PHASE, "\"before-dns\""}},
+                                   .value_count = 1};
+    parse_url(url, &config);
+    bool is_found = config_find_step(&config, VERB_FAILBACK, &step) != NULL;
+    config_destroy(&config);
+    return is_found;
+}
+
+#define BODY "{\"phase\":\"before-dns\",\"timeout_ms\":60000,\"method\":\"POST\",\"url\":"
+
+static void a_journal_finds_its_step_by_what_is_hidden(void **state)
+{
+    /* printf 'up\0\0abcdefghijklmnop\0' | sha256sum */
+    static const char today[] = BODY "\"http://h?do=…&pin=…&token=…\",\"hidden\":\"6d25fdb2\"}";
+    static const char released[] = BODY "\"http://h?token=1234\"}";
+    (void)state;
+    assert_true(finds("http://h?do=up&pin=1234&token=abcdefghijklmnop", today));
+    assert_false(finds("http://h?do=down&pin=1234&token=abcdefghijklmnop", today));
+    assert_false(finds("http://h?do=up&pin=1234&token=abcdefghijklmnoq", today));
+    /* The digest does not confirm a guess of a short credential. */
+    assert_true(finds("http://h?do=up&pin=9999&token=abcdefghijklmnop", today));
+    assert_true(finds("http://h?token=1234", released));
+    assert_false(finds("http://h?token=1235", released));
+}
+
+static void only_a_literal_credential_gets_advice(void **state)
+{
+    static const char *const urls[] = {"http://h?token=x", "http://h/T0123456789ab",
+                                       "http://h?token=${T}", "http://h?do=up"};
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        struct config config;
+        parse_url(urls[i], &config);
+        assert_int_equal(problems.count, i < 2);
+        assert_true(i >= 2 || (problems.rows[0].severity == CONFIG_NOTE &&
+                               strstr(problems.rows[0].text, "url_env") != NULL));
+        config_destroy(&config);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bodies_have_no_secrets_and_survive_config_show),
         cmocka_unit_test(unknown_placeholders_get_a_warning),
         cmocka_unit_test(mistakes_are_named),
+        cmocka_unit_test(literal_secrets_are_hidden),
+        cmocka_unit_test(a_journal_finds_its_step_by_what_is_hidden),
+        cmocka_unit_test(only_a_literal_credential_gets_advice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
