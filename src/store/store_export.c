@@ -18,6 +18,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/file.h"
 #include "farshore/base/hash.h"
+#include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/stream_message.h"
 #include "store.h"
@@ -32,7 +33,8 @@
 
 struct stream_export {
     FILE *out;
-    const char *path; /* …/ACCOUNT/STREAM/STAMP */
+    const char *path;            /* …/ACCOUNT/STREAM/STAMP */
+    size_t number, folder_count; /* its place in an export of all folders; else 0 */
     char stream_path[FILE_PATH_BYTES];
     struct store_folder folder;
     struct strbuf config;
@@ -229,13 +231,37 @@ static void survey_logs(struct stream_export *export)
 
 /* ---- the lines ---- */
 
+/* Windows PowerShell recodes what a program prints, and only ASCII survives that. */
+static void write_as_ascii(const struct strbuf *line, FILE *out)
+{
+    size_t written = 0;
+    for (size_t at = 0; at < line->length; at++) {
+        uint32_t point = 0;
+        size_t length = (unsigned char)line->text[at] < 0x80
+                            ? 0
+                            : text_decode(line->text + at, line->length - at, &point);
+        if (length == 0) {
+            continue;
+        }
+        (void)fwrite(line->text + written, 1, at - written, out);
+        written = at + length;
+        at = written - 1;
+        if (point > 0xffff) {
+            (void)fprintf(out, "\\u%04" PRIx32, 0xd800 + ((point - 0x10000) >> 10));
+            point = 0xdc00 + (point & 0x3ff);
+        }
+        (void)fprintf(out, "\\u%04" PRIx32, point);
+    }
+    (void)fwrite(line->text + written, 1, line->length - written, out);
+}
+
 static void write_line(struct stream_export *export)
 {
     if (export->line.has_failed || export->published.has_failed || export->subject.has_failed ||
         export->headers.has_failed || export->purges.has_failed || export->deleted.has_failed) {
         note(export, err_set(&export->err, ST_NO_MEMORY, "out of memory"));
     } else {
-        (void)fwrite(export->line.text, 1, export->line.length, export->out);
+        write_as_ascii(&export->line, export->out);
     }
 }
 
@@ -393,6 +419,10 @@ static void write_stream(struct stream_export *export)
     (void)json_get_time(config, "Created", &created_ns);
     struct json_out json = begin_line(export);
     json_uint(&json, "folder", 1);
+    if (export->folder_count > 0) {
+        json_uint(&json, "folder_number", export->number);
+        json_uint(&json, "folder_count", export->folder_count);
+    }
     json_text(&json, "account_key", export->folder.owner);
     json_text(&json, "stream", export->folder.name);
     json_uint(&json, "id", folder_id(export));
@@ -421,16 +451,20 @@ static void write_stream(struct stream_export *export)
 
 /* ---- the folders ---- */
 
-static void export_stream(struct stream_export *export)
+/* False if a gate was stopped before it had moved anything here. */
+static bool find_stream(struct stream_export *export)
 {
     list_groups(export);
-    enum fs_status status =
-        path_join(export->stream_path, FILE_PATH_BYTES, export->path, "stream", &export->err);
+    note(export,
+         path_join(export->stream_path, FILE_PATH_BYTES, export->path, "stream", &export->err));
     struct stat entry; /* it may be a symbolic link to another file system */
-    if (lstat(export->stream_path, &entry) != 0 && errno == ENOENT && export->group_count == 0) {
-        return; /* a gate was stopped before it had moved anything here */
-    }
-    status = status == ST_OK ? read_settings(export) : status;
+    return lstat(export->stream_path, &entry) == 0 || errno != ENOENT || export->group_count > 0 ||
+           export->status != ST_OK;
+}
+
+static void export_stream(struct stream_export *export)
+{
+    enum fs_status status = read_settings(export);
     note(export, status);
     if (status == ST_OK) {
         read_index(export);
@@ -445,6 +479,8 @@ struct tree_walk {
     FILE *out;
     const char *names[STORE_FOLDER_NAMES];
     struct err *failure; /* receives a failure instead of stderr; or NULL */
+    struct strbuf found; /* the path, account and stream of each folder, each with a zero byte */
+    size_t number, count;
     size_t failures;
     enum fs_status status;
 };
@@ -480,7 +516,11 @@ static void export_folder(struct tree_walk *walk, const char *path)
     export->folder =
         (struct store_folder){export->stream_path, walk->names[0], walk->names[1], walk->key};
     export->stored = (struct store_log){.deleted = &export->deleted, .purges = &export->purges};
-    export_stream(export);
+    export->number = walk->number;
+    export->folder_count = walk->count;
+    if (find_stream(export)) {
+        export_stream(export);
+    }
     if (export->status != ST_OK) {
         report(walk, path, &export->err);
     }
@@ -489,6 +529,22 @@ static void export_folder(struct tree_walk *walk, const char *path)
     }
     store_deleted_destroy(&export->deleted);
     store_blocks_close(&export->blocks);
+    free(export);
+}
+
+static void list_folder(struct tree_walk *walk, const char *path)
+{
+    struct stream_export *export = calloc(1, sizeof(*export));
+    if (export != NULL) {
+        export->path = path;
+    }
+    if (export == NULL || find_stream(export)) {
+        const char *const texts[] = {path, walk->names[0], walk->names[1]};
+        for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
+            strbuf_put_bytes(&walk->found, texts[i], strlen(texts[i]) + 1);
+        }
+        walk->count++;
+    }
     free(export);
 }
 
@@ -501,7 +557,7 @@ static void walk_tree(struct tree_walk *walk, const char *parent, const char *na
     if (path_join(path, sizeof(path), parent, name, &err) != ST_OK) {
         report(walk, parent, &err);
     } else if (depth == ARRAY_COUNT(walk->names)) {
-        export_folder(walk, path);
+        list_folder(walk, path);
     } else if (store_list_open(&list, path, &err) != ST_OK) {
         report(walk, path, &err);
     }
@@ -516,7 +572,22 @@ enum fs_status store_export(const char *set_aside_folder, const char *key, FILE 
                             struct err *err)
 {
     struct tree_walk walk = {.key = key, .out = out};
+    strbuf_init(&walk.found, alloc_heap());
     walk_tree(&walk, set_aside_folder, "streams", 0);
+    /* What cannot be listed or read is counted too, so that an import finds it missing. */
+    walk.count += walk.failures;
+    if (walk.found.has_failed) {
+        report(&walk, set_aside_folder, &(struct err){ST_NO_MEMORY, "out of memory"});
+    }
+    for (size_t at = 0; !walk.found.has_failed && at < walk.found.length;) {
+        const char *path = walk.found.text + at;
+        walk.names[0] = path + strlen(path) + 1;
+        walk.names[1] = walk.names[0] + strlen(walk.names[0]) + 1;
+        at = (size_t)(walk.names[1] - walk.found.text) + strlen(walk.names[1]) + 1;
+        walk.number++;
+        export_folder(&walk, path);
+    }
+    strbuf_destroy(&walk.found);
     if (fflush(out) != 0 || ferror(out) != 0) {
         return err_set_errno(err, ST_IO, errno, "cannot write the export");
     }

@@ -17,7 +17,7 @@
  * JetStream encryption key, or NULL.
  *
  * A folder that cannot be read completely is reported on stderr and makes the result a failure. All
- * that can be read is still written.
+ * that can be read is still written, and the heads' count includes the folders that are left out.
  */
 enum fs_status store_export(const char *set_aside_folder, const char *key, FILE *out,
                             struct err *err);

@@ -20,6 +20,7 @@ struct tail_imports {
 /*
  * Read a whole file, one line at a time, and append its folders. A file that was added before is
  * skipped. The messages are read again when they are copied, so it must be a regular file.
+ * An empty file adds one row whose stream is "", so that the plan can name it.
  *
  * Returns  ST_OK; ST_IO; ST_NO_MEMORY; ST_CORRUPT, with the line's number in err.
  */

@@ -23,15 +23,13 @@
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_record.h"
 #include "farshore/net/nats_secret.h"
+#include "import_lines.h"
 
 #define SEQ_MOST (UINT64_C(1) << 62)
 
 /* A position in a file, inside or between folders. */
 struct cursor {
-    FILE *file;
-    char *line;
-    size_t capacity;
-    uint64_t number; /* of lines read */
+    struct import_lines lines;
     struct json_span json;
 
     char account_key[STREAM_NAME_BYTES], stream[STREAM_NAME_BYTES];
@@ -44,25 +42,24 @@ struct cursor {
 
 static void end_cursor(struct cursor *cursor)
 {
-    free(cursor->line);
+    import_lines_end(&cursor->lines);
     strbuf_destroy(&cursor->storage);
 }
 
 static enum fs_status malformed(const struct cursor *cursor, const char *why, struct err *err)
 {
-    return err_set(err, ST_CORRUPT, "line %" PRIu64 ": %s", cursor->number, why);
+    return err_set(err, ST_CORRUPT, "line %" PRIu64 ": %s", cursor->lines.number, why);
 }
 
 /* ST_END at the end of the file. */
 static enum fs_status read_line(struct cursor *cursor, struct err *err)
 {
-    ssize_t length = getline(&cursor->line, &cursor->capacity, cursor->file);
-    if (length < 0) {
-        return feof(cursor->file) ? ST_END : err_set_errno(err, ST_IO, errno, "cannot read it");
+    enum fs_status status = import_lines_next(&cursor->lines, err);
+    if (status != ST_OK) {
+        return status;
     }
-    cursor->number++;
-    cursor->json = json_span(cursor->line, (size_t)length);
-    return json_is_valid(cursor->json) && json_type(cursor->json, "") == JSON_OBJECT
+    cursor->json = json_span_buf(&cursor->lines.line);
+    return json_is_valid(cursor->json)
                ? ST_OK
                : malformed(cursor, "it is not a JSON object; the file may be cut", err);
 }
@@ -172,7 +169,8 @@ static enum fs_status take_head(struct cursor *cursor, struct json_span json, st
         json_get_u64(json, "after_seq", &head->after_seq) &&
         json_get_u64(json, "last_seq", &head->last_seq) &&
         json_get_u64(json, "replicas", &head->replicas);
-    return is_whole && (head->after_seq | head->last_seq | head->replicas) < SEQ_MOST
+    return is_whole && cursor->stream[0] != '\0' &&
+                   (head->after_seq | head->last_seq | head->replicas) < SEQ_MOST
                ? ST_OK
                : malformed(cursor,
                            "a head needs account_key, stream, origin_created, after_seq, last_seq "
@@ -183,10 +181,10 @@ static enum fs_status take_head(struct cursor *cursor, struct json_span json, st
 /* ST_END at the end of the file. */
 static enum fs_status read_head(struct cursor *cursor, struct err *err)
 {
-    cursor->head = (struct plan_import){.offset = ftello(cursor->file)};
     cursor->message = (struct stream_message){0};
     cursor->messages = 0;
     enum fs_status status = read_line(cursor, err);
+    cursor->head = (struct plan_import){.offset = cursor->lines.offset};
     return status == ST_OK ? take_head(cursor, cursor->json, err) : status;
 }
 
@@ -257,20 +255,58 @@ static enum fs_status add_row(struct tail_imports *imports, const struct cursor 
     return ST_OK;
 }
 
+/* A folder's place in its export. Both are 0 in an older export. */
+struct numbering {
+    uint64_t number, count;
+};
+
+/* Check that `next` follows `last`. It is zero at the file's end; several exports may be joined. */
+static enum fs_status check_numbering(const struct cursor *cursor, struct numbering last,
+                                      struct numbering next, struct err *err)
+{
+    bool is_open = last.number < last.count;
+    struct numbering wanted = {is_open ? last.number + 1 : 1, is_open ? last.count : next.count};
+    if (next.count == wanted.count && (next.count == 0 || next.number == wanted.number)) {
+        return ST_OK;
+    }
+    return err_set(err, ST_CORRUPT,
+                   "line %" PRIu64 ": folder %" PRIu64 " of %" PRIu64
+                   " is missing: the file is cut, or its export failed. Export again, or remove "
+                   "\"folder_count\" from each head to import the other folders",
+                   cursor->lines.number, wanted.number, wanted.count);
+}
+
+static struct numbering numbering_of(struct json_span head)
+{
+    uint64_t count = json_u64(head, "folder_count");
+    return (struct numbering){count > 0 ? json_u64(head, "folder_number") : 0, count};
+}
+
 enum fs_status tail_imports_scan(struct tail_imports *imports, FILE *file, const char *path,
                                  struct err *err)
 {
-    struct cursor cursor = {.file = file};
+    struct cursor cursor = {0};
+    struct numbering last = {0};
+    size_t before = imports->count;
     enum fs_status status = ST_OK;
+    import_lines_begin(&cursor.lines, file, 0);
     strbuf_init(&cursor.storage, alloc_heap());
     while (status == ST_OK && (status = read_head(&cursor, err)) == ST_OK) {
+        const struct numbering next = numbering_of(cursor.json);
+        status = check_numbering(&cursor, last, next, err);
+        last = next;
         while (status == ST_OK) {
             status = read_message(&cursor, err);
         }
         status = status == ST_END ? add_row(imports, &cursor, path, err) : status;
     }
+    if (status == ST_END) {
+        status = imports->count == before
+                     ? add_row(imports, &cursor, path, err)
+                     : check_numbering(&cursor, last, (struct numbering){0}, err);
+    }
     end_cursor(&cursor);
-    return status == ST_END ? ST_OK : status;
+    return status;
 }
 
 enum fs_status tail_imports_add_listed(struct tail_imports *imports, const char *server,
@@ -318,6 +354,29 @@ static enum fs_status open_file(const char *path, FILE **out, struct err *err)
     return status;
 }
 
+/* Open a file, to read from the line at `offset`. close_cursor() follows, also after a failure. */
+static enum fs_status open_cursor(struct cursor *cursor, const char *path, int64_t offset,
+                                  struct err *err)
+{
+    FILE *file = NULL;
+    enum fs_status status = open_file(path, &file, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    import_lines_begin(&cursor->lines, file, offset);
+    return fseeko(file, offset, SEEK_SET) == 0 ? ST_OK
+                                               : err_set_errno(err, ST_IO, errno, "cannot read it");
+}
+
+static void close_cursor(struct cursor *cursor)
+{
+    FILE *file = cursor->lines.file;
+    end_cursor(cursor);
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+}
+
 enum fs_status tail_imports_add(struct tail_imports *imports, const char *path, struct err *err)
 {
     char whole[PATH_MAX];
@@ -353,22 +412,19 @@ enum fs_status import_file_check(const char *path, struct json_span listed, stru
 {
     struct cursor cursor = {.may_be_incomplete = json_is_true(listed, "incomplete")};
     strbuf_init(&cursor.storage, alloc_heap());
-    enum fs_status status = open_file(path, &cursor.file, err);
+    enum fs_status status = open_cursor(&cursor, path, 0, err);
     status = status == ST_OK ? read_head(&cursor, err) : status;
     while (status == ST_OK) {
         status = read_message(&cursor, err);
     }
     if (status == ST_END) {
-        status = cursor.number > 0 && cursor.messages == json_u64(listed, "messages") &&
+        status = cursor.lines.number > 0 && cursor.messages == json_u64(listed, "messages") &&
                          cursor.head.id == json_u64(listed, "id") &&
                          cursor.head.last_seq <= json_u64(listed, "last_seq")
                      ? ST_OK
                      : err_set(err, ST_CORRUPT, "it is gone, or has other messages");
     }
-    if (cursor.file != NULL) {
-        (void)fclose(cursor.file);
-    }
-    end_cursor(&cursor);
+    close_cursor(&cursor);
     return status;
 }
 
@@ -407,11 +463,10 @@ static enum fs_status open_folder(struct folder *folder, struct json_span listed
     }
     cursor->may_be_incomplete = json_is_true(listed, "incomplete");
     (void)json_get_text(listed, "path", folder->path, sizeof(folder->path));
-    if (open_file(folder->path, &cursor->file, &why) != ST_OK) {
+    if (open_cursor(cursor, folder->path, (int64_t)json_u64(listed, "offset"), &why) != ST_OK) {
         return refuse(folder, why.text, err);
     }
-    bool is_same = fseeko(cursor->file, (off_t)json_u64(listed, "offset"), SEEK_SET) == 0 &&
-                   read_head(cursor, NULL) == ST_OK && text_equal(cursor->stream, stream) &&
+    bool is_same = read_head(cursor, NULL) == ST_OK && text_equal(cursor->stream, stream) &&
                    cursor->head.last_seq <= json_u64(listed, "last_seq");
     return is_same ? ST_OK : refuse(folder, "it has changed", err);
 }
@@ -445,11 +500,7 @@ struct json_span import_reader_head(const struct import_reader *reader, size_t i
 void import_reader_close(struct import_reader *reader)
 {
     for (size_t i = 0; reader != NULL && i < reader->count; i++) {
-        struct cursor *cursor = &reader->folders[i].cursor;
-        if (cursor->file != NULL) {
-            (void)fclose(cursor->file);
-        }
-        end_cursor(cursor);
+        close_cursor(&reader->folders[i].cursor);
     }
     free(reader);
 }

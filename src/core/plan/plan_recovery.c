@@ -264,12 +264,27 @@ uint32_t plan_find_unrecovered(const struct plan_ctx *ctx, const struct stream_r
     return found;
 }
 
+static bool is_empty_file(const struct plan_import *row)
+{
+    return row->stream[0] == '\0';
+}
+
+static bool has_imported_folders(const struct plan_request *request)
+{
+    for (size_t i = 0; i < request->import_count; i++) {
+        if (!is_empty_file(&request->imports[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True if `retire` has accepted the loss of the stream's tail, and no file brings it back after all. */
 static bool is_given_up(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     uint32_t mirror = model_find_stream(ctx->model, stream->account, stream->mirror);
     return mirror != ROW_NONE && ctx->model->streams[mirror].is_home_retired &&
-           ctx->request->import_count == 0 && ctx->plan->verb != VERB_RECONCILE;
+           !has_imported_folders(ctx->request) && ctx->plan->verb != VERB_RECONCILE;
 }
 
 void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
@@ -306,13 +321,18 @@ void plan_add_recovery(struct plan_ctx *ctx, struct plan_stream *stream)
 void plan_note_other_imports(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
-    for (size_t i = 0; i < ctx->request->import_count && ctx->request->stream_count == 0; i++) {
+    for (size_t i = 0; i < ctx->request->import_count; i++) {
         const struct plan_import *folder = &ctx->request->imports[i];
         bool is_planned = false;
         for (uint32_t k = 0; k < plan->stream_count && !is_planned; k++) {
             is_planned = plan->streams[k].is_relocated && is_of(folder, &plan->streams[k]);
         }
-        if (!is_planned) {
+        if (is_empty_file(folder)) {
+            plan->import_notes =
+                JOIN(plan, plan->import_notes != NULL ? plan->import_notes : "", folder->path,
+                     " is empty: its server has set nothing aside, or the export or its copy "
+                     "failed\n");
+        } else if (!is_planned && ctx->request->stream_count == 0) {
             add_note(plan, folder, "the plan has no such stream that a failover replaced");
         }
     }

@@ -7,13 +7,14 @@
 #include "plan_tails.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "farshore/base/file.h"
+#include "farshore/base/text.h"
 
 static size_t count_copies(const struct plan *plan)
 {
@@ -72,20 +73,48 @@ static enum fs_status export_all(struct api *api, const struct plan *plan, FILE 
     return status;
 }
 
+/* The lines have no end marker, so only a complete file gets the name. */
+static enum fs_status open_partial(struct file_draft *draft, const char *path, struct err *err)
+{
+    char partial[FILE_PATH_BYTES];
+    struct stat info;
+    int reason = lstat(path, &info) == 0 ? EEXIST : errno;
+    if (reason != ENOENT) {
+        return err_set_errno(err, ST_IO, reason, "%s", path);
+    }
+    (void)snprintf(partial, sizeof(partial), "%s.partial", path);
+    if (!file_draft_open(draft, partial, ".XXXXXX")) {
+        return err_set_errno(err, ST_IO, errno, "%s", path);
+    }
+    text_copy(draft->path, sizeof(draft->path), path);
+    return ST_OK;
+}
+
 enum fs_status plan_tails_export(struct api *api, const struct plan *plan, const char *path,
                                  struct err *err)
 {
-    int fd = file_create(path, O_WRONLY | O_EXCL);
-    FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
+    struct file_draft draft = {.fd = -1};
+    struct stat info;
+    enum fs_status status = open_partial(&draft, path, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    FILE *file = fdopen(draft.fd, "w");
     if (file == NULL) {
-        file_close(fd);
+        file_draft_discard(&draft);
         return err_set_errno(err, ST_IO, errno, "%s", path);
     }
-    enum fs_status status = export_all(api, plan, file, err);
-    bool is_kept = fflush(file) == 0 && fsync(fd) == 0;
-    if (!is_kept && status == ST_OK) {
+    status = export_all(api, plan, file, err);
+    bool is_kept = fflush(file) == 0 && fsync(draft.fd) == 0;
+    is_kept = fclose(file) == 0 && is_kept;
+    draft.fd = -1;
+    if (status == ST_OK && lstat(path, &info) == 0) { /* it appeared meanwhile */
+        status = err_set_errno(err, ST_IO, EEXIST, "%s", path);
+    } else if (status == ST_OK && !(is_kept && file_draft_commit(&draft, FILE_SYNC_NONE))) {
         status = err_set_errno(err, ST_IO, errno, "%s", path);
     }
-    return fclose(file) == 0 || status != ST_OK ? status
-                                                : err_set_errno(err, ST_IO, errno, "%s", path);
+    if (status != ST_OK) {
+        printf("The export did not finish. The messages so far are in %s\n", draft.temp_path);
+    }
+    return status;
 }

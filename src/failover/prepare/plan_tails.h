@@ -18,7 +18,7 @@ void plan_tails_end(struct plan *plan, struct plan_tail *tails);
 
 /*
  * Write the messages that the promoted streams lack to a new file, and print each stream's count.
- * If the export fails midway, the partial file remains.
+ * If the export fails midway, the messages so far remain in PATH.partial.XXXXXX.
  *
  * Returns ST_OK, or an error in err; ST_IO also if the file already exists.
  */

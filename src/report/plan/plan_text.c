@@ -433,6 +433,7 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
     strbuf_put(out, "\n");
     print_verdict(plan, report, out);
     if (plan->lack != NULL || plan->has_failed) {
+        plan_tails_text(plan, out); /* a file of --import may be the cause */
         return;
     }
     if (plan->unmatched != NULL) {

@@ -128,6 +128,8 @@ def without_files(farshore):
               [(tail["messages"], tail["awaits_import"]) for tail in plan["tails"]] == [(24, False)], plan)
         done = site.farshore("run", "reconcile", "--export", os.path.join(site.dir, "tail.jsonl"))
         check("an export gets no message", done.returncode != 0 and "only to a confirmed run" in done.stderr, done)
+        names = [name for name in os.listdir(site.dir) if name.startswith("tail.jsonl")]
+        check("the unfinished file is named so", len(names) == 1 and ".partial." in names[0] and names[0] in done.stdout, names)
         site.finish("reconcile", retry_on=AFTER_RESTART)
         chunks = [body for _, body in listener.messages if body[:1] == b"\1" and len(body) > 500000]
         check("the system account saw the chunks, and no payload", len(chunks) > 10 and not listener.readable(), listener.readable())

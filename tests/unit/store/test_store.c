@@ -294,6 +294,24 @@ static void an_unreadable_folder_does_not_stop_the_others(void **state)
     expect(fixture, ST_CORRUPT, "1:s .");
 }
 
+static void heads_count_unreadable_folders_and_are_ascii(void **state)
+{
+    struct fixture *fixture = *state;
+    char *text = NULL;
+    size_t length = 0;
+    save_text(fixture, "streams/A/B/t/stream/meta.inf", "damaged");
+    save_text(fixture, "streams/A/C/t/replaced.json", "{\"version\":1}"); /* nothing was moved */
+    save_text(fixture, "streams/A/T\xc3\xa9\xf0\x9f\x98\x8a/t/stream/meta.inf", "{\"name\":\"T\"}");
+    save_text(fixture, "streams/Z", "it cannot be listed");
+    FILE *out = open_memstream(&text, &length);
+    assert_int_not_equal(store_export(fixture->root, NULL, out, NULL), ST_OK);
+    assert_int_equal(fclose(out), 0);
+    assert_non_null(strstr(text, "\"folder_number\":2,\"folder_count\":4,"));
+    assert_non_null(strstr(text, "\"folder_number\":3,\"folder_count\":4,"));
+    assert_non_null(strstr(text, "\"stream\":\"T\\u00e9\\ud83d\\ude0a\""));
+    free(text);
+}
+
 static void a_config_is_missing_or_needs_its_key(void **state)
 {
     struct fixture *fixture = *state;
@@ -421,6 +439,7 @@ int main(void)
         TEST(deletions_in_the_log_apply),
         TEST(an_unknown_transform_makes_the_export_incomplete),
         TEST(an_unreadable_folder_does_not_stop_the_others),
+        TEST(heads_count_unreadable_folders_and_are_ascii),
         TEST(a_config_is_missing_or_needs_its_key),
         TEST(absent_blocks_are_gaps_unless_the_server_deleted_their_messages),
         TEST(the_records_that_a_damaged_block_lacks_are_a_gap),

@@ -11,8 +11,11 @@
 #include "farshore/actions/tail_import.h"
 
 #define OF "\"account_key\":\"A\",\"stream\":\"X\","
-#define HEAD                                                                                       \
-    "{\"folder\":1," OF "\"origin_created\":\"2026-01-01T00:00:00Z\",\"after_seq\":10,"            \
+#define HEAD HEAD_WITH("")
+#define FOLDER(number, count)                                                                      \
+    HEAD_WITH("\"folder_number\":" #number ",\"folder_count\":" #count ",") END(0)
+#define HEAD_WITH(more)                                                                            \
+    "{\"folder\":1," more OF "\"origin_created\":\"2026-01-01T00:00:00Z\",\"after_seq\":10,"       \
     "\"first_seq\":1,\"last_seq\":12,\"replicas\":3}\n"
 #define LINE(seq, second, subject, headers, data)                                                  \
     "{" OF "\"seq\":" #seq ",\"time\":\"2026-01-02T00:00:0" #second "Z\",\"subject\":" subject     \
@@ -24,13 +27,18 @@ static char path[64];
 static struct tail_imports imports;
 static struct err err;
 
-static enum fs_status add(const char *text)
+static enum fs_status add_bytes(const char *bytes, size_t count)
 {
     FILE *file = fopen(path, "w");
-    assert_true(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    assert_true(file != NULL && fwrite(bytes, 1, count, file) == count && fclose(file) == 0);
     tail_imports_end(&imports);
     err = (struct err){0};
     return tail_imports_add(&imports, path, &err);
+}
+
+static enum fs_status add(const char *text)
+{
+    return add_bytes(text, strlen(text));
 }
 
 static int begin(void **state)
@@ -54,6 +62,13 @@ static void a_cut_or_malformed_file_is_refused_with_its_line(void **state)
         {HEAD MESSAGE(11, 1, "a"), "line 2: the file is cut"},
         {HEAD "{\"seq\":1", "line 2: it is not a JSON object"},
         {MESSAGE(11, 1, "a"), "line 1: it is not the head"},
+        {"\r\n" HEAD "\n\n", "line 2: the file is cut"},
+        {"\n\x1f\x8b", "line 2: it does not begin with {"},
+        {FOLDER(1, 2), "line 2: folder 2 of 2 is missing"},
+        {FOLDER(2, 2), "line 1: folder 1 of 2 is missing"},
+        {FOLDER(1, 3) FOLDER(3, 3), "line 3: folder 2 of 3 is missing"},
+        {FOLDER(1, 2) FOLDER(1, 2) FOLDER(2, 2), "line 3: folder 2 of 2 is missing"},
+        {FOLDER(1, 2) HEAD END(0), "line 3: folder 2 of 2 is missing"},
         {"{\"folder\":1}\n", "line 1: a head needs"},
         {HEAD HEAD, "line 2: it is neither"},
         {HEAD MESSAGE(11, 1, "a") END(2), "line 3: the folder does not have"},
@@ -153,6 +168,98 @@ static void replicas_are_merged_in_order(void **state)
     import_reader_close(reader);
 }
 
+static void joined_exports_and_empty_files_are_accepted(void **state)
+{
+    (void)state;
+    assert_int_equal(add(FOLDER(1, 2) FOLDER(2, 2) HEAD END(0) FOLDER(1, 1) FOLDER(7, 0)), ST_OK);
+    assert_int_equal(imports.count, 5);
+    for (size_t length = 0; length <= 6; length += 2) {
+        assert_int_equal(add_bytes("\xff\xfe\r\0\n\0", length), ST_OK);
+        assert_true(imports.count == 1 && imports.rows[0].stream[0] == '\0');
+    }
+}
+
+/* Append a text with CRLF, and with 10,000 smileys before each @. `encoding` indexes the marks. */
+static void put_encoded(struct strbuf *out, int encoding, bool has_mark, const char *text)
+{
+    static const char *const marks[] = {"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"};
+    static const char *const smileys[] = {"\xf0\x9f\x98\x8a", "\x3d\xd8\x0a\xde",
+                                          "\xd8\x3d\xde\x0a"};
+    strbuf_put(out, has_mark ? marks[encoding] : "");
+    for (; *text != '\0'; text++) {
+        for (int i = 0; *text == '@' && i < 10000; i++) {
+            strbuf_put(out, smileys[encoding]);
+        }
+        const char plain[] = {*text, '\0'};
+        for (const char *at = *text == '\n' ? "\r\n" : plain; *at != '\0'; at++) {
+            const char bytes[] = {'\0', *at, '\0'};
+            strbuf_put_bytes(out, bytes + (encoding != 2), encoding == 0 ? 1 : 2);
+        }
+    }
+}
+
+/* Two joined files, each in UTF-8, UTF-16LE or UTF-16BE, with and without byte order marks. */
+static void any_encoding_is_read_again_by_offset(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 18; i++) {
+        struct import_reader *reader = NULL;
+        struct stream_message message;
+        struct strbuf file;
+        strbuf_init(&file, alloc_heap());
+        put_encoded(&file, i / 3 % 3, i < 9 || i % 3 == 2, HEAD MESSAGE(11, 1, "@") END(1) "\n");
+        put_encoded(&file, i % 3, i < 9 || i % 3 == 2, HEAD MESSAGE(12, 1, "@") END(1) " \n\n");
+        assert_int_equal(add_bytes(file.text, file.length), ST_OK);
+        assert_int_equal(open_both(&reader), ST_OK);
+        for (uint64_t seq = 11; seq <= 12; seq++) {
+            assert_int_equal(import_reader_next(reader, &message, &err), ST_OK);
+            assert_true(message.seq == seq && strlen(message.subject) == 40001);
+            for (size_t at = 0; at < 40000; at += 4) {
+                assert_memory_equal(message.subject + at, "\xf0\x9f\x98\x8a", 4);
+            }
+        }
+        import_reader_close(reader);
+        strbuf_destroy(&file);
+    }
+    assert_int_equal(add_bytes("{\0\x3d\xd8}\0", 6), ST_CORRUPT);
+    assert_non_null(strstr(err.text, "line 1: it is not valid UTF-16"));
+}
+
+/* A file that has `start`, and then `byte` without end. */
+struct endless {
+    const char *start;
+    char byte;
+    const char *problem;
+    size_t most_bytes, read_bytes;
+};
+
+static ssize_t read_endless(void *context, char *bytes, size_t count)
+{
+    struct endless *file = context;
+    memset(bytes, file->byte, count);
+    memcpy(bytes, file->start, file->read_bytes == 0 ? strlen(file->start) : 0);
+    file->read_bytes += count;
+    return file->read_bytes <= file->most_bytes ? (ssize_t)count : -1;
+}
+
+static void an_endless_line_is_refused_early(void **state)
+{
+    struct endless rows[] = {
+        {"", 'x', "line 1: it does not begin with {", 1 << 20, 0},
+        {"", '\0', "line 1: it does not begin with {", 1 << 20, 0},
+        {"", '\n', "64 KiB of blank space", 1 << 20, 0},
+        {HEAD "{\"data\":\"", '\0', "line 2: it has a zero byte", 1 << 20, 0},
+        {HEAD "{\"data\":\"", 'A', "line 2: it is longer than 96 MiB", 97 << 20, 0}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        err = (struct err){0};
+        FILE *file = fopencookie(&rows[i], "r", (cookie_io_functions_t){.read = read_endless});
+        assert_int_equal(tail_imports_scan(&imports, file, "file", &err), ST_CORRUPT);
+        assert_non_null(strstr(err.text, rows[i].problem));
+        assert_int_equal(fclose(file), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +269,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_fetched_folder_must_be_the_one_that_was_planned, begin,
                                         end),
         cmocka_unit_test_setup_teardown(replicas_are_merged_in_order, begin, end),
+        cmocka_unit_test_setup_teardown(joined_exports_and_empty_files_are_accepted, begin, end),
+        cmocka_unit_test_setup_teardown(any_encoding_is_read_again_by_offset, begin, end),
+        cmocka_unit_test_setup_teardown(an_endless_line_is_refused_early, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -466,6 +466,17 @@ static void a_demote_warns_until_the_folders_of_all_replicas_are_imported(void *
     assert_non_null(strstr(plan_world_ids(plan), "import.JOBS copy.JOBS move.JOBS"));
 }
 
+static void an_empty_file_is_named_and_proves_nothing(void **state)
+{
+    static const struct plan_import empty = {.path = "/a", .account_key = "", .stream = ""};
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECORDED("true"));
+    make_from(&(struct plan_request){.verb = VERB_DEMOTE, .imports = &empty, .import_count = 1},
+              &plan_world_told);
+    assert_true(plan->streams[0].recovery.awaits_import);
+    assert_non_null(strstr(plan->import_notes, "/a is empty"));
+}
+
 #define FOLDER .account_key = "APP", .stream = "JOBS", .after_seq = 7, .last_seq = 10, .replicas = 2
 #define WATCHED(name, ...)                                                                         \
     ((struct plan_import){FOLDER, .server = (name), .stamp = "T-1", __VA_ARGS__})
@@ -789,6 +800,7 @@ int main(void)
         TEST(a_tail_without_a_source_is_reported_as_lost),
         TEST(a_reconcile_after_the_failback_finds_unread_folders_and_refused_messages),
         TEST(a_demote_warns_until_the_folders_of_all_replicas_are_imported),
+        TEST(an_empty_file_is_named_and_proves_nothing),
         TEST(a_replica_counts_once_whether_a_watcher_or_a_file_has_it),
         TEST(a_bucket_s_folder_with_a_write_after_the_failover_means_two_writers),
         TEST(the_watchers_folders_are_not_imported_a_second_time),
