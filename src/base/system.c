@@ -173,11 +173,16 @@ int system_open_null(int flags)
     return fd;
 }
 
+bool system_descriptor_path(int fd, char out[SYSTEM_FD_PATH_BYTES])
+{
+    (void)snprintf(out, SYSTEM_FD_PATH_BYTES, "/proc/self/fd/%d", fd);
+    return access(out, F_OK) == 0;
+}
+
 int system_reopen_terminal(int fd, int flags)
 {
-    char path[PROC_PATH_BYTES];
-    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-    int again = open(path, flags | O_NOCTTY | O_CLOEXEC);
+    char path[SYSTEM_FD_PATH_BYTES];
+    int again = system_descriptor_path(fd, path) ? open(path, flags | O_NOCTTY | O_CLOEXEC) : -1;
     /* Only the controlling terminal has a foreground process group for us. */
     return again < 0 && tcgetpgrp(fd) >= 0 ? open("/dev/tty", flags | O_CLOEXEC) : again;
 }
@@ -216,6 +221,55 @@ void system_close_from(int first)
 }
 
 /* ---- files ---- */
+
+static int create_in(const char *dir, char path[FILE_PATH_BYTES])
+{
+    errno = ENOENT;
+    return dir != NULL && dir[0] != '\0' &&
+                   path_join(path, FILE_PATH_BYTES, dir, "farshore.XXXXXX", NULL) == ST_OK
+               ? mkostemp(path, O_CLOEXEC)
+               : -1;
+}
+
+/* Not every file system has O_TMPFILE. */
+enum fs_status system_scratch_open(struct system_scratch *scratch, const char *dir, struct err *err)
+{
+    const char *const usual[] = {getenv("TMPDIR"), "/tmp", getenv("XDG_STATE_HOME"),
+                                 getenv("HOME")};
+    char name[FILE_PATH_BYTES], unnamed[SYSTEM_FD_PATH_BYTES];
+    *scratch = (struct system_scratch){.fd = create_in(dir, name)};
+    for (size_t i = 0; dir == NULL && scratch->fd < 0 && i < ARRAY_COUNT(usual); i++) {
+        scratch->fd = create_in(usual[i], name);
+    }
+    if (scratch->fd < 0) {
+        return dir != NULL
+                   ? err_set_errno(err, ST_IO, errno, "cannot create a file in %.300s", dir)
+                   : err_set(err, ST_IO,
+                             "cannot create a temporary file: set TMPDIR to a writable directory");
+    }
+    scratch->is_named = !system_descriptor_path(scratch->fd, unnamed);
+    scratch->path = strdup(scratch->is_named ? name : unnamed);
+    if (scratch->path == NULL || !scratch->is_named) {
+        (void)unlink(name);
+    }
+    if (scratch->path == NULL) {
+        file_close(scratch->fd);
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    return ST_OK;
+}
+
+void system_scratch_close(struct system_scratch *scratch)
+{
+    if (scratch->path != NULL) {
+        if (scratch->is_named) {
+            (void)unlink(scratch->path);
+        }
+        file_close(scratch->fd);
+        free(scratch->path);
+    }
+    *scratch = (struct system_scratch){0};
+}
 
 bool system_reserve_space(int fd, int64_t offset, int64_t bytes)
 {

@@ -8,13 +8,13 @@
  * See:   docs/SETUP.md "Check readiness"
  */
 #include <stdio.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <ev.h>
 
 #include "commands.h"
 #include "failover/prepare/check_survey.h"
+#include "farshore/base/system.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/forecast.h"
 #include "farshore/net/nats_lib.h"
@@ -98,7 +98,7 @@ static void await_thread(struct check_ctx *check_ctx)
     if (check_ctx->live.is_interrupted) {
         atomic_store(&check_ctx->is_stopping, true);
         if (check_ctx->cancel_fd >= 0) {
-            (void)eventfd_write(check_ctx->cancel_fd, 1);
+            system_event_raise(check_ctx->cancel_fd);
         }
     }
     pthread_join(check_ctx->thread, NULL);
@@ -143,7 +143,7 @@ static int check(const struct options *options, struct config *config)
 {
     struct err err = {0};
     struct check_ctx check_ctx = {
-        .options = options, .config = config, .cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+        .options = options, .config = config, .cancel_fd = system_event_open()};
     const struct session_options session = {.config = config,
                                             .mode = "check",
                                             .has_no_writes = true, /* `check` only reads */

@@ -37,6 +37,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/core/step_kind.h"
 #include "farshore/feeds/run_watch.h"
@@ -95,7 +96,7 @@ static bool is_lab_there(const struct config *config)
     if (length <= 0 || (size_t)length >= sizeof(address.sun_path)) {
         return length > 0; /* the path is too long to test; assume that the lab runs */
     }
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int fd = system_socket_nonblocking(AF_UNIX, SOCK_STREAM, 0);
     bool is_refused = fd >= 0 &&
                       connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 &&
                       (errno == ECONNREFUSED || errno == ENOENT);
@@ -397,7 +398,7 @@ static pid_t detach(const struct keep *keep)
     if (keep->config.path[0] == '/') {
         (void)!chdir("/");
     }
-    int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
+    int nowhere = system_open_null(O_RDWR);
     int log = make_path("keepers", keep->head.run, ".log", folder, path)
                   ? file_create(path, O_WRONLY | O_APPEND)
                   : -1;
@@ -406,6 +407,9 @@ static pid_t detach(const struct keep *keep)
     (void)dup2(log >= 0 ? log : nowhere, STDERR_FILENO);
     (void)close(log);
     (void)close(nowhere);
+    if (log >= 0) {
+        watchdog_lock_log(STDOUT_FILENO);
+    }
     return 0;
 }
 

@@ -13,7 +13,6 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/eventfd.h>
 
 #include <ev.h>
 
@@ -27,6 +26,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
+#include "farshore/base/system.h"
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_lib.h"
 #include "live_session.h"
@@ -176,7 +176,7 @@ static void end_opening(struct plan_command *cmd)
 {
     if (cmd->has_thread) {
         if (cmd->cancel_fd >= 0) {
-            (void)eventfd_write(cmd->cancel_fd, 1);
+            system_event_raise(cmd->cancel_fd);
         }
         pthread_join(cmd->thread, NULL);
         cmd->has_thread = false;
@@ -191,7 +191,7 @@ static void on_opened(struct ev_loop *loop, ev_timer *timer, int events)
         ev_break(loop, EVBREAK_ALL);
     } else if (clock_mono_ns() >= cmd->open_until_ns && cmd->cancel_fd >= 0) {
         /* The loop keeps running, because a DNS provider that throttles may take much longer. */
-        (void)eventfd_write(cmd->cancel_fd, 1);
+        system_event_raise(cmd->cancel_fd);
     }
 }
 
@@ -223,10 +223,8 @@ static int observe(const struct options *options, const struct config *config,
                    const struct plan_asked *asked)
 {
     struct err err = {0};
-    struct plan_command cmd = {.options = options,
-                               .asked = asked,
-                               .config = config,
-                               .cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+    struct plan_command cmd = {
+        .options = options, .asked = asked, .config = config, .cancel_fd = system_event_open()};
     const struct session_options session = {.config = config,
                                             .mode = "plan",
                                             .interval_ns = options->interval_ns,

@@ -6,10 +6,8 @@
  * See:   docs/SETUP.md; tests/integration/setup/setup_command.py
  */
 #include <limits.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "commands.h"
@@ -19,9 +17,11 @@
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/core/lock_value.h"
 #include "session/session_state.h"
+#include "session/user_name.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_create.h"
 #include "setup/setup_differences.h"
@@ -109,9 +109,9 @@ static int fail(const struct setup_ctx *ctx, enum fs_status status)
 
 static int print_unit(void)
 {
-    char program[PATH_MAX] = "";
+    char program[FILE_PATH_BYTES];
     struct strbuf out;
-    (void)!readlink("/proc/self/exe", program, sizeof(program) - 1);
+    (void)system_program_path(program);
     strbuf_init(&out, alloc_heap());
     setup_advise_unit(program, &out);
     bool is_whole = flush_text(&out);
@@ -137,8 +137,8 @@ static int print_gate(const struct options *options, const struct config *config
                                         [SETUP_GATE_HELM] = "helm"};
     const struct setup_args *args = options->own;
     const char *part = options->operand_count > 1 ? options->operands[1] : NULL;
-    char program[PATH_MAX] = "";
-    (void)!readlink("/proc/self/exe", program, sizeof(program) - 1);
+    char program[FILE_PATH_BYTES];
+    (void)system_program_path(program);
     const struct setup_gate gate = {
         .config = config,
         .part = (enum setup_gate_part)find_word(part, parts, SETUP_GATE_ALL),
@@ -419,16 +419,12 @@ static int set_up(struct setup_ctx *ctx)
 
 static void name_run(struct setup_ctx *ctx)
 {
-    struct passwd entry;
-    struct passwd *found = NULL;
-    char buffer[1024], host[64] = "";
+    char host[64] = "";
     unsigned random = 0;
-    (void)getpwuid_r(getuid(), &entry, buffer, sizeof(buffer), &found);
     (void)gethostname(host, sizeof(host) - 1);
-    const char *user = found != NULL ? found->pw_name : "?";
-    (void)text_clean(ctx->user, sizeof(ctx->user), user, strlen(user));
+    user_name_read(ctx->user, sizeof(ctx->user));
     (void)text_clean(ctx->host, sizeof(ctx->host), host, strlen(host));
-    (void)!getrandom(&random, sizeof(random), 0);
+    (void)!getentropy(&random, sizeof(random));
     journal_make_run(ctx->run, clock_wall_ns(), "setup", random);
 }
 

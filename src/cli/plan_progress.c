@@ -8,11 +8,11 @@
 
 #include <poll.h>
 #include <stdio.h>
-#include <sys/eventfd.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
+#include "farshore/base/system.h"
 #include "farshore/base/thread.h"
 
 #define PAUSE_MS 2000
@@ -54,8 +54,7 @@ static void *print_lines(void *context)
 
 void plan_progress_start(struct plan_progress *progress)
 {
-    *progress =
-        (struct plan_progress){.phase = PHASE_OBSERVING, .stop_fd = eventfd(0, EFD_CLOEXEC)};
+    *progress = (struct plan_progress){.phase = PHASE_OBSERVING, .stop_fd = system_event_open()};
     progress->has_thread = progress->stop_fd >= 0 &&
                            thread_start(&progress->thread, print_lines, progress, NULL) == ST_OK;
 }
@@ -63,7 +62,7 @@ void plan_progress_start(struct plan_progress *progress)
 void plan_progress_stop(struct plan_progress *progress)
 {
     if (progress->has_thread) {
-        (void)eventfd_write(progress->stop_fd, 1);
+        system_event_raise(progress->stop_fd);
         pthread_join(progress->thread, NULL);
     }
     file_close(progress->stop_fd);

@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
@@ -20,6 +19,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/redact.h"
 #include "farshore/base/subprocess.h"
+#include "farshore/base/system.h"
 
 #define COMMAND_LIMIT_NS (10 * NS_PER_S)
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -42,7 +42,7 @@ void secret_forbid_core(void)
     struct rlimit none = {0, 0};
     (void)setrlimit(RLIMIT_CORE, &none);
 #if !IS_LEAK_CHECKED
-    (void)prctl(PR_SET_DUMPABLE, 0);
+    system_forbid_core();
 #endif
 }
 

@@ -2,7 +2,7 @@
  * secret.h - fetch a secret from where the configuration says, late, and forget it soon.
  *
  * Nothing is fetched before a login is used; nothing fetched is printed, logged or recorded. The
- * first fetch turns core files off for this process (prctl), so that no dump holds it.
+ * first fetch turns core files off for this process, so that no dump holds it.
  */
 #ifndef FARSHORE_CONFIG_SECRET_H
 #define FARSHORE_CONFIG_SECRET_H

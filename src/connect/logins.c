@@ -11,12 +11,12 @@
 #include "logins.h"
 
 #include <stdlib.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <ev.h>
 
 #include "config/config.h"
+#include "farshore/base/system.h"
 #include "farshore/net/worker.h"
 
 #define RETRY_FIRST_S 10.0
@@ -149,7 +149,7 @@ enum fs_status logins_start(struct logins **out, const struct logins_options *op
     }
     *out = logins;
     logins->options = *options;
-    logins->cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    logins->cancel_fd = system_event_open();
     enum fs_status status = ST_OK;
     for (size_t i = 0; i < options->config->regions.count; i++) {
         for (size_t k = 0; status == ST_OK && k < logins_count(&regions[i], options->which); k++) {
@@ -165,7 +165,7 @@ void logins_stop(struct logins *logins)
         return;
     }
     if (logins->cancel_fd >= 0) {
-        (void)eventfd_write(logins->cancel_fd, 1);
+        system_event_raise(logins->cancel_fd);
     }
     for (size_t i = 0; i < logins->count; i++) {
         ev_timer_stop(logins->options.loop, &logins->all[i].retry);

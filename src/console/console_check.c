@@ -7,10 +7,10 @@
  * See:   docs/SETUP.md "Check readiness"
  */
 #include <string.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "console_impl.h"
+#include "farshore/base/system.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/worker.h"
 
@@ -71,7 +71,7 @@ void console_check(struct console *console)
     struct worker_job work = {run_survey, survey_done, console};
     enum fs_status status = nats_lib_open(&job->err);
     if (status == ST_OK) {
-        job->cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+        job->cancel_fd = system_event_open();
         check_inputs_begin(&job->inputs);
         job->is_running = true;
         status = worker_start(&job->worker, console->bridge, &work, &job->err);
@@ -92,7 +92,7 @@ void console_check_end(struct console *console)
     if (job->is_running) {
         atomic_store(&job->is_stopping, true);
         if (job->cancel_fd >= 0) {
-            (void)eventfd_write(job->cancel_fd, 1);
+            system_event_raise(job->cancel_fd);
         }
         forget_survey(job);
         check_inputs_end(&job->inputs);

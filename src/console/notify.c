@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 
 static void send_status(const char *message)
 {
@@ -28,7 +29,7 @@ static void send_status(const char *message)
     if (path[0] == '@') {
         address.sun_path[0] = '\0'; /* an abstract socket address */
     }
-    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int fd = system_socket_nonblocking(AF_UNIX, SOCK_DGRAM, 0);
     if (fd >= 0) {
         socklen_t bytes = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);
         (void)sendto(fd, message, strlen(message), MSG_NOSIGNAL, (const struct sockaddr *)&address,

@@ -41,17 +41,13 @@ static void destroy(struct gate_folders *folders)
 
 struct gate_folders *gate_folders_open(const struct gate_folders_options *options)
 {
-    pthread_condattr_t clock;
     struct gate_folders *folders = calloc(1, sizeof(*folders));
     if (folders == NULL) {
         return NULL;
     }
     pthread_mutex_init(&folders->mutex, NULL);
     pthread_mutex_init(&folders->listing_mutex, NULL);
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&folders->changed, &clock);
-    pthread_condattr_destroy(&clock);
+    (void)system_condition_init(&folders->changed);
     struct gate_folders_options *own = &folders->options;
     *own = *options;
     own->server = strdup(options->server);

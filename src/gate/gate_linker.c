@@ -12,13 +12,11 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <sys/inotify.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/base/thread.h"
 #include "gate_print.h"
 #include "gate_removed.h"
@@ -27,10 +25,9 @@
 #define BUSY_TICK_NS (200 * NS_PER_MS) /* while something is held */
 #define SETTLE_NS NS_PER_S
 #define REPAIR_NS (5 * NS_PER_S) /* between full updates while something fails */
-#define EVENTS (IN_CREATE | IN_DELETE | IN_MOVED_FROM | IN_MOVED_TO | IN_DELETE_SELF | IN_MOVE_SELF)
 
 struct watched_folder {
-    int id; /* inotify's, which ascends */
+    int id; /* from system_changes_add(); ascends */
     char *path;
 };
 
@@ -41,7 +38,7 @@ struct gate_linker {
     _Atomic int64_t proof_ns;
 
     struct gate_links links;
-    int inotify; /* -1 while the links are not open */
+    int changes_fd; /* -1 while the links are not open */
     struct watched_folder *folders;
     size_t folder_count;
     bool has_lost_root;
@@ -53,7 +50,7 @@ struct gate_linker {
     struct watcher_report report; /* guarded by it */
 };
 
-/* ---- inotify ---- */
+/* ---- changes ---- */
 
 static int compare_ids(const void *left, const void *right)
 {
@@ -99,7 +96,7 @@ static void watch_folder(void *context, const char *path)
     struct gate_linker *linker = context;
     char whole[FILE_PATH_BYTES] = "";
     (void)path_join(whole, sizeof(whole), linker->links.root, path, NULL);
-    int id = inotify_add_watch(linker->inotify, whole, EVENTS | IN_ONLYDIR);
+    int id = system_changes_add(linker->changes_fd, whole);
     if ((id < 0 || !add_folder(linker, id, path)) && errno != ENOENT) {
         (void)err_set(&linker->links.problem, ST_IO, "cannot follow %.200s: %s", whole,
                       errno == ENOSPC ? "raise the sysctl fs.inotify.max_user_watches"
@@ -115,26 +112,27 @@ static void update_all(struct gate_linker *linker)
     linker->links.is_attended = true;
 }
 
-static void take_event(struct gate_linker *linker, const struct inotify_event *event)
+static void take_change(void *context, int id, enum system_change change, const char *name)
 {
+    struct gate_linker *linker = context;
     char path[FILE_PATH_BYTES];
-    struct watched_folder *folder = find_folder(linker, event->wd);
-    if ((event->mask & IN_Q_OVERFLOW) != 0) {
+    struct watched_folder *folder = find_folder(linker, id);
+    if (change == SYSTEM_CHANGE_MISSED) {
         update_all(linker);
-    } else if (folder != NULL && event->len > 0) {
+    } else if (folder != NULL && change == SYSTEM_CHANGE_ENTRY) {
         (void)snprintf(path, sizeof(path), "%s%s%s", folder->path,
-                       folder->path[0] != '\0' ? "/" : "", event->name);
+                       folder->path[0] != '\0' ? "/" : "", name);
         gate_links_update(&linker->links, path);
     } else if (folder != NULL && folder->path[0] == '\0') {
         linker->has_lost_root = true;
-    } else if (folder != NULL && (event->mask & IN_IGNORED) != 0) {
+    } else if (folder != NULL && change == SYSTEM_CHANGE_DROPPED) {
         free(folder->path);
         size_t after = --linker->folder_count - (size_t)(folder - linker->folders);
         memmove(folder, folder + 1, after * sizeof(*folder));
-    } else if (folder != NULL && (event->mask & IN_MOVE_SELF) != 0) {
+    } else if (folder != NULL && change == SYSTEM_CHANGE_MOVED) {
         /* It was set aside or is being deleted. If it came back, the update follows it again. */
         text_copy(path, sizeof(path), folder->path);
-        (void)inotify_rm_watch(linker->inotify, event->wd);
+        system_changes_remove(linker->changes_fd, id);
         gate_links_update(&linker->links, path);
     }
 }
@@ -142,17 +140,7 @@ static void take_event(struct gate_linker *linker, const struct inotify_event *e
 /* All that is queued now, because a removed stream's later events may show that it lacks a block. */
 static void take_events(struct gate_linker *linker)
 {
-    _Alignas(struct inotify_event) char bytes[8192];
-    int queued = 0;
-    (void)ioctl(linker->inotify, FIONREAD, &queued);
-    for (ssize_t length = 1; queued > 0 && length > 0; queued -= (int)length) {
-        length = read(linker->inotify, bytes, sizeof(bytes));
-        for (ssize_t at = 0; at < length;) {
-            const struct inotify_event *event = (const void *)(bytes + at);
-            take_event(linker, event);
-            at += (ssize_t)(sizeof(*event) + event->len);
-        }
-    }
+    system_changes_read(linker->changes_fd, take_change, linker);
 }
 
 /* ---- the links ---- */
@@ -163,8 +151,8 @@ static void close_links(struct gate_linker *linker)
         free(linker->folders[--linker->folder_count].path);
     }
     gate_links_close(&linker->links);
-    file_close(linker->inotify);
-    linker->inotify = -1;
+    file_close(linker->changes_fd);
+    linker->changes_fd = -1;
     linker->has_lost_root = false;
 }
 
@@ -182,7 +170,7 @@ static void open_links(struct gate_linker *linker)
     }
     status = status == ST_OK ? gate_links_open(&linker->links, &store, err) : status;
     gate_store_end(&store);
-    if (status == ST_OK && (linker->inotify = inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) < 0) {
+    if (status == ST_OK && (linker->changes_fd = system_changes_open()) < 0) {
         status = err_set_errno(err, ST_IO, errno, "cannot use inotify");
     }
     if (status != ST_OK) {
@@ -248,11 +236,11 @@ static void tend_links(struct gate_linker *linker, int64_t now_ns, bool was_prov
 static void publish_report(struct gate_linker *linker)
 {
     const struct gate_links *links = &linker->links;
-    const struct err *problem = linker->inotify < 0              ? &linker->open_problem
+    const struct err *problem = linker->changes_fd < 0           ? &linker->open_problem
                                 : links->problem.status != ST_OK ? &links->problem
                                                                  : &linker->judge_problem;
     uint64_t held = links->held_bytes + linker->judging.left_bytes;
-    uint64_t most = linker->inotify >= 0 ? gate_links_bound(links, held) : 0;
+    uint64_t most = linker->changes_fd >= 0 ? gate_links_bound(links, held) : 0;
     pthread_mutex_lock(&linker->mutex);
     if (links->released_early_bytes > 0 && linker->report.released_early_bytes == 0) {
         gate_print(linker->options->out,
@@ -278,12 +266,12 @@ static void *follow_store(void *context)
     struct gate_linker *linker = context;
     struct gate_links *links = &linker->links;
     for (bool was_proven = false;;) {
-        bool is_busy = linker->inotify < 0 || links->change_count > 0 || links->has_removed ||
+        bool is_busy = linker->changes_fd < 0 || links->change_count > 0 || links->has_removed ||
                        linker->judging.left > 0 || !was_proven;
         int64_t due_ns = linker->ticked_ns + (is_busy ? BUSY_TICK_NS : IDLE_TICK_NS);
         int64_t wait_ms = (due_ns - clock_mono_ns() + NS_PER_MS - 1) / NS_PER_MS;
         struct pollfd fds[] = {{.fd = linker->stop_fd, .events = POLLIN},
-                               {.fd = linker->inotify, .events = POLLIN}};
+                               {.fd = linker->changes_fd, .events = POLLIN}};
         if (poll(fds, 2, wait_ms > 0 ? (int)wait_ms : 0) > 0 && fds[0].revents != 0) {
             return NULL;
         }
@@ -295,11 +283,11 @@ static void *follow_store(void *context)
         if (now_ns < due_ns) {
             continue;
         }
-        if (linker->inotify < 0 || linker->has_lost_root || !gate_links_exist(links)) {
+        if (linker->changes_fd < 0 || linker->has_lost_root || !gate_links_exist(links)) {
             close_links(linker);
             open_links(linker);
         }
-        if (linker->inotify >= 0) {
+        if (linker->changes_fd >= 0) {
             tend_links(linker, now_ns, was_proven);
         }
         publish_report(linker);
@@ -317,13 +305,13 @@ struct gate_linker *gate_linker_start(const struct gate_options *options)
         return NULL;
     }
     linker->options = options;
-    linker->links.lock = linker->inotify = -1;
+    linker->links.lock = linker->changes_fd = -1;
     linker->judging = (struct gate_judging){.store = options->store,
                                             .region = options->region,
                                             .key = options->key,
                                             .out = options->out};
     atomic_init(&linker->proof_ns, -GATE_PROOF_NS);
-    linker->stop_fd = eventfd(0, EFD_CLOEXEC);
+    linker->stop_fd = system_event_open();
     pthread_mutex_init(&linker->mutex, NULL);
     if (linker->stop_fd < 0 || thread_start(&linker->thread, follow_store, linker, NULL) != ST_OK) {
         file_close(linker->stop_fd);
@@ -336,9 +324,9 @@ struct gate_linker *gate_linker_start(const struct gate_options *options)
 void gate_linker_stop(struct gate_linker *linker)
 {
     if (linker != NULL) {
-        (void)eventfd_write(linker->stop_fd, 1);
+        system_event_raise(linker->stop_fd);
         pthread_join(linker->thread, NULL);
-        if (linker->inotify >= 0) {
+        if (linker->changes_fd >= 0) {
             linker->links.is_proven =
                 is_proven(linker, clock_mono_ns()) && !linker->links.has_removed;
             gate_links_leave(&linker->links);

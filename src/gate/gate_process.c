@@ -1,45 +1,25 @@
 /*
- * gate_process.c - search /proc for a user of the store, and for the store's server.
+ * gate_process.c - search this machine's processes for a user of the store, and for the store's server.
  *
  * How:   a process counts if it has one of the store's files open. An idle server closes them all,
  *        so a nats-server also counts if its command line or its configuration names the store.
  */
 #include "gate_process.h"
 
-#include <dirent.h>
 #include <limits.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "gate_server_name.h"
 
 #define TEXT_BYTES_MOST ((size_t)1 << 20)
-
-static bool has_open_file(const char *pid, const char *root)
-{
-    char path[FILE_PATH_BYTES], target[FILE_PATH_BYTES];
-    size_t length = strlen(root);
-    bool is_found = false;
-    (void)snprintf(path, sizeof(path), "/proc/%s/fd", pid);
-    DIR *dir = opendir(path);
-    for (const struct dirent *entry; dir != NULL && !is_found && (entry = readdir(dir)) != NULL;) {
-        ssize_t count = readlinkat(dirfd(dir), entry->d_name, target, sizeof(target));
-        is_found = count > (ssize_t)length + 1 && memcmp(target, root, length) == 0 &&
-                   target[length] == '/' && target[length + 1] != '.';
-    }
-    if (dir != NULL) {
-        closedir(dir);
-    }
-    return is_found;
-}
 
 /* Is the path in the text, and not only as the beginning of a longer one? */
 static bool names_path(const char *text, const char *path)
@@ -54,21 +34,22 @@ static bool names_path(const char *text, const char *path)
     return false;
 }
 
-/* Of /proc/PID. Such files have secrets, so the buffer is wiped. Destroy it in any case. */
-static bool read_of(const char *pid, const char *folder, const char *file, struct strbuf *out)
+/* Arguments and files have secrets, so these buffers are wiped. Destroy them in any case. */
+static bool read_arguments(pid_t pid, struct strbuf *out)
 {
-    char seen[2 * FILE_PATH_BYTES];
     strbuf_init(out, alloc_wiped());
-    (void)snprintf(seen, sizeof(seen), "/proc/%s/%s%s", pid, folder, file);
-    return file_read(seen, FILE_REGULAR, TEXT_BYTES_MOST, out, NULL) == ST_OK;
+    return system_process_arguments(pid, out);
 }
 
-static bool read_as(const char *pid, const char *file, struct strbuf *out)
+static bool read_as(pid_t pid, const char *file, struct strbuf *out)
 {
-    return read_of(pid, file[0] == '/' ? "root/" : "cwd/", file, out);
+    char seen[FILE_PATH_BYTES];
+    strbuf_init(out, alloc_wiped());
+    return system_process_path(pid, file, seen) &&
+           file_read(seen, FILE_REGULAR, TEXT_BYTES_MOST, out, NULL) == ST_OK;
 }
 
-static bool file_names_path(const char *pid, const char *file, const char *path)
+static bool file_names_path(pid_t pid, const char *file, const char *path)
 {
     struct strbuf text;
     bool is_named = read_as(pid, file, &text) && names_path(text.text, path);
@@ -77,13 +58,12 @@ static bool file_names_path(const char *pid, const char *file, const char *path)
 }
 
 /* In another container, the same path is another store. */
-static bool sees_same_folder(const char *pid, const char *root)
+static bool sees_same_folder(pid_t pid, const char *root)
 {
-    char seen[2 * FILE_PATH_BYTES];
+    char seen[FILE_PATH_BYTES];
     struct stat ours, theirs;
-    (void)snprintf(seen, sizeof(seen), "/proc/%s/root%s", pid, root);
-    return stat(root, &ours) == 0 && stat(seen, &theirs) == 0 && ours.st_dev == theirs.st_dev &&
-           ours.st_ino == theirs.st_ino;
+    return system_process_path(pid, root, seen) && stat(root, &ours) == 0 &&
+           stat(seen, &theirs) == 0 && ours.st_dev == theirs.st_dev && ours.st_ino == theirs.st_ino;
 }
 
 static bool is_server(const struct strbuf *args)
@@ -98,7 +78,7 @@ static bool is_watcher(const struct strbuf *args)
            memmem(args->text, args->length, "\0watch", sizeof("\0watch")) != NULL;
 }
 
-static bool names_store(const char *pid, const struct strbuf *args, const char *root)
+static bool names_store(pid_t pid, const struct strbuf *args, const char *root)
 {
     char store[FILE_PATH_BYTES];
     bool is_named = false;
@@ -110,45 +90,44 @@ static bool names_store(const char *pid, const struct strbuf *args, const char *
     return is_named;
 }
 
-static bool is_user(const char *pid, const char *root, bool is_any)
+static bool is_user(pid_t pid, const char *root, bool is_any)
 {
     struct strbuf args;
-    (void)read_of(pid, "", "cmdline", &args);
+    (void)read_arguments(pid, &args);
     bool is_found = is_server(&args)
-                        ? (names_store(pid, &args, root) || has_open_file(pid, root)) &&
+                        ? (names_store(pid, &args, root) || system_process_uses_dir(pid, root)) &&
                               sees_same_folder(pid, root)
-                        : is_any && !is_watcher(&args) && has_open_file(pid, root);
+                        : is_any && !is_watcher(&args) && system_process_uses_dir(pid, root);
     strbuf_destroy(&args);
     return is_found;
 }
 
+struct search {
+    const char *root;
+    bool is_any;
+    pid_t found;
+};
+
+static bool visit(void *context, pid_t pid)
+{
+    struct search *search = context;
+    search->found = is_user(pid, search->root, search->is_any) ? pid : 0;
+    return search->found == 0;
+}
+
 pid_t gate_find_process(const char *root, bool is_any)
 {
-    pid_t found = 0;
-    DIR *dir = opendir("/proc");
-    for (const struct dirent *entry; dir != NULL && found == 0 && (entry = readdir(dir)) != NULL;) {
-        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-        found = pid > 0 && pid != getpid() && is_user(entry->d_name, root, is_any) ? pid : 0;
-    }
-    if (dir != NULL) {
-        closedir(dir);
-    }
-    return found;
+    struct search search = {.root = root, .is_any = is_any};
+    (void)system_each_process(visit, &search);
+    return search.found;
 }
 
 /* ---- for the watcher ---- */
 
-static const char *print_pid(char out[NUMBER_TEXT_BYTES], pid_t pid)
-{
-    (void)snprintf(out, NUMBER_TEXT_BYTES, "%ld", (long)pid);
-    return out;
-}
-
 bool gate_is_server(pid_t pid)
 {
-    char text[NUMBER_TEXT_BYTES];
     struct strbuf args;
-    bool is_found = read_of(print_pid(text, pid), "", "cmdline", &args) && is_server(&args);
+    bool is_found = read_arguments(pid, &args) && is_server(&args);
     strbuf_destroy(&args);
     return is_found;
 }
@@ -169,13 +148,13 @@ pid_t gate_find_server(const char *root, const char *pid_file)
 
 bool gate_read_server_name(pid_t server, char *out, size_t out_bytes)
 {
-    char pid[NUMBER_TEXT_BYTES];
     struct strbuf args, config, environment;
-    (void)read_of(print_pid(pid, server), "", "cmdline", &args);
+    (void)read_arguments(server, &args);
     const char *name = gate_find_option(&args, TEXT_PARTS("n", "name", "server_name"));
     const char *file = gate_find_option(&args, TEXT_PARTS("c", "config"));
-    (void)read_as(pid, file != NULL ? file : "", &config);
-    (void)read_of(pid, "", "environ", &environment);
+    (void)read_as(server, file != NULL ? file : "", &config);
+    strbuf_init(&environment, alloc_wiped());
+    (void)system_process_environment(server, &environment);
     bool is_found = name != NULL
                         ? text_clean(out, out_bytes, name, strlen(name)) > 0
                         : gate_parse_server_name(config.text, &environment, out, out_bytes);
@@ -185,36 +164,13 @@ bool gate_read_server_name(pid_t server, char *out, size_t out_bytes)
     return is_found;
 }
 
-/* A thread stops only after its present system call. */
-static bool have_threads_stopped(const char *pid)
-{
-    char path[FILE_PATH_BYTES];
-    bool have_stopped = true;
-    (void)snprintf(path, sizeof(path), "/proc/%s/task", pid);
-    DIR *dir = opendir(path);
-    for (const struct dirent *entry;
-         dir != NULL && have_stopped && (entry = readdir(dir)) != NULL;) {
-        struct strbuf status;
-        (void)snprintf(path, sizeof(path), "task/%s/", entry->d_name);
-        const char *name_end =
-            read_of(pid, path, "stat", &status) ? strrchr(status.text, ')') : NULL;
-        have_stopped = name_end == NULL || strncmp(name_end, ") T", 3) == 0;
-        strbuf_destroy(&status);
-    }
-    if (dir != NULL) {
-        closedir(dir);
-    }
-    return have_stopped;
-}
-
 bool gate_pause_server(pid_t server)
 {
-    char pid[NUMBER_TEXT_BYTES];
     int64_t end_ns = clock_mono_ns() + NS_PER_S;
     if (!gate_is_server(server) || kill(server, SIGSTOP) != 0) {
         return false;
     }
-    while (!have_threads_stopped(print_pid(pid, server)) && clock_mono_ns() < end_ns) {
+    while (!system_process_is_stopped(server) && clock_mono_ns() < end_ns) {
         (void)clock_sleep_ns(NS_PER_MS);
     }
     return true;

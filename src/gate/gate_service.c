@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 
 #include "config/config.h"
 #include "connect/login.h"
@@ -20,6 +19,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/watcher_fetch.h"
@@ -207,7 +207,7 @@ struct gate_service *gate_service_open(const struct gate_service_options *option
     (void)watcher_subject(WATCHER_FOLDERS_SUBJECT, options->server, service->list_subject);
     (void)watcher_subject(WATCHER_FETCH_SUBJECT, options->server, service->fetch_subject);
     service->options = *options;
-    service->cancel_fd = eventfd(0, EFD_CLOEXEC);
+    service->cancel_fd = system_event_open();
     pthread_mutex_init(&service->mutex, NULL);
     for (size_t i = 0; i < options->config->regions.count; i++) {
         if (strcmp(regions[i].name, options->region) == 0 && config_region_has_urls(&regions[i])) {
@@ -246,7 +246,7 @@ void gate_service_close(struct gate_service *service)
     if (service == NULL) {
         return;
     }
-    (void)eventfd_write(service->cancel_fd, 1);
+    system_event_raise(service->cancel_fd);
     if (service->has_login_thread) {
         pthread_join(service->login_thread, NULL);
     }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "farshore/base/suggest.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/text_file.h"
 #include "farshore/ui/builtin.h"
@@ -46,9 +47,9 @@ static const struct builtin *find_builtin(enum asset_kind kind, const char *name
 static const char *source_folder(void)
 {
 #if defined(FARSHORE_BUILD_DIR) && defined(FARSHORE_SOURCE_DIR)
-    char self[ASSET_PATH_BYTES];
-    ssize_t length = readlink("/proc/self/exe", self, sizeof(self) - 1);
-    if (length > 0 && strncmp(self, FARSHORE_BUILD_DIR "/", sizeof(FARSHORE_BUILD_DIR)) == 0) {
+    char self[FILE_PATH_BYTES];
+    if (system_program_path(self) &&
+        strncmp(self, FARSHORE_BUILD_DIR "/", sizeof(FARSHORE_BUILD_DIR)) == 0) {
         return FARSHORE_SOURCE_DIR;
     }
 #endif
@@ -58,10 +59,8 @@ static const char *source_folder(void)
 /* Relative to the executable if that folder exists, else the configured install path. */
 static int installed_folder(const char *name, char *out, size_t out_bytes)
 {
-    char self[ASSET_PATH_BYTES];
-    ssize_t length = readlink("/proc/self/exe", self, sizeof(self) - 1);
-    self[length > 0 ? length : 0] = '\0';
-    char *slash = strrchr(self, '/');
+    char self[FILE_PATH_BYTES];
+    char *slash = system_program_path(self) ? strrchr(self, '/') : NULL;
     if (slash != NULL) {
         *slash = '\0';
         int count = snprintf(out, out_bytes, "%s/%s/%s", self, FARSHORE_DATA_FROM_BIN, name);

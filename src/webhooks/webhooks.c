@@ -9,7 +9,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "config/config.h"
@@ -17,6 +16,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "payload.h"
@@ -77,18 +77,15 @@ enum fs_status webhooks_open(struct webhooks **out, const struct config *config,
     const struct config_webhook *rows = config->notifications.webhooks.rows;
     size_t count = config->notifications.webhooks.count;
     struct webhooks *webhooks = calloc(1, sizeof(*webhooks) + count * sizeof(struct sender));
-    pthread_condattr_t clock;
     if (webhooks == NULL) {
         return err_set(err, ST_NO_MEMORY, "webhooks: out of memory");
     }
     pthread_mutex_init(&webhooks->mutex, NULL);
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&webhooks->changed, &clock);
-    pthread_condattr_destroy(&clock);
-    webhooks->cancel_fd = eventfd(0, EFD_CLOEXEC);
-    enum fs_status status =
-        webhooks->cancel_fd >= 0 ? ST_OK : err_set_errno(err, ST_IO, errno, "webhooks: eventfd");
+    (void)system_condition_init(&webhooks->changed);
+    webhooks->cancel_fd = system_event_open();
+    enum fs_status status = webhooks->cancel_fd >= 0
+                                ? ST_OK
+                                : err_set_errno(err, ST_IO, errno, "cannot start the webhooks");
     for (size_t i = 0; i < count && status == ST_OK; i++) {
         struct sender *sender = &webhooks->senders[i];
         sender->webhooks = webhooks;
@@ -218,7 +215,7 @@ void webhooks_close(struct webhooks *webhooks, webhooks_log *log, void *context)
     atomic_store(&webhooks->is_stopping, true);
     pthread_cond_broadcast(&webhooks->changed);
     pthread_mutex_unlock(&webhooks->mutex);
-    (void)eventfd_write(webhooks->cancel_fd, 1);
+    system_event_raise(webhooks->cancel_fd);
     int64_t until_ns = clock_mono_ns() + JOIN_NS;
     bool are_joined = true;
     for (size_t i = 0; i < webhooks->count; i++) {

@@ -8,6 +8,7 @@ fs_lint(layers ${CMAKE_CURRENT_SOURCE_DIR}/layers.py ${CMAKE_SOURCE_DIR})
 fs_lint(calls ${CMAKE_CURRENT_SOURCE_DIR}/calls.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR} ${CMAKE_NM})
 fs_lint(lab_symbols ${CMAKE_CURRENT_SOURCE_DIR}/lab_symbols.py $<TARGET_FILE:fs_lab> $<TARGET_FILE:farshore>
         $<TARGET_FILE:farshore-lab> ${CMAKE_NM})
+fs_lint(system_calls ${CMAKE_CURRENT_SOURCE_DIR}/system_calls.py ${CMAKE_SOURCE_DIR})
 fs_lint(json_keys ${CMAKE_CURRENT_SOURCE_DIR}/json_keys.py ${CMAKE_SOURCE_DIR})
 fs_lint(form ${CMAKE_CURRENT_SOURCE_DIR}/form.py ${CMAKE_SOURCE_DIR})
 fs_lint(references ${CMAKE_CURRENT_SOURCE_DIR}/references.py ${CMAKE_SOURCE_DIR})

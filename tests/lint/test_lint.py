@@ -17,6 +17,7 @@ import form
 import headers
 import layers
 import links
+import system_calls
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -38,6 +39,16 @@ class Tree(unittest.TestCase):
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text, encoding="utf-8")
         return path
+
+
+class SystemCallsTest(Tree):
+    def test_only_one_file_and_the_lab_may_call_linux(self):
+        code = '/* pipe2() of "/proc/1"\n */\nint a = pipe2(ends, 0);\nchar *b = "/proc/self";\nint c = closefrom(3);\n'
+        for name in ("src/base/system.c", "src/lab/up.c", "src/ui/term.c"):
+            self.put(name, code)
+        self.assertEqual([finding.split(" is ")[0] for finding in system_calls.check(self.root)],
+                         ["src/lab/up.c:5: closefrom", "src/ui/term.c:3: pipe2", "src/ui/term.c:4: /proc/",
+                          "src/ui/term.c:5: closefrom"])
 
 
 class LayersTest(Tree):

@@ -64,6 +64,11 @@ int system_memory_file(const char *name);
 /* /dev/null. Without that device, an empty file that refuses writes. flags: O_RDONLY or O_RDWR. */
 int system_open_null(int flags);
 
+#define SYSTEM_FD_PATH_BYTES 32
+
+/* A path that opens the descriptor's file, even one without a name. False without /proc. */
+bool system_descriptor_path(int fd, char out[SYSTEM_FD_PATH_BYTES]);
+
 /* Open a descriptor's terminal again, so that O_NONBLOCK does not affect other processes. */
 int system_reopen_terminal(int fd, int flags);
 
@@ -71,6 +76,20 @@ int system_reopen_terminal(int fd, int flags);
 void system_close_from(int first);
 
 /* ---- files ---- */
+
+/* A private file for this process. Only without /proc does a crash leave it behind. */
+struct system_scratch {
+    int fd;
+    char *path; /* opens it again; NULL unless it is open */
+    bool is_named;
+};
+
+/* dir  NULL: the first that can be written of $TMPDIR, /tmp, $XDG_STATE_HOME and $HOME. */
+enum fs_status system_scratch_open(struct system_scratch *scratch, const char *dir,
+                                   struct err *err);
+
+/* Close and remove it. A zeroed one is fine. */
+void system_scratch_close(struct system_scratch *scratch);
 
 /* Reserve disk space without changing the file's size. False only if there is not enough. */
 bool system_reserve_space(int fd, int64_t offset, int64_t bytes);

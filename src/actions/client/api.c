@@ -21,6 +21,7 @@
 #include "api_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
 #define MAX_MSGS 16384
@@ -116,17 +117,13 @@ static enum fs_status open_links(struct api_pool *pool, const struct api_options
 
 enum fs_status api_open(struct api **out, const struct api_options *options, struct err *err)
 {
-    pthread_condattr_t clock;
     struct api_pool *pool =
         calloc(1, sizeof(*pool) + options->login_count * sizeof(struct api_link));
     if (pool == NULL) {
         return err_set(err, ST_NO_MEMORY, "API client: out of memory");
     }
     pthread_mutex_init(&pool->mutex, NULL);
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&pool->changed, &clock);
-    pthread_condattr_destroy(&clock);
+    (void)system_condition_init(&pool->changed);
     pool->opened_ns = clock_mono_ns();
     pool->strategy = options->strategy;
     pool->first.pool = pool;

@@ -16,8 +16,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "api_impl.h"
 #include "farshore/actions/own_regions.h"
@@ -25,6 +25,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/json_out.h"
@@ -278,12 +279,8 @@ static void destroy(struct lock *lock)
 
 void lock_init_sync(pthread_mutex_t *mutex, pthread_cond_t *cond)
 {
-    pthread_condattr_t clock;
     pthread_mutex_init(mutex, NULL);
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(cond, &clock);
-    pthread_condattr_destroy(&clock);
+    (void)system_condition_init(cond);
 }
 
 struct lock *lock_create(const struct lock_options *options)
@@ -332,7 +329,7 @@ static enum fs_status take_any(struct lock *lock, const struct lock_options *opt
 enum fs_status lock_take(struct lock **out, const struct lock_options *options, struct err *err)
 {
     uint64_t random = 0;
-    if (getrandom(&random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
+    if (getentropy(&random, sizeof(random)) != 0) {
         return err_set_errno(err, ST_IO, errno, "cannot read random numbers");
     }
     struct lock *lock = lock_create(options);

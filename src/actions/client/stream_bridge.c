@@ -17,6 +17,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/get_bridge.h"
@@ -396,7 +397,6 @@ static enum fs_status prove(struct stream_bridge *bridge, struct err *err)
 static struct stream_bridge *create(struct stream_bridges *bridges,
                                     const struct stream_bridge_options *options)
 {
-    pthread_condattr_t clock;
     size_t count = 0;
     for (struct json_list rows = json_list(options->consumers, ""); json_list_object(&rows);) {
         count++;
@@ -415,10 +415,7 @@ static struct stream_bridge *create(struct stream_bridges *bridges,
         (void)json_get_text(rows.item, "name", name, STREAM_NAME_BYTES);
     }
     pthread_mutex_init(&bridge->mutex, NULL);
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&bridge->changed, &clock);
-    pthread_condattr_destroy(&clock);
+    (void)system_condition_init(&bridge->changed);
     pthread_mutex_lock(&bridges->mutex);
     bridge->next = bridges->first;
     bridges->first = bridge;

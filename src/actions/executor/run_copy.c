@@ -27,6 +27,7 @@
 #include "farshore/actions/shared_value.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/json_decode.h"
@@ -318,16 +319,12 @@ static void destroy(struct run_copy *copy)
 static enum fs_status begin_one(struct run_copy **out, const struct run_copy_options *options,
                                 struct err *err)
 {
-    pthread_condattr_t clock;
     struct run_copy *copy = calloc(1, sizeof(*copy));
     if (copy == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory for the journal's copy");
     }
     pthread_mutex_init(&copy->mutex, NULL);
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&copy->changed, &clock);
-    pthread_condattr_destroy(&clock);
+    (void)system_condition_init(&copy->changed);
     copy->options = *options;
     copy->line = 1;
     copy->begun_ns = clock_wall_ns();

@@ -13,6 +13,7 @@
 
 #include "executor.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 
@@ -46,15 +47,11 @@ bool run_kube_begin(struct executor *exec)
 {
     const struct run_options *options = exec->options;
     struct run_task *tasks = calloc(exec->graph.kube_count + 1, sizeof(*tasks));
-    pthread_condattr_t clock;
     if (tasks == NULL) {
         return false;
     }
     exec->kube.tasks = tasks;
-    pthread_condattr_init(&clock);
-    pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&exec->kube.changed, &clock);
-    pthread_condattr_destroy(&clock);
+    (void)system_condition_init(&exec->kube.changed);
     bool is_left_out = options->kubernetes.is_left_out || options->is_aborting;
     bool rechecks = !is_left_out && exec->graph.kube_count > 0 && must_recheck_workloads(options);
     for (size_t i = 0; i < exec->graph.kube_count; i++) {

@@ -31,6 +31,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/number.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "journal_line.h"
@@ -141,13 +142,12 @@ static enum fs_status write_line(struct journal *journal, struct err *err)
     return ST_OK;
 }
 
-/* Reserve disk space for this and later lines. Missing fallocate() support is not an error. */
+/* Reserve disk space for this and later lines. */
 static enum fs_status reserve_space(struct journal *journal, struct err *err)
 {
     off_t room = (off_t)(journal->line.length + RESERVE_BYTES);
     if (journal->error.status == ST_OK &&
-        fallocate(journal->fd, FALLOC_FL_KEEP_SIZE, journal->bytes, room) != 0 &&
-        (errno == ENOSPC || errno == EDQUOT || errno == EFBIG)) {
+        !system_reserve_space(journal->fd, journal->bytes, room)) {
         return fail(journal, errno, "cannot reserve disk space", err);
     }
     return ST_OK;
@@ -342,38 +342,9 @@ static enum fs_status prepare_resume(struct journal *journal, const struct journ
     return ST_OK;
 }
 
-/* The pid that holds the file's flock, or 0 if unknown. A line of /proc/locks reads "3: FLOCK
- * ADVISORY WRITE 10647 fe:00:10404140 0 EOF". */
-static int find_holder(int fd)
-{
-    struct stat file;
-    char line[128];
-    FILE *locks = fstat(fd, &file) == 0 ? fopen("/proc/locks", "re") : NULL;
-    uint64_t holder = 0;
-    while (locks != NULL && holder == 0 && fgets(line, sizeof(line), locks) != NULL) {
-        const char *inode = strrchr(line, ':');
-        const char *pid = line;
-        uint64_t number = 0;
-        for (int i = 0; i < 4; i++) { /* skip four fields */
-            pid += strcspn(pid, " ");
-            pid += strspn(pid, " ");
-        }
-        bool is_it = strstr(line, " FLOCK ") != NULL && inode != NULL &&
-                     number_parse_u64(inode + 1, strcspn(inode + 1, " "), &number) &&
-                     number == file.st_ino;
-        if (is_it && !number_parse_u64(pid, strcspn(pid, " "), &holder)) {
-            break;
-        }
-    }
-    if (locks != NULL) {
-        (void)fclose(locks);
-    }
-    return holder <= INT_MAX ? (int)holder : 0;
-}
-
 static enum fs_status report_locked(int fd, const char *path, struct err *err)
 {
-    int holder = find_holder(fd);
+    int holder = system_lock_holder(fd);
     return holder > 0 ? err_set(err, ST_REFUSED,
                                 "process %d is executing this run: wait until it ends; if it is "
                                 "suspended, `kill -CONT %d` (journal %s)",

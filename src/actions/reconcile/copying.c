@@ -99,9 +99,7 @@ void copying_free(struct copying *copying)
         strbuf_destroy(&copying->own_config);
         strbuf_destroy(&copying->consumers);
         strbuf_destroy(&copying->refused_folders);
-        if (copying->refused != NULL) {
-            (void)fclose(copying->refused);
-        }
+        system_scratch_close(&copying->refused);
         free(copying);
     }
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "copying.h"
+#include "farshore/base/system.h"
 #include "farshore/core/stream_ref.h"
 #include "import_file.h"
 #include "tail_filter.h"
@@ -40,7 +41,8 @@ struct copying {
     bool has_sources;          /* the old stream takes messages from other streams */
     struct tail_filter filter; /* of a tail mirror */
     struct tail_gaps gaps;     /* what all of the imported folders lack */
-    FILE *refused;             /* with options.delivers: has the folders, once they are loaded */
+    struct system_scratch
+        refused; /* with options.delivers: has the folders, once they are loaded */
     struct strbuf refused_folders;
     struct strbuf consumers; /* of an old queue, for queue_is_finished() */
     uint64_t finished;

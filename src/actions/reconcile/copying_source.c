@@ -3,7 +3,6 @@
  *
  * See:   copying.h; include/farshore/core/tail_record.h
  */
-#include <errno.h>
 
 #include "copy_message.h"
 #include "copying_impl.h"
@@ -69,22 +68,19 @@ struct stream_state copying_imported(const struct copying *copying)
 enum fs_status copying_load_refused(struct copying *copying, struct err *err)
 {
     struct copying_options *options = &copying->options;
-    if (!options->delivers || copying->refused != NULL) {
+    if (!options->delivers || copying->refused.path != NULL) {
         return ST_OK;
     }
-    FILE *file = tmpfile();
-    if (file == NULL) {
-        return err_set_errno(err, ST_IO, errno, "cannot create a temporary file");
-    }
     strbuf_reset(&copying->refused_folders);
-    enum fs_status status =
-        refused_stream_load(options->api, options->successor_region, options->recorded_in, file,
-                            &copying->refused_folders, err);
+    enum fs_status status = system_scratch_open(&copying->refused, NULL, err);
     if (status == ST_OK) {
-        copying->refused = file;
+        status = refused_stream_load(options->api, options->successor_region, options->recorded_in,
+                                     &copying->refused, &copying->refused_folders, err);
+    }
+    if (status == ST_OK) {
         options->imports = copying->refused_folders.text;
     } else {
-        (void)fclose(file);
+        system_scratch_close(&copying->refused);
     }
     return status;
 }

@@ -20,6 +20,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/plan_recovery.h"
@@ -36,7 +37,7 @@ struct import_spool {
     struct plan_step step;
     struct strbuf folders;
     size_t count;
-    int fds[];
+    struct system_scratch files[];
 };
 
 struct fetcher {
@@ -184,40 +185,35 @@ static enum fs_status receive(struct fetcher *fetcher, int fd, struct err *err)
     return status;
 }
 
-/* Not every file system has O_TMPFILE. */
-static enum fs_status open_unlinked(const char *dir, int *fd, struct err *err)
-{
-    char path[FILE_PATH_BYTES];
-    enum fs_status status = path_join(path, sizeof(path), dir, "fetched.XXXXXX", err);
-    *fd = status == ST_OK ? mkostemp(path, O_CLOEXEC) : -1;
-    return status == ST_OK && (*fd < 0 || unlink(path) != 0)
-               ? err_set_errno(err, ST_IO, errno, "cannot create a file in %.300s", dir)
-               : status;
-}
-
 /* Append the folder's element of PLAN_IMPORTS, with the path of its file. */
-static enum fs_status fetch_folder(struct fetcher *fetcher, struct json_span folder, int *fd,
-                                   struct strbuf *out, struct err *err)
+static enum fs_status fetch_folder(struct fetcher *fetcher, struct json_span folder,
+                                   struct system_scratch *file, struct strbuf *out, struct err *err)
 {
     struct watcher_fetch *fetch = &fetcher->fetch;
-    char path[32], quoted[sizeof(path) + 2];
+    struct strbuf quoted;
     struct err why = {0};
     (void)json_get_text(folder, "server", fetcher->server, sizeof(fetcher->server));
     (void)json_get_text(folder, "account_key", fetch->account_key, sizeof(fetch->account_key));
     (void)json_get_text(folder, "stamp", fetch->stamp, sizeof(fetch->stamp));
-    enum fs_status status = open_unlinked(fetcher->options->dir, fd, err);
-    status = status == ST_OK ? receive(fetcher, *fd, err) : status;
-    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", *fd);
-    (void)snprintf(quoted, sizeof(quoted), "\"%s\"", path);
-    if (status == ST_OK && import_file_check(path, folder, &why) != ST_OK) {
+    enum fs_status status = system_scratch_open(file, fetcher->options->dir, err);
+    status = status == ST_OK ? receive(fetcher, file->fd, err) : status;
+    if (status == ST_OK && import_file_check(file->path, folder, &why) != ST_OK) {
         return err_set(err, ST_REFUSED,
                        "the folder of %.60s on %.60s is not as it was when the run was planned "
                        "(%.200s). Plan a new run",
                        fetch->stream, fetcher->server, why.text);
     }
-    return status == ST_OK ? edit_object(folder.text, folder.length, &(struct edit){"path", quoted},
-                                         1, out, err)
-                           : status;
+    if (status != ST_OK) {
+        return status;
+    }
+    strbuf_init(&quoted, alloc_heap());
+    struct json_out value = json_out(&quoted);
+    json_text(&value, NULL, file->path);
+    status = quoted.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                               : edit_object(folder.text, folder.length,
+                                             &(struct edit){"path", quoted.text}, 1, out, err);
+    strbuf_destroy(&quoted);
+    return status;
 }
 
 /* ---- all folders ---- */
@@ -231,7 +227,7 @@ static enum fs_status fetch_all(struct fetcher *fetcher, struct json_span folder
     for (struct json_list list = json_list(folders, "");
          status == ST_OK && json_list_object(&list);) {
         if (plan_import_needs_fetch(folders, list.item)) {
-            status = fetch_folder(fetcher, list.item, &spool->fds[spool->count++],
+            status = fetch_folder(fetcher, list.item, &spool->files[spool->count++],
                                   json_out_key(&out, NULL), err);
         } else {
             json_raw_span(&out, NULL, list.item);
@@ -257,7 +253,7 @@ enum fs_status import_fetch(struct import_spool **out, const struct import_fetch
     for (struct json_list list = json_list(folders, ""); json_list_object(&list);) {
         count++;
     }
-    struct import_spool *spool = calloc(1, sizeof(*spool) + count * sizeof(spool->fds[0]));
+    struct import_spool *spool = calloc(1, sizeof(*spool) + count * sizeof(spool->files[0]));
     if (spool == NULL || !sealing_make_keys(&fetcher.keys)) {
         free(spool);
         return err_set(err, ST_NO_MEMORY, "cannot make a key for the watchers");
@@ -291,7 +287,7 @@ void import_spool_free(struct import_spool *spool)
 {
     if (spool != NULL) {
         for (size_t i = 0; i < spool->count; i++) {
-            file_close(spool->fds[i]);
+            system_scratch_close(&spool->files[i]);
         }
         strbuf_destroy(&spool->folders);
         free(spool);

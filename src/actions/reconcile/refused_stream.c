@@ -12,6 +12,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
@@ -265,22 +266,20 @@ enum fs_status refused_stream_save(struct copying *copying, const struct api_rig
 
 /* ---- loading ---- */
 
-static enum fs_status load_parts(struct stream_reader *reader, FILE *file, struct json_out *out,
-                                 struct err *err)
+static enum fs_status load_parts(struct stream_reader *reader, const struct system_scratch *file,
+                                 struct json_out *out, struct err *err)
 {
-    char path[48];
     struct stream_message part;
     enum fs_status status = ST_OK;
-    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fileno(file));
     for (off_t offset = 0; (status = stream_reader_next(reader, &part, err)) == ST_OK;) {
         const char *dot = strrchr(part.subject, '.');
-        offset = text_equal(dot, ".head") ? ftello(file) : offset;
-        if (fwrite(part.body, 1, part.length, file) != part.length || fflush(file) != 0) {
+        offset = text_equal(dot, ".head") ? lseek(file->fd, 0, SEEK_CUR) : offset;
+        if (!file_write_all(file->fd, part.body, part.length)) {
             return err_set_errno(err, ST_IO, errno, "cannot write a temporary file");
         }
         if (text_equal(dot, ".end")) {
             json_open(out, NULL, '{');
-            json_text(out, "path", path);
+            json_text(out, "path", file->path);
             json_int(out, "offset", offset);
             json_uint(out, "last_seq", json_u64(json_span(part.body, part.length), "last_seq"));
             json_close(out, '}');
@@ -290,7 +289,8 @@ static enum fs_status load_parts(struct stream_reader *reader, FILE *file, struc
 }
 
 enum fs_status refused_stream_load(struct api *api, const char *region, const char *name,
-                                   FILE *file, struct strbuf *folders, struct err *err)
+                                   const struct system_scratch *file, struct strbuf *folders,
+                                   struct err *err)
 {
     struct api_reply reply = {0};
     struct stream_reader *reader = NULL;

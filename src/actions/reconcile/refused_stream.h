@@ -6,9 +6,9 @@
 #ifndef FARSHORE_ACTIONS_REFUSED_STREAM_H
 #define FARSHORE_ACTIONS_REFUSED_STREAM_H
 
-#include <stdio.h>
-
 #include "copying.h"
+
+#include "farshore/base/system.h"
 
 /*
  * Store the deleted origin's messages that copying_compare() found missing, in the stream that
@@ -18,11 +18,12 @@ enum fs_status refused_stream_save(struct copying *copying, const struct api_rig
                                    uint64_t bytes, struct err *err);
 
 /*
- * Write the stream's folders to a file that has no name, and append them as PLAN_IMPORTS. They are valid
+ * Write the stream's folders to a temporary file, and append them as PLAN_IMPORTS. They are valid
  * while the file is open. A stream that does not exist has none.
  */
 enum fs_status refused_stream_load(struct api *api, const char *region, const char *name,
-                                   FILE *file, struct strbuf *folders, struct err *err);
+                                   const struct system_scratch *file, struct strbuf *folders,
+                                   struct err *err);
 
 /* Once all its messages are delivered. */
 enum fs_status refused_stream_delete(struct api *api, const struct api_right *right,

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
+#include <unistd.h>
 
 #include "approval_impl.h"
 #include "farshore/base/text.h"
@@ -113,7 +113,7 @@ enum fs_status approval_request_make(const struct run_options *options,
     size_t index = (size_t)(step - options->steps);
     uint64_t id = 0;
     *out = (struct approval_value){0};
-    if (getrandom(&id, sizeof(id), 0) != (ssize_t)sizeof(id)) {
+    if (getentropy(&id, sizeof(id)) != 0) {
         return err_set_errno(err, ST_IO, errno, "cannot create an id for the approval request");
     }
     enum fs_status status = journal_read(journal_path(options->journal), &logged, err);

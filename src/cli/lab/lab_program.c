@@ -4,12 +4,12 @@
 #include "lab_program.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "farshore/base/assert.h"
+#include "farshore/base/system.h"
 
 #define PROGRAM_NAME "farshore-lab"
 
@@ -24,14 +24,15 @@ void lab_program_init(char **argv, const struct lab_program *linked)
 
 const struct lab_program *lab_program_enter(struct err *err)
 {
-    char path[PATH_MAX + sizeof(PROGRAM_NAME)] = "";
+    char path[FILE_PATH_BYTES + sizeof(PROGRAM_NAME)] = "";
     if (linked_program != NULL) {
         return linked_program;
     }
     FS_ASSERT(main_argv != NULL);
-    char *slash = readlink("/proc/self/exe", path, PATH_MAX) > 0 ? strrchr(path, '/') : NULL;
+    char *slash = system_program_path(path) ? strrchr(path, '/') : NULL;
     if (slash == NULL) {
-        (void)err_set_errno(err, ST_IO, errno, "cannot find " PROGRAM_NAME ": /proc/self/exe");
+        (void)err_set(err, ST_IO,
+                      "cannot find " PROGRAM_NAME ": the path of farshore is unknown; mount /proc");
         return NULL;
     }
     if (strcmp(slash + 1, PROGRAM_NAME) == 0) { /* the exec would repeat for ever */

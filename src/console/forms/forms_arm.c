@@ -13,11 +13,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/view.h"
@@ -294,7 +294,7 @@ void arm_answer(struct forms *forms, const char *reason)
     arming->user[0] = '\0';
     arming->is_unwanted = false;
     arming->err = (struct err){0};
-    arming->cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    arming->cancel_fd = system_event_open();
     arming->state = ARM_OPENING;
     if (worker_start(&arming->worker, forms->host.bridge, &job, &err) != ST_OK) {
         arming->state = ARM_OFF;
@@ -359,7 +359,7 @@ void arm_stop(struct forms *forms, const char *why)
     if (arming->state == ARM_OPENING) {
         arming->is_unwanted = true;
         if (arming->cancel_fd >= 0) {
-            (void)eventfd_write(arming->cancel_fd, 1);
+            system_event_raise(arming->cancel_fd);
         }
     } else if (arming->state == ARM_ON) {
         arming->state = ARM_CLOSING;
@@ -375,7 +375,7 @@ void arm_finish(struct forms *forms)
 
     if (arming->worker != NULL) {
         if (arming->cancel_fd >= 0) {
-            (void)eventfd_write(arming->cancel_fd, 1);
+            system_event_raise(arming->cancel_fd);
         }
         forget_worker(arming);
     }

@@ -6,7 +6,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "canary_impl.h"
@@ -30,7 +29,7 @@ static void name_run(struct canary *canary)
     user_name_read(canary->user, sizeof(canary->user));
     (void)gethostname(host, sizeof(host) - 1);
     (void)text_clean(canary->host, sizeof(canary->host), host, strlen(host));
-    (void)!getrandom(&random, sizeof(random), 0);
+    (void)!getentropy(&random, sizeof(random));
     journal_make_run(canary->run, clock_wall_ns(), "canary", random);
 }
 

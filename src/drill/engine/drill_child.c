@@ -21,6 +21,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/spawn.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
 #define POLL_MS 100
@@ -68,14 +69,15 @@ static enum fs_status child_start(struct drill_child *child, const char *const *
                                   struct err *err)
 {
     int ends[2];
+    char program[FILE_PATH_BYTES];
     const char *argv[DRILL_WORDS + 2] = {"farshore"};
     for (size_t i = 0; i < DRILL_WORDS && words[i] != NULL; i++) {
         argv[i + 1] = words[i];
     }
-    if (pipe2(ends, O_CLOEXEC) != 0) {
+    if (!system_pipe(ends)) {
         return err_set_errno(err, ST_IO, errno, "cannot run farshore %s", words[0]);
     }
-    struct process_spawn spawn = {.path = "/proc/self/exe",
+    struct process_spawn spawn = {.path = system_program_to_run(program),
                                   .argv = argv,
                                   .stdin_fd = -1,
                                   .stdout_fd = ends[1],

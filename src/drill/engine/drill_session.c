@@ -13,13 +13,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "config/config.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/file.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/lab/lab.h"
 
@@ -135,7 +135,7 @@ bool drill_session_begin(struct drill_session *session, int *code)
         return false;
     }
     if (child == 0) {
-        (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+        (void)system_signal_on_parent_exit(SIGTERM);
         if (getppid() != parent) {
             (void)raise(SIGTERM);
         }

@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "config/config.h"
@@ -41,7 +40,7 @@ static enum fs_status connect_operator(struct streams_drill *own, const struct c
     user_name_read(own->user, sizeof(own->user));
     (void)gethostname(host, sizeof(host) - 1);
     (void)text_clean(own->host, sizeof(own->host), host, strlen(host));
-    (void)!getrandom(&own->token, sizeof(own->token), 0);
+    (void)!getentropy(&own->token, sizeof(own->token));
     journal_make_run(own->run, clock_wall_ns(), "rehearsal", own->token);
     own->lock_region = lock != NULL ? lock->name : NULL;
     for (size_t i = config->regions.count; i-- > 0;) {

@@ -8,9 +8,6 @@
 #include "keep.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,33 +16,10 @@
 
 #include "config/disk_check.h"
 #include "farshore/base/number.h"
+#include "farshore/base/spawn.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/core/step_kind.h"
-
-/* Returns the child's process id, or 0 if it did not start. */
-static pid_t spawn_self(char *const arguments[], int out_fd)
-{
-    pid_t child = 0;
-    sigset_t none, all;
-    posix_spawnattr_t attributes;
-    posix_spawn_file_actions_t actions;
-    (void)sigemptyset(&none);
-    (void)sigfillset(&all);
-    (void)posix_spawnattr_init(&attributes);
-    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    (void)posix_spawnattr_setsigmask(&attributes, &none);
-    (void)posix_spawnattr_setsigdefault(&attributes, &all);
-    (void)posix_spawn_file_actions_init(&actions);
-    (void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    (void)posix_spawn_file_actions_adddup2(&actions, out_fd, STDOUT_FILENO);
-    (void)posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-    if (posix_spawn(&child, "/proc/self/exe", &actions, &attributes, arguments, environ) != 0) {
-        child = 0;
-    }
-    (void)posix_spawn_file_actions_destroy(&actions);
-    (void)posix_spawnattr_destroy(&attributes);
-    return child;
-}
 
 /* Wait for the child to exit, and return the watchdog's pid that it printed; 0 on failure. */
 static int64_t read_watchdog_pid(pid_t child, int in_fd)
@@ -66,10 +40,18 @@ long keep_leave(const struct config *config, const char *run, char *text, size_t
     char path[PLACE_BYTES];
     int ends[2] = {-1, -1};
     int64_t number = 0;
-    char *arguments[] = {(char[]){"farshore"}, (char[]){"--config"},   path, (char[]){"keep"},
-                         (char[]){"--detach"}, (char *)(uintptr_t)run, NULL};
-    if (realpath(config->path, path) != NULL && pipe2(ends, O_CLOEXEC) == 0) {
-        pid_t child = spawn_self(arguments, ends[1]);
+    char program[FILE_PATH_BYTES];
+    const char *const argv[] = {"farshore", "--config", path, "keep", "--detach", run, NULL};
+    if (realpath(config->path, path) != NULL && system_pipe(ends)) {
+        const struct process_spawn spawn = {.path = system_program_to_run(program),
+                                            .argv = argv,
+                                            .stdin_fd = -1,
+                                            .stdout_fd = ends[1],
+                                            .stderr_fd = -1,
+                                            .inherits_descriptors = true,
+                                            .outlives_parent = true};
+        pid_t child = 0;
+        (void)spawn_process(&spawn, "the fence watchdog", &child, NULL);
         (void)close(ends[1]);
         number = child > 0 ? read_watchdog_pid(child, ends[0]) : 0;
         (void)close(ends[0]);

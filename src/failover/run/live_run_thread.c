@@ -5,11 +5,9 @@
  *        succeeded, in this order. A new run that fails before its first request is REFUSED.
  * See:   live_run.h; actions/run.h
  */
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "config/config.h"
@@ -22,6 +20,7 @@
 #include "farshore/core/view_topology.h"
 #include "keep.h"
 #include "live_run_impl.h"
+#include "session/user_name.h"
 
 #define PARALLEL_RESTORES 8
 #define CLUSTER_NS (5 * NS_PER_S) /* time for a new session to discover all streams */
@@ -30,14 +29,9 @@
 
 static void find_actor(struct live_run *live)
 {
-    struct passwd entry;
-    struct passwd *found = NULL;
-    char room[1024];
     char host[64] = "";
-    (void)getpwuid_r(getuid(), &entry, room, sizeof(room), &found);
     (void)gethostname(host, sizeof(host) - 1);
-    const char *user = found != NULL ? found->pw_name : "?";
-    (void)text_clean(live->user, sizeof(live->user), user, strlen(user));
+    user_name_read(live->user, sizeof(live->user));
     (void)text_clean(live->host, sizeof(live->host), host, strlen(host));
 }
 
@@ -45,7 +39,7 @@ static void name_run(struct live_run *live)
 {
     const struct journal_state *logged = live->order.logged;
     unsigned random = 0;
-    (void)!getrandom(&random, sizeof(random), 0);
+    (void)!getentropy(&random, sizeof(random));
     if (live->order.canary != NULL) {
         text_copy(live->run, sizeof(live->run), live->order.canary->run);
     } else if (logged != NULL) {

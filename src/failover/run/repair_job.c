@@ -12,6 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/subprocess.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_repair.h"
 
@@ -92,11 +93,10 @@ static void take_failure(struct repair_job *job, const struct subprocess_result 
 
 void repair_job_run(struct repair_job *job)
 {
-    char program[64], limit[NUMBER_TEXT_BYTES], phrase[ERR_TEXT_BYTES] = "";
+    char program[FILE_PATH_BYTES], limit[NUMBER_TEXT_BYTES], phrase[ERR_TEXT_BYTES] = "";
     struct subprocess_result result;
     struct err err = {0};
-    /* This path still works after an upgrade has replaced the program's file. */
-    (void)snprintf(program, sizeof(program), "/proc/%ld/exe", (long)getpid());
+    (void)system_program_to_run(program);
     (void)number_print_i64(limit, job->max_erase);
     const char *const plan[] = {program,       "plan", "repair", "--config", job->config_path,
                                 "--max-erase", limit,  "--json", NULL};

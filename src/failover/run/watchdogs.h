@@ -28,7 +28,7 @@ struct watchdogs {
  *
  * run      only those of this run; NULL: all.
  * out      give it to watchdogs_free() in any case.
- * Returns  ST_OK; ST_IO when the processes cannot be listed; ST_NO_MEMORY.
+ * Returns  ST_OK; ST_IO when all are wanted and the processes cannot be listed; ST_NO_MEMORY.
  */
 enum fs_status watchdogs_find(const char *run, struct watchdogs *out, struct err *err);
 void watchdogs_free(struct watchdogs *watchdogs);
@@ -40,6 +40,9 @@ void watchdogs_free(struct watchdogs *watchdogs);
  * Returns  ST_OK, also if it had exited already; ST_IO; ST_TIMEOUT if it outlives SIGKILL.
  */
 enum fs_status watchdog_stop(const struct watchdog *watchdog, struct err *err);
+
+/* For a detached watchdog: lock its log, which it must then neither open nor close again. */
+void watchdog_lock_log(int fd);
 
 /*
  * Whether any process has the lock of the run's watchdog journal, even one that is not visible here.

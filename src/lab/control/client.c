@@ -17,6 +17,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 
 enum fs_status client_address_open(struct client_address *out, const char *dir, struct err *err)
 {
@@ -47,7 +48,7 @@ enum fs_status client_connect(const char *dir, int *fd, struct err *err)
     if (client_address_open(&address, dir, NULL) != ST_OK) {
         return err_set(err, ST_NOT_FOUND, "no lab runs in %s", dir);
     }
-    *fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    *fd = system_socket_nonblocking(AF_UNIX, SOCK_STREAM, 0);
     int failed =
         *fd < 0 ? -1
                 : connect(*fd, (const struct sockaddr *)&address.address, sizeof(address.address));

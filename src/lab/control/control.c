@@ -25,6 +25,7 @@
 
 #include "client.h"
 #include "farshore/base/log.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "supervisor.h"
 
@@ -264,7 +265,7 @@ static void on_accept(struct ev_loop *loop, ev_io *watcher, int events)
 
     (void)loop;
     (void)events;
-    int fd = accept4(supervisor->listen_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    int fd = system_accept(supervisor->listen_fd);
     if (fd < 0) {
         return;
     }
@@ -282,7 +283,7 @@ enum fs_status control_open(struct supervisor *supervisor, int holder_fd, struct
 {
     struct client_address address;
 
-    supervisor->listen_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    supervisor->listen_fd = system_socket_nonblocking(AF_UNIX, SOCK_STREAM, 0);
     enum fs_status status = client_address_open(&address, supervisor->layout.dir, err);
     if (status != ST_OK || supervisor->listen_fd < 0) {
         return status != ST_OK ? status : err_set_errno(err, ST_IO, errno, "control socket");

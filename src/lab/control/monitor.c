@@ -18,6 +18,7 @@
 
 #include "client.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/system.h"
 #include "farshore/core/json_decode.h"
 
 #define REQUEST_MS 1000
@@ -30,7 +31,7 @@ static int dial(int port, long long until_ms)
                                   .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int cause = 0;
     socklen_t length = sizeof(cause);
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = system_socket_nonblocking(AF_INET, SOCK_STREAM, 0);
 
     if (fd < 0) {
         return -1;

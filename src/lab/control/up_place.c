@@ -18,6 +18,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/lab/lab.h"
 
@@ -85,7 +86,7 @@ static bool is_port_free(int port)
                                   .sin_port = htons((uint16_t)port),
                                   .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int on = 1;
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int fd = system_socket(AF_INET, SOCK_STREAM, 0);
 
     if (fd < 0) {
         return false;

@@ -17,6 +17,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/log.h"
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "lab/workload/worker_ledger.h"
@@ -158,7 +159,7 @@ static enum fs_status helper_start(struct supervisor *supervisor, struct supervi
     int out[2] = {-1, -1};
     char log[LAB_PATH_BYTES + 64];
 
-    if (pipe2(in, O_CLOEXEC) != 0 || pipe2(out, O_CLOEXEC) != 0) {
+    if (!system_pipe(in) || !system_pipe(out)) {
         if (in[0] >= 0) {
             close(in[0]);
             close(in[1]);

@@ -19,13 +19,13 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "farshore/base/file.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
 #define DISK_BYTES "4g" /* the normal size; tmpfs allocates only what is used */
@@ -59,7 +59,7 @@ static const char *holder_enter(const char *path)
         return "unshare";
     }
     /* The change of credentials has cleared the parent-death signal. */
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) {
+    if (!system_signal_on_parent_exit(SIGKILL) || getppid() != parent) {
         return "parent";
     }
     (void)write_text("/proc/self/setgroups", "deny");
@@ -168,10 +168,10 @@ static enum fs_status holder_start(struct disk *disk, const char *name, const ch
     int out[2] = {-1, -1};
     const char *argv[] = {"farshore", "lab", "disk", path, NULL};
 
-    if (pipe2(in, O_CLOEXEC) != 0) {
+    if (!system_pipe(in)) {
         return err_set_errno(err, ST_IO, errno, "pipe");
     }
-    if (pipe2(out, O_CLOEXEC) != 0) {
+    if (!system_pipe(out)) {
         close(in[0]);
         close(in[1]);
         return err_set_errno(err, ST_IO, errno, "pipe");

@@ -15,6 +15,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/net/dns_wire.h"
 
@@ -79,7 +80,7 @@ bool resolve_host(int port, const char *host, int timeout_ms, struct resolved *o
     uint8_t answer[ANSWER_BYTES];
     uint16_t id = (uint16_t)(clock_mono_ns() / 1000);
     size_t length = put_question(question, id, host);
-    int fd = length > 0 ? socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
+    int fd = length > 0 ? system_socket(AF_INET, SOCK_DGRAM, 0) : -1;
     struct pollfd wait = {.fd = fd, .events = POLLIN};
 
     /* A connected socket ignores other senders, and reports a closed port at once. */

@@ -27,6 +27,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
+#include "farshore/base/system.h"
 #include "flow.h"
 
 #define ACCEPT_BUDGET 16
@@ -352,7 +353,7 @@ static void connection_dial(struct proxy_connection *connection)
     int on = 1;
     int bytes = PROXY_RECEIVE_BUFFER_BYTES;
 
-    side->fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    side->fd = system_socket_nonblocking(AF_INET, SOCK_STREAM, 0);
     if (side->fd < 0) {
         connection_close(connection, true);
         return;
@@ -679,7 +680,7 @@ static int listen_on(const char *host, int port)
                                   .sin_addr.s_addr = inet_addr(host)};
     int on = 1;
     int bytes = PROXY_RECEIVE_BUFFER_BYTES;
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = system_socket_nonblocking(AF_INET, SOCK_STREAM, 0);
 
     if (fd < 0) {
         return -1;

@@ -21,6 +21,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/json_decode.h"
@@ -267,7 +268,6 @@ struct worker_consumer *worker_consumer_open(struct worker_link *link,
                                              const struct worker_consumer_options *options)
 {
     struct worker_consumer *consumer = calloc(1, sizeof *consumer);
-    pthread_condattr_t attributes;
     if (consumer == NULL) {
         return NULL;
     }
@@ -275,10 +275,7 @@ struct worker_consumer *worker_consumer_open(struct worker_link *link,
     consumer->options = *options;
     consumer->seen = calloc(1, sizeof *consumer->seen);
     pthread_mutex_init(&consumer->mutex, NULL);
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&consumer->stopping, &attributes);
-    pthread_condattr_destroy(&attributes);
+    (void)system_condition_init(&consumer->stopping);
     if (consumer->seen == NULL ||
         pthread_create(&consumer->thread, NULL, run_consumer, consumer) != 0) {
         free_consumer(consumer);

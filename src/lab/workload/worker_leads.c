@@ -13,6 +13,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "lab/env/resolve.h"
@@ -75,16 +76,12 @@ static void free_leads(struct worker_leads *leads)
 struct worker_leads *worker_leads_open(const int ports[LAB_DNS_MAX])
 {
     struct worker_leads *leads = calloc(1, sizeof *leads);
-    pthread_condattr_t attributes;
     if (leads == NULL) {
         return NULL;
     }
     memcpy(leads->ports, ports, sizeof leads->ports);
     pthread_mutex_init(&leads->mutex, NULL);
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&leads->stopping, &attributes);
-    pthread_condattr_destroy(&attributes);
+    (void)system_condition_init(&leads->stopping);
     if (pthread_create(&leads->thread, NULL, run_leads, leads) != 0) {
         free_leads(leads);
         return NULL;

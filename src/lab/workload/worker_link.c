@@ -15,6 +15,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/json_decode.h"
@@ -359,7 +360,6 @@ struct worker_link *worker_link_open(const char *name, const char *urls,
                                      const char *followed_subject)
 {
     struct worker_link *link = calloc(1, sizeof *link);
-    pthread_condattr_t attributes;
     if (link == NULL) {
         return NULL;
     }
@@ -370,10 +370,7 @@ struct worker_link *worker_link_open(const char *name, const char *urls,
     link->followed_subject = followed_subject;
     text_copy(link->urls_now, sizeof link->urls_now, urls);
     pthread_mutex_init(&link->mutex, NULL);
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&link->changed, &attributes);
-    pthread_condattr_destroy(&attributes);
+    (void)system_condition_init(&link->changed);
     if (pthread_create(&link->thread, NULL, run_link, link) != 0) {
         pthread_cond_destroy(&link->changed);
         pthread_mutex_destroy(&link->mutex);

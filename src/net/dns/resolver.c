@@ -25,6 +25,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 
 #define TRIES 2
 #define EDNS_BYTES 1232 /* avoids IP fragmentation */
@@ -208,7 +209,7 @@ bool resolver_has_route(const char *address)
     if (!read_address(address, &to, &length)) {
         return false;
     }
-    int fd = socket(to.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    int fd = system_socket(to.ss_family, SOCK_DGRAM, 0);
     bool has_route = fd >= 0 && connect(fd, (const struct sockaddr *)&to, length) == 0;
     if (fd >= 0) {
         close(fd);

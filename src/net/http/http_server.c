@@ -20,6 +20,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 
 #define BACKLOG 128
 #define ACCEPT_RETRY_S 0.2
@@ -237,7 +238,7 @@ static void on_accept(struct ev_loop *loop, ev_io *watcher, int events)
         ev_io_stop(loop, watcher); /* client_close() starts it again */
         return;
     }
-    int fd = accept4(watcher->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    int fd = system_accept(watcher->fd);
     if (fd < 0) {
         if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
             ev_io_stop(loop, watcher);
@@ -279,7 +280,7 @@ static int listen_on(struct listen_address *address)
     const int off = 0;
     bool is_v6 = address->any.sa_family == AF_INET6;
     socklen_t bytes = is_v6 ? sizeof(address->v6) : sizeof(address->v4);
-    int fd = socket(address->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = system_socket_nonblocking(address->any.sa_family, SOCK_STREAM, 0);
     if (fd < 0) {
         return -1;
     }

@@ -20,13 +20,14 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "http_outcome.h"
 
 static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
 {
     (void)context;
     (void)purpose;
-    return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+    return system_socket(address->family, address->socktype, address->protocol);
 }
 
 static bool set_long(CURL *easy, CURLoption option, long value)

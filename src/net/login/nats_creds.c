@@ -3,8 +3,9 @@
  *
  * Why:   nats.c 3.4 takes creds only as a path, fails on CRLF, and quotes that path in its errors.
  * How:   JWT and seed are found by their shape, whatever surrounds them, and written in canonical
- *        form to a memory file. nats.c's signing callbacks are avoided: it releases the
- *        connection's lock around them, so a publish could leave before CONNECT.
+ *        form to a memory file. nats.c's signing callbacks are used only where that file has no path,
+ *        for lack of /proc: it releases the connection's lock around them, so at a reconnect a
+ *        publish could leave before CONNECT, and the server would refuse that attempt.
  * Rules: no message holds a JWT or a seed. The JWT's signature is the server's to verify.
  * See:   tests/unit/net/login/test_nats_login.c
  */
@@ -12,18 +13,21 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cjson/cJSON.h>
 
 #include "farshore/base/file.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/net/nats_secret.h"
 #include "nkey.h"
 
 #define BASE64URL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+#define JWT_BEGINS "-----BEGIN NATS USER JWT-----\n"
+#define SEED_BEGINS "-----BEGIN USER NKEY SEED-----\n"
 
 /* The seed of 32 zero bytes. nats.c always signs; servers ignore that for a bearer token. */
 #define BEARER_SEED "SUAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAEQ"
@@ -154,11 +158,11 @@ static bool write_creds(const struct creds *creds, int fd)
     struct strbuf text;
     strbuf_init(&text, alloc_wiped());
     if (creds->jwt != NULL) {
-        strbuf_put(&text, "-----BEGIN NATS USER JWT-----\n");
+        strbuf_put(&text, JWT_BEGINS);
         strbuf_put_bytes(&text, creds->jwt, creds->jwt_length);
         strbuf_put(&text, "\n------END NATS USER JWT------\n");
     }
-    strbuf_put(&text, "-----BEGIN USER NKEY SEED-----\n");
+    strbuf_put(&text, SEED_BEGINS);
     strbuf_put(&text, creds->seed);
     strbuf_put(&text, "\n------END USER NKEY SEED------\n");
     bool is_written = !text.has_failed && file_write_all(fd, text.text, text.length);
@@ -166,18 +170,68 @@ static bool write_creds(const struct creds *creds, int fd)
     return is_written;
 }
 
+/* The line after a heading in the memory file, whose descriptor is the closure. Wipe and free it. */
+static char *read_line_after(const char *heading, void *closure)
+{
+    int fd = (int)(intptr_t)closure;
+    struct stat info;
+    size_t bytes = fstat(fd, &info) == 0 ? (size_t)info.st_size : 0;
+    char *text = calloc(1, bytes + 1);
+    if (text == NULL) {
+        return NULL;
+    }
+    const char *at = file_read_at(fd, 0, text, bytes) ? strstr(text, heading) : NULL;
+    char *line =
+        at != NULL ? strndup(at + strlen(heading), strcspn(at + strlen(heading), "\n")) : NULL;
+    explicit_bzero(text, bytes);
+    free(text);
+    return line;
+}
+
+static natsStatus give_jwt(char **jwt, char **error_text, void *closure)
+{
+    (void)error_text;
+    *jwt = read_line_after(JWT_BEGINS, closure);
+    return *jwt != NULL ? NATS_OK : NATS_IO_ERROR;
+}
+
+static natsStatus sign_nonce(char **error_text, unsigned char **signature, int *length,
+                             const char *nonce, void *closure)
+{
+    (void)error_text;
+    char *seed = read_line_after(SEED_BEGINS, closure);
+    if (seed == NULL) {
+        return NATS_IO_ERROR;
+    }
+    /* A server that wants no signature sends no nonce, and nats_Sign() refuses an empty one. */
+    natsStatus status =
+        nats_Sign(seed, nonce != NULL && nonce[0] != '\0' ? nonce : "-", signature, length);
+    explicit_bzero(seed, strlen(seed));
+    free(seed);
+    return status;
+}
+
+static natsStatus set_keys(natsOptions *options, const struct creds *creds, int fd)
+{
+    char path[SYSTEM_FD_PATH_BYTES];
+    void *closure = (void *)(intptr_t)fd; /* NOLINT(performance-no-int-to-ptr) */
+    if (system_descriptor_path(fd, path)) {
+        return creds->jwt != NULL ? natsOptions_SetUserCredentialsFromFiles(options, path, NULL)
+                                  : natsOptions_SetNKeyFromSeed(options, creds->user, path);
+    }
+    return creds->jwt != NULL ? natsOptions_SetUserCredentialsCallbacks(options, give_jwt, closure,
+                                                                        sign_nonce, closure)
+                              : natsOptions_SetNKey(options, creds->user, sign_nonce, closure);
+}
+
 static enum fs_status set_memory_file(natsOptions *options, const struct creds *creds, int *keys_fd,
                                       struct err *err)
 {
-    char path[64];
-    *keys_fd = memfd_create("login", MFD_CLOEXEC);
+    *keys_fd = system_memory_file("login");
     if (*keys_fd < 0 || !write_creds(creds, *keys_fd)) {
         return err_set_errno(err, ST_IO, errno, "cannot create a memory file for the login");
     }
-    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", *keys_fd);
-    natsStatus status = creds->jwt != NULL
-                            ? natsOptions_SetUserCredentialsFromFiles(options, path, NULL)
-                            : natsOptions_SetNKeyFromSeed(options, creds->user, path);
+    natsStatus status = set_keys(options, creds, *keys_fd);
     return status == NATS_OK ? ST_OK
                              : err_set(err, ST_INVALID, "login: %s", natsStatus_GetText(status));
 }

@@ -19,6 +19,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/core/event_table.h"
 
 #define DEFAULT_BYTES ((size_t)8 << 20)
@@ -153,14 +154,7 @@ static void on_wake(struct ev_loop *loop, struct ev_async *async, int revents)
 
 static enum fs_status init_locks(struct bridge *bridge)
 {
-    pthread_condattr_t attributes;
-    if (pthread_condattr_init(&attributes) != 0) {
-        return ST_NO_MEMORY;
-    }
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    int failed = pthread_cond_init(&bridge->has_room, &attributes);
-    pthread_condattr_destroy(&attributes);
-    if (failed != 0) {
+    if (!system_condition_init(&bridge->has_room)) {
         return ST_NO_MEMORY;
     }
     if (pthread_mutex_init(&bridge->mutex, NULL) != 0 ||

@@ -17,8 +17,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
@@ -518,7 +518,7 @@ static enum fs_status create_inbox(struct nats_link *link, const char *prefix, s
 {
     const char *token = link->client->options.inbox_token;
     uint64_t random[2];
-    if (getrandom(random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
+    if (getentropy(random, sizeof(random)) != 0) {
         return err_set_errno(err, ST_IO, errno, "cannot read random bytes");
     }
     int length = snprintf(link->inbox, sizeof(link->inbox), "%s%s%s.%016" PRIx64 "%016" PRIx64,

@@ -27,6 +27,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "nats_publish.h"
 #include "nats_sender.h"
@@ -797,14 +798,10 @@ static bool conn_copy_options(struct nats_conn *conn, const struct nats_conn_opt
 
 static bool conn_init_locks(struct nats_conn *conn)
 {
-    pthread_condattr_t attributes;
-    bool is_good = pthread_condattr_init(&attributes) == 0;
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    is_good = pthread_cond_init(&conn->wake, &attributes) == 0 && is_good;
-    is_good = pthread_cond_init(&conn->done, &attributes) == 0 && is_good;
+    bool is_good = system_condition_init(&conn->wake);
+    is_good = system_condition_init(&conn->done) && is_good;
     is_good = pthread_mutex_init(&conn->mutex, NULL) == 0 && is_good;
     is_good = pthread_mutex_init(&conn->report_mutex, NULL) == 0 && is_good;
-    pthread_condattr_destroy(&attributes);
     return is_good;
 }
 

@@ -17,6 +17,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "nats_client_impl.h"
 
@@ -297,17 +298,13 @@ void nats_queue_watch_links(struct nats_queue *queue)
 static struct nats_queue *open_queue(struct nats_client *client, struct nats_link *link,
                                      const struct nats_stream_options *stream)
 {
-    pthread_condattr_t attributes;
     struct nats_queue *queue = malloc(sizeof(*queue));
     if (queue == NULL) {
         return NULL;
     }
     *queue = (struct nats_queue){.client = client, .link = link, .stream = *stream};
     TAILQ_INIT(&queue->requests);
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&queue->changed, &attributes);
-    pthread_condattr_destroy(&attributes);
+    (void)system_condition_init(&queue->changed);
     pthread_mutex_lock(&client->mutex);
     queue->is_broken = link != NULL && link->status.state != CONN_UP;
     queue->first_id = client->last_id + 1;

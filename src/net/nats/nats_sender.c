@@ -19,6 +19,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 #include "farshore/base/thread.h"
 
 #define BLOCKED_NS (5 * NS_PER_MS)
@@ -42,12 +43,8 @@ static struct {
 
 static void init_conditions(void)
 {
-    pthread_condattr_t attributes;
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&sender.worker.wake, &attributes);
-    pthread_cond_init(&sender.watchdog.wake, &attributes);
-    pthread_condattr_destroy(&attributes);
+    (void)system_condition_init(&sender.worker.wake);
+    (void)system_condition_init(&sender.watchdog.wake);
 }
 
 /* ---- roles: under the mutex ---- */

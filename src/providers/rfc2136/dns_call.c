@@ -17,6 +17,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 
 #define POLL_MS 50
 #define MESSAGE_MOST_BYTES 65535
@@ -68,7 +69,7 @@ static enum fs_status connect_to(struct dns_line *line, const struct addrinfo *a
 {
     int number = 0;
     socklen_t bytes = sizeof(number);
-    line->fd = socket(address->ai_family, address->ai_socktype | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    line->fd = system_socket_nonblocking(address->ai_family, address->ai_socktype, 0);
     if (line->fd < 0) {
         return err_set_errno(err, ST_IO, errno, "socket");
     }

@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -54,7 +53,7 @@ static enum fs_status create_in(struct outfile *file, const char *folder, const 
     enum fs_status status = ST_AGAIN;
     for (int i = 0; i < NAME_TRIES && status == ST_AGAIN; i++) {
         unsigned char dice[2] = {(unsigned char)i, 0};
-        if (getrandom(dice, sizeof(dice), GRND_NONBLOCK) < 0) {
+        if (getentropy(dice, sizeof(dice)) < 0) {
             dice[1] = (unsigned char)getpid(); /* the names only have to differ */
         }
         (void)snprintf(file->name, sizeof(file->name), "%s-%.32s-%02x%02x" RECORDER_SUFFIX, when,

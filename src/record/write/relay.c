@@ -12,21 +12,10 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/system.h"
 
 #define KEPT_BYTES (256 << 10) /* a larger buffer is freed after use */
 #define SMALL_BYTES (32 << 10) /* a buffer of this size is kept however little it held */
-
-static bool make_condition(pthread_cond_t *condition)
-{
-    pthread_condattr_t attributes;
-    if (pthread_condattr_init(&attributes) != 0) {
-        return false;
-    }
-    bool is_made = pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0 &&
-                   pthread_cond_init(condition, &attributes) == 0;
-    pthread_condattr_destroy(&attributes);
-    return is_made;
-}
 
 enum fs_status relay_init(struct relay *relay)
 {
@@ -35,11 +24,11 @@ enum fs_status relay_init(struct relay *relay)
     if (pthread_mutex_init(&relay->mutex, NULL) != 0) {
         return ST_NO_MEMORY;
     }
-    if (!make_condition(&relay->wake)) {
+    if (!system_condition_init(&relay->wake)) {
         pthread_mutex_destroy(&relay->mutex);
         return ST_NO_MEMORY;
     }
-    if (!make_condition(&relay->ended)) {
+    if (!system_condition_init(&relay->ended)) {
         pthread_cond_destroy(&relay->wake);
         pthread_mutex_destroy(&relay->mutex);
         return ST_NO_MEMORY;

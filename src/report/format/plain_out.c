@@ -17,12 +17,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "farshore/base/system.h"
+
 #define REST_WAIT_MS 1000
 
 void plain_out_begin(struct plain_out *out)
 {
-    int fd = isatty(STDOUT_FILENO) ? open("/dev/fd/1", O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)
-                                   : -1;
+    int fd =
+        isatty(STDOUT_FILENO) ? system_reopen_terminal(STDOUT_FILENO, O_WRONLY | O_NONBLOCK) : -1;
     *out = (struct plain_out){.fd = fd >= 0 ? fd : STDOUT_FILENO};
     strbuf_init(&out->text, alloc_heap());
 }

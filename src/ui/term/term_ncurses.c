@@ -14,13 +14,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 #include <wchar.h>
 
 #include <curses.h>
 #include <term.h>
 
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
 #include "color.h"
@@ -140,13 +140,13 @@ static SCREEN *new_screen(const char *name, FILE *file)
 
 static bool open_screen(struct term_ncurses *self, const char *name, struct err *err)
 {
-    self->memory_fd = memfd_create("farshore-frame", MFD_CLOEXEC);
+    self->memory_fd = system_memory_file("farshore-frame");
     self->file = self->memory_fd >= 0 ? fdopen(self->memory_fd, "w") : NULL;
     if (self->file == NULL) {
         if (self->memory_fd >= 0) {
             close(self->memory_fd);
         }
-        err_set(err, ST_IO, "cannot create the terminal's frame buffer (memfd_create failed)");
+        err_set(err, ST_IO, "cannot create the terminal's frame buffer in memory");
         return false;
     }
     self->screen = new_screen(name, self->file);
