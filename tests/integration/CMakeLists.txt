@@ -236,6 +236,9 @@ fs_lab_test(lab_kubernetes lab/test_kubernetes.py 60 RUNS farshore PARTS DEFAULT
 # Installation does not depend on the sanitizers, so these tests exist only in the plain builds.
 if(NOT FS_SANITIZE)
     fs_lab_test(bare_roots install/bare_roots.py 600 PARTS FULL_ONLY HEAVY * TIMEOUT 5400)
+    fs_lab_test(container install/container.py 60 PARTS)
+    fs_lab_test(static_program install/static_program.py 120 PARTS)
+    fs_lab_test(tls_load install/tls_load.py 90 RUNS farshore PARTS)
     add_test(NAME installed_files COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run
              ${CMAKE_CURRENT_SOURCE_DIR}/install/installed_files.py ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR})
     set_tests_properties(installed_files PROPERTIES LABELS unit TIMEOUT 120)

@@ -1,8 +1,10 @@
-"""farshore installs and passes a drill on a bare Debian system, from its package and from a clone that is then removed.
+"""farshore installs and passes a drill on a bare Debian system, from its package, as static files, and from a clone that is then removed.
 
 The package is built from the working tree, and the clones are of the last commit.
 """
+import itertools
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -10,14 +12,18 @@ import tempfile
 
 import parts
 from debian_root import Root, bare_root, why_unavailable
+from image import NATIVE
 from installed_files import check_installation, check_relocated
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
 
 
-def build_packages() -> list[str]:
-    """The paths of the .deb and of the tarball."""
-    return subprocess.check_output([SOURCE / "scripts/package", "-DFS_WERROR=ON"], text=True).splitlines()
+def build_packages(*options: str) -> list[pathlib.Path]:
+    """The files that scripts/package prints, without SHA256SUMS, which must list exactly these, with the right sums."""
+    *files, sums = map(pathlib.Path, subprocess.check_output([SOURCE / "scripts/package", *options], text=True).splitlines())
+    checked = subprocess.check_output(["sha256sum", "--check", "--strict", sums], cwd=sums.parent, text=True)
+    assert [line.rpartition(": ")[0] for line in checked.splitlines()] == [file.name for file in files], checked
+    return files
 
 
 def check_drill(root: Root) -> None:
@@ -48,7 +54,7 @@ def check_services(root: Root) -> None:
 
 
 def packages() -> None:
-    deb, tarball = build_packages()
+    deb, tarball = build_packages("--debian", "-DFS_WERROR=ON")
     subprocess.run(["lintian", "--allow-root", "--fail-on", "error", deb], check=True)
     with tempfile.TemporaryDirectory(prefix="farshore-tarball-") as prefix:
         subprocess.run(["tar", "-xf", tarball, "-C", prefix, "--strip-components=1"], check=True)
@@ -63,6 +69,20 @@ def packages() -> None:
         check_drill(root)
         check_services(root)
         root.as_root("apt-get -qq purge farshore; test ! -e /usr/share/farshore")
+
+
+def static_files() -> None:
+    """Copied beside each other, the two static programs pass a drill on a system that has none of their libraries."""
+    files = build_packages()
+    with bare_root("trixie") as root:
+        for arch, program in itertools.product(("amd64", "arm64"), ("farshore", "farshore-lab")):
+            (file,) = [file for file in files if re.fullmatch(rf"{program}-[\d.]+-linux-{arch}", file.name)]
+            assert (file.parent / f"image/{arch}.tar").is_file(), f"the image's context lacks {arch}"
+            if arch == NATIVE:
+                shutil.copy(file, root.path / "usr/local/bin" / program)
+        assert "LICENSES.txt" in [file.name for file in files], files
+        root.install("nats-server")
+        check_drill(root)
 
 
 def install_from_clone(suite: str) -> None:
@@ -89,7 +109,7 @@ def clone_debian_13() -> None:
 
 
 def main() -> None:
-    chosen = parts.select([packages, clone_debian_12, clone_debian_13])
+    chosen = parts.select([packages, static_files, clone_debian_12, clone_debian_13])
     if reason := why_unavailable():
         print(f"skip: {reason}")
         sys.exit(77)

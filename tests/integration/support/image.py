@@ -7,6 +7,7 @@
 
 A container has its own mounts and pids, and shares the host's network. Its user is real, so files keep their owners.
 """
+import ctypes
 import json
 import os
 import pathlib
@@ -20,6 +21,7 @@ from typing import NamedTuple, NoReturn
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
 STATIC_VARIABLES = {"amd64": "FARSHORE_STATIC", "arm64": "FARSHORE_STATIC_ARM64"}
+CLONE_NEWNET = 0x40000000
 NATIVE = "arm64" if platform.machine() == "aarch64" else "amd64"
 # bubblewrap runs as pid 1 of an outer namespace, so that its death ends everything, also after a change of user.
 OUTER = ["unshare", "--pid", "--kill-child", "--mount-proc"]
@@ -54,6 +56,15 @@ def require_namespaces() -> None:
         skip("containers need root, with the right to create namespaces")
 
 
+def leave_network() -> None:
+    """From now on, this process and its children have only a loopback of their own, on which every port is free."""
+    require_namespaces()
+    require("ip")
+    if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
+        skip("cannot create a network namespace")
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+
 def confined(root: str | os.PathLike, argv: Sequence[str], *, mounts: Sequence[Mount] = (), env: Mapping[str, str], user: str,
              groups: Sequence[int] = (), is_read_only: bool = True, has_proc: bool = True) -> list[str]:
     """The command that runs argv as pid 1 in the root, with only that environment. user is "UID:GID".
@@ -64,7 +75,7 @@ def confined(root: str | os.PathLike, argv: Sequence[str], *, mounts: Sequence[M
     words += ["--proc", f"{root}/proc"] if has_proc else []
     for source, target, is_writable in sorted(mounts, key=lambda mount: mount.target):
         words += ["--perms", "0755", "--dir", os.path.dirname(f"{root}{target}")]
-        words += ["--bind" if is_writable else "--ro-bind", source, f"{root}{target}"]
+        words += ["--dev-bind" if target.startswith("/dev/") else "--bind" if is_writable else "--ro-bind", source, f"{root}{target}"]
     words += ["--remount-ro", root] if is_read_only else []
     words += [shutil.which("env"), "-i", *(f"{name}={value}" for name, value in env.items())]
     words += [shutil.which("chroot"), f"--userspec={user}", f"--groups={','.join(map(str, groups))}", root, *argv]

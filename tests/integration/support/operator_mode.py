@@ -98,16 +98,16 @@ class Operator:
 
 
 class Certificates:
-    """A CA (.ca) and a certificate (.cert, .key) for 127.0.0.1 and localhost, good for servers and for clients."""
+    """A CA (.ca) and a certificate (.cert, .key) for the names, good for servers and for clients."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, names="IP:127.0.0.1,DNS:localhost"):
         self.ca, ca_key, self.cert, self.key = (os.path.join(folder, name)
                                                 for name in ("ca.pem", "ca.key", "server.pem", "server.key"))
         request = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "30"]
         openssl(*request, "-subj", "/CN=test-ca", "-keyout", ca_key, "-out", self.ca,
                 "-addext", "keyUsage=critical,keyCertSign")
         openssl(*request, "-subj", "/CN=nats", "-CA", self.ca, "-CAkey", ca_key, "-keyout", self.key, "-out", self.cert,
-                "-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost", "-addext", "basicConstraints=CA:FALSE")
+                "-addext", f"subjectAltName={names}", "-addext", "basicConstraints=CA:FALSE")
 
     def server_config(self, more=""):
         """The tls block for client connections; more is such as "handshake_first: true" or "verify: true"."""
