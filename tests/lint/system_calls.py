@@ -14,7 +14,7 @@ HOME = "src/base/system.c"
 NOT_IN_MUSL = (r"\b(?:__GLIBC__|\w+_np(?=\()|close_range|closefrom|pidfd_\w+|mallopt|malloc_trim|mallinfo2?|on_exit"
                r"|scandirat|statx|renameat2|strerror_r)\b|<(?:sys/pidfd|execinfo|error)\.h>")
 ONLY_LINUX = (r"\b(?:accept4|pipe2|dup3|ppoll|syscall|prctl|gettid|getrandom|getauxval|memfd_create|fallocate|syncfs"
-              r"|sendfile|copy_file_range|setfs[ug]id|unshare|tmpfile|pthread_condattr_setclock|malloc_usable_size"
+              r"|sendfile|copy_file_range|setfs[ug]id|unshare|tmpfile|ttyname(?:_r)?|pthread_condattr_setclock|malloc_usable_size"
               r"|(?:eventfd|signalfd|timerfd|inotify|epoll)\w*)\("
               r"|\b(?:SOCK_CLOEXEC|SOCK_NONBLOCK|O_TMPFILE|O_PATH|F_OFD_\w+|CLOCK_BOOTTIME|CLOCK_\w+_COARSE)\b"
               r'|"/(?:proc|sys|dev/(?:fd|shm|null))[/"]|<(?:linux/\w+|malloc)\.h>')

@@ -26,6 +26,7 @@
 #include <wchar.h>
 
 #include "farshore/base/array.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
 #include "color.h"
@@ -83,18 +84,17 @@ static bool is_locale_utf8(void)
     return setlocale(LC_CTYPE, "") != NULL && strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
 }
 
-/* Reopen the terminal, so that O_NONBLOCK does not affect the shell's open file description. */
-static int open_nonblocking(int fd)
+/*
+ * Reopen the terminal, so that O_NONBLOCK does not affect the shell's open file description. In a
+ * root without /dev that one is shared, and is non-blocking only until term_restore_now().
+ */
+static int open_terminal(int fd)
 {
-    char path[128];
-
-    if (fd < 0) {
-        return open("/dev/tty", O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (fd >= 0) {
+        return system_reopen_terminal(fd, O_RDWR | O_NONBLOCK);
     }
-    if (ttyname_r(fd, path, sizeof(path)) != 0) {
-        return -1;
-    }
-    return open(path, O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    int own = open("/dev/tty", O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    return own < 0 && errno == ENOENT ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0) : own;
 }
 
 static void put_title(struct term *term, const char *title)
@@ -184,7 +184,7 @@ static enum fs_status term_open(struct term *term, const struct term_options *op
     int rows = 24;
 
     name = name == NULL || name[0] == '\0' ? "dumb" : name;
-    term->fd = open_nonblocking(options->fd);
+    term->fd = open_terminal(options->fd);
     if (term->fd < 0 || tcgetattr(term->fd, &term->cooked) != 0) {
         return err_set_errno(err, ST_IO, errno, "no terminal");
     }

@@ -11,6 +11,7 @@
 #include "term_out.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdatomic.h>
 #include <string.h>
@@ -22,6 +23,7 @@
 static struct {
     atomic_bool is_armed;
     int fd;
+    int flags; /* of fd, before it was made non-blocking */
     struct termios cooked;
     size_t count;
     char bytes[RESTORE_BYTES];
@@ -76,12 +78,15 @@ enum fs_status term_out_flush(struct term_out *out)
 
 void term_restore_arm(int fd, const struct termios *cooked, const char *restore, size_t count)
 {
-    atomic_store(&rescue.is_armed, false);
+    if (!atomic_exchange(&rescue.is_armed, false)) {
+        rescue.flags = fcntl(fd, F_GETFL);
+    }
     rescue.fd = fd;
     rescue.cooked = *cooked;
     rescue.count = count < RESTORE_BYTES ? count : RESTORE_BYTES;
     memcpy(rescue.bytes, restore, rescue.count);
     atomic_store(&rescue.is_armed, true);
+    (void)fcntl(fd, F_SETFL, rescue.flags | O_NONBLOCK);
 }
 
 void term_restore_now(void)
@@ -108,5 +113,6 @@ void term_restore_now(void)
         }
     }
     (void)tcsetattr(rescue.fd, TCSANOW, &rescue.cooked);
+    (void)fcntl(rescue.fd, F_SETFL, rescue.flags);
     errno = saved_errno;
 }

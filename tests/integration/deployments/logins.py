@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Logins that are not one credential: none at all, and sentinel creds with a password or token for an auth callout.
+Also creds and an nkey without /proc.
 
 usage: logins.py FARSHORE
 """
@@ -7,12 +8,14 @@ import base64
 import contextlib
 import json
 import os
+import subprocess
 import threading
 import types
 
 import nkeys
 from scenario import ACCOUNTS, login, run
 from servers import Client, check
+from without_proc import WITHOUT_PROC, can_hide_proc
 
 ONLY_SYSTEM_USERS = 'accounts {"$SYS" {users: [{user: sys, password: sys}, {user: view, password: view}]}}'
 ANONYMOUS = {"anonymous": True}
@@ -115,5 +118,24 @@ def an_auth_callout_gets_the_password_or_token(scenario):
         check(title, ('"connection":"up"' in output) == state and '"connection":' in output, output[:900])
 
 
+def signed_logins_need_no_proc(scenario):
+    if not can_hide_proc():
+        print("SKIP cannot hide /proc here")
+        return
+    callout = Callout(scenario.dir)
+    key = nkeys.Key(scenario.dir, "plain", "user")
+    seed = os.path.join(scenario.dir, "plain.nk")
+    with open(os.open(seed, os.O_WRONLY | os.O_CREAT, 0o600), "w", encoding="ascii") as file:
+        file.write(key.seed)
+    for region, accounts, view in (
+            ("east", callout.config, {"creds_file": callout.service_creds}),
+            ("west", f"accounts {{SYS {{users: [{{nkey: {key.public}}}]}}}}\nsystem_account: SYS", {"nkey_file": seed})):
+        scenario.server(region, accounts=accounts)
+        scenario.configure({region: "primary"}, nats={"view": view, "observe": None, "operator": None})
+        done = subprocess.run([*WITHOUT_PROC, scenario.program, "--config", scenario.config, "status", "--json", "--for", "5s"],
+                              env=scenario.env, capture_output=True, text=True, timeout=120, check=False)
+        check(f"{next(iter(view))} connects", '"connection":"up"' in done.stdout, done.stdout[:900] + done.stderr)
+
+
 run(streams_in_the_default_account, the_system_account_needs_no_login,
-    since_2_10=(probes_with_the_permissions_of_0_2_0, an_auth_callout_gets_the_password_or_token))
+    since_2_10=(probes_with_the_permissions_of_0_2_0, an_auth_callout_gets_the_password_or_token, signed_logins_need_no_proc))

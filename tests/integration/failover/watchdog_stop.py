@@ -14,6 +14,7 @@ import plays
 from failover_scene import Run, Scene
 from guards import AFTER_LOSS
 from labs import is_alive
+from without_proc import WITHOUT_PROC, can_hide_proc
 
 # A watchdog hides its descriptors from its own user, but not from root, unless root gives up its capabilities.
 AS_USER = ["setpriv", "--inh-caps=-all", "--bounding-set=-all"] if os.getuid() == 0 else []
@@ -42,6 +43,18 @@ def list_and_stop(scene: Scene, program: list[str], run: str, pid: int) -> None:
     check(done.returncode == 1 and "already exited" in done.stderr, f"a second stop: {done.stderr}")
 
 
+def stop_without_proc(scene: Scene, run: str) -> None:
+    if not can_hide_proc():
+        scene.say("SKIP", "cannot hide /proc here")
+        return
+    program = [*WITHOUT_PROC, scene.farshore]
+    pid = int(call(scene, program, "keep", "--detach", run).stdout)
+    done = call(scene, program, "keep", "--detach", run)
+    scene.say.check(done.stdout == f"{pid}\n", f"without /proc, keep --detach names the running one: {done.stdout}{done.stderr}")
+    done = call(scene, program, "keep", "--stop", run)
+    scene.say.check(done.returncode == 0 and not is_alive(pid), f"and keep --stop ends it: {done.stdout}{done.stderr}")
+
+
 def play(scene: Scene) -> None:
     scene.wait_observed()
     scene.lab.run("fault", "kill", "rg1")
@@ -60,6 +73,7 @@ def play(scene: Scene) -> None:
     pid = int(call(scene, program, "keep", "--detach", run).stdout)
     os.kill(pid, signal.SIGSTOP)
     list_and_stop(scene, program, run, pid)
+    stop_without_proc(scene, run)
 
 
 if __name__ == "__main__":
