@@ -46,7 +46,7 @@ class Journey(incident.Incident):
         self.command(heal)
         console.wait("healed")
         self.command(start)
-        console.wait(rf"back {TIME} +\[reconcile\]")
+        console.wait(rf"back {TIME} +\[reconcile\]", 120)  # before nats-server 2.12.4, the gates wait up to 65 s
         self.open_next(r"\[n\] reconcile", "RECONCILE rg1")
         console.wait(r"To copy +[1-9]\d* message")
         self.confirm("reconcile")

@@ -6,7 +6,7 @@
 #   RUNS words…        the script's arguments; the name of a target stands for its file
 #   PARTS              the script calls parts.select(), and scripts/test runs each part by itself
 #   QUICK builds…      release or release:PATTERN: it is part of the main journey, and runs in every tier.
-#                      With --quick it gets Debian 13's nats-server, and no other server.
+#                      With --quick it gets the nats-server of `scripts/servers lab`, DNS servers, and nothing else.
 #   DEFAULT builds…    where it runs in the default tier: release, asan or tsan. BUILD:PATTERN runs only
 #                      the parts that match. That tier has 15 minutes: add only what no other test covers.
 #                      CPU time is the limit: a lab with a workload takes up to a whole core.

@@ -244,10 +244,10 @@ class Quick(Case):
         tests = [(name, ["true"], {"LABELS": labels, "WORKING_DIRECTORY": "."}) for name, labels in self.CTESTS.items()]
         with mock.patch("tiers.ctest_tests", return_value=tests):
             names = [job.name for first in tier.first_jobs() for job in (first, *(first.then or list)())]
-        return [" ".join(job.command[-2:]) for job in tier.set_up()], names
+        return [" ".join(job.command[4:] or job.command) for job in tier.set_up()], names
 
-    def test_it_has_one_build_one_server_and_no_linter(self):
-        self.assertEqual(self.planned(), (["scripts/deps quick", "scripts/servers debian-13"],
+    def test_it_has_one_build_one_nats_server_and_no_linter(self):
+        self.assertEqual(self.planned(), (["scripts/deps quick", "scripts/servers lab", "scripts/dns-servers"],
                                           ["build release lab_programs", "release journey", "build release all", "release unit",
                                            "release golden", "test runner"]))
 

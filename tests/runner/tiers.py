@@ -111,12 +111,11 @@ class Tier:
     def set_up(self):
         packages = {QUICK: "quick", DEFAULT: "test"}.get(self.name, "extended")
         found = [Job("packages", ["scripts/deps", packages], rank=(0,), slots=WHOLE_POOL, then=list)]
-        if self.has_labs and self.name == QUICK:  # a download, while Go takes a minute to build the newest server
-            found.append(self.find_server("nats-server debian-13", "FARSHORE_NATS_SERVERS", "scripts/servers", "debian-13"))
-        elif self.has_labs:
+        if self.has_labs:
             found += [self.find_server(f"nats-server {kind}", "FARSHORE_NATS_SERVERS", "scripts/servers", kind)
-                      for kind in ("debian", "newest")]
+                      for kind in (("lab",) if self.name == QUICK else ("debian", "newest"))]
             found.append(self.find_server("DNS servers", "FARSHORE_DNS_SERVERS", "scripts/dns-servers"))
+        if self.has_labs and self.name != QUICK:
             found.append(self.find_server("Kubernetes", "FARSHORE_KUBERNETES", "scripts/kubernetes"))
             if self.name != DEFAULT:
                 found.append(self.find_server("moto", "FARSHORE_MOTO", "scripts/moto"))
