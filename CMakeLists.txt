@@ -10,6 +10,7 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 
 option(FS_WERROR "Treat warnings as errors" OFF)
 option(FS_FUZZ "Build the libFuzzer targets (clang only)" OFF)
+option(FS_STATIC "Link statically; scripts/static sets this, with its toolchain" OFF)
 option(FS_TESTS "Build the tests" ON)
 set(FS_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=: address,undefined or thread")
 option(FS_COVERAGE "Instrument for gcov" OFF)

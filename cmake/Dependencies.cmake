@@ -1,4 +1,7 @@
 # Every library that farshore uses, as one imported target each. All are packages of Debian 12.
+if(FS_STATIC)
+    set(PKG_CONFIG_ARGN --static)
+endif()
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 pkg_check_modules(NCURSESW REQUIRED IMPORTED_TARGET ncursesw)
@@ -25,4 +28,5 @@ fs_find_library(EV ev.h ev)
 fs_find_library(NATS nats/nats.h nats)
 pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto)
 pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl)
+target_link_libraries(NATS::NATS INTERFACE PkgConfig::SSL PkgConfig::CRYPTO)
 pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)

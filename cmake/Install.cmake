@@ -1,7 +1,7 @@
 # What `cmake --install` installs. scripts/package puts the same files into the .deb and the tarball.
 set(data ${CMAKE_INSTALL_DATADIR}/farshore)
 
-install(TARGETS farshore farshore-lab RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+install(TARGETS farshore farshore-lab RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT programs)
 install(DIRECTORY themes keymaps DESTINATION ${data})
 install(DIRECTORY examples DESTINATION ${data} USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
 install(PROGRAMS scripts/servers scripts/dns-servers scripts/kubernetes DESTINATION ${data}/scripts)

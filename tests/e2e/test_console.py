@@ -118,6 +118,14 @@ class Console(Nowhere):
                 self.assertEqual(terminal.wait(), 0, terminal.output[-300:])
                 self.assertTrue(terminal.is_restored())
 
+    def test_a_known_terminal_needs_no_description(self):
+        for name in ("xterm-ghostty-next", "foot-next", "tmux-next", "next-256color"):
+            with self.subTest(term=name):
+                terminal = self.open(env={"TERM": name})
+                self.assertTrue(terminal.read_until(b"\x1b[?1049h"), terminal.output)  # the alternate screen
+                terminal.process.terminate()
+                terminal.wait()
+
     def test_a_terminal_without_a_cursor_gets_lines(self):
         """Where nothing can be placed on a screen, it prints lines and says so."""
         for name in ("dumb", "no-such"):

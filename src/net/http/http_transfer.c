@@ -14,10 +14,13 @@
 #include "http_transfer.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "farshore/base/ca_bundle.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
@@ -76,15 +79,25 @@ static bool set_pin(struct http_transfer *transfer, const char *pin)
            curl_easy_setopt(transfer->easy, CURLOPT_CONNECT_TO, transfer->connect_to) == CURLE_OK;
 }
 
+/*
+ * As for NATS, SSL_CERT_FILE replaces the host's bundle and SSL_CERT_DIR its folder. libcurl keeps a
+ * bundle parsed only without a folder, and the host's folder adds nothing to the host's bundle.
+ */
 static bool set_trust(CURL *easy, const char *ca_file)
 {
-    const char *builtin = NULL;
-    if (ca_file != NULL && curl_easy_setopt(easy, CURLOPT_CAINFO, ca_file) != CURLE_OK) {
-        return false;
+    struct stat info;
+    const char *file = ca_bundle();
+    const char *folder = getenv("SSL_CERT_DIR");
+    if (file != NULL && (stat(file, &info) != 0 || info.st_size == 0 || access(file, R_OK) != 0)) {
+        file = NULL;
     }
-    (void)curl_easy_getinfo(easy, CURLINFO_CAINFO, &builtin);
-    bool has_file = ca_file != NULL || (builtin != NULL && access(builtin, R_OK) == 0);
-    return !has_file || curl_easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK;
+    if (folder == NULL || folder[0] == '\0') {
+        folder = file != NULL && file == ca_bundle_of_host() ? NULL : "/etc/ssl/certs";
+    }
+    return curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, file) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, folder) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_CAINFO, ca_file != NULL ? ca_file : file) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_CAPATH, ca_file != NULL ? NULL : folder) == CURLE_OK;
 }
 
 enum fs_status http_transfer_set(struct http_transfer *transfer, const struct http_target *target,

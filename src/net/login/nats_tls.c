@@ -8,7 +8,6 @@
  */
 #include "nats_tls.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -17,88 +16,13 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/ssl.h>
 #include <openssl/x509.h>
 
 #include "farshore/base/text_file.h"
 #include "farshore/net/nats_secret.h"
-#include "nats_trust.h"
 
 #define PEM_LIMIT_MIB 16
 #define PEM_LIMIT_BYTES ((size_t)PEM_LIMIT_MIB << 20)
-
-#if OPENSSL_VERSION_MAJOR == 3
-/*
- * Before 3.9.0, nats.c sends no server name (SNI), so a server with several certificates presents its
- * default one. It does set the name that the certificate must have, and that is the name to send.
- */
-static void send_server_name(const SSL *seen, int where, int result)
-{
-    union {
-        const SSL *seen;
-        SSL *ssl; /* OpenSSL passes its own, mutable object */
-    } connection = {seen};
-    unsigned char address[sizeof(struct in6_addr)];
-    (void)result;
-    if (where != SSL_CB_HANDSHAKE_START || SSL_is_server(seen) ||
-        SSL_get_servername(seen, TLSEXT_NAMETYPE_host_name) != NULL) {
-        return;
-    }
-    char *host = X509_VERIFY_PARAM_get0_host(SSL_get0_param(connection.ssl), 0);
-    /* RFC 6066 forbids an address as the name. */
-    if (host != NULL && strchr(host, ':') == NULL && inet_pton(AF_INET, host, address) != 1) {
-        (void)SSL_set_tlsext_host_name(connection.ssl, host);
-    }
-}
-
-/* The bundle takes 0.8 MB once it is parsed, so it is added only if the other sources do not suffice. */
-static int verify_with_bundle(X509_STORE_CTX *check, void *context)
-{
-    X509_STORE *store = X509_STORE_CTX_get0_store(check);
-    X509_STORE_CTX *trial = X509_STORE_CTX_new();
-    (void)context;
-    (void)ERR_set_mark();
-    bool is_trusted = trial != NULL &&
-                      X509_STORE_CTX_init(trial, store, X509_STORE_CTX_get0_cert(check),
-                                          X509_STORE_CTX_get0_untrusted(check)) == 1 &&
-                      X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(trial),
-                                             X509_STORE_CTX_get0_param(check)) == 1 &&
-                      X509_verify_cert(trial) == 1;
-    X509_STORE_CTX_free(trial);
-    (void)ERR_pop_to_mark();
-    if (!is_trusted) {
-        nats_trust_add_bundle(store);
-    }
-    return X509_verify_cert(check) == 1;
-}
-
-/*
- * Replaces libssl's function, which nats.c calls on each new TLS context: the dynamic linker
- * prefers the program's definition. It adds the same three sources of trust, but the default file
- * comes from a cache (nats_trust.c).
- *
- * It also stops OpenSSL from answering a connection's abrupt end with an alert. nats.c's reading
- * thread would write that alert, and before nats.c 3.11 no lock keeps it from the thread that
- * sends. NATS messages carry their length, so a truncated one is never delivered.
- * And it has each handshake send the server's name.
- */
-__attribute__((weak)) int SSL_CTX_set_default_verify_paths(SSL_CTX *ctx)
-{
-    (void)SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF);
-    SSL_CTX_set_info_callback(ctx, send_server_name);
-    X509_STORE *store = SSL_CTX_get_cert_store(ctx);
-    X509_LOOKUP *folder = X509_STORE_add_lookup(store, X509_LOOKUP_hash_dir());
-    X509_LOOKUP *uri = X509_STORE_add_lookup(store, X509_LOOKUP_store());
-    if (folder == NULL || uri == NULL) {
-        return 0;
-    }
-    SSL_CTX_set_cert_verify_callback(ctx, verify_with_bundle, NULL);
-    (void)X509_LOOKUP_add_dir(folder, NULL, X509_FILETYPE_DEFAULT);
-    (void)X509_LOOKUP_add_store(uri, NULL);
-    ERR_clear_error();
-    return 1;
-}
-#endif
 
 static enum fs_status invalid(struct err *err, const char *what, const char *path, const char *why)
 {
@@ -204,11 +128,11 @@ enum fs_status nats_login_check_tls(const struct nats_login *login, int64_t now_
 {
 #if !NATS_HAS_TLS_FIRST
     if (login->tls_first) {
-        return err_set(
-            err, ST_UNSUPPORTED,
-            "TLS handshake first (tls_first) needs nats.c 3.9, but farshore was built "
-            "with %s: rebuild, or turn it off and set handshake_first: auto on the servers",
-            NATS_VERSION_STRING);
+        return err_set(err, ST_UNSUPPORTED,
+                       "TLS handshake first (tls_first) needs nats.c 3.9, but farshore was built "
+                       "with %s: use the static binary, or turn it off and set handshake_first: "
+                       "auto on the servers",
+                       NATS_VERSION_STRING);
     }
 #endif
     enum fs_status status = login->ca_file != NULL ? check_ca(login->ca_file, err) : ST_OK;

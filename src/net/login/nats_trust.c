@@ -4,20 +4,20 @@
  * Why:   nats.c makes an SSL_CTX for each set of options and offers no way to share one. Each loads
  *        the default CA bundle, which costs OpenSSL 3.0 about 50 ms of CPU: for every account and
  *        region, and again every second while a region is down.
- * How:   nats_tls.c replaces the libcrypto function through which libssl loads the defaults. It takes
+ * How:   nats_libssl.c replaces the function through which libssl loads the defaults. It takes
  *        the bundle from here, where it stays parsed until its file changes.
- * Rules: what is trusted must stay exactly what OpenSSL would trust.
  * See:   X509_STORE_set_default_paths(3); tests/unit/net/login/test_nats_trust.c
  */
 #include "nats_trust.h"
 
 #include <pthread.h>
 #include <stdbool.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+
+#include "farshore/base/ca_bundle.h"
 
 struct bundle {
     pthread_mutex_t mutex;
@@ -35,7 +35,7 @@ static void refresh(struct bundle *bundle)
 {
     static char no_passphrase[] = "";
     struct stat file = {0};
-    const char *path = secure_getenv(X509_get_default_cert_file_env());
+    const char *path = ca_bundle();
     path = path != NULL ? path : X509_get_default_cert_file();
     if (stat(path, &file) == 0 && bundle->entries != NULL && is_unchanged(&file, &bundle->file)) {
         return;

@@ -6,7 +6,7 @@
 
 #include <openssl/x509.h>
 
-/* Add what OpenSSL's default file ($SSL_CERT_FILE) holds now; nothing if it is unreadable. */
+/* Add what the file of ca_bundle() holds now; nothing if it is unreadable. */
 void nats_trust_add_bundle(X509_STORE *store);
 
 #endif

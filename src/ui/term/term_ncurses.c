@@ -20,6 +20,7 @@
 #include <curses.h>
 #include <term.h>
 
+#include "farshore/base/array.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 
@@ -138,6 +139,24 @@ static SCREEN *new_screen(const char *name, FILE *file)
     return screen;
 }
 
+/* A host often lacks the description of its user's terminal. These are known to behave like xterm. */
+static const char *substitute_for(const char *name)
+{
+    static const char *const families[] = {"xterm",   "alacritty", "foot", "wezterm", "kitty",
+                                           "ghostty", "konsole",   "vte",  "gnome",   "rio"};
+
+    if (strncmp(name, "screen", strlen("screen")) == 0 ||
+        strncmp(name, "tmux", strlen("tmux")) == 0) {
+        return "screen-256color";
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(families); i++) {
+        if (strncmp(name, families[i], strlen(families[i])) == 0) {
+            return "xterm-256color";
+        }
+    }
+    return strstr(name, "256color") != NULL ? "screen-256color" : "dumb";
+}
+
 static bool open_screen(struct term_ncurses *self, const char *name, struct err *err)
 {
     self->memory_fd = system_memory_file("farshore-frame");
@@ -151,11 +170,11 @@ static bool open_screen(struct term_ncurses *self, const char *name, struct err 
     }
     self->screen = new_screen(name, self->file);
     if (self->screen == NULL) {
-        self->screen = new_screen("dumb", self->file);
+        self->screen = new_screen(substitute_for(name), self->file);
     }
     if (self->screen == NULL) {
         fclose(self->file);
-        err_set(err, ST_UNSUPPORTED, "terminfo has no entry for TERM=%s, nor for \"dumb\"", name);
+        err_set(err, ST_UNSUPPORTED, "terminfo has no entry for TERM=%s", name);
         return false;
     }
     if (cursor_address == NULL) {

@@ -15,7 +15,7 @@
 
 struct term_ncurses;
 
-/* A screen for that terminal type, writing to memory. An unknown type becomes "dumb". */
+/* A screen for that terminal type, writing to memory. An unknown type becomes a similar one, or "dumb". */
 struct term_ncurses *term_ncurses_create(const char *name, const struct theme *theme, bool is_mono,
                                          int cols, int rows, struct err *err);
 void term_ncurses_set_theme(struct term_ncurses *self, const struct theme *theme);

@@ -13,6 +13,7 @@
 
 #include <ev.h>
 
+#include "farshore/base/ca_bundle.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
@@ -95,6 +96,20 @@ static void what_is_wrong_with_a_certificate_is_said(void **state)
     assert_non_null(strstr(ended.reason, "no alternative certificate subject name"));
 }
 
+static void the_environment_names_the_bundle_and_a_ca_file_replaces_it(void **state)
+{
+    (void)state;
+    setenv("SSL_CERT_FILE", ca_file, 1);
+    struct ended trusted = ask(GOOD, NULL, "127.0.0.1", NULL);
+    struct ended replaced = ask(GOOD, ca_bundle_of_host(), "127.0.0.1", NULL);
+    setenv("SSL_CERT_FILE", "/dev/null", 1);
+    struct ended empty = ask(GOOD, NULL, "127.0.0.1", NULL);
+    unsetenv("SSL_CERT_FILE");
+    assert_int_equal(trusted.outcome, HTTP_ANSWERED);
+    assert_tls(replaced, "unable to get local issuer certificate");
+    assert_tls(empty, "unable to get local issuer certificate");
+}
+
 static void a_pinned_address_is_asked_with_the_names_certificate(void **state)
 {
     (void)state;
@@ -143,6 +158,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_good_certificate_is_answered),
         cmocka_unit_test(what_is_wrong_with_a_certificate_is_said),
+        cmocka_unit_test(the_environment_names_the_bundle_and_a_ca_file_replaces_it),
         cmocka_unit_test(a_pinned_address_is_asked_with_the_names_certificate),
         cmocka_unit_test(a_handshake_that_is_broken_off_is_a_reset),
     };

@@ -1,4 +1,5 @@
 fs_test(nats_context LIBS PkgConfig::CJSON)
+fs_test(nats_libssl LIBS NATS::NATS)
 fs_test(nats_login)
 fs_test(nats_options)
 fs_test(nats_reason)
