@@ -1,3 +1,3 @@
 fs_module(config
     USES net core base
-    LIBS PkgConfig::CRYPTO PkgConfig::YAML)
+    LIBS PkgConfig::YAML)

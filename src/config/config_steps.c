@@ -9,9 +9,8 @@
  */
 #include "config_steps.h"
 
+#include <inttypes.h>
 #include <string.h>
-
-#include <openssl/sha.h>
 
 #include "config.h"
 #include "config_schema.h"
@@ -20,6 +19,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/net/digest.h"
 
 const struct config_steps *config_steps_of(const struct config *config, enum plan_verb verb)
 {
@@ -146,16 +146,14 @@ static void put_http(struct writer *writer, const struct config_step_http *http)
 static void put_digest(struct writer *writer)
 {
     const struct strbuf *compared = &writer->hidden.compared;
-    unsigned char digest[SHA256_DIGEST_LENGTH];
+    uint32_t digest = 0;
     if (compared->length == 0) {
         return;
     }
-    if (SHA256((const unsigned char *)compared->text, compared->length, digest) == NULL) {
+    if (!digest_short(compared->text, compared->length, &digest)) {
         writer->out.has_failed = true;
-        return;
     }
-    strbuf_printf(&writer->out, ",\"hidden\":\"%02x%02x%02x%02x\"", digest[0], digest[1], digest[2],
-                  digest[3]);
+    strbuf_printf(&writer->out, ",\"hidden\":\"%08" PRIx32 "\"", digest);
 }
 
 static void put_body(struct writer *writer, const struct config_step *step)

@@ -1,0 +1,14 @@
+/*
+ * digest.h - a short one-way digest of bytes that may be secret. Thread: any.
+ */
+#ifndef FARSHORE_NET_DIGEST_H
+#define FARSHORE_NET_DIGEST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* The first 32 bits of the SHA-256. False without memory. */
+bool digest_short(const void *bytes, size_t count, uint32_t *out);
+
+#endif
