@@ -5,7 +5,7 @@ install(TARGETS farshore farshore-lab RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR
 install(DIRECTORY themes keymaps DESTINATION ${data})
 install(DIRECTORY examples DESTINATION ${data} USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
 install(PROGRAMS scripts/servers scripts/dns-servers scripts/kubernetes DESTINATION ${data}/scripts)
-install(DIRECTORY packaging/grafana packaging/kubernetes packaging/prometheus DESTINATION ${data})
+install(DIRECTORY packaging/grafana packaging/helm packaging/prometheus DESTINATION ${data})
 install(FILES docs/farshore.schema.json DESTINATION ${data})
 
 install(FILES packaging/completions/_farshore DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)

@@ -26,8 +26,10 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=60)
     args = parser.parse_args()
     with Deployment(args.farshore, origins=ORDERS, has_tails=False) as site:
+        client = site.client("SHOP", "east")
         for number in range(args.streams):
-            site.add_stream("SHOP", "east", f"IDLE_{number}", subjects=[f"idle.{number}"])
+            client.request(f"$JS.API.STREAM.CREATE.IDLE_{number}",
+                           {"name": f"IDLE_{number}", "subjects": [f"idle.{number}"], "placement": {"cluster": "east"}})
         pid = watch(site, EAST, *with_config(site, gate={"self_fence": "3s"})).pid
         wait_until_sound(site)
         time.sleep(5)
@@ -38,6 +40,7 @@ def main() -> None:
         print(f"{report_of(site)['streams']} streams are linked, by {status['Threads']} threads")
         judge("CPU", percent, CPU_PERCENT, "% of a core")
         judge("private memory", status["RssAnon"] / 1024, PRIVATE_MIB, "MiB")
+        print(f"peak memory: {status['VmHWM'] / 1024:.0f} MiB")
 
 
 if __name__ == "__main__":

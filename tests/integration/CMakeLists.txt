@@ -93,6 +93,7 @@ fs_lab_test(frames monitoring/frames.py 600 RUNS farshore FULL_ONLY TIMEOUT 3600
 fs_lab_test(wall monitoring/wall.py 1800 RUNS farshore FULL_ONLY TIMEOUT 3600)
 
 fs_lab_test(flip_health dns_failover/flip_health.py 120 RUNS farshore stop_at TIMEOUT 900)
+fs_lab_test(kube_admission kubernetes/admission.py 40 RUNS farshore PARTS)
 fs_lab_test(kube_set_up kubernetes/set_up.py 15 RUNS farshore EXTENDED asan)
 fs_lab_test(kube_steps kubernetes/steps.py 70 RUNS farshore stop_at PARTS DEFAULT release:faults)
 fs_lab_test(kube_moves kubernetes/moves.py 90 RUNS farshore stop_at PARTS DEFAULT release:failover-* TIMEOUT 2400)

@@ -1,0 +1,44 @@
+# Your build of packaging/Containerfile.
+image: farshore:0.4.0
+imagePullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# A Secret with farshore.yaml and the files that it names. It is mounted at /etc/farshore.
+existingSecret: farshore
+# A Secret with nats CLI contexts (NAME.json), if the configuration names any.
+contextsSecret: ""
+# Variables that the configuration names, as in a container's env.
+env: []
+
+# More may run, without persistence: one writes, and the others stand by.
+replicas: 1
+
+# Keeps the recordings when the pod is replaced. `helm uninstall` leaves the claim.
+persistence:
+  enabled: false
+  size: 10Gi
+  storageClassName: ""
+  existingClaim: ""
+
+resources:
+  requests: {cpu: 50m, memory: 64Mi}
+  limits: {cpu: "1", memory: 256Mi}
+
+# Serves /metrics and /healthz, without authentication.
+service:
+  enabled: true
+  port: 9464
+  annotations: {}
+
+podAnnotations: {prometheus.io/scrape: "true", prometheus.io/port: "9464"}
+# Where the platform assigns users, as OpenShift does, set the three ids to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+nodeSelector: {}
+tolerations: []
+affinity: {}
