@@ -43,20 +43,24 @@ static bool is_plain(const char *text)
     return text[0] != '\0' && strchr(first, text[0]) != NULL && strspn(text, rest) == strlen(text);
 }
 
+/* Hide what plans hide of a step, and more of each URL. */
+static void put_masked(struct strbuf *out, __typeof__(step_mask_text) *mask, const char *text,
+                       const char *context)
+{
+    struct strbuf urls, masked;
+    strbuf_init(&urls, alloc_heap());
+    strbuf_init(&masked, alloc_heap());
+    config_mask_urls(&urls, text);
+    mask(&masked, urls.text, context, NULL);
+    /* A JSON string is a YAML one. */
+    (is_plain(masked.text) ? strbuf_put : strbuf_put_json)(out, masked.text);
+    strbuf_destroy(&urls);
+    strbuf_destroy(&masked);
+}
+
 static void put_text(struct strbuf *out, const char *text)
 {
-    if (is_plain(text)) {
-        strbuf_put(out, text);
-    } else {
-        struct strbuf named, masked;
-        strbuf_init(&named, alloc_heap());
-        strbuf_init(&masked, alloc_heap());
-        step_mask_text(&named, text, "", NULL);
-        config_mask_urls(&masked, named.text);
-        strbuf_put_json(out, masked.text); /* a JSON string is a YAML one */
-        strbuf_destroy(&named);
-        strbuf_destroy(&masked);
-    }
+    put_masked(out, step_mask_text, text, "");
 }
 
 static void put_duration(struct strbuf *out, int64_t ns)
@@ -83,16 +87,6 @@ static void put_secret(struct strbuf *out, const struct config *config,
 {
     bool is_shown = strcmp(key->name, "user") == 0 || secret_has_public_name(secret, config->path);
     put_text(out, secret->written != NULL ? secret->written : is_shown ? secret->text : "***");
-}
-
-static void put_masked(struct strbuf *out, __typeof__(step_mask_text) *mask, const char *text,
-                       const char *context)
-{
-    struct strbuf masked;
-    strbuf_init(&masked, alloc_heap());
-    mask(&masked, text, context, NULL);
-    put_text(out, masked.text);
-    strbuf_destroy(&masked);
 }
 
 /* The value of an option such as --password is masked, in either form. */
