@@ -27,7 +27,7 @@ class ArgoCD:
         self.repository = pathlib.Path(site.lab.dir, "repository")
         self.repository.mkdir()
         self.git("init", "--quiet", "--initial-branch=main")
-        site.install_crds(home, folder)
+        site.install_crds(home, folder / "crds.yaml")
         self.cluster.put("ConfigMap", "argocd", "argocd-cm", metadata={"labels": {"app.kubernetes.io/part-of": "argocd"}},
                          data={"resource.inclusions": json.dumps(WATCHED)})
         self.cluster.put("Secret", "argocd", "argocd-secret", stringData={"server.secretkey": "unused-without-the-api-server"})

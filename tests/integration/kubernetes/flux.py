@@ -12,7 +12,7 @@ import threading
 
 import kube
 import kube_operators
-from kube_operators import IDLE, PERIOD_S, PLANNED, PRIMARY, REGIONS, STANDBY, Operator, Site, is_ready, manifest, operator_folder
+from kube_operators import IDLE, OWN_CRDS, PERIOD_S, PLANNED, PRIMARY, REGIONS, STANDBY, Operator, Site, is_ready, manifest, operator_folder
 
 NAMESPACE = "flux-system"
 archives: dict[str, bytes] = {}  # by their URL's path
@@ -47,7 +47,7 @@ def publish(cluster: kube.Client, port: int, replicas: dict[str, int]) -> None:
 
 def start_flux(site: Site, region: str, port: int) -> Operator:
     folder, cluster = operator_folder("flux"), site.clusters[region]
-    site.install_crds(region, folder)
+    site.install_crds(region, folder / "crds.yaml", OWN_CRDS / "flux_sources.yaml")
     publish(cluster, port, PLANNED if region == PRIMARY else IDLE)
     cluster.put("Kustomization", NAMESPACE, "shop",
                 spec={"interval": f"{PERIOD_S}s", "prune": True, "sourceRef": {"kind": "GitRepository", "name": "shop"}})

@@ -43,7 +43,7 @@ def follow_pods(site: Site, region: str, nack: Operator) -> None:
 
 
 def deploy_nack(site: Site, region: str) -> None:
-    site.install_crds(region, nack_folder())
+    site.install_crds(region, nack_folder() / "crds.yaml")
     spec = pod_spec(DEPLOYMENT, 1)
     spec["template"]["metadata"]["finalizers"] = [FINALIZER]
     spec["template"]["spec"]["containers"][0]["image"] = "natsio/jetstream-controller:0.22.4"

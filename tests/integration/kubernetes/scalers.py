@@ -2,11 +2,11 @@
 
 Usage: scalers.py FARSHORE STOP_AT
 
-The HorizontalPodAutoscaler controller is the real one. KEDA and Argo Rollouts are their real CRDs without a controller.
+The HorizontalPodAutoscaler controller is the real one. KEDA and Argo Rollouts are the CRDs in crds/scalers.yaml.
 """
 import kube
 import kube_operators
-from kube_operators import IDLE, PERIOD_S, PLANNED, PRIMARY, REGIONS, STANDBY, Operator, Site, operator_folder, pod_spec
+from kube_operators import IDLE, OWN_CRDS, PERIOD_S, PLANNED, PRIMARY, REGIONS, STANDBY, Operator, Site, pod_spec
 
 ROLLOUT_REPLICAS = {PRIMARY: 3, STANDBY: 0}
 FLIP_IS_DONE = '"kind":"outcome","step":"flip.'
@@ -56,7 +56,7 @@ def autoscalers(site: Site) -> None:
     """The HPA and KEDA hold the planned replicas until `run unfreeze`, and a Rollout is scaled."""
     standby = site.clusters[STANDBY]
     for region in REGIONS:
-        site.install_crds(region, operator_folder("scalers"))
+        site.install_crds(region, OWN_CRDS / "scalers.yaml")
         site.clusters[region].put("Rollout", "shop", "checkout",
                                   spec={**pod_spec("checkout", ROLLOUT_REPLICAS[region]), "strategy": {"canary": {}}})
         site.repeat(lambda region=region: report_rollout_ready(site.clusters[region]))
@@ -119,4 +119,4 @@ def lowered_after_flip(site: Site) -> None:
 
 
 if __name__ == "__main__":
-    kube_operators.main([autoscalers, hold_ends, unknown_controller, lowered_after_flip], lambda: operator_folder("scalers"))
+    kube_operators.main([autoscalers, hold_ends, unknown_controller, lowered_after_flip])

@@ -71,7 +71,7 @@ CUSTOM = {
     "VirtualService": ("networking.istio.io", "v1", "virtualservices", True, True),
     "Stream": ("jetstream.nats.io", "v1beta2", "streams", True, True),
 }
-# Kinds that tests use only with the operator's own CRDs (kube_operators.py), so install_crds() leaves them out.
+# Kinds that tests use only with CRDs that have a schema (kube_operators.py), so install_crds() leaves them out.
 WITH_OWN_CRDS = {
     "AppProject": ("argoproj.io", "v1alpha1", "appprojects", True, False),
     "Rollout": ("argoproj.io", "v1alpha1", "rollouts", True, True),

@@ -29,6 +29,7 @@ PLANNED = {"api": 3, "web": 2, "worker": 4, "cache": 2}  # the lab's workloads i
 IDLE = {"api": 1, "web": 0, "worker": 0, "cache": 0}  # and in the standby
 ADDRESSES = {"127.0.1.1": PRIMARY, "127.0.2.1": STANDBY}
 PERIOD_S = 3  # every operator's reconcile period
+OWN_CRDS = pathlib.Path(__file__).resolve().parents[1] / "kubernetes/crds"  # of controllers that a test imitates
 
 
 def skip(reason: str) -> None:
@@ -141,8 +142,8 @@ class Site(Scene):
         if done.returncode != 0:
             raise Failure(f"{cluster}: kubectl {' '.join(words)}: {done.stderr}")
 
-    def install_crds(self, cluster: str, folder: pathlib.Path) -> None:
-        self.kubectl(cluster, "create", "--validate=false", f"--filename={folder}/crds.yaml")
+    def install_crds(self, cluster: str, *files: pathlib.Path) -> None:
+        self.kubectl(cluster, "create", "--validate=false", *(f"--filename={file}" for file in files))
         self.wait_for_crds(cluster)
 
     def wait_for_crds(self, cluster: str) -> None:
@@ -250,7 +251,7 @@ class Site(Scene):
         self.say.wait("the operator undoes a manual scale", lambda: self.replicas(STANDBY) == IDLE, 60)
 
 
-def main(plays: list[Callable[[Site], None]], find_operators: Callable[[], Any]) -> None:
+def main(plays: list[Callable[[Site], None]], find_operators: Callable[[], Any] = lambda: None) -> None:
     """The arguments of the test are FARSHORE [STOP_AT]. find_operators() skips the test before a lab starts."""
     chosen = parts.select(plays)
     farshore, stop_at = [*map(os.path.abspath, sys.argv[1:]), None][:2]
