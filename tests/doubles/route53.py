@@ -28,6 +28,7 @@ from double import Double, serve_for_ever
 KEY, SECRET = "AKIDDOUBLE", "double/secret+0123456789abcdefghijklmnop"
 PASSING_KEY, TOKEN = "ASIDDOUBLE", "double//token+0123456789=="
 ZONE, API = "Z0123456789DOUBLE", "/2013-04-01/"
+CLOUDFRONT = "Z2FDTNDATAQYW2"  # the hosted zone of every distribution
 SPACE = "https://route53.amazonaws.com/doc/2013-04-01/"
 ORDER = ["Name", "Type", "SetIdentifier", "Weight", "Region", "GeoLocation", "Failover", "MultiValueAnswer", "TTL",
          "ResourceRecords", "AliasTarget", "HealthCheckId", "TrafficPolicyInstanceId"]
@@ -131,6 +132,10 @@ def place(one):
 
 def content(one):
     return {**one, "ResourceRecords": sorted(one.get("ResourceRecords", []))}
+
+
+def is_cloudfront(one):
+    return one.get("AliasTarget", {}).get("HostedZoneId") == CLOUDFRONT
 
 
 def is_value(kind, value):
@@ -431,11 +436,14 @@ class Route53(Double):
             raise Unfit(f"[RRSet of type CNAME with DNS name {one['Name']} is not permitted at apex in zone {self.zone_name}]")
         if "AliasTarget" in one:
             self.judge_alias(one["Type"], one["AliasTarget"]["HostedZoneId"], one["AliasTarget"]["DNSName"])
+        if is_cloudfront(one) and (self.is_private or one["AliasTarget"]["EvaluateTargetHealth"] == "true"):
+            raise Unfit("[An alias to CloudFront needs a public zone, and cannot evaluate its target's health]")
 
     def judge_alias(self, kind, zone, name):
         """The zones of load balancers have addresses only. In this zone the target must exist, with the alias's type."""
         what = f"Tried to create an alias that targets {name}, type {kind} in zone {zone}, but"
-        if zone == ZONE and not stored_name(name).endswith(self.zone_name):
+        is_distribution = stored_name(name).endswith(".cloudfront.net.")
+        if zone == ZONE and not stored_name(name).endswith(self.zone_name) or is_distribution and zone != CLOUDFRONT:
             raise Unfit(f"[{what} the alias target name does not lie within the target zone]")
         if not self.find(name, kind) if zone == ZONE else kind == "CNAME":
             raise Unfit(f"[{what} that target was not found]")
@@ -447,6 +455,8 @@ class Route53(Double):
             if any("CNAME" in (one["Type"], each["Type"]) and each["Type"] != one["Type"] for each in others):
                 raise Unfit(f"[RRSet of type CNAME with DNS name {one['Name']} is not permitted beside others]")
             for each in others:
+                if each["Type"] == one["Type"] and all("Failover" in it and is_cloudfront(it) for it in (one, each)):
+                    raise Unfit(f"[Only one failover record of {one['Name']} may be an alias to CloudFront]")
                 if each["Type"] == one["Type"] and all("Weight" in it and "TTL" in it for it in (one, each)) and each["TTL"] != one["TTL"]:
                     raise Unfit(f"[Weighted RRSets with DNS name {one['Name']} must have the same TTL]")
                 if each["Type"] == one["Type"] and ([name in each for name in ROUTES] != [name in one for name in ROUTES]

@@ -307,6 +307,9 @@ static enum fs_status write_request(const struct provider *provider,
     strbuf_init(&out->body, alloc_heap());
     out->is_turn = false;
     for (size_t i = 0; i < count; i++) {
+        if (route53_check_alias(provider, &changes[i], err) != ST_OK) {
+            return ST_INVALID;
+        }
         out->is_turn = out->is_turn || route53_saved_switch(&changes[i].before, &by);
     }
     if (!out->is_turn) {

@@ -12,6 +12,7 @@
 
 #define ROUTE53_VERSION "/2013-04-01/"
 #define ROUTE53_SPACE "https://route53.amazonaws.com/doc/2013-04-01/"
+#define ROUTE53_CLOUDFRONT "Z2FDTNDATAQYW2" /* the hosted zone of every distribution */
 
 #define ROUTE53_CHECK_BYTES 65 /* of a health check's id */
 
@@ -103,6 +104,11 @@ enum fs_status route53_refuse_recovery(struct provider *provider, const struct p
 
 /* Is the hosted zone known to be private? It sends a request until it knows, and never fails. */
 bool route53_is_private(struct provider *provider);
+
+/* ST_INVALID, with the reason, if the change creates an alias that this zone may not have. It sends nothing.
+ * Source: AliasTarget in the Route 53 API reference. */
+enum fs_status route53_check_alias(const struct provider *provider,
+                                   const struct record_change *change, struct err *err);
 
 /* ---- route53_switch.c ---- */
 

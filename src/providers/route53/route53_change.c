@@ -314,6 +314,14 @@ static enum fs_status put_after(struct strbuf *out, const struct record_change *
     struct route53_pair pair;
     bool is_moved_pair =
         route53_find_pair(before, &pair) && !route53_has_values(&pair.primary, after);
+    if (is_moved_pair && after->value_count == 1 && route53_has_values(&pair.secondary, after) &&
+        route53_is_alias_in(after->values[0], ROUTE53_CLOUDFRONT)) {
+        return err_set(
+            err, ST_INVALID,
+            "%s: cannot pin the pair, because only one of its records may be an alias to "
+            "CloudFront. Give the PRIMARY a switch (`switches`), or use one simple alias",
+            after->name);
+    }
     if (after->detail != NULL && !text_equal(after->detail, change->before.detail)) {
         struct route53_answer saved;
         enum fs_status status = route53_read_saved(after, &saved, err);

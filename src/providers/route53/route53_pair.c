@@ -205,10 +205,18 @@ void route53_put_records(struct strbuf *out, const struct record_set *set)
     }
 }
 
+bool route53_is_alias_in(const char *value, const char *zone)
+{
+    size_t length = strlen(zone);
+    return alias_is(value) && strncmp(value + strlen(ALIAS_WORD), zone, length) == 0 &&
+           value[strlen(ALIAS_WORD) + length] == '/';
+}
+
 void route53_put_alias(struct strbuf *out, const char *value, bool evaluates_target)
 {
     const char *name = alias_name(value, strlen(value));
     const char *zone = value + strlen(ALIAS_WORD);
+    evaluates_target = evaluates_target && !route53_is_alias_in(value, ROUTE53_CLOUDFRONT);
     strbuf_put(out, "<HostedZoneId>");
     xml_put_text(out, zone, (size_t)(name - zone) - 1);
     strbuf_put(out, "</HostedZoneId><DNSName>");

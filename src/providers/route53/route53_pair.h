@@ -26,11 +26,15 @@ bool route53_is_pinned(const struct route53_pair *pair, const struct record_set 
 /* Is it an alias that is healthy only while its target is? */
 bool route53_evaluates_target(const struct xml_part *set);
 
+/* Is the value an alias in the hosted zone with this id? */
+bool route53_is_alias_in(const char *value, const char *zone);
+
 /* Append the PRIMARY set as the change leaves it. The SECONDARY keeps its values. */
 void route53_put_primary(struct strbuf *out, const struct route53_pair *pair,
                          const struct record_change *change);
 
-/* Append the contents of a ResourceRecords element, and of an AliasTarget (core/alias.h). */
+/* Append the contents of a ResourceRecords element, and of an AliasTarget (core/alias.h).
+ * An alias to CloudFront never evaluates its target, which Route 53 forbids. */
 void route53_put_records(struct strbuf *out, const struct record_set *set);
 void route53_put_alias(struct strbuf *out, const char *value, bool evaluates_target);
 

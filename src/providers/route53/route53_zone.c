@@ -1,5 +1,5 @@
 /*
- * route53_zone.c - is the hosted zone private?
+ * route53_zone.c - is the hosted zone private, and which aliases may it have?
  *
  * Why:   the name servers in a private zone's NS records do not serve it, so their answers say nothing about a flip.
  * Rules: a zone never changes its kind, so one answer is enough, and so is one AccessDenied. The request is optional:
@@ -13,6 +13,9 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/alias.h"
+#include "route53_pair.h"
 
 #define REQUEST_NS (2 * NS_PER_S)
 #define RESERVE_NS NS_PER_S /* of the caller's time, to return the records in */
@@ -54,4 +57,28 @@ bool route53_is_private(struct provider *provider)
         provider->retry_ns = retry_ns;
     }
     return provider->zone == ZONE_PRIVATE;
+}
+
+/* Any other flip only chooses among aliases that Route 53 has accepted already. */
+enum fs_status route53_check_alias(const struct provider *provider,
+                                   const struct record_change *change, struct err *err)
+{
+    const struct record_set *after = &change->after;
+    if (after->value_count != 1 || !alias_is(after->values[0]) ||
+        !(text_equal(change->before.how, "alias") || text_equal(change->before.how, "pinned"))) {
+        return ST_OK;
+    }
+    const char *value = after->values[0], *rule = NULL;
+    bool is_cloudfront = route53_is_alias_in(value, ROUTE53_CLOUDFRONT);
+    if (text_equal(after->type, "CNAME") && !route53_is_alias_in(value, provider->options.zone)) {
+        rule = "an alias of type CNAME must name a record in the same hosted zone";
+    } else if (is_cloudfront && provider->zone == ZONE_PRIVATE) {
+        rule = "a private zone cannot have an alias to CloudFront";
+    } else if (!is_cloudfront &&
+               text_equal(strstr(value, ".cloudfront.net."), ".cloudfront.net.")) {
+        rule = "an alias to CloudFront must have the zone " ROUTE53_CLOUDFRONT;
+    }
+    return rule != NULL
+               ? err_set(err, ST_INVALID, "%s: %s, but the target is %s", after->name, rule, value)
+               : ST_OK;
 }

@@ -110,6 +110,12 @@ def with_route53(checker: Checker, double: route53.Route53) -> None:
     double.add(API, "A", [HOME], Failover="PRIMARY", SetIdentifier="eu")
     double.add(API, "A", ["203.0.113.7"], Failover="SECONDARY", SetIdentifier="us")
     expect("a target that no record has stops", checker.dns(provider, keys), "STOP", "cannot plan the flip", AWAY)
+    edge = {"HostedZoneId": route53.CLOUDFRONT, "DNSName": "d111111abcdef8.cloudfront.net.", "EvaluateTargetHealth": "false"}
+    double.remove(API, "A")
+    double.add(API, "A", [HOME], Failover="PRIMARY", SetIdentifier="eu")
+    double.add(API, "A", [], Failover="SECONDARY", SetIdentifier="us", AliasTarget=edge)
+    targets = {"rg1": [HOME], "rg2": ["alias:{HostedZoneId}/{DNSName}".format(**edge)]}
+    expect("a pin onto CloudFront stops, and names the remedy", checker.dns(provider, keys, targets), "STOP", "CloudFront", "switch")
     for words in (("check",), ("plan", "flip", "--to", "rg2")):
         double.fault("throttle", 100)
         process = checker.start(provider, keys, None, *words, "--for", "500ms")

@@ -8,7 +8,7 @@ from provider_row import Row
 from servers import check
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "doubles"))
-from route53 import KEY, PASSING_KEY, SECRET, TOKEN, ZONE, Route53  # noqa: E402  pylint: disable=wrong-import-position
+from route53 import CLOUDFRONT, KEY, PASSING_KEY, SECRET, TOKEN, ZONE, Route53  # noqa: E402  pylint: disable=wrong-import-position
 
 API, WEB, NONE, SHOP = "api.example.org.", "web.example.org.", "none.example.org.", "shop.example.org."
 HERE, THERE = ["192.0.2.10"], ["198.51.100.10"]
@@ -16,6 +16,7 @@ BALANCERS = {"eu": {"HostedZoneId": "Z215JYRZR1TBD5", "DNSName": "dualstack.eu.e
                     "EvaluateTargetHealth": "true"},
              "us": {"HostedZoneId": "Z35SXDOTRQ7X7K", "DNSName": "dualstack.us.elb.amazonaws.com.",
                     "EvaluateTargetHealth": "true"}}
+DISTRIBUTION = {"HostedZoneId": CLOUDFRONT, "DNSName": "d111111abcdef8.cloudfront.net.", "EvaluateTargetHealth": "false"}
 
 
 def to(one, values, **more):
@@ -60,7 +61,7 @@ class ROW(Row):
 
     def own(self, suite):
         for part in (self.failover, self.pinned_kinds, self.answering, self.switched, self.weighted, self.aliases, self.health,
-                     self.routed, self.pages, self.keys, self.clock,
+                     self.cloudfront, self.routed, self.pages, self.keys, self.clock,
                      self.refusals, self.earlier_weights, self.cname_aliases, self.fallbacks, self.private_zones, self.access,
                      self.switch_access, self.routing_controls_are_refused):
             suite.fill()
@@ -284,6 +285,38 @@ class ROW(Row):
         changed[0]["AliasTarget"] = BALANCERS["us"]
         self.there_and_back(main, "failover of aliases", [us], changed)
 
+    def cloudfront(self, suite, main):
+        def flip(value, writer=main):
+            before = writer.read(SHOP)[0]
+            return writer.swap((before, to(before, [value])))
+
+        def expect_refusal(what, value, part, writer=main):
+            writes, answer = self.double.writes, flip(value, writer)
+            check(f"{what} is refused without a request", answer["status"] == 3 and part in answer["err"] and
+                  self.double.writes == writes, answer)
+
+        edge, balancer = (f"alias:{one['HostedZoneId']}/{one['DNSName']}" for one in (DISTRIBUTION, BALANCERS["us"]))
+        self.double.check("eu")
+        for what, more in (("with a check", {"HealthCheckId": "eu"}), ("without a check", {})):
+            self.put_pair({"AliasTarget": DISTRIBUTION, **more}, {"AliasTarget": BALANCERS["us"]})
+            was, answers = self.shop(), [flip(balancer), flip(edge)]
+            check(f"a CloudFront PRIMARY {what} is pinned, and restored without a saved copy",
+                  [one.get("outcome") for one in answers] == ["OK", "OK"] and self.shop() == was, answers)
+        self.put_pair({"AliasTarget": BALANCERS["us"]}, {"AliasTarget": DISTRIBUTION})
+        expect_refusal("a pin onto a CloudFront SECONDARY", edge, "switch")
+        self.put_pair({"AliasTarget": DISTRIBUTION}, {"AliasTarget": DISTRIBUTION})
+        answer = flip(balancer)
+        check("such a pin by an earlier release can be undone", answer.get("outcome") == "OK", answer)
+
+        self.double.remove(SHOP, "A")
+        self.double.add(SHOP, "A", [], AliasTarget=BALANCERS["us"])
+        self.there_and_back(main, "an alias to CloudFront", [edge], [{**self.shop()[0], "AliasTarget": DISTRIBUTION}])
+        expect_refusal("a distribution with another zone's id", f"alias:{ZONE}/{DISTRIBUTION['DNSName']}", CLOUDFRONT)
+        self.double.is_private = True
+        with suite.open() as private:
+            expect_refusal("CloudFront in a private zone", edge, "private", private)
+        self.double.is_private = False
+
     def health(self, suite, main):
         self.double.status_burst = 1  # others have used up the rest
         for role in ("PRIMARY", "SECONDARY"):  # pinned, so that a flip depends on the PRIMARY's check
@@ -421,6 +454,9 @@ class ROW(Row):
         check("an alias of type CNAME cannot target an A record", answer.get("outcome") == "REFUSED" and
               "target was not found" in answer["text"], answer)
         answer = swap_to("us", before)
+        now = main.ask("read", wanted=[[SHOP, "CNAME"]])["sets"][0]
+        outside = main.swap((now, to(now, ["alias:{HostedZoneId}/{DNSName}".format(**BALANCERS["us"])])))
+        check("nor anything outside its zone", outside["status"] == 3 and "same hosted zone" in outside["err"], outside)
         check("an alias of type CNAME flips to another CNAME of the zone", answer.get("outcome") == "OK" and
               self.double.find(SHOP, "CNAME")[0]["AliasTarget"] == alias("us"), answer)
         self.double.remove(SHOP, "CNAME")
