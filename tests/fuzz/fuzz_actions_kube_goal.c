@@ -52,7 +52,12 @@ static void check_resources(struct kube_step step, struct json_span object)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct json_span object = json_span((const char *)data, size);
-    struct kube_step step = {.namespace = "shop", .name = "web", .replicas = 3, .backup = "daily"};
+    struct kube_step step = {.namespace = "shop",
+                             .name = "web",
+                             .replicas = 3,
+                             .backup = "daily",
+                             .lifts_pause = true,
+                             .restores_pause = true};
     char cause[KUBE_CAUSE_BYTES];
     struct strbuf path;
     for (step.kind = 0; step.kind < PLAN_KINDS; step.kind++) {

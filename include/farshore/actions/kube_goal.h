@@ -13,6 +13,7 @@
 #include "farshore/core/plan_kube.h"
 
 #define KUBE_POLICY_BYTES 4096
+#define KUBE_PAUSE_BYTES 512
 #define KUBE_CAUSE_BYTES 240
 
 enum kube_goal_state {
@@ -36,6 +37,7 @@ struct kube_goal {
     char resource_version[KUBE_VERSION_BYTES];
     char policy[KUBE_POLICY_BYTES]; /* for kube_step_input.policy; "" if none */
     char spec[KUBE_POLICY_BYTES];   /* for kube_step_input.spec; "" if none */
+    char pause[KUBE_PAUSE_BYTES];   /* for kube_step_input.pause; "" if none */
     bool may_repeat; /* its owner can undo a request that arrives at the wrong moment */
     /* Of an ExternalSecret: a text that its controller changes with each forced refresh. */
     char marker[KUBE_VERSION_BYTES];

@@ -224,10 +224,13 @@ struct evt_kube_managed {
     const char *
         targets; /* the stream's name, DNS names joined by blanks, "Deployment/api", or a Deployment's images */
     bool is_passive; /* an HPA that KEDA owns; NACK's spec.preventUpdate, which still creates */
-    const char *deployer; /* NULL none */
-    int64_t least, most;  /* an autoscaler's limits; a Deployment's replicas */
-    bool is_pinned;       /* KEDA is paused, at `most` replicas */
-    bool is_paused;       /* it has the annotation in which farshore saves its settings */
+    const char *deployer;  /* NULL none */
+    int64_t least, most;   /* an autoscaler's limits; a Deployment's replicas */
+    bool is_pinned;        /* KEDA is paused, at `most` replicas */
+    bool is_paused;        /* it has the annotation in which farshore saves its settings */
+    bool has_keda_pause;   /* one of KEDA's annotations keeps it from scaling up */
+    bool has_saved_pause;  /* farshore has lifted that pause, and saved it in KUBE_SAVED_PAUSE */
+    int64_t unpinned_most; /* a ScaledObject's maximum without its pause; 0 unknown */
 };
 
 struct evt_kube_schedule {

@@ -11,13 +11,14 @@
  *                   ApplicationSet         it leaves its Applications' sync policy and annotations alone
  *                   Flux object            spec.suspend is true
  *                   NACK's Deployment      it has no replicas
- *   KUBE_UNFREEZE   any that was changed   the annotation KUBE_PAUSED_POLICY is absent
+ *   KUBE_UNFREEZE   any that was changed   the annotation KUBE_PAUSED_POLICY is absent; with `restores_pause`,
+ *                                          so is KUBE_SAVED_PAUSE
  *   KUBE_READ_ONLY  BackupStorageLocation  spec.accessMode is ReadOnly
  *   KUBE_RESTORE    Restore                it exists, is of `backup`, and its phase is Completed
  *   KUBE_SYNC       Application            the sync that this run started has succeeded; never sent while
  *                                          another operation runs
  *   KUBE_REFRESH    ExternalSecret         it was refreshed after this run's request, and is Ready
- *   KUBE_HOLD       HPA or ScaledObject    its minimum is at least `replicas`
+ *   KUBE_HOLD       HPA or ScaledObject    its minimum is at least `replicas`; with `lifts_pause`, KEDA is not paused
  *   KUBE_SCALE      workload               spec.replicas is at least `replicas`: nothing is scaled down
  *   KUBE_READY      workload               the controller has seen the spec, and `replicas` pods are Ready;
  *                                          it only reads
@@ -36,6 +37,7 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/core/events_kube.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/plan_step.h"
 
 #define KUBE_STEP_PREFIX "kube-"
@@ -44,6 +46,10 @@
  * spec.syncPolicy.automated), and the verb that paused it. */
 #define KUBE_PAUSED_POLICY "farshore/paused-automation"
 #define KUBE_PAUSED_BY "farshore/paused-by"
+/* Of a ScaledObject: KEDA's pause annotations that a hold removed, as a JSON object. It outlasts the hold,
+ * because the pause would scale down a region that has the users. */
+#define KUBE_SAVED_PAUSE "farshore/saved-keda-pause"
+#define KEDA_PAUSED_REPLICAS "autoscaling.keda.sh/paused-replicas"
 /* The annotation that makes External Secrets refresh, and the name of the entry in a sync's `info`. */
 #define KUBE_FORCE_SYNC "force-sync"
 #define KUBE_SYNC_INFO "farshore-run"
@@ -82,10 +88,13 @@ struct kube_step {
     char verb[16];                     /* KUBE_FREEZE, KUBE_HOLD: the value of KUBE_PAUSED_BY */
     char serves[KUBE_STEP_NAME_BYTES]; /* the region whose unfreeze resumes it; "": the step's */
     char deployer[KUBE_DEPLOYER_BYTES]; /* KUBE_READY: it could not be paused; "" none */
-    int64_t wave;       /* KUBE_FREEZE: an owner is paused in an earlier wave than what it owns */
-    bool is_optional;   /* a failure does not block the DNS flip */
-    bool needs_synced;  /* KUBE_STEP_IF_SYNCED */
-    int64_t timeout_ns; /* to reach the goal after the request is accepted */
+    int64_t wave;        /* KUBE_FREEZE: an owner is paused in an earlier wave than what it owns */
+    bool is_optional;    /* a failure does not block the DNS flip */
+    bool lifts_pause;    /* KUBE_HOLD: it also removes and saves KEDA's pause */
+    bool restores_pause; /* KUBE_UNFREEZE: it also puts that pause back */
+    int64_t delay_ns;    /* PLAN_WAIT_S: before it does, for cached DNS answers to expire */
+    bool needs_synced;   /* KUBE_STEP_IF_SYNCED */
+    int64_t timeout_ns;  /* to reach the goal after the request is accepted */
 };
 
 /* Decode a step. False: its body is malformed, or a name in it could not be part of a URL. */
@@ -106,6 +115,7 @@ struct kube_step_input {
     /* A merge patch of the spec. KUBE_FREEZE, KUBE_HOLD: from kube_put_pause(); NULL: as for an empty object.
      * KUBE_REFRESH: NULL none. */
     const char *spec;
+    const char *pause; /* from kube_put_keda_pause(): what the step lifts or restores; NULL none */
     const char *token; /* KUBE_SYNC, KUBE_REFRESH: a value unique to the run, such as its id */
     const char *user;  /* KUBE_SYNC: the initiator that Argo CD shows; NULL for "farshore" */
 };
@@ -124,6 +134,15 @@ const char *kube_step_put_request(const struct kube_step *step, const struct kub
  */
 bool kube_put_pause(const struct kube_step *step, struct json_span spec, struct strbuf *patch,
                     struct strbuf *saved);
+
+/* Does one of these annotations keep KEDA from scaling up? */
+bool kube_has_keda_pause(struct json_span annotations);
+
+/* Append those annotations as a JSON object. */
+void kube_put_keda_pause(struct json_span annotations, struct strbuf *out);
+
+/* Append the members of a patch of annotations that lift or restore `pause`, if the step does either. */
+void kube_put_keda_patch(const struct kube_step *step, const char *pause, struct json_out *out);
 
 /* Does an ApplicationSet with this spec leave a paused Application as it is? */
 bool kube_set_allows_pause(struct json_span spec);

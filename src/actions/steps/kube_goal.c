@@ -74,6 +74,9 @@ static const char *state_text(const struct kube_step *step, bool is_paused)
         {KUBE_SCALED_OBJECT, "the autoscaler has its own limits",
          "the autoscaler keeps the planned replicas"},
     };
+    if (step->restores_pause) {
+        return "farshore has left no change on the autoscaler";
+    }
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         if (kube_step_is_of(step, texts[i].kind)) {
             return is_paused ? texts[i].paused : texts[i].running;
@@ -128,17 +131,35 @@ static void keep_earlier_limits(struct json_span earlier, struct kube_goal *goal
     strbuf_destroy(&merged);
 }
 
+/* Fill the goal's pause from these annotations. False if it does not fit. */
+static bool take_keda_pause(struct json_span annotations, struct kube_goal *goal)
+{
+    struct strbuf pause;
+    strbuf_init(&pause, alloc_heap());
+    kube_put_keda_pause(annotations, &pause);
+    bool fits = !pause.has_failed && pause.length < sizeof(goal->pause);
+    text_copy(goal->pause, sizeof(goal->pause), fits ? pause.text : "");
+    strbuf_destroy(&pause);
+    return fits;
+}
+
 static void read_pause(const struct kube_step *step, struct json_span object,
                        struct kube_goal *goal)
 {
     char earlier[KUBE_POLICY_BYTES];
     enum tri is_needed = needs_pause(step, object, goal);
+    struct json_span annotations = json_get(object, "metadata.annotations");
+    bool lifts = step->lifts_pause && kube_has_keda_pause(annotations);
     goal->may_repeat = has_owner(object, "ApplicationSet");
     if (step->kind == DO_KUBE_HOLD && read_saved(object, earlier)) {
         keep_earlier_limits(json_span_text(earlier), goal);
     }
     if (is_needed == TRI_UNKNOWN) {
         conclude(goal, KUBE_GOAL_FAILED, "its settings are too long to be saved; pause it by hand");
+    } else if (lifts && !take_keda_pause(annotations, goal)) {
+        conclude(goal, KUBE_GOAL_FAILED, "KEDA's pause is too long to be saved; remove it by hand");
+    } else if (lifts) {
+        conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "KEDA is paused");
     } else if (is_needed == TRI_NO && kube_step_is_of(step, KUBE_NACK_DEPLOYMENT) &&
                json_u64(object, "status.replicas") > 0) {
         conclude(goal, KUBE_GOAL_PENDING, "NACK's pods have not stopped");
@@ -169,6 +190,30 @@ static void read_unfreeze(const struct kube_step *step, struct json_span object,
         conclude(goal, KUBE_GOAL_FAILED,
                  "the annotation " KUBE_PAUSED_POLICY
                  " holds no settings; resume the object by hand");
+    }
+}
+
+/* For a ScaledObject that has KUBE_SAVED_PAUSE. A pause that was set since is not overwritten. */
+static void read_keda_pause(const struct kube_step *step, const struct kube_history *history,
+                            struct json_span object, struct kube_goal *goal)
+{
+    char saved[KUBE_PAUSE_BYTES];
+    bool is_paused = kube_has_keda_pause(json_get(object, "metadata.annotations"));
+    read_unfreeze(step, object, goal);
+    if (goal->state == KUBE_GOAL_FAILED) {
+        return;
+    }
+    if (!is_paused &&
+        !(json_get_text(find_annotation(object, KUBE_SAVED_PAUSE), "", saved, sizeof(saved)) &&
+          json_is_valid(json_span_text(saved)) && kube_has_keda_pause(json_span_text(saved)) &&
+          take_keda_pause(json_span_text(saved), goal))) {
+        conclude(goal, KUBE_GOAL_FAILED,
+                 "the annotation " KUBE_SAVED_PAUSE
+                 " holds no pause; pause KEDA by hand, and remove that annotation");
+    } else if (!is_paused && !history->has_sent && history->waited_ns < step->delay_ns) {
+        conclude(goal, KUBE_GOAL_PENDING, "cached DNS answers may still send users to this region");
+    } else {
+        conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "KEDA's pause is marked as lifted");
     }
 }
 
@@ -429,6 +474,9 @@ bool kube_goal_read(const struct kube_step *step, const struct kube_history *his
         read_pause(step, object, out);
     } else if (step->kind == DO_KUBE_VERIFY) {
         read_verify(step, history, object, out);
+    } else if (step->kind == DO_KUBE_UNFREEZE && step->restores_pause &&
+               find_annotation(object, KUBE_SAVED_PAUSE).text != NULL) {
+        read_keda_pause(step, history, object, out);
     } else if (step->kind == DO_KUBE_UNFREEZE) {
         read_unfreeze(step, object, out);
     } else if (step->kind == DO_KUBE_READ_ONLY) {
@@ -454,6 +502,7 @@ const char *kube_goal_put_request(const struct kube_step *step, const struct kub
     const struct kube_step_input input = {.resource_version = goal->resource_version,
                                           .policy = goal->policy[0] != '\0' ? goal->policy : NULL,
                                           .spec = goal->spec[0] != '\0' ? goal->spec : NULL,
+                                          .pause = goal->pause[0] != '\0' ? goal->pause : NULL,
                                           .token = token,
                                           .user = user};
     return kube_step_put_request(step, &input, path, body);

@@ -216,6 +216,9 @@ static const struct state_field managed_columns[] = {
     COLUMN_ADDED("most", most, STATE_I64),
     COLUMN_ADDED("is_pinned", is_pinned, STATE_BOOL),
     COLUMN_ADDED("is_paused", is_paused, STATE_BOOL),
+    COLUMN_ADDED("has_keda_pause", has_keda_pause, STATE_BOOL),
+    COLUMN_ADDED("has_saved_pause", has_saved_pause, STATE_BOOL),
+    COLUMN_ADDED("unpinned_most", unpinned_most, STATE_I64),
 };
 const struct state_table kube_managed_table = OBJECT_TABLE(37, managed, KUBE_MANAGED);
 #undef ROW

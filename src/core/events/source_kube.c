@@ -429,6 +429,9 @@ static const struct event_field managed_fields[] = {
     I64("most", kube_managed.most, UNIT_COUNT),
     BOOL("is_pinned", kube_managed.is_pinned),
     BOOL("is_paused", kube_managed.is_paused),
+    BOOL("has_keda_pause", kube_managed.has_keda_pause),
+    BOOL("has_saved_pause", kube_managed.has_saved_pause),
+    I64("unpinned_most", kube_managed.unpinned_most, UNIT_COUNT),
 };
 
 static const struct event_field schedule_fields[] = {

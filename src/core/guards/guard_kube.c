@@ -94,7 +94,8 @@ static const struct {
                               KUBE_APPLICATION, NULL},
     [KUBE_ISSUE_SHRINKS] = {"self-heal", "these may shrink the region to the replicas in Git: ",
                             KUBE_APPLICATION,
-                            "Commit the present replicas to Git, or leave them out of Git. If Git "
+                            "Commit the present replicas to Git, or leave them out of Git, and "
+                            "remove any pause of KEDA there. If Git "
                             "has them, or the region may shrink, use --waive G44."},
     [KUBE_ISSUE_OWNED] = {"owned", "an owner may switch the automated sync on again: ",
                           KUBE_APPLICATION, NULL},
@@ -107,10 +108,11 @@ static const struct {
          "when it returns. If it runs in a third cluster, set kubernetes.argocd.context."},
     [KUBE_ISSUE_UNKNOWN_CONTROLLER] = {NULL, "an unknown controller owns the replicas of ",
                                        KUBE_DEPLOYMENT, NULL},
-    [KUBE_ISSUE_AUTOSCALER] = {"autoscaler",
-                               "an autoscaler allows fewer replicas than planned: ", KUBE_HPA,
-                               "Raise its maximum, or remove KEDA's annotation paused-replicas. "
-                               "--waive G44 accepts fewer replicas."},
+    [KUBE_ISSUE_AUTOSCALER] = {"autoscaler", "an autoscaler allows fewer replicas than planned: ",
+                               KUBE_HPA, "Raise its maximum. --waive G44 accepts fewer replicas."},
+    [KUBE_ISSUE_KEDA_PAUSE] = {"autoscaler",
+                               "KEDA's restored pause may scale down the workloads of ",
+                               KUBE_SCALED_OBJECT, "If the region has no users, use --waive G44."},
     [KUBE_ISSUE_PARTIAL_BACKUP] = {"partial", "the backup ", KUBE_BACKUP, NULL},
     [KUBE_ISSUE_SECRET_NOT_READY] =
         {"secret", "these ExternalSecrets cannot read their store, so their Secrets may be stale: ",
@@ -512,6 +514,7 @@ static void check_argocd(struct guard_ctx *ctx)
     report_issue(ctx, KUBE_ISSUE_OWNED, GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_OUT_OF_REACH, GUARD_WARN);
     report_issue(ctx, KUBE_ISSUE_AUTOSCALER, GUARD_WARN);
+    report_issue(ctx, KUBE_ISSUE_KEDA_PAUSE, GUARD_WARN);
     report_nack_restart(ctx);
     report_issue(ctx, KUBE_ISSUE_UNKNOWN_CONTROLLER, GUARD_GO);
     if (list.trust != TRUST_OK) {
@@ -539,7 +542,8 @@ const struct guard guard_kube_argocd = {
         "policy alone, accept it with --waive G44.",
     .go = "No controller would undo or refuse a step, or the plan pauses it.",
     .warn = "A sync is running; an automated sync that the plan cannot pause may undo a scale; an "
-            "owner may undo a freeze; or an autoscaler allows fewer replicas than planned.",
+            "owner may undo a freeze; an autoscaler allows fewer replicas than planned; or an "
+            "unfreeze may scale workloads down.",
     .stop = "For the verb sync: a sync is already running.",
     .not_checked = "A kind of controller cannot be listed, or an unknown controller owns a "
                    "workload's replicas.",

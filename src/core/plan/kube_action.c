@@ -127,6 +127,9 @@ static const char *print_body(struct kube_ctx *ctx, enum plan_kind kind,
     if (object->is_optional) {
         json_bool(&out, "optional", true);
     }
+    if (object->lifts_pause || object->restores_pause) {
+        json_bool(&out, object->lifts_pause ? "lifts_pause" : "restores_pause", true);
+    }
     json_close(&out, '}');
     return plan_keep_end(ctx->plan, &text);
 }
@@ -137,6 +140,7 @@ static const char *print_request(struct plan *plan, const struct plan_step *step
     const struct kube_step_input input = {.resource_version = "{as read}",
                                           .policy = step->kind == DO_KUBE_SYNC ? "{its syncOptions}"
                                                                                : "{policy}",
+                                          .pause = "{\"" KEDA_PAUSED_REPLICAS "\":\"{count}\"}",
                                           .token = "{run}",
                                           .user = "{user}"};
     struct kube_step decoded;

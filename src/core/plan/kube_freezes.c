@@ -223,12 +223,19 @@ void kube_take_syncs(struct kube_ctx *ctx)
 
 /* ---- resuming ---- */
 
-/* Does it deploy a workload of the target that has pods, and whose replicas its sync resets? */
+/* Does it deploy a workload of the target that has pods, and whose replicas its sync resets? So does
+ * the sync of a ScaledObject whose pause was lifted, if Git has that pause. */
 static bool may_shrink(const struct kube_ctx *ctx, const struct evt_kube_app *app)
 {
     struct kube_workload_view workload;
     for (size_t cursor = 0; view_kube_next_workload(ctx->model, ctx->pair, &cursor, &workload);) {
         const struct evt_kube_workload *own = workload.standby;
+        const struct evt_kube_managed *scaler =
+            view_kube_autoscaler(ctx->model, ctx->pair.standby, workload.ref);
+        if (scaler != NULL && scaler->has_saved_pause &&
+            view_kube_deployer(ctx->model, ctx->pair.standby, scaler->deployer) == app) {
+            return true;
+        }
         if (own != NULL && own->replicas > 0 && kube_sync_resets(app, own) &&
             (own->application != NULL || own->deployer != NULL
                  ? kube_deployer_of_workload(ctx, &workload) == app
@@ -310,12 +317,55 @@ static void take_nack_unfreeze(struct kube_ctx *ctx, const struct kube_side *sid
     }
 }
 
+static struct kube_action *add_keda_pause(struct kube_ctx *ctx, const struct kube_side *side,
+                                          const struct kube_ref *ref)
+{
+    const struct kube_object object = {ref->kind, ref->namespace, ref->name,
+                                       .is_optional = ctx->is_move, .restores_pause = true};
+    struct kube_action *action = kube_add_action(ctx, side, DO_KUBE_UNFREEZE, &object);
+    action->change = "paused as before, which may scale its workload down";
+    action->step.title =
+        JOIN(ctx->plan, "restore KEDA's pause of ", action->object, " in ", side->region);
+    action->step.undo = JOIN(ctx->plan, "farshore run scale --to ", side->region);
+    return action;
+}
+
+void kube_take_keda_pauses(struct kube_ctx *ctx)
+{
+    const struct kube_ref *ref = NULL;
+    uint64_t wait_s = plan_address_ttl_s(ctx->plan);
+    struct ready_number time;
+    size_t at = 0;
+    if (!ctx->is_move || ctx->request->is_without_dns || !ctx->kube->former.has_cluster) {
+        return;
+    }
+    while ((ref = view_kube_next(ctx->model, ctx->pair.primary, KUBE_SCALED_OBJECT, &at)) != NULL) {
+        if (((const struct evt_kube_managed *)ref)->has_saved_pause && kube_is_named(ctx, ref)) {
+            struct kube_action *action = add_keda_pause(ctx, &ctx->kube->former, ref);
+            plan_add_number(ctx->plan, &action->step, PLAN_WAIT_S, wait_s);
+            action->change =
+                JOIN(ctx->plan, action->change, ", ",
+                     ready_print_time(&time, (int64_t)wait_s * NS_PER_S), " after the flip");
+        }
+    }
+}
+
+/* KEDA's pause stays lifted in the region that has the streams. */
 static void take_autoscaler_unfreezes(struct kube_ctx *ctx, enum kube_kind kind)
 {
-    const struct kube_deployer part = {.host = &ctx->kube->target, .serves = &ctx->kube->target};
+    const struct kube_side *target = &ctx->kube->target;
+    const struct kube_deployer part = {.host = target, .serves = target};
+    bool is_active = view_kube_roles(ctx->model).primary == ctx->pair.standby;
     const struct kube_ref *ref = NULL;
     for (size_t at = 0; (ref = view_kube_next(ctx->model, ctx->pair.standby, kind, &at)) != NULL;) {
-        if (((const struct evt_kube_managed *)ref)->is_paused && kube_is_named(ctx, ref)) {
+        const struct evt_kube_managed *scaler = (const struct evt_kube_managed *)ref;
+        if (!kube_is_named(ctx, ref)) {
+            continue;
+        }
+        if (scaler->has_saved_pause && !is_active) {
+            kube_add_note(ctx, KUBE_ISSUE_KEDA_PAUSE, target->region,
+                          add_keda_pause(ctx, target, ref)->object);
+        } else if (scaler->is_paused) {
             (void)add_pause(ctx, DO_KUBE_UNFREEZE, ref, &part);
         }
     }

@@ -2,13 +2,14 @@
  * kube_pause.c - the change that pauses each kind of controller, and the change that resumes it.
  *
  * Both are merge patches of the object's spec. One request applies the first and saves the second in an
- * annotation, so that any machine can resume the controller, also after a crash.
+ * annotation, so that any machine can resume the controller, also after a crash. KEDA's own pause is a
+ * set of annotations, which a hold moves into another annotation in the same request.
  *
  * See: include/farshore/core/plan_kube.h; tests/unit/actions/kube/test_kube_goal.c
  */
 #include "farshore/core/plan_kube.h"
 
-#include "farshore/core/json_out.h"
+#include "farshore/base/array.h"
 
 #define SYNC_POLICY "/spec/syncPolicy"
 
@@ -94,7 +95,7 @@ static bool hold(struct pause *pause, const struct kube_step *step)
         raise_to(pause, is_hpa ? "minReplicas" : "minReplicaCount", is_hpa ? 1 : 0, step->replicas);
     (void)raise_to(pause, is_hpa ? "maxReplicas" : "maxReplicaCount",
                    is_hpa ? 0 : KEDA_DEFAULT_MOST, step->replicas);
-    bool idles = json_type(pause->spec, "idleReplicaCount") == JSON_NUMBER;
+    bool idles = step->replicas > 0 && json_type(pause->spec, "idleReplicaCount") == JSON_NUMBER;
     if (idles) {
         json_raw(change(pause, "idleReplicaCount"), "idleReplicaCount", "null");
     }
@@ -133,4 +134,59 @@ bool kube_put_pause(const struct kube_step *step, struct json_span spec, struct 
     json_close(&pause.patch, '}');
     json_close(&pause.saved, '}');
     return is_needed;
+}
+
+/* ---- KEDA's own pause ---- */
+
+/* paused-scale-in is not among them, because it only keeps replicas. */
+static const char *const keda_pauses[] = {KEDA_PAUSED_REPLICAS, "autoscaling.keda.sh/paused",
+                                          "autoscaling.keda.sh/paused-scale-out"};
+
+/* KEDA pauses for any count, and for any flag that Go's ParseBool does not read as false. */
+static bool is_pausing(struct json_span annotations, size_t index)
+{
+    static const char *const falses[] = {"0", "f", "F", "false", "False", "FALSE"};
+    struct json_span value = json_member(annotations, keda_pauses[index]);
+    for (size_t i = 0; index > 0 && i < ARRAY_COUNT(falses); i++) {
+        if (json_is_text(value, "", falses[i])) {
+            return false;
+        }
+    }
+    return json_type(value, "") == JSON_STRING;
+}
+
+bool kube_has_keda_pause(struct json_span annotations)
+{
+    bool has_pause = false;
+    for (size_t i = 0; i < ARRAY_COUNT(keda_pauses); i++) {
+        has_pause = has_pause || is_pausing(annotations, i);
+    }
+    return has_pause;
+}
+
+static void put_pausing(struct json_span annotations, bool removes, struct json_out *out)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(keda_pauses); i++) {
+        if (is_pausing(annotations, i)) {
+            json_raw_span(out, keda_pauses[i],
+                          removes ? json_span_text("null")
+                                  : json_member(annotations, keda_pauses[i]));
+        }
+    }
+}
+
+void kube_put_keda_pause(struct json_span annotations, struct strbuf *out)
+{
+    struct json_out object = json_out_object(out);
+    put_pausing(annotations, false, &object);
+    json_close(&object, '}');
+}
+
+void kube_put_keda_patch(const struct kube_step *step, const char *pause, struct json_out *out)
+{
+    bool lifts = step->kind == DO_KUBE_HOLD && step->lifts_pause && pause != NULL;
+    if (lifts || (step->kind == DO_KUBE_UNFREEZE && step->restores_pause)) {
+        put_pausing(json_span_text(pause != NULL ? pause : "{}"), lifts, out);
+        json_text(out, KUBE_SAVED_PAUSE, lifts ? pause : NULL);
+    }
 }

@@ -124,6 +124,7 @@ static void take_actions(struct kube_ctx *ctx)
     }
     if ((steps & KUBE_DO_SCALE) != 0) {
         kube_take_workloads(ctx);
+        kube_take_keda_pauses(ctx);
     }
     if (ctx->is_move ? (steps & KUBE_DO_FREEZE) != 0 : ctx->plan->verb == VERB_UNFREEZE) {
         kube_take_unfreezes(ctx);

@@ -43,7 +43,7 @@ struct kube_object {
     const char *namespace, *name;
     int64_t replicas, wave;
     const char *backup, *serves, *deployer;
-    bool is_optional;
+    bool is_optional, lifts_pause, restores_pause;
 };
 
 /* ---- kube_action.c ---- */
@@ -100,6 +100,9 @@ void kube_take_freezes(struct kube_ctx *ctx);
 void kube_take_syncs(struct kube_ctx *ctx);
 void kube_take_unfreezes(struct kube_ctx *ctx);
 
+/* For a move: restore the pauses of KEDA that farshore has lifted in the region that the users leave. */
+void kube_take_keda_pauses(struct kube_ctx *ctx);
+
 /* ---- kube_velero.c ---- */
 
 /* Set ctx->backup, or note why there is none. */
@@ -129,7 +132,8 @@ void kube_note_if_running(struct kube_ctx *ctx, const struct evt_kube_app *app, 
 const struct evt_kube_app *kube_undoer_of(const struct kube_ctx *ctx,
                                           const struct kube_workload_view *workload);
 
-/* The workload's autoscaler in the target, if it may go below the planned replicas; else NULL. */
+/* The workload's autoscaler in the target, if it may go below the planned replicas, or its pause is to be
+ * lifted; else NULL. */
 const struct evt_kube_managed *kube_low_autoscaler_of(const struct kube_ctx *ctx,
                                                       const struct kube_workload_view *workload);
 

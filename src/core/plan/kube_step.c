@@ -94,6 +94,8 @@ bool kube_step_read(const struct plan_step *step, struct kube_step *out)
         {"deployer", JSON_AS_NAME(struct kube_step, deployer)},
         {"wave", JSON_AS_I64(struct kube_step, wave)},
         {"optional", JSON_AS_BOOL(struct kube_step, is_optional)},
+        {"lifts_pause", JSON_AS_BOOL(struct kube_step, lifts_pause)},
+        {"restores_pause", JSON_AS_BOOL(struct kube_step, restores_pause)},
         {0},
     };
     int64_t ms = 0;
@@ -101,10 +103,13 @@ bool kube_step_read(const struct plan_step *step, struct kube_step *out)
         ms <= 0) {
         ms = DEFAULT_TIMEOUT_MS;
     }
-    *out =
-        (struct kube_step){.kind = step->kind,
-                           .needs_synced = plan_step_value(step, KUBE_STEP_IF_SYNCED) != NULL,
-                           .timeout_ns = (ms < MOST_TIMEOUT_MS ? ms : MOST_TIMEOUT_MS) * NS_PER_MS};
+    uint64_t wait_s = json_u64(json_span_text(plan_step_value(step, PLAN_WAIT_S)), "");
+    int64_t delay_ms = wait_s < MOST_TIMEOUT_MS / 1000 ? (int64_t)wait_s * 1000 : MOST_TIMEOUT_MS;
+    *out = (struct kube_step){
+        .kind = step->kind,
+        .delay_ns = delay_ms * NS_PER_MS,
+        .needs_synced = plan_step_value(step, KUBE_STEP_IF_SYNCED) != NULL,
+        .timeout_ns = (delay_ms + (ms < MOST_TIMEOUT_MS ? ms : MOST_TIMEOUT_MS)) * NS_PER_MS};
     return step_kind_has(step->kind, STEP_IN_KUBERNETES) &&
            json_decode_strict(json_span_text(step->body), fields, out) && is_api(out->api) &&
            kube_step_is_name(out->resource) && kube_step_is_name(out->namespace) &&
@@ -140,6 +145,7 @@ static void put_patch_metadata(const struct kube_step *step, const struct kube_s
         json_open(out, "annotations", '{');
         json_text(out, KUBE_PAUSED_POLICY, is_freeze ? input->policy : NULL);
         json_text(out, KUBE_PAUSED_BY, is_freeze ? step->verb : NULL);
+        kube_put_keda_patch(step, input->pause, out);
         json_close(out, '}');
     } else if (step->kind == DO_KUBE_REFRESH) {
         json_open(out, "annotations", '{');

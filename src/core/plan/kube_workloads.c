@@ -122,19 +122,39 @@ const struct evt_kube_app *kube_undoer_of(const struct kube_ctx *ctx,
                : NULL;
 }
 
-static const struct evt_kube_managed *find_autoscaler(const struct kube_ctx *ctx,
-                                                      const struct kube_workload_view *workload)
+/* An observer of 0.3.0 reports only is_pinned. */
+static bool is_keda_paused(const struct evt_kube_managed *scaler)
 {
-    return is_planned(ctx, workload)
-               ? view_kube_autoscaler(ctx->model, ctx->pair.standby, workload->ref)
-               : NULL;
+    return scaler != NULL && (scaler->has_keda_pause || scaler->is_pinned);
+}
+
+/* A pause in the target alone is what keeps a standby idle, so it goes even if the other region's
+ * autoscaler has scaled to 0 for now. A pause in both regions stays, if it allows the planned replicas. */
+static bool lifts_pause(const struct kube_ctx *ctx, const struct kube_workload_view *workload,
+                        const struct evt_kube_managed *scaler)
+{
+    const struct evt_kube_managed *other =
+        view_kube_autoscaler(ctx->model, ctx->pair.primary, workload->ref);
+    if (!is_keda_paused(scaler)) {
+        return false;
+    }
+    if (is_planned(ctx, workload)) {
+        return !is_keda_paused(other) || (scaler->is_pinned && scaler->most < workload->planned);
+    }
+    return (ctx->kube->steps & KUBE_DO_SCALE) != 0 && kube_is_named(ctx, workload->ref) &&
+           workload->planned == 0 && !workload->is_planned_by_config && other != NULL &&
+           !is_keda_paused(other);
 }
 
 const struct evt_kube_managed *kube_low_autoscaler_of(const struct kube_ctx *ctx,
                                                       const struct kube_workload_view *workload)
 {
-    const struct evt_kube_managed *scaler = find_autoscaler(ctx, workload);
-    return scaler != NULL && scaler->least < workload->planned ? scaler : NULL;
+    const struct evt_kube_managed *scaler =
+        view_kube_autoscaler(ctx->model, ctx->pair.standby, workload->ref);
+    return scaler != NULL && ((is_planned(ctx, workload) && scaler->least < workload->planned) ||
+                              lifts_pause(ctx, workload, scaler))
+               ? scaler
+               : NULL;
 }
 
 /* What may deploy the workload, if no usable cluster lists that; else NULL. */
@@ -188,13 +208,7 @@ static void note_controllers(struct kube_ctx *ctx, const struct kube_workload_vi
     const char *region = ctx->kube->target.region, *name = kube_name_of(ctx, workload->ref);
     const struct evt_kube_workload *known = known_side(workload);
     const struct evt_kube_app *undoer = kube_undoer_of(ctx, workload);
-    const struct evt_kube_managed *scaler = find_autoscaler(ctx, workload);
     const char *unreached = find_unreached(ctx, workload);
-    struct ready_number most;
-    if (undoer == NULL && kube_low_autoscaler_of(ctx, workload) != NULL) {
-        kube_note_if_running(
-            ctx, view_kube_deployer(ctx->model, ctx->pair.standby, scaler->deployer), region, name);
-    }
     kube_note_if_running(ctx, undoer, region, name);
     if (unreached != NULL && (known->deployer != NULL || undoer != NULL)) {
         kube_add_note(ctx, KUBE_ISSUE_OUT_OF_REACH, region,
@@ -207,12 +221,26 @@ static void note_controllers(struct kube_ctx *ctx, const struct kube_workload_vi
         kube_add_note(ctx, KUBE_ISSUE_UNKNOWN_CONTROLLER, region,
                       JOIN(ctx->plan, name, " (", known->controller, ")"));
     }
-    if (scaler != NULL && scaler->most < workload->planned) {
+}
+
+static void note_autoscaler(struct kube_ctx *ctx, const struct kube_workload_view *workload)
+{
+    const char *region = ctx->kube->target.region, *name = kube_name_of(ctx, workload->ref);
+    const struct evt_kube_managed *scaler = kube_low_autoscaler_of(ctx, workload);
+    struct ready_number number;
+    if (scaler == NULL) {
+        return;
+    }
+    if (kube_undoer_of(ctx, workload) == NULL) {
+        kube_note_if_running(
+            ctx, view_kube_deployer(ctx->model, ctx->pair.standby, scaler->deployer), region, name);
+    }
+    bool is_unpinned = scaler->is_pinned && lifts_pause(ctx, workload, scaler);
+    int64_t most = is_unpinned ? scaler->unpinned_most : scaler->most;
+    if (most < workload->planned && (most > 0 || !is_unpinned)) {
         kube_add_note(ctx, KUBE_ISSUE_AUTOSCALER, region,
-                      JOIN(ctx->plan, name,
-                           scaler->is_pinned ? " (KEDA is paused at " : " (at most ",
-                           ready_print(&most, scaler->most),
-                           scaler->is_pinned ? ")" : " once the hold has ended)"));
+                      JOIN(ctx->plan, name, " (at most ", ready_print(&number, most),
+                           " once the hold has ended)"));
     }
 }
 
@@ -236,14 +264,18 @@ static void note_workload(struct kube_ctx *ctx, const struct kube_workload_view 
     if (is_planned(ctx, workload)) {
         note_controllers(ctx, workload);
     }
+    note_autoscaler(ctx, workload);
 }
 
-static void add_hold(struct kube_ctx *ctx, const struct evt_kube_managed *scaler, int64_t replicas)
+static void add_hold(struct kube_ctx *ctx, const struct evt_kube_managed *scaler,
+                     const struct kube_workload_view *workload)
 {
+    int64_t replicas = workload->planned;
     struct plan *plan = ctx->plan;
     const struct kube_side *side = &ctx->kube->target;
     const struct kube_object object = {scaler->ref.kind, scaler->ref.namespace, scaler->ref.name,
-                                       .replicas = replicas};
+                                       .replicas = replicas,
+                                       .lifts_pause = lifts_pause(ctx, workload, scaler)};
     struct kube_action *action = kube_add_action(ctx, side, DO_KUBE_HOLD, &object);
     struct ready_number now, planned, time;
     int64_t hold_ns = ctx->request->kube.autoscaler_hold_ns;
@@ -255,6 +287,12 @@ static void add_hold(struct kube_ctx *ctx, const struct evt_kube_managed *scaler
     action->step.title = JOIN(plan, "hold the autoscaler ", action->object, " in ", side->region,
                               " at ", planned.text, " or more");
     action->step.undo = JOIN(plan, "farshore run unfreeze --to ", side->region);
+    if (object.lifts_pause) {
+        action->change = JOIN(plan, "KEDA's pause lifted until the users leave",
+                              scaler->least < replicas ? "; " : NULL, action->change);
+        action->step.title = JOIN(plan, "lift KEDA's pause, and ", action->step.title);
+        action->step.undo = ctx->is_move ? "the move back restores the pause" : action->step.undo;
+    }
     if (ends) {
         plan_add_number(plan, &action->step, KUBE_STEP_HOLD, (uint64_t)(hold_ns / NS_PER_MS));
     }
@@ -304,9 +342,8 @@ static void add_workloads(struct kube_ctx *ctx, enum plan_kind kind)
 {
     struct kube_workload_view workload;
     for (size_t cursor = 0; view_kube_next_workload(ctx->model, ctx->pair, &cursor, &workload);) {
-        if (kind == DO_KUBE_SCALE
-                ? is_scaled(ctx, &workload) || kube_low_autoscaler_of(ctx, &workload) != NULL
-                : is_planned(ctx, &workload)) {
+        if (is_planned(ctx, &workload) && (kind != DO_KUBE_SCALE || is_scaled(ctx, &workload) ||
+                                           kube_low_autoscaler_of(ctx, &workload) != NULL)) {
             add_workload(ctx, &workload, kind);
         }
     }
@@ -330,7 +367,7 @@ void kube_take_workloads(struct kube_ctx *ctx)
         }
         const struct evt_kube_managed *scaler = kube_low_autoscaler_of(ctx, &workload);
         if (scaler != NULL) {
-            add_hold(ctx, scaler, workload.planned);
+            add_hold(ctx, scaler, &workload);
         }
     }
     add_workloads(ctx, DO_KUBE_SCALE);

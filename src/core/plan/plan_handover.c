@@ -188,7 +188,7 @@ static const char *put_accounts(struct plan *plan, struct json_out *out)
     return names;
 }
 
-static uint64_t address_ttl_s(const struct plan *plan)
+uint64_t plan_address_ttl_s(const struct plan *plan)
 {
     int64_t most_s = plan->lead_count > 0 ? 0 : ADDRESS_TTL_S;
     for (uint32_t i = 0; i < plan->lead_count; i++) {
@@ -222,7 +222,7 @@ static void add_kick(struct plan_ctx *ctx)
     step->region = region;
     step->body = body;
     step->undo = "not needed: clients reconnect by themselves";
-    plan_add_number(plan, step, PLAN_WAIT_S, address_ttl_s(plan));
+    plan_add_number(plan, step, PLAN_WAIT_S, plan_address_ttl_s(plan));
 }
 
 /* ---- the verbs ---- */

@@ -447,6 +447,8 @@ void plan_add_custom(struct plan_ctx *ctx, enum custom_phase phase);
 
 /* Fill in plan->leads, if the verb changes DNS. */
 void plan_take_leads(struct plan_ctx *ctx);
+/* For how long after the flip clients may still use the old addresses (plan_handover.c). */
+uint64_t plan_address_ttl_s(const struct plan *plan);
 /* Select the streams in `to` that should accept writes once DNS points there. */
 void plan_take_writers(struct plan_ctx *ctx);
 /* Select the streams, and add the steps, for a failover of virtual streams. */

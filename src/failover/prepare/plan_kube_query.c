@@ -147,7 +147,8 @@ static enum kube_outcome read_object(struct probe_ctx *ctx)
 
 static enum tri dry_run(struct probe_ctx *ctx, const char *policy)
 {
-    const struct kube_step_input input = {.policy = policy, .token = "dry-run"};
+    const struct kube_step_input input = {
+        .policy = policy, .pause = "{\"" KEDA_PAUSED_REPLICAS "\":\"0\"}", .token = "dry-run"};
     const char *method = kube_step_put_request(&ctx->step, &input, &ctx->path, &ctx->body);
     strbuf_put(&ctx->path, "?dryRun=All&fieldManager=farshore");
     enum kube_outcome outcome =

@@ -455,14 +455,15 @@ static void decode_scaled_object(struct kube_object *out, const struct kube_part
 {
     struct evt_kube_managed *managed = decode_autoscaler(out, parts);
     char pinned[24];
-    read_text(json_member(parts->annotations, "autoscaling.keda.sh/paused-replicas"), "", pinned,
-              sizeof(pinned));
+    read_text(json_member(parts->annotations, KEDA_PAUSED_REPLICAS), "", pinned, sizeof(pinned));
     managed->is_pinned = pinned[0] != '\0';
     managed->least =
         count_at(parts->spec, "idleReplicaCount", count_at(parts->spec, "minReplicaCount", 0));
-    managed->most = managed->is_pinned
-                        ? count_at(json_span_text(pinned), "", 0)
-                        : count_at(parts->spec, "maxReplicaCount", KEDA_DEFAULT_MOST);
+    managed->unpinned_most = count_at(parts->spec, "maxReplicaCount", KEDA_DEFAULT_MOST);
+    managed->most =
+        managed->is_pinned ? count_at(json_span_text(pinned), "", 0) : managed->unpinned_most;
+    managed->has_keda_pause = kube_has_keda_pause(parts->annotations);
+    managed->has_saved_pause = json_member(parts->annotations, KUBE_SAVED_PAUSE).length > 0;
 }
 
 /* ---- External Secrets ---- */

@@ -4,12 +4,17 @@ Usage: scalers.py FARSHORE STOP_AT
 
 The HorizontalPodAutoscaler controller is the real one. KEDA and Argo Rollouts are the CRDs in crds/scalers.yaml.
 """
+import json
+
 import kube
 import kube_operators
 from kube_operators import IDLE, OWN_CRDS, PERIOD_S, PLANNED, PRIMARY, REGIONS, STANDBY, Operator, Site, pod_spec
 
 ROLLOUT_REPLICAS = {PRIMARY: 3, STANDBY: 0}
 FLIP_IS_DONE = '"kind":"outcome","step":"flip.'
+KEDA = "autoscaling.keda.sh/"
+TRIGGERS = [{"type": "nats-jetstream", "metadata": {}}]
+PAUSES = {"worker": {KEDA + "paused-replicas": "0"}, "web": {KEDA + "paused": "true"}}  # what keeps the standby idle
 
 
 def add_idle_metric(site: Site) -> None:
@@ -52,6 +57,67 @@ def report_rollout_ready(cluster: kube.Client) -> None:
         cluster.set_status("Rollout", "shop", "checkout", {"observedGeneration": generation, "phase": "Healthy", **counts})
 
 
+def act_as_keda(site: Site, seen: dict[str, object]) -> None:
+    """One round in the standby, after reconcileScaledObject() in KEDA's scaledobject_controller.go.
+
+    A paused ScaledObject is reconciled only when its spec or its pause changes, and then sets the replicas if it has a count.
+    The triggers of any other ask for the planned replicas, within its limits.
+    """
+    for item in site.clusters[STANDBY].get("ScaledObject", "shop")["items"]:
+        name, spec, pause = item["metadata"]["name"], item["spec"], pause_of(item)
+        has_changed = seen.get(name) != (item["metadata"]["generation"], pause)
+        if not pause:
+            site.scale(STANDBY, name, min(max(PLANNED[name], spec.get("minReplicaCount", 0)), spec.get("maxReplicaCount", 100)))
+        elif has_changed and KEDA + "paused-replicas" in pause:
+            site.scale(STANDBY, name, int(pause[KEDA + "paused-replicas"]))
+        seen[name] = item["metadata"]["generation"], pause
+
+
+def pause_of(item: kube.Json) -> dict[str, str]:
+    return {key: value for key, value in item["metadata"].get("annotations", {}).items() if key.startswith(KEDA)}
+
+
+def check_role_without_patch(site: Site) -> None:
+    """The plan refuses an operator who may not patch ScaledObjects."""
+    roles = site.output("config", "rbac", "--view-subject=user:farshore-view", "--operate-subject=user:farshore-operate")
+    site.kubectl(STANDBY, "apply", "--validate=false", "--filename=-", text=roles.replace("scaledobjects", "scaledjobs"))
+    site.clusters[STANDBY].grant("farshore-view", [{"apiGroups": ["keda.sh"], "resources": ["*"], "verbs": ["get", "list", "watch"]}])
+    site.clusters[STANDBY].grant("farshore-operate", [{"apiGroups": ["keda.sh"], "resources": ["*"], "verbs": ["get"]}])
+    guards = json.loads(site.output("plan", "scale", "--to", STANDBY, "--json"))["guards"]
+    found = [row for row in guards if "may not patch scaledobjects" in json.dumps(row)]
+    site.say.check(bool(found) and '"STOP"' in json.dumps(found), f"without the right to patch, the plan stops: {found or guards}")
+    site.kubectl(STANDBY, "apply", "--validate=false", "--filename=-", text=roles)
+
+
+def paused_standby(site: Site) -> None:
+    """KEDA's pause stays lifted after the hold and after `run unfreeze`, and the failback restores it."""
+    def read(part):
+        return {item["metadata"]["name"]: part(item) for item in site.clusters[STANDBY].get("ScaledObject", "shop")["items"]}
+
+    site.install_crds(STANDBY, OWN_CRDS / "scalers.yaml")
+    for name, pause in PAUSES.items():
+        site.clusters[STANDBY].put("ScaledObject", "shop", name, metadata={"annotations": pause},
+                                   spec={"scaleTargetRef": {"name": name}, "triggers": TRIGGERS})
+    specs, seen = read(lambda item: item["spec"]), {}
+    site.repeat(lambda: act_as_keda(site, seen))
+    site.configure(autoscaler_hold="5s")
+    check_role_without_patch(site)
+    site.kill_primary()
+    site.run("failover", "--no-keep-names")
+    site.check_serves(STANDBY, is_over=lambda: read(lambda item: item["spec"]) == specs)
+    site.check_stays("the replicas after the hold", lambda: site.replicas(STANDBY), PLANNED)
+    site.say.check(not any(read(pause_of).values()), "KEDA scales the region that has the users")
+    plan = json.loads(site.output("plan", "unfreeze", "--to", STANDBY, "--json"))
+    site.say.check(not plan["steps"], f"an unfreeze would not pause that region: {plan['steps']}")
+
+    site.start_primary(lambda: None)
+    site.run("failback")
+    site.check_serves(PRIMARY)
+    annotations = read(lambda item: item["metadata"]["annotations"])
+    site.say.check(annotations == PAUSES, f"the standby has its pauses back, and nothing of farshore's: {annotations}")
+    site.say.wait("KEDA has scaled the standby to its paused count", lambda: site.replicas(STANDBY)["worker"] == 0, 30)
+
+
 def autoscalers(site: Site) -> None:
     """The HPA and KEDA hold the planned replicas until `run unfreeze`, and a Rollout is scaled."""
     standby = site.clusters[STANDBY]
@@ -61,7 +127,7 @@ def autoscalers(site: Site) -> None:
                                   spec={**pod_spec("checkout", ROLLOUT_REPLICAS[region]), "strategy": {"canary": {}}})
         site.repeat(lambda region=region: report_rollout_ready(site.clusters[region]))
     keda = standby.put("ScaledObject", "shop", "worker",  # without minReplicaCount, which then is 0
-                       spec={"scaleTargetRef": {"name": "worker"}, "triggers": [{"type": "nats-jetstream", "metadata": {}}]})["spec"]
+                       spec={"scaleTargetRef": {"name": "worker"}, "triggers": TRIGGERS})["spec"]
     add_hpa(site)
     site.configure()
     site.kill_primary()
@@ -119,4 +185,4 @@ def lowered_after_flip(site: Site) -> None:
 
 
 if __name__ == "__main__":
-    kube_operators.main([autoscalers, hold_ends, unknown_controller, lowered_after_flip])
+    kube_operators.main([autoscalers, paused_standby, hold_ends, unknown_controller, lowered_after_flip])

@@ -17,7 +17,7 @@ static struct kube_history history;
 static struct kube_goal goal;
 static enum kube_kind kind_of_object;
 static int64_t planned;
-static bool needs_synced;
+static bool needs_synced, lifts_pause, restores_pause;
 
 static struct json_span json(const char *text)
 {
@@ -34,6 +34,9 @@ static struct kube_step step_of(enum plan_kind kind)
     struct kube_step step = {
         .kind = kind, .namespace = "shop", .name = "web", .replicas = planned, .backup = "daily"};
     step.needs_synced = needs_synced;
+    step.lifts_pause = lifts_pause;
+    step.restores_pause = restores_pause;
+    step.delay_ns = restores_pause ? 60 : 0;
     text_copy(step.resource, sizeof(step.resource), kube_api_of(kind_of_object).resource);
     return step;
 }
@@ -58,7 +61,7 @@ static int reset(void **state)
     history = (struct kube_history){.token = "run-1"};
     kind_of_object = KUBE_APPLICATION;
     planned = 3;
-    needs_synced = false;
+    needs_synced = lifts_pause = restores_pause = false;
     return 0;
 }
 
@@ -355,6 +358,56 @@ static void what_someone_else_paused_or_resumed_is_left_as_it_is(void **state)
     expect(DO_KUBE_HOLD, "", "'spec':{'minReplicas':4,'maxReplicas':9}", KUBE_GOAL_REACHED, "");
 }
 
+#define KEDA "'autoscaling.keda.sh/"
+#define ANNOTATIONS(members) "{'metadata':{'annotations':{" members "}}}"
+
+static void assert_annotations(const char *expected)
+{
+    char text[512];
+    struct json_span now = json_get(json_span_text(stored), "metadata.annotations");
+    (void)snprintf(text, sizeof(text), "%.*s", (int)now.length, now.text);
+    assert_string_equal(text, json(expected).text);
+}
+
+static void store_lifted(const char *annotations)
+{
+    store(KUBE_SCALED_OBJECT, "{'minReplicaCount':5}");
+    change_stored(json(annotations));
+    lifts_pause = true;
+    restores_pause = false;
+    run_step(DO_KUBE_HOLD, "{'minReplicaCount':5}");
+}
+
+static void kedas_pause_outlasts_the_hold_and_is_restored_after_the_delay(void **state)
+{
+    (void)state;
+    store_lifted(ANNOTATIONS(KEDA "paused-replicas':'0'," KEDA "paused':'yes'," KEDA
+                                  "paused-scale-out':'false'"));
+    assert_false(kube_has_keda_pause(json_get(json_span_text(stored), "metadata.annotations")));
+    run_step(DO_KUBE_UNFREEZE, "{'minReplicaCount':5}");
+    assert_false(kube_has_keda_pause(json_get(json_span_text(stored), "metadata.annotations")));
+    restores_pause = true;
+    const struct kube_step step = step_of(DO_KUBE_UNFREEZE);
+    assert_true(kube_goal_read(&step, &history, json_span_text(stored), &goal));
+    assert_int_equal(goal.state, KUBE_GOAL_PENDING);
+    history.waited_ns = step.delay_ns;
+    run_step(DO_KUBE_UNFREEZE, "{'minReplicaCount':5}");
+    assert_annotations("{" KEDA "paused-scale-out':'false'," KEDA "paused-replicas':'0'," KEDA
+                       "paused':'yes'}");
+}
+
+static void a_restore_keeps_a_newer_pause_and_sets_no_other_annotation(void **state)
+{
+    (void)state;
+    store_lifted(ANNOTATIONS(KEDA "paused-replicas':'0'"));
+    change_stored(json(ANNOTATIONS(KEDA "paused-replicas':'1'")));
+    restores_pause = true;
+    run_step(DO_KUBE_UNFREEZE, "{'minReplicaCount':5}");
+    assert_annotations("{" KEDA "paused-replicas':'1'}");
+    expect(DO_KUBE_UNFREEZE, ",'annotations':{'farshore/saved-keda-pause':'{\\'a\\':\\'b\\'}'}",
+           "'spec':{}", KUBE_GOAL_FAILED, "holds no pause");
+}
+
 static void nack_is_stopped_only_once_its_pods_are_gone(void **state)
 {
     (void)state;
@@ -516,6 +569,8 @@ int main(void)
         TEST(a_workload_is_ready_by_the_status_of_its_present_spec),
         TEST(a_resume_gives_each_kind_its_spec_back),
         TEST(a_second_hold_keeps_the_limits_that_the_first_saved),
+        TEST(kedas_pause_outlasts_the_hold_and_is_restored_after_the_delay),
+        TEST(a_restore_keeps_a_newer_pause_and_sets_no_other_annotation),
         TEST(what_someone_else_paused_or_resumed_is_left_as_it_is),
         TEST(nack_is_stopped_only_once_its_pods_are_gone),
         TEST(only_a_generated_application_may_need_a_second_freeze),

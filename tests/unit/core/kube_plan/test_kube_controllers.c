@@ -532,9 +532,80 @@ static void an_autoscaler_that_allows_too_few_replicas_is_a_warning(void **state
     SCALER(KUBE_SCALED_OBJECT, .most = 2);
     make(VERB_SWITCHOVER);
     assert_result("G44", "WARN", "shop/api (at most 2 once the hold has ended)");
-    SCALER(KUBE_SCALED_OBJECT, .most = 0, .is_pinned = true);
+    SCALER(KUBE_SCALED_OBJECT, .is_pinned = true, .unpinned_most = 1);
     make(VERB_SWITCHOVER);
-    assert_result("G44", "WARN", "shop/api (KEDA is paused at 0)");
+    assert_result("G44", "WARN", "shop/api (at most 1 once the hold has ended)");
+}
+
+#define OTHER_SCALER(...)                                                                          \
+    MANAGED("rg1", KUBE_SCALED_OBJECT, "shop", "api", .targets = "Deployment/api", __VA_ARGS__)
+
+static void kedas_pause_is_lifted_unless_both_regions_have_one_that_suffices(void **state)
+{
+    static const char id[] = "kube-hold.rg2/shop/scaledobject/api";
+    (void)state;
+    API("rg2", 0, .deployer = "Application/shop", .omits_replicas = true);
+    SCALER(KUBE_SCALED_OBJECT, .least = 5, .is_pinned = true, .deployer = "Application/shop");
+    make(VERB_SWITCHOVER);
+    assert_true(decoded(id).lifts_pause);
+    assert_has(plan_world_step(plan, id)->title, "lift KEDA's pause");
+    assert_has(plan_world_step(plan, id)->request, "paused-replicas\":null");
+    ASSERT_STEPS(UNFREEZE, "rg1/argocd/shop");
+    assert_only_go("G44");
+    OTHER_SCALER(.most = 9, .has_keda_pause = true);
+    make(VERB_SWITCHOVER);
+    assert_true(decoded(id).lifts_pause);
+    SCALER(KUBE_SCALED_OBJECT, .most = 9, .has_keda_pause = true);
+    make(VERB_SWITCHOVER);
+    assert_false(decoded(id).lifts_pause);
+}
+
+static void kedas_pause_is_lifted_for_a_workload_that_keda_has_scaled_to_0(void **state)
+{
+    (void)state;
+    workload("rg1", "api", 0, "api:1");
+    SCALER(KUBE_SCALED_OBJECT, .is_pinned = true, .has_keda_pause = true);
+    make(VERB_SWITCHOVER);
+    ASSERT_STEPS(HOLD, "");
+    OTHER_SCALER(.most = 9);
+    make(VERB_SWITCHOVER);
+    ASSERT_STEPS(HOLD, "rg2/shop/scaledobject/api");
+    ASSERT_STEPS(SCALE, "");
+}
+
+static void kedas_pause_is_restored_only_in_a_region_without_users(void **state)
+{
+    static const char id[] = "kube-unfreeze.rg1/shop/scaledobject/api";
+    (void)state;
+    OTHER_SCALER(.most = 9, .has_saved_pause = true, .is_paused = true);
+    make(VERB_SWITCHOVER);
+    assert_true(decoded(id).restores_pause && decoded(id).is_optional);
+    assert_true(decoded(id).delay_ns >= NS_PER_S && decoded(id).timeout_ns > decoded(id).delay_ns);
+    request.is_without_dns = true;
+    make(VERB_SWITCHOVER);
+    assert_null(strstr(steps_of(DO_KUBE_UNFREEZE), "scaledobject"));
+    request.is_without_dns = false;
+    SCALER(KUBE_SCALED_OBJECT, .most = 9, .has_saved_pause = true);
+    make(VERB_UNFREEZE);
+    assert_true(decoded("kube-unfreeze.rg2/shop/scaledobject/api").restores_pause);
+    assert_result("G44", "WARN", "may scale down the workloads of shop/scaledobject/api");
+    request.to = "rg1";
+    make(VERB_UNFREEZE);
+    assert_false(decoded(id).restores_pause);
+}
+
+static void resuming_what_deploys_a_lifted_pause_is_a_warning(void **state)
+{
+    (void)state;
+    APP("rg2", "shop", .sync = "OutOfSync", .is_paused = true);
+    workload("rg2", "web", 0, "web:1");
+    API("rg2", 3, .deployer = "Application/shop", .omits_replicas = true);
+    SCALER(KUBE_SCALED_OBJECT, .most = 9, .deployer = "Application/shop");
+    make(VERB_UNFREEZE);
+    assert_only_go("G44");
+    SCALER(KUBE_SCALED_OBJECT, .most = 9, .has_saved_pause = true, .deployer = "Application/shop");
+    make(VERB_UNFREEZE);
+    assert_result("G44", "WARN", "may shrink the region to the replicas in Git: argocd/shop");
 }
 
 static void what_deploys_a_held_autoscaler_stays_paused(void **state)
@@ -859,6 +930,10 @@ int main(void)
         IN_SHOP(an_autoscaler_is_held_before_the_scale_and_until_the_users_arrive),
         IN_SHOP(keda_is_held_instead_of_its_hpa_even_if_the_workload_is_large_now),
         IN_SHOP(an_autoscaler_that_allows_too_few_replicas_is_a_warning),
+        IN_SHOP(kedas_pause_is_lifted_unless_both_regions_have_one_that_suffices),
+        IN_SHOP(kedas_pause_is_lifted_for_a_workload_that_keda_has_scaled_to_0),
+        IN_SHOP(kedas_pause_is_restored_only_in_a_region_without_users),
+        IN_SHOP(resuming_what_deploys_a_lifted_pause_is_a_warning),
         IN_SHOP(what_deploys_a_held_autoscaler_stays_paused),
         IN_SHOP(an_unknown_controller_or_list_is_never_taken_as_none),
         IN_SHOP(each_kind_of_nack_object_warns_unless_nack_is_configured),

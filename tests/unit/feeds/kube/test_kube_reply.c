@@ -335,7 +335,13 @@ static void autoscalers_and_nack_are_decoded_with_their_defaults(void **state)
     assert_true(managed->is_passive);
     (void)decode(KUBE_SCALED_OBJECT, ",'annotations':{'autoscaling.keda.sh/paused-replicas':'2'}",
                  "'spec':{}");
-    assert_true(managed->is_pinned && managed->most == 2);
+    assert_true(managed->is_pinned && managed->most == 2 && managed->unpinned_most == 100);
+    assert_true(managed->has_keda_pause && !managed->has_saved_pause);
+    (void)decode(
+        KUBE_SCALED_OBJECT,
+        ",'annotations':{'autoscaling.keda.sh/paused':'False','farshore/saved-keda-pause':'{}'}",
+        "'spec':{}");
+    assert_true(!managed->has_keda_pause && managed->has_saved_pause);
     (void)decode(KUBE_NACK_DEPLOYMENT, PAUSED("{}") FLUX_LABELS("helm"), "'spec':{'replicas':0}");
     assert_true(managed->is_paused && managed->least == 0);
     assert_text(managed->deployer, "HelmRelease/flux/apps");
