@@ -210,6 +210,28 @@ static void place_meta_state(struct mover *mover, const char *stamp)
     }
 }
 
+/* An export needs the config, which an earlier pass took away if it found the origin only fenced. */
+static void link_fenced_config(const struct gate_store *store, const struct gate_stream *stream,
+                               const char *folder)
+{
+    char passes[FILE_PATH_BYTES], path[FILE_PATH_BYTES], newest[FILE_PATH_BYTES] = "";
+    DIR *dir = dir_has(folder, "meta.inf") ? NULL : opendir(PATH(passes, store->aside, "meta"));
+    if (dir == NULL) {
+        return;
+    }
+    for (const struct dirent *entry; (entry = readdir(dir)) != NULL;) {
+        (void)PATH(path, passes, entry->d_name, "fenced", stream->account, stream->name,
+                   "meta.inf");
+        if (strcmp(path, newest) > 0 && exists(path)) {
+            text_copy(newest, sizeof(newest), path);
+        }
+    }
+    closedir(dir);
+    if (link(newest, PATH(path, folder, "meta.inf")) == 0) {
+        (void)dir_sync(folder);
+    }
+}
+
 /* stamp: of the folder for the configs of fenced origins; NULL leaves those alone. */
 static void place_streams(struct mover *mover, const char *stamp)
 {
@@ -218,8 +240,12 @@ static void place_streams(struct mover *mover, const char *stamp)
     for (size_t i = 0; i < store->stream_count; i++) {
         const char *account = store->streams[i].account, *name = store->streams[i].name;
         if (mover->folders[i] != NULL) {
-            place(mover, PATH(from, store->root, account, "streams", name),
-                  PATH(to, mover->folders[i], "stream"));
+            (void)PATH(from, store->root, account, "streams", name);
+            if (stamp != NULL && mover->status == ST_OK) { /* first, so that a kill loses nothing */
+                link_fenced_config(store, &store->streams[i], from);
+            }
+            place(mover, from, PATH(to, mover->folders[i], "stream"));
+            link_fenced_config(store, &store->streams[i], to);
             if (mover->may_grow) {
                 gate_mark_unattended(to);
             }

@@ -415,6 +415,23 @@ static void a_gate_that_ends_at_any_rename_is_finished_by_the_next(void **state)
     assert_true(interruptions > 4);
 }
 
+/* A watcher acted during the failover, and the server starts only after its end. */
+static void a_fenced_origin_that_is_replaced_later_has_its_config(void **state)
+{
+    struct scene *scene = *state;
+    meta_state = "[" OWN_STREAMS "," ASSIGNED("COPY", OLD, ",\"mirror\":{\"name\":\"ORDERS\"}") "]";
+    assert_int_equal(
+        fate_beside(scene, STREAM("COPY", OLD, "\"subjects\":[\"orders.>\"]") "," JOURNAL("")),
+        GATE_FENCED);
+    assert_int_equal(set_aside(scene), ST_OK);
+    assert_int_equal(fate_beside(scene, NEW_ORDERS "," JOURNAL(RECORD)), GATE_REPLACED);
+    assert_int_equal(gate_link_aside(&scene->store, NULL, NULL), ST_OK);
+    assert_true(has(scene, ASIDE "/stream/meta.inf"));
+    assert_false(has(scene, "jetstream/SHOP/streams/ORDERS/meta.inf"));
+    assert_int_equal(set_aside(scene), ST_OK);
+    assert_true(has(scene, "set-aside/streams/SHOP/ORDERS/20260201T000000.000Z-2/stream/meta.inf"));
+}
+
 static void a_store_from_a_backup_overwrites_nothing(void **state)
 {
     struct scene *scene = *state;
@@ -542,6 +559,7 @@ int main(void)
         TEST(an_origin_that_may_be_deleted_is_linked_and_left_whole),
         TEST(a_replaced_stream_without_a_folder_outdates_the_meta_state),
         TEST(a_gate_that_ends_at_any_rename_is_finished_by_the_next),
+        TEST(a_fenced_origin_that_is_replaced_later_has_its_config),
         TEST(a_store_from_a_backup_overwrites_nothing),
         TEST(the_placements_tell_the_region_only_if_they_agree),
         TEST(a_process_with_an_open_file_is_found),
