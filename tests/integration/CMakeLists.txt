@@ -171,6 +171,7 @@ fs_lab_test(keep_names_consumers keep_names/consumers.py 90 RUNS farshore)
 fs_lab_test(keep_names_many_consumers keep_names/many_consumers.py 60 RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_watcher keep_names/watcher.py 60 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_tags keep_names/gate_tags.py 45 RUNS farshore)
+fs_lab_test(keep_names_gate_pod keep_names/gate_pod.py 90 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_fetch keep_names/gate_fetch.py 90 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_export keep_names/gate_export.py 30 RUNS farshore PARTS)
 
