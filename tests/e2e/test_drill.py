@@ -88,7 +88,7 @@ class Drill(unittest.TestCase):
             self.assertGreater(row["since_ms"], failover["begin_ms"], row)
         counts = {row["name"]: row["value"] for row in report["measurements"]}
         self.assertEqual([counts[name] for name in HARM], [0] * len(HARM))
-        self.assertEqual((counts["R1 tail"], counts["R1 missing"]), (20, 0))
+        self.assertEqual((counts["R1 tail"], counts["R1 missing"], counts["R1 lost"]), (20, 0, 0))
         found = report["applications"]
         self.assertGreater(min(found["work_queue"]["acked"], found["kv"]["entries"], found["object_store"]["entries"]), 0)
 

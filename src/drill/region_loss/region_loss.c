@@ -362,6 +362,14 @@ static enum fs_status run_count(struct drill *drill, struct drill_phase *phase, 
     return drill_audit(drill, err);
 }
 
+/* The audit leaves out the R1 stream, which a server before 2.15 can lose while it moves. */
+static enum fs_status run_count_with_orders(struct drill *drill, struct drill_phase *phase,
+                                            struct err *err)
+{
+    enum fs_status status = region_return_count_orders(drill, phase, "R1 lost", err);
+    return status == ST_OK ? run_count(drill, phase, err) : status;
+}
+
 void region_loss_conclude(struct drill *drill)
 {
     char value[DRILL_VALUE_BYTES];
@@ -412,7 +420,8 @@ static const struct drill_step phases[] = {
     {"return", "start the old region again", .run = run_return},
     {"reconcile", "copy the messages that only the old region has", .run = region_return_reconcile},
     {"failback", "fail the streams back", .run = run_failback},
-    {"count", "verify that every acknowledged message is stored once", .run = run_count},
+    {"count", "verify that every acknowledged message is stored once",
+     .run = run_count_with_orders},
     {0},
 };
 

@@ -172,6 +172,22 @@ static enum fs_status export_store(struct drill *drill, int server, char path[DR
                : status;
 }
 
+enum fs_status region_return_count_orders(struct drill *drill, const struct drill_phase *phase,
+                                          const char *name, struct err *err)
+{
+    enum fs_status status = run_orders(drill, "count", err);
+    if (status != ST_OK || !keeps_names(drill)) {
+        return status;
+    }
+    long long missing = measure_count(drill, phase, "missing", name, DRILL_LOWER);
+    long long twice = (long long)json_u64(json_span_buf(&drill->runner.output), "twice");
+    return missing == 0 && twice == 0
+               ? ST_OK
+               : err_set(err, ST_CORRUPT,
+                         "the R1 stream lacks %lld acknowledged messages, and has %lld twice",
+                         missing, twice);
+}
+
 enum fs_status region_return_reconcile(struct drill *drill, struct drill_phase *phase,
                                        struct err *err)
 {
@@ -190,17 +206,7 @@ enum fs_status region_return_reconcile(struct drill *drill, struct drill_phase *
         words[2 + 2 * i] = paths[i];
     }
     status = status == ST_OK ? drill_run_plan(drill, phase, words, err) : status;
-    status = status == ST_OK ? run_orders(drill, "count", err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
-    long long missing = measure_count(drill, phase, "missing", "R1 missing", DRILL_LOWER);
-    long long twice = (long long)json_u64(json_span_buf(&drill->runner.output), "twice");
-    return missing == 0 && twice == 0
-               ? ST_OK
-               : err_set(err, ST_CORRUPT,
-                         "the R1 stream lacks %lld acknowledged messages, and has %lld twice",
-                         missing, twice);
+    return status == ST_OK ? region_return_count_orders(drill, phase, "R1 missing", err) : status;
 }
 
 /* ---- across domains ---- */

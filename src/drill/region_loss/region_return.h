@@ -21,6 +21,10 @@ void region_return_await_snapshot(struct drill *drill);
 /* Start the old region. It fails if the return has harmed a client. */
 enum fs_status region_return_start(struct drill *drill, struct drill_phase *phase, struct err *err);
 
+/* It fails unless the R1 stream has each message from before the kill once. name is the measurement's. */
+enum fs_status region_return_count_orders(struct drill *drill, const struct drill_phase *phase,
+                                          const char *name, struct err *err);
+
 /* Run `reconcile` with what the gates have set aside. It fails unless the tail is back. */
 enum fs_status region_return_reconcile(struct drill *drill, struct drill_phase *phase,
                                        struct err *err);
