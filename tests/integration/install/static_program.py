@@ -19,7 +19,7 @@ from confined_site import NAMES, UID, USER, ConfinedSite, Window, give, journals
 from deployment import build_apps, check
 from guards import AFTER_LOSS
 from image import NATIVE, Mount, confined, leave_network, require, static_folder
-from operator_mode import Certificates, retry
+from operator_mode import Certificates
 from servers import Servers, free_ports, starting_lab, wait_for_port
 from webhooks import Receiver
 
@@ -74,13 +74,14 @@ class Services(contextlib.ExitStack):
 
     def connect(self, *arguments, **options):
         """"up", or why the program cannot connect to NATS."""
-        def attempt():
-            done = self.run(["status", "--json", "--for", "2s"], *arguments, **options)
+        for duration in ("2s", "15s"):  # a silent server takes longer
+            done = self.run(["status", "--json", "--for", duration], *arguments, **options)
             if not done.stdout:
                 sys.exit(f"status exits with {done.returncode}: {done.stderr}")
             region = json.loads(done.stdout)["regions"][0]
-            return "up" if region["connection"] == "up" else region["connection_reason"]
-        return retry("the result of connecting", attempt, 60)
+            if result := "up" if region["connection"] == "up" else region["connection_reason"]:
+                return result
+        sys.exit(f"status shows neither a connection nor a reason: {region}")
 
     def post(self, *arguments, **options):
         """"up", or why the program cannot post through HTTPS."""
@@ -100,10 +101,15 @@ def terminals():
         state = pathlib.Path(services.dir, "state")
         state.mkdir()
         give(state, USER)
-        for name in ("xterm-256color", "tmux-256color", "screen", "no-such-terminal"):
-            command = services.command([], {**HOSTS, "/ca.pem": services.ca}, {"TERM": name}, tls={"ca": "/ca.pem"},
-                                       mounts=[Mount(state, "/var/lib/farshore", True)])
-            with Window(services.dir, name, command) as window:
+
+        def open_console(name):
+            return Window(services.dir, name, services.command([], {**HOSTS, BUNDLES["Debian"]: services.ca}, {"TERM": name},
+                                                               mounts=[Mount(state, "/var/lib/farshore", True)]))
+
+        with open_console("no-such-terminal") as window:
+            check("a terminal of no known family gets lines, and the reason", window.wait(r"(?s)TERM=no-such-terminal.*connected to rg1"))
+        for name in ("xterm-256color", "tmux-256color", "screen", "xterm-unknown"):
+            with open_console(name) as window:
                 window.check_drawing("rg1.*OK")
                 window.press("?")
                 window.wait("HELP")
@@ -148,7 +154,7 @@ def dns():
             services.expect("names are resolved through DNS", "^up$", files)
             for name in ("nats", "hooks"):
                 server.change(f"{name}.corp.test.", "A" if name == "nats" else "CNAME", [])
-            services.expect("a deleted name is not", "resolv|name|not found", files)
+            services.expect("a deleted name is not", "resolv|no server available", files)
 
 
 def fail_over(arch, files, operator):
