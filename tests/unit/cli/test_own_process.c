@@ -172,6 +172,15 @@ static void the_supervisor_outlives_the_work(void **state)
     assert_int_equal(finish(&child), 0);
 }
 
+static void a_program_with_shared_libraries_is_not_copied(void **state)
+{
+    (void)state;
+    char dir[] = "/tmp/farshore-copy-XXXXXX";
+    assert_non_null(mkdtemp(dir));
+    assert_int_equal(own_process_copy_program(dir, NULL), ST_UNSUPPORTED);
+    assert_int_equal(rmdir(dir), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +189,7 @@ int main(void)
         cmocka_unit_test(the_servers_signals_do_not_disturb_the_wait),
         cmocka_unit_test(a_stop_during_the_wait_starts_no_program),
         cmocka_unit_test(the_supervisor_outlives_the_work),
+        cmocka_unit_test(a_program_with_shared_libraries_is_not_copied),
     };
     return pipe(release) != 0 || cmocka_run_group_tests(tests, NULL, NULL) != 0;
 }
