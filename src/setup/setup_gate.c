@@ -361,9 +361,11 @@ static void put_watcher_unit(const struct setup_gate *gate, const char *region, 
 /* ---- Helm ---- */
 
 /*
- * The chart evaluates each $tplYaml, and applies podTemplate.patch last, so the
- * added containers follow whatever a team's other values make of the server's. There is no
- * $tplYamlSpread, because within a list the chart then miscounts the later entries, also a team's.
+ * Helm replaces lists, so the values set neither podTemplate.patch nor config.patch: a later file
+ * could replace the gate and leave the tag, and an earlier file would lose its patches. Instead one
+ * $tplYaml puts farshore's entries around the team's, for the gate and the tag together. The chart
+ * evaluates the values in the order of their keys, so its key must sort before "config".
+ * A $tplYamlSpread may only end a list, because the chart miscounts the entries after it.
  *
  * The watcher runs in the server's image, because only that gives it the server's user and group
  * when no value names them. It finds the server by the pid file: without capabilities, it may not
@@ -371,13 +373,12 @@ static void put_watcher_unit(const struct setup_gate *gate, const char *region, 
  */
 /* clang-format off */
 static const char helm_settings[] =
-    "# Add them to your values for the chart nats/nats. Helm replaces lists, so if you have a podTemplate.patch or a\n"
-    "# config.patch, append these entries to yours.\n"
+    "# Give this file to Helm before or after your values for the chart nats/nats. Your own patches stay in force.\n"
     "# Put gate.yaml, from `farshore setup gate config`, and the files that it names into a folder, and run:\n"
     "#   kubectl -n NAMESPACE create secret generic farshore-gate --from-file=FOLDER\n"
     "farshore:\n"
-    "  # Set this to your build of packaging/Containerfile. global.image.registry and pullPolicy apply.\n"
-    "  image: \"farshore:" FARSHORE_VERSION "\"\n"
+    "  # Set this to your build of packaging/Containerfile. global.image.registry applies unless it names a registry.\n"
+    "  image: \"localhost/farshore:" FARSHORE_VERSION "\"\n"
     "  # The added containers get each of these where the server's has a request or a limit, so the QoS class stays.\n"
     "  resources: {cpu: 200m, memory: 256Mi, ephemeral-storage: 64Mi}\n"
     "  # For an encrypted store, add --key-env=VARIABLE, with a variable of the server's container.\n"
@@ -409,65 +410,94 @@ static const char helm_templates[] =
     "      {{- end }}\n";
 
 static const char helm_watcher[] =
-    "podTemplate:\n"
-    "  patch:\n"
-    "    - {op: add, path: /spec/shareProcessNamespace, value: true}\n"
-    "    - {op: add, path: /spec/volumes/-, value: {name: farshore, emptyDir: {}}}\n"
-    "    - {op: add, path: /spec/volumes/-, value: {name: farshore-gate, secret: {secretName: farshore-gate, optional: true}}}\n"
-    "    - {op: add, path: /spec/containers/0/volumeMounts/-, value: {name: farshore, mountPath: /farshore/bin, readOnly: true}}\n"
-    "    - {op: add, path: /spec/containers/0/volumeMounts/-, value: {name: farshore-gate, mountPath: /farshore/gate, readOnly: true}}\n"
-    "    # After your own init containers, one more copies the program into the pod.\n"
-    "    - op: add\n"
-    "      path: /spec/initContainers\n"
-    "      value:\n"
-    "        $tplYaml: |\n"
-    "          {{- range dig \"spec\" \"initContainers\" list .Values.podTemplate.merge }}\n"
-    "          - {{ (include \"tplYaml\" (dict \"doc\" . \"ctx\" $) | fromJson).doc | toJson }}\n"
-    "          {{- end }}\n"
-    "          - name: farshore-copy\n"
-    "            image: {{ list .Values.global.image.registry .Values.farshore.image | compact | join \"/\" | quote }}\n"
-    "            {{ with .Values.global.image.pullPolicy }}imagePullPolicy: {{ . }}{{ end }}\n"
-    "            args: [gate, copy, /farshore/bin]\n"
-    "            volumeMounts: [{name: farshore, mountPath: /farshore/bin}]\n"
-    "            {{- tpl .Values.farshore.container $ | nindent 2 }}\n"
-    "    # The watcher runs that program with the server's image, user, variables and volumes.\n"
-    "    - op: add\n"
-    "      path: /watcher\n"
-    "      value:\n"
-    "        $tplYaml: |\n"
-    "          name: farshore\n"
-    "          command: [farshore, gate, watch, --supervise, {{ tpl .Values.farshore.arguments $ }}]\n"
-    "          {{- range $key, $value := pick (tpl .Values.farshore.server $ | fromYaml) \"imagePullPolicy\" \"envFrom\" }}\n"
-    "          {{ $key }}: {{ toJson $value }}\n"
-    "          {{- end }}\n"
-    "          {{ tpl .Values.farshore.container $ }}\n"
-    "    - {op: copy, from: /spec/containers/0/image, path: /watcher/image}\n"
-    "    - {op: copy, from: /spec/containers/0/volumeMounts, path: /watcher/volumeMounts}\n"
-    "    - {op: copy, from: /spec/containers/0/env, path: /watcher/env}\n"
-    "    - {op: add, path: /watcher/env/-, value: {name: PATH, value: /farshore/bin}}\n"
-    "    - {op: move, from: /watcher, path: /spec/containers/-}\n";
+    "  watcher:\n"
+    "    podTemplate:\n"
+    "      before:\n"
+    "        - op: add\n"
+    "          path: /spec/initContainers\n"
+    "          value: {$tplYaml: '{{ (include \"tplYaml\" (dict \"doc\" .Values.podTemplate.merge \"ctx\" $) | fromJson).doc | dig \"spec\" \"initContainers\" list | toJson }}'}\n"
+    "      after:\n"
+    "        - {op: add, path: /spec/shareProcessNamespace, value: true}\n"
+    "        - {op: add, path: /spec/volumes/-, value: {name: farshore, emptyDir: {}}}\n"
+    "        - {op: add, path: /spec/volumes/-, value: {name: farshore-gate, secret: {secretName: farshore-gate, optional: true}}}\n"
+    "        - {op: add, path: /spec/containers/0/volumeMounts/-, value: {name: farshore, mountPath: /farshore/bin, readOnly: true}}\n"
+    "        - {op: add, path: /spec/containers/0/volumeMounts/-, value: {name: farshore-gate, mountPath: /farshore/gate, readOnly: true}}\n"
+    "        # After your own init containers, one more copies the program into the pod.\n"
+    "        - op: add\n"
+    "          path: /spec/initContainers/-\n"
+    "          value:\n"
+    "            $tplYaml: |\n"
+    "              {{- $image := required \"farshore.image is empty: set it to REGISTRY/farshore:VERSION\" .Values.farshore.image }}\n"
+    "              {{- $registry := regexMatch \"^(localhost|[^/]*[.:][^/]*)/\" $image | ternary \"\" .Values.global.image.registry }}\n"
+    "              name: farshore-copy\n"
+    "              image: {{ list $registry $image | compact | join \"/\" | quote }}\n"
+    "              {{ with .Values.global.image.pullPolicy }}imagePullPolicy: {{ . }}{{ end }}\n"
+    "              args: [gate, copy, /farshore/bin]\n"
+    "              volumeMounts: [{name: farshore, mountPath: /farshore/bin}]\n"
+    "              {{ tpl .Values.farshore.container $ }}\n"
+    "        # The watcher runs that program with the server's image, user, variables and volumes.\n"
+    "        - op: add\n"
+    "          path: /watcher\n"
+    "          value:\n"
+    "            $tplYaml: |\n"
+    "              name: farshore\n"
+    "              command: [farshore, gate, watch, --supervise, {{ tpl .Values.farshore.arguments $ }}]\n"
+    "              {{- range $key, $value := pick (tpl .Values.farshore.server $ | fromYaml) \"imagePullPolicy\" \"envFrom\" }}\n"
+    "              {{ $key }}: {{ toJson $value }}\n"
+    "              {{- end }}\n"
+    "              {{ tpl .Values.farshore.container $ }}\n"
+    "        - {op: copy, from: /spec/containers/0/image, path: /watcher/image}\n"
+    "        - {op: copy, from: /spec/containers/0/volumeMounts, path: /watcher/volumeMounts}\n"
+    "        - {op: copy, from: /spec/containers/0/env, path: /watcher/env}\n"
+    "        - {op: add, path: /watcher/env/-, value: {name: PATH, value: /farshore/bin}}\n"
+    "        - {op: move, from: /watcher, path: /spec/containers/-}\n";
 
 static const char helm_gate[] =
-    "    # The gate runs at each start of the server's container, and is then replaced by your command or nats-server.\n"
-    "    - op: add\n"
-    "      path: /spec/containers/0/command\n"
-    "      value:\n"
-    "        $tplYaml: |\n"
-    "          {{- $server := tpl .Values.farshore.server $ | fromYaml }}\n"
-    "          {{- $program := $server.command | default (ternary (list \"nats-server\") list (hasPrefix \"-\" (first $server.args))) }}\n"
-    "          [/farshore/bin/farshore, gate, --wait=" WAIT ", {{ tpl .Values.farshore.arguments $ }}, \"--\"{{ range $program }}, {{ toJson . }}{{ end }}]\n"
-    "config:\n"
-    "  patch:\n"
-    "    - op: add\n"
-    "      path: /server_tags\n"
-    "      value: {$tplYaml: '{{ append (toStrings (include \"tplYaml\" (dict \"doc\" .Values.config.merge \"ctx\" $) | fromJson).doc.server_tags) \"" GATE_SERVER_TAG "\" | uniq | toJson }}'}\n";
+    "  # The gate runs at each start of the server's container, and is then replaced by your command or nats-server.\n"
+    "  gate:\n"
+    "    podTemplate:\n"
+    "      before:\n"
+    "        - op: add\n"
+    "          path: /spec/containers/0/command\n"
+    "          value:\n"
+    "            $tplYaml: |\n"
+    "              {{- $server := tpl .Values.farshore.server $ | fromYaml }}\n"
+    "              {{ $server.command | default (ternary (list \"nats-server\") list (hasPrefix \"-\" (first $server.args))) | toJson }}\n"
+    "      after:\n"
+    "        - $tplYamlSpread: |\n"
+    "            {{- range printf \"[/farshore/bin/farshore, gate, --wait=" WAIT ", %s, '--']\" (tpl .Values.farshore.arguments $) | fromYamlArray | reverse }}\n"
+    "            - {op: add, path: /spec/containers/0/command/0, value: {{ toJson . }}}\n"
+    "            {{- end }}\n"
+    "    config:\n"
+    "      before:\n"
+    "        - op: add\n"
+    "          path: /server_tags\n"
+    "          value: {$tplYaml: '{{ without (toStrings (include \"tplYaml\" (dict \"doc\" .Values.config.merge \"ctx\" $) | fromJson).doc.server_tags) \"" GATE_SERVER_TAG "\" | toJson }}'}\n"
+    "      after:\n"
+    "        - {op: add, path: /server_tags/-, value: \"" GATE_SERVER_TAG "\"}\n";
+
+static const char helm_apply[] =
+    "# This puts the entries above before and after those of your podTemplate.patch and config.patch.\n"
+    "addFarshore:\n"
+    "  $tplYaml: |\n"
+    "    {{- range omit .Values.farshore \"image\" \"resources\" \"options\" \"server\" \"arguments\" \"container\" \"watcher\" \"gate\" | keys }}\n"
+    "    {{- fail (printf \"farshore.%s is unknown: the settings are farshore.image, farshore.resources and farshore.options\" .) }}\n"
+    "    {{- end }}\n"
+    "    {{- range list .Values.farshore.watcher .Values.farshore.gate | compact }}\n"
+    "    {{- range $key, $added := . }}\n"
+    "    {{- $values := get $.Values $key }}\n"
+    "    {{- $lists := (include \"tplYaml\" (dict \"doc\" (merge (dict \"own\" $values.patch) $added) \"ctx\" $) | fromJson).doc }}\n"
+    "    {{- $_ := set $values \"patch\" (concat $lists.before (default list $lists.own) $lists.after) }}\n"
+    "    {{- end }}\n"
+    "    {{- end }}\n"
+    "    true\n";
 /* clang-format on */
 
 static void put_helm(const struct config *config, const char *region, struct strbuf *out)
 {
     STRBUF_PUT(out, "# Helm values for the servers of ", region, ".\n", helm_settings,
                "    - \"--region=", region, "\"\n", helm_templates, helm_watcher,
-               is_fenced_on_return(config) ? "" : helm_gate);
+               is_fenced_on_return(config) ? "" : helm_gate, helm_apply);
 }
 
 /* ---- the whole ---- */

@@ -82,7 +82,7 @@ def check_own_values(gate):
                        "merge": {"server_tags": ["zone:a", template]}},
             "container": {"env": {"KEY": "key"}, "merge": {"envFrom": [{"secretRef": {"name": "keys"}}]}},
             "podTemplate": {"merge": {"spec": {"initContainers": [{"name": template, "image": "own"}]}}}}
-    patch = yaml.safe_load(gate)["podTemplate"]["patch"] + [{"op": "add", "path": "/spec/hostname", "value": template}]
+    patch = [{"op": "add", "path": "/spec/hostname", "value": template}]
     objects = render_nats(team, gate, {"farshore": {"image": "dr/farshore:1"}, "podTemplate": {"patch": patch}})
     pod = pod_of(objects)
     server, watcher, copier = (container_of(pod, name) for name in ("nats", "farshore", "farshore-copy"))
@@ -100,10 +100,53 @@ def check_own_values(gate):
         check(f"the gate executes {wanted}", words[words.index("--") + 1:] == wanted, words)
 
 
+def error_of(render, *values):
+    try:
+        render(*values)
+    except Failure as failure:
+        return str(failure)
+    return ""
+
+
+def check_own_patches(gate):
+    """Helm replaces lists, so a team's patches must neither remove the gate nor be removed by it."""
+    pod_patch = [{"op": "add", "path": "/spec/initContainers", "value": [{"name": "own", "image": "own"}]},
+                 {"op": "add", "path": "/spec/containers/0/command", "value": ["wrapper", "nats-server"]}]
+    config_patch = [{"op": "add", "path": "/server_tags", "value": ["zone:a"]}]
+    plain = {"podTemplate": {"patch": pod_patch}, "config": {"patch": config_patch}}
+    computed = {key: {"patch": {"$tplYaml": json.dumps(value["patch"])}} for key, value in plain.items()}
+    for name, files in (("before", (plain, gate)), ("after", (gate, plain)), ("from templates", (gate, computed))):
+        objects = render_nats(*files)
+        pod = pod_of(objects)
+        command = container_of(pod, "nats")["command"]
+        check(f"patches {name}: the gate executes the team's command",
+              command[:2] + command[-3:] == ["/farshore/bin/farshore", "gate", "--", "wrapper", "nats-server"], command)
+        check(f"patches {name}: both have their init containers and tags",
+              [container["name"] for container in pod["initContainers"]] == ["own", "farshore-copy"] and
+              '["zone:a","farshore:gate"]' in "".join(objects["ConfigMap"]["data"]["nats.conf"].split()), objects)
+    objects = render_nats(gate, {"addFarshore": None})
+    check("without the gate there is no tag", "command" not in container_of(pod_of(objects), "nats") and
+          "farshore:gate" not in objects["ConfigMap"]["data"]["nats.conf"], objects)
+
+
+def check_image(gate):
+    def image(*values):
+        return container_of(pod_of(render_nats(gate, *values)), "farshore-copy")["image"]
+    check("the default image is not Docker Hub's", image().startswith("localhost/"))
+    for name in ("own.test/farshore:1", "own:5000/farshore:1"):
+        found = image({"global": {"image": {"registry": "registry.test"}}, "farshore": {"image": name}})
+        check(f"{name} keeps its registry", found == name, found)
+    for values, wanted in (({"imgae": "a"}, "farshore.imgae is unknown"), ({"image": ""}, "farshore.image is empty")):
+        error = error_of(image, {"farshore": values})
+        check(f"{values} is an error", wanted in error, error)
+
+
 def servers(farshore):
     charts.nats_chart()
     gate, watcher_only = gate_values(farshore), gate_values(farshore, has_domains=True)
     check_own_values(gate)
+    check_own_patches(gate)
+    check_image(gate)
     objects = render_nats(watcher_only)
     check("domains get no gate and no tag", "command" not in container_of(pod_of(objects), "nats") and
           "server_tags" not in objects["ConfigMap"]["data"]["nats.conf"], objects)
@@ -131,15 +174,14 @@ def observer(farshore):
         found = admit(cluster, "strict", pod_of(objects))
         check(f"the pod is admitted, beside {sorted(kinds)}", (found, set(objects)) == ("Burstable", {"Deployment", *kinds}), found)
     for values, wanted in (({"imgae": "a"}, "imgae"), ({"persistence": {"enable": True}}, "enable"),
+                           ({"resources": {"limits": {"memroy": "1Gi"}}}, "memroy"), ({"podSecurityContext": {"runAsUsr": 5}}, "runAsUsr"),
                            ({"replicas": 2, "persistence": {"enabled": True}}, "only one observer")):
-        try:
-            error = charts.render(charts.OBSERVER, values)
-        except Failure as failure:
-            error = str(failure)
+        error = error_of(charts.render, charts.OBSERVER, values)
         check(f"{values} is an error", wanted in error, error)
     version = subprocess.check_output([farshore, "--version"], text=True).split()[1]
     chart, values = (yaml.safe_load(pathlib.Path(charts.OBSERVER, name).read_text()) for name in ("Chart.yaml", "values.yaml"))
     check("the chart has farshore's version", {chart["version"], chart["appVersion"], values["image"].partition(":")[2]} == {version})
+    check("the default image is not Docker Hub's", values["image"].startswith("localhost/"))
 
 
 for part in parts.select([observer, servers]):
