@@ -13,6 +13,7 @@
  */
 #include "farshore/net/nats_conn.h"
 
+#include <netdb.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -424,6 +425,33 @@ static bool was_waiting_for_info(void)
     return strstr(stack, "_processExpectedInfo") != NULL && strstr(stack, "_readOp") != NULL;
 }
 
+/*
+ * nats.c reports a failed lookup like a refused connection, so the names are looked up again, up to
+ * the first that resolves or that the resolver gives no answer for. This blocks, as the dial did.
+ */
+static bool explain_unresolved(const struct nats_conn *conn, struct err *err)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    char host[URL_BYTES] = "";
+    int problem = 0;
+    for (size_t i = 0; i < conn->url_count && problem != EAI_AGAIN; i++) {
+        struct addrinfo *found = NULL;
+        const char *name = conn->urls[i] + nats_url_split(conn->urls[i]).host;
+        size_t length = strcspn(name, ":/");
+        if (length == 0 || name[0] == '[' || atomic_load(&conn->is_stopping)) {
+            return false;
+        }
+        (void)snprintf(host, sizeof(host), "%.*s", (int)length, name);
+        problem = getaddrinfo(host, NULL, &hints, &found);
+        if (problem == 0) {
+            freeaddrinfo(found);
+            return false;
+        }
+    }
+    err_set(err, ST_REFUSED, "cannot resolve the host name %s: %s", host, gai_strerror(problem));
+    return problem != 0;
+}
+
 /* Why an attempt failed, right after nats.c returned status. The text holds no secret. */
 static void conn_explain(const struct nats_conn *conn, natsStatus status, struct err *err)
 {
@@ -432,6 +460,9 @@ static void conn_explain(const struct nats_conn *conn, natsStatus status, struct
         err_set(err, ST_REFUSED,
                 "%s: no INFO from the server; if it expects the TLS handshake first, %s",
                 natsStatus_GetText(status), TLS_FIRST_REMEDY);
+        return;
+    }
+    if (status == NATS_NO_SERVER && explain_unresolved(conn, err)) {
         return;
     }
     natsStatus last = NATS_OK;

@@ -154,7 +154,7 @@ def dns():
             services.expect("names are resolved through DNS", "^up$", files)
             for name in ("nats", "hooks"):
                 server.change(f"{name}.corp.test.", "A" if name == "nats" else "CNAME", [])
-            services.expect("a deleted name is not", "resolv|no server available", files)
+            services.expect("a deleted name is not", "resolv", files)
 
 
 def fail_over(arch, files, operator):

@@ -137,7 +137,7 @@ struct received {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
     bool is_up;
-    char sent[64];
+    char sent[64], reason[256];
 };
 
 static void hear_state(void *context, const struct nats_conn_report *report)
@@ -145,6 +145,7 @@ static void hear_state(void *context, const struct nats_conn_report *report)
     struct received *heard = context;
     pthread_mutex_lock(&heard->mutex);
     heard->is_up = report->state == CONN_UP;
+    text_copy(heard->reason, sizeof(heard->reason), report->reason != NULL ? report->reason : "");
     pthread_cond_broadcast(&heard->changed);
     pthread_mutex_unlock(&heard->mutex);
 }
@@ -195,11 +196,54 @@ static void what_left_is_told_with_its_reply(void **state)
     close(sink.listener);
 }
 
+static void expect_reason(const char *first, const char *second, const char *wanted)
+{
+    struct received heard = {.mutex = PTHREAD_MUTEX_INITIALIZER,
+                             .changed = PTHREAD_COND_INITIALIZER};
+    struct nats_conn *conn = NULL;
+    struct err err = {0};
+    const char *urls[] = {first, second};
+    struct nats_conn_options options = {.name = "test",
+                                        .urls = urls,
+                                        .url_count = 2,
+                                        .handler = {.context = &heard,
+                                                    .on_state = hear_state,
+                                                    .on_message = on_message,
+                                                    .on_trouble = on_trouble}};
+    assert_int_equal(nats_conn_open(&conn, &options, &err), ST_OK);
+    pthread_mutex_lock(&heard.mutex);
+    while (heard.reason[0] == '\0') {
+        pthread_cond_wait(&heard.changed, &heard.mutex);
+    }
+    bool is_wanted = strstr(heard.reason, wanted) != NULL;
+    pthread_mutex_unlock(&heard.mutex);
+    assert_int_equal(nats_conn_close(conn, 5000), ST_OK);
+    assert_true(is_wanted);
+}
+
+/* A name with an empty label fails without a query. */
+static void a_host_name_that_does_not_resolve_is_named(void **state)
+{
+    (void)state;
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t bytes = sizeof(address);
+    char refusing[64];
+    int unused = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(bind(unused, (const struct sockaddr *)&address, sizeof(address)), 0);
+    assert_int_equal(getsockname(unused, (struct sockaddr *)&address, &bytes), 0);
+    (void)snprintf(refusing, sizeof(refusing), "nats://127.0.0.1:%d", ntohs(address.sin_port));
+    expect_reason("nats://a..test", "nats://user:secret@b..test:4222",
+                  "cannot resolve the host name b..test: ");
+    expect_reason("nats://a..test", refusing, "No server available");
+    close(unused);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_close_that_leaves_a_thread_behind_leaves_no_call_behind),
         cmocka_unit_test(what_left_is_told_with_its_reply),
+        cmocka_unit_test(a_host_name_that_does_not_resolve_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
