@@ -3,6 +3,7 @@
  *
  * See: tests/integration/custom_steps/steps.py
  */
+#include "guard_impl.h"
 #include "readiness_impl.h"
 
 static bool has_steps(const struct ready_ctx *ctx)
@@ -22,8 +23,7 @@ static void check_steps(struct ready_ctx *ctx)
     ready_raise(ctx, steps->fails_failover ? READY_STOP : READY_WARN);
     EVIDENCE(ctx, ready_print(&failing, steps->failing), " of ",
              ready_print(&configured, steps->configured), " cannot start: ", steps->problem);
-    REMEDY(ctx, "Install the program, provide the file or set the variable on every machine from "
-                "which a run may be started.");
+    REMEDY(ctx, guard_custom_programs.day.remedy);
 }
 
 const struct ready_check_def ready_check_custom_steps = {

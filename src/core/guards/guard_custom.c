@@ -31,7 +31,8 @@ const struct guard guard_custom_programs = {
     .title = "Custom steps",
     .judge = check_programs,
     .day = {.check = "custom_steps",
-            .remedy = "install the program, provide the file or set the variable on this machine"},
+            .remedy = "install the program, provide the file or set the variable on every machine "
+                      "from which a run may be started"},
     .verbs = VERB_MOVES_WORKLOADS,
     .waiver = WAIVE_STOP,
     .accepts = "that a custom step cannot start",

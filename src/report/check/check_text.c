@@ -27,7 +27,8 @@ void check_summary(const struct ready_report *report, struct strbuf *out)
     strbuf_printf(out, "%s: %s", name_of(&names_ready_result, report->worst), words[report->worst]);
     for (size_t i = 0; i < report->count && report->worst != READY_GO; i++) {
         if (report->checks[i].result == report->worst) {
-            strbuf_printf(out, ": %s, %s", report->checks[i].id, report->checks[i].evidence.text);
+            strbuf_printf(out, "; check `%s`: %s", report->checks[i].id,
+                          report->checks[i].evidence.text);
             return;
         }
     }

@@ -215,7 +215,11 @@ def failover(scene: Scene) -> None:
 
 
 def switchover(scene: Scene) -> None:
-    configure(scene, switchover=[command("stop", phase="before-fence"), {"name": "db", "command": ["./db.sh"]}])
+    missing = {"name": "db", "command": ["./db.sh"]}
+    configure(scene, failover=[missing])
+    row = next(row for row in json.loads(farshore(scene, "check", "--json").stdout)["checks"] if row["id"] == "custom_steps")
+    scene.say.check(row["items"] and row["remedy"].count("provide the file") == 1, f"the check and G46 give one remedy: {row}")
+    configure(scene, switchover=[command("stop", phase="before-fence"), missing])
     row = next(row for row in json.loads(farshore(scene, "check", "--json").stdout)["checks"] if row["id"] == "custom_steps")
     scene.say.check(row["result"] == "WARN" and "./db.sh does not exist" in row["evidence"], f"check names the program: {row}")
     scene.say.check(guard(scene.plan("switchover"), "G46") == "STOP", "so does the plan")
