@@ -181,6 +181,7 @@ static void add_total(const struct tail_progress *progress, const struct plan *p
                       struct ui_form *form)
 {
     uint64_t missing = 0;
+    bool is_unfetched = false;
     const struct plan_tail *unknown = NULL;
     char number[NUMBER_TEXT_BYTES];
     char text[sizeof(form->lines[0].text)] = "counting the messages";
@@ -188,6 +189,7 @@ static void add_total(const struct tail_progress *progress, const struct plan *p
     for (size_t i = 0; i < plan->tail_count; i++) {
         bool is_known = plan->tails[i].why[0] == '\0';
         missing += is_known ? plan->tails[i].missing : 0;
+        is_unfetched = is_unfetched || plan->tails[i].is_unfetched;
         unknown = is_known || unknown != NULL ? unknown : &plan->tails[i];
     }
     (void)number_print_grouped(number, (int64_t)missing);
@@ -195,8 +197,8 @@ static void add_total(const struct tail_progress *progress, const struct plan *p
         (void)snprintf(text, sizeof(text), "%s or more messages; unknown for %.60s: %.120s", number,
                        unknown->name, unknown->why);
     } else if (plan->tail_count > 0) {
-        (void)snprintf(text, sizeof(text), "%s message%s (^R has each stream)", number,
-                       missing == 1 ? "" : "s");
+        (void)snprintf(text, sizeof(text), "%s message%s%s (^R has each stream)", number,
+                       missing == 1 ? "" : "s", is_unfetched ? " at most" : "");
     } else if (atomic_load(&progress->streams) > 0) {
         size_t length = (size_t)snprintf(text, sizeof(text), "counting the messages: ");
         tail_progress_print(progress, text + length, sizeof(text) - length);

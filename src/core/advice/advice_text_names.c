@@ -93,7 +93,7 @@ void step_text_held(const struct step_region *region, struct step_view *out)
         add_streams(out->text, region->unread);
         LINE_ADD(out->text, ADVICE_BYTES, " may lack messages");
         LINE_ADD(out->cost, ADVICE_BYTES,
-                 "start those servers' watchers, or give each one's `farshore gate export` with "
+                 "start the watcher of each such server, or give its `farshore gate export` with "
                  "--import; if the folders are gone, fail back or demote with --waive G48");
         return;
     }

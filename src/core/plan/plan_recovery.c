@@ -60,6 +60,7 @@ struct tail {
     const char *mirror; /* the held tail mirror; NULL if none */
     uint64_t held_seq;  /* where that one says the tail begins */
     bool has_folders;
+    const char *sources; /* the servers and files of the folders, for people; NULL if none */
 };
 
 static const struct stream_row *row_of(const struct plan_ctx *ctx, const char *account,
@@ -135,6 +136,7 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
         tail->has_record && !record->is_imported &&
         !(plan_continues(stream) && stream->earlier.mirror.presence == MOVE_ABSENT);
     const struct plan_import *folder = NULL;
+    const char *last_source = NULL;
     json_open(&out, NULL, '[');
     for (size_t i = 0; (folder = plan_import_at(ctx, i)) != NULL; i++) {
         if (!is_of(folder, stream) || (folder->server != NULL && !asks_watchers)) {
@@ -159,6 +161,12 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
         if (!tail->has_record && tail->mirror == NULL && folder->after_seq > record->after_seq) {
             record->after_seq = folder->after_seq;
         }
+        const char *source = folder->server != NULL ? folder->server : folder->path;
+        if (!text_equal(source, last_source)) {
+            tail->sources = JOIN(ctx->plan, tail->has_folders ? tail->sources : "",
+                                 tail->has_folders ? ", " : "", source);
+        }
+        last_source = source;
         tail->has_folders = true;
         tail_record_add_import(record, folder->last_seq, &folder->gaps);
     }
@@ -208,9 +216,11 @@ static void add_import(struct plan_ctx *ctx, const struct plan_stream *stream, s
     if (count < tail->record.replicas) {
         char unread[256] = "";
         unrecovered_add_unread(ctx->model, ctx->from, &tail->record, unread, sizeof(unread));
-        plan->import_notes = JOIN(plan, plan->import_notes != NULL ? plan->import_notes : "",
-                                  stream->name, ": this covers only ", given, " of its ", all,
-                                  " replicas: ", unread, ", and may have more messages\n");
+        plan->import_notes =
+            JOIN(plan, plan->import_notes != NULL ? plan->import_notes : "", stream->name,
+                 ": this covers only ", given, " of its ", all, " replicas",
+                 tail->has_folders ? JOIN(plan, " (now from ", tail->sources, ")") : "", ": ",
+                 unread, ", and may have more messages\n");
     }
 }
 

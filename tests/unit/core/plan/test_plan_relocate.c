@@ -460,7 +460,7 @@ static void a_demote_warns_until_the_folders_of_all_replicas_are_imported(void *
     assert_true(demote_warns(0));
     assert_non_null(strstr(plan_world_ids(plan), "copy.JOBS")); /* reports the unread folders */
     assert_true(demote_warns(1) && plan->streams[0].recovery.missing == 1);
-    assert_non_null(strstr(plan->import_notes, "only 1 of its 2 replicas"));
+    assert_non_null(strstr(plan->import_notes, "only 1 of its 2 replicas (now from /a): "));
     put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, HELD);
     assert_false(demote_warns(2));
     assert_non_null(strstr(plan_world_ids(plan), "import.JOBS copy.JOBS move.JOBS"));
