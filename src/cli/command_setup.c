@@ -107,18 +107,6 @@ static int fail(const struct setup_ctx *ctx, enum fs_status status)
     return status == ST_REFUSED ? SETUP_EXIT_FAILED : SETUP_EXIT_UNKNOWN;
 }
 
-static int print_unit(void)
-{
-    char program[FILE_PATH_BYTES];
-    struct strbuf out;
-    (void)system_program_path(program);
-    strbuf_init(&out, alloc_heap());
-    setup_advise_unit(program, &out);
-    bool is_whole = flush_text(&out);
-    strbuf_destroy(&out);
-    return is_whole ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
-}
-
 /* The index of the word in the list, or `count` if it is not there. */
 static size_t find_word(const char *word, const char *const *words, size_t count)
 {
@@ -127,6 +115,26 @@ static size_t find_word(const char *word, const char *const *words, size_t count
         at++;
     }
     return at;
+}
+
+static int print_unit(const char *name)
+{
+    static const char *const names[] = {[SETUP_UNIT_OBSERVE] = "observe",
+                                        [SETUP_UNIT_WALL] = "wall",
+                                        [SETUP_UNIT_REHEARSE] = "rehearse",
+                                        [SETUP_UNIT_TIMER] = "timer"};
+    size_t unit = name != NULL ? find_word(name, names, SETUP_UNITS) : SETUP_UNIT_OBSERVE;
+    if (unit == SETUP_UNITS) {
+        return unknown_word("part of setup unit", name, names, SETUP_UNITS);
+    }
+    char program[FILE_PATH_BYTES];
+    struct strbuf out;
+    (void)system_program_path(program);
+    strbuf_init(&out, alloc_heap());
+    setup_advise_unit((enum setup_unit)unit, program, &out);
+    bool is_whole = flush_text(&out);
+    strbuf_destroy(&out);
+    return is_whole ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
 }
 
 static int print_gate(const struct options *options, const struct config *config)
@@ -590,7 +598,7 @@ static int check_usage(const struct options *options, const char *word)
     static const char *const words[] = {"users", "unit", "gate", "link", "mapping"};
     const struct setup_args *args = options->own;
     bool is_gate = text_equal(word, "gate");
-    bool has_part = is_gate || is_for_domains(word);
+    bool has_part = is_gate || is_for_domains(word) || text_equal(word, "unit");
     if (options->operand_count > (has_part ? 2 : 1)) {
         return usage_error("setup: unexpected argument '%s'", options->operands[has_part ? 2 : 1]);
     }
@@ -632,7 +640,7 @@ static int run_setup(const struct options *options)
                            "a unit: 256MiB, 2GiB");
     }
     if (text_equal(word, "unit")) {
-        return print_unit();
+        return print_unit(options->operand_count > 1 ? options->operands[1] : NULL);
     }
     struct config config = {0};
     struct setup_ctx ctx = {.options = options,
@@ -678,7 +686,9 @@ const struct command cmd_setup = {
         "change only with --repair, so it is safe to run again. The subcommands only print "
         "files:\n"
         "  users    least-privilege users, as nsc commands or as server configuration\n"
-        "  unit     the observer's systemd unit\n"
+        "  unit     a systemd unit: the observer's (observe, the default), the wallboard's "
+        "(wall),\n"
+        "           or the weekly rehearsal's (rehearse and timer)\n"
         "  link     across JetStream domains: the leaf node user's permissions (config or nsc)\n"
         "  mapping  for applications that name the primary's domain (config or nsc)\n"
         "  gate     the configuration of `farshore gate` (config), and for each region the "

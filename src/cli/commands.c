@@ -152,7 +152,9 @@ static void print_overview(void)
         printf("  %s\n", command_list[i]->summary);
     }
     fputs("\n"
-          "Run `farshore COMMAND --help` for the details of a command.\n",
+          "Run `farshore COMMAND --help` for the details of a command.\n"
+          "Help and messages cite the manual as docs/NAME.md. It comes with the source and the "
+          "packages.\n",
           stdout);
     print_options(&cmd_console, "Options of the console");
     fputs("\n"

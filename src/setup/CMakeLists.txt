@@ -1,5 +1,6 @@
 fs_module(setup
     USES connect config actions feeds net core base)
 
-fs_embed(builtin_units.h packaging/systemd service farshore-observe)
+fs_embed(builtin_units.h packaging/systemd service farshore-observe farshore-wall@ farshore-rehearse)
+fs_embed(builtin_timers.h packaging/systemd timer farshore-rehearse)
 target_include_directories(fs_setup PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -33,8 +33,16 @@ void setup_put_conf_subjects(struct strbuf *out, const char *key, const char *li
 /* Append a text as a string of the server configuration. */
 void setup_put_conf_text(struct strbuf *out, const char *text, size_t length);
 
-/* Append the observer's unit. program is the path of this executable, or "". */
-void setup_advise_unit(const char *program, struct strbuf *out);
+enum setup_unit {
+    SETUP_UNIT_OBSERVE,
+    SETUP_UNIT_WALL,
+    SETUP_UNIT_REHEARSE,
+    SETUP_UNIT_TIMER
+};
+#define SETUP_UNITS (SETUP_UNIT_TIMER + 1)
+
+/* Append a unit, after how to install it. program is the path of this executable, or "". */
+void setup_advise_unit(enum setup_unit unit, const char *program, struct strbuf *out);
 
 /* The path at which a service finds farshore: `program` if that is installed, else the usual one. */
 const char *setup_service_program(const char *program);

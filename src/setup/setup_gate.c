@@ -102,7 +102,9 @@ static void put_file_list(const struct login *logins, size_t count, const char *
             strbuf_put(out, "#   ");
             put_file_name(logins, region, &files[i], login, out);
             STRBUF_PUT(out, ": ", files[i].content);
-            if (files[i].is_tls && path != NULL && text_is_clean(path, strlen(path))) {
+            if (text_equal(login, "view") && files[i].path_at == AT(creds_file)) {
+                strbuf_put(out, ", a copy of farshore-gate.creds");
+            } else if (files[i].is_tls && path != NULL && text_is_clean(path, strlen(path))) {
                 STRBUF_PUT(out, ", here in ", path);
             }
             strbuf_put(out, "\n");

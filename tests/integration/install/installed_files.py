@@ -52,6 +52,7 @@ def check_relocated(prefix: pathlib.Path) -> None:
     shutil.copy(themes / "dark.theme", themes / "only-in-this-prefix.theme")
     assert "only-in-this-prefix" in farshore("theme", "list")
     before, after = (prefix / "lib/systemd/system/farshore-observe.service").read_text().split("ExecStart=farshore")
+    before = before.replace("Documentation=man:farshore(1)\n", "")
     printed = farshore("setup", "unit")
     assert f"{before}ExecStart=/" in printed and printed.endswith(f"/farshore{after}"), printed
 

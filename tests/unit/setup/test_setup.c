@@ -647,10 +647,19 @@ static void server_configuration_quotes_them_too(void **state)
 static void the_unit_runs_an_installed_program(void **state)
 {
     (void)state;
-    setup_advise_unit("/usr/bin/farshore", &out);
+    setup_advise_unit(SETUP_UNIT_OBSERVE, "/usr/bin/farshore", &out);
     expect_text("\nExecStart=/usr/bin/farshore observe --config /etc/farshore/farshore.yaml\n");
-    setup_advise_unit("/opt/100% x/farshore", &out);
+    assert_null(strstr(out.text, "Install it as"));
+    setup_advise_unit(SETUP_UNIT_OBSERVE, "/opt/100% x/farshore", &out);
     expect_text("\nExecStart=/usr/local/bin/farshore observe ");
+    expect_text("Install it as /usr/local/bin/farshore first");
+    setup_advise_unit(SETUP_UNIT_WALL, "/opt/farshore", &out);
+    expect_text("/farshore-wall@.service\n#   useradd --system --user-group farshore-wall\n");
+    setup_advise_unit(SETUP_UNIT_REHEARSE, "/opt/farshore", &out);
+    expect_text("\nExecStopPost=/opt/farshore drill streams --clean ");
+    setup_advise_unit(SETUP_UNIT_TIMER, "/opt/farshore", &out);
+    expect_text("/farshore-rehearse.timer\n[Unit]\nDescription=weekly");
+    assert_null(strstr(out.text, "man:"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
