@@ -153,7 +153,7 @@ static void print_overview(void)
     }
     fputs("\n"
           "Run `farshore COMMAND --help` for the details of a command.\n"
-          "Help and messages cite the manual as docs/NAME.md. It comes with the source and the "
+          "The pages in docs/ that help and messages cite come with the source and the "
           "packages.\n",
           stdout);
     print_options(&cmd_console, "Options of the console");
