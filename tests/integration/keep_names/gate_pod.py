@@ -54,7 +54,7 @@ class Site(Deployment):
         """Stops the plain server, and gives its store to a new pod, whose init container has run."""
         objects = charts.render_nats(self.own_values(), team, self.farshore("setup", "gate", "helm", "--region", "east").stdout)
         self.kill("east", signal.SIGTERM)
-        pod = Pod(self.dir, NAME, charts.pod_of(objects), images={"farshore": image, "nats": ServerImage(self.dir, variant)},
+        pod = Pod(self.dir, NAME, charts.pod_of(objects), images={"localhost/farshore": image, "nats": ServerImage(self.dir, variant)},
                   files={"nats-config": objects["ConfigMap"]["data"], "farshore-gate": self.secret}, claim=self.store)
         subprocess.run(["chown", "-R", f"{pod.security.get('runAsUser', 0)}:{pod.security.get('fsGroup', 0)}", self.store], check=True)
         pod.initialize()
@@ -167,7 +167,7 @@ def observer(farshore, image):
         for number, path in enumerate((site.ca, *(account.creds for account in site.accounts.values()))):
             config, files[f"file{number}"] = config.replace(path, f"/etc/farshore/file{number}"), read(path)
         files["farshore.yaml"] = config
-        with Pod(site.dir, "observer", spec, images={"farshore": image}, files={"farshore": files}) as pod:
+        with Pod(site.dir, "observer", spec, images={"localhost/farshore": image}, files={"farshore": files}) as pod:
             pod.start("observer")
             wait_for_port(port)
             opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

@@ -1,6 +1,6 @@
 """Runs the containers of a rendered pod with bubblewrap, in place of a kubelet, which alone would run probes and apply limits.
 
-    pod = Pod(folder, "nats-0", spec, images={"farshore": image}, files={"farshore-gate": {"gate.yaml": text}})
+    pod = Pod(folder, "nats-0", spec, images={"localhost/farshore": image}, files={"farshore-gate": {"gate.yaml": text}})
     pod.initialize()
     pod.start("nats")
 """
