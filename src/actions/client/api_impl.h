@@ -137,6 +137,8 @@ const char *api_route_to(struct api *api, const char *region);
 /* Another connected region, or NULL. Its servers may reply when the gateways are cut. */
 const char *api_route_beside(struct api *api, const char *region);
 
+#define API_ID_IN_PROCESS 10158 /* a message with that id was proposed, and may never be stored */
+
 /* Fill outcome, code and text from an answer's body. */
 void api_parse_reply(struct api_reply *reply, const char *body, size_t length);
 

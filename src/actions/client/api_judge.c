@@ -161,7 +161,15 @@ void api_parse_reply(struct api_reply *reply, const char *body, size_t length)
     reply->outcome = OUTCOME_OK;
     reply->text[0] = '\0';
     reply->code = 0;
-    (void)json_decode(json_span(body, length), fields, reply);
+    struct json_span json = json_span(body, length);
+    (void)json_decode(json, fields, reply);
+    /* 2.10 calls a message a duplicate once it has proposed that id, even if it then dropped it. */
+    if (reply->outcome == OUTCOME_OK && json_is_true(json, "duplicate") &&
+        json_u64(json, "seq") == 0) {
+        reply->outcome = OUTCOME_REFUSED;
+        reply->code = API_ID_IN_PROCESS;
+        (void)snprintf(reply->text, sizeof(reply->text), "%s", api_error_text(reply->code));
+    }
 }
 
 /* Lists only the reads that farshore needs. An entry that ends in '.' is a prefix. */

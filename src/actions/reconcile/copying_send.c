@@ -42,7 +42,6 @@
 #define TOO_LARGE 10054
 #define STORE_FAILED 10077
 #define SEALED 10109
-#define IN_PROCESS 10158 /* a message with that id is being stored right now */
 
 struct flight {
     uint64_t number, seq;
@@ -106,7 +105,7 @@ static enum fs_status handle_ack(struct sender *sender, const struct nats_event 
         if (reply.code == OVERTAKEN || reply.code == OVERTAKEN_TOO) {
             return ST_AGAIN;
         }
-        return reply.code == IN_PROCESS
+        return reply.code == API_ID_IN_PROCESS
                    ? ST_OK
                    : err_set(err, ST_REFUSED, "message %" PRIu64 ": %.350s", seq, reply.text);
     }

@@ -53,6 +53,19 @@ static void answers_are_told_from_refusals(void **state)
     assert_string_equal(reply.text, "the server refused: \\x1bnew");
 }
 
+/* The reply is nats-server 2.10.27's, to a resent message that a new leader had dropped. */
+static void a_duplicate_without_a_sequence_is_not_stored(void **state)
+{
+    struct api_reply reply;
+    (void)state;
+    judge(&reply, "{\"stream\":\"JOBS\", \"seq\":0,\"duplicate\": true}");
+    assert_int_equal(reply.outcome, OUTCOME_REFUSED);
+    assert_int_equal(reply.code, 10158);
+    assert_string_equal(reply.text, api_error_text(10158));
+    judge(&reply, "{\"stream\":\"JOBS\", \"seq\":7,\"duplicate\": true}");
+    assert_int_equal(reply.outcome, OUTCOME_OK);
+}
+
 static void only_questions_are_reading(void **state)
 {
     (void)state;
@@ -71,6 +84,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_code_has_its_own_sentence),
         cmocka_unit_test(answers_are_told_from_refusals),
+        cmocka_unit_test(a_duplicate_without_a_sequence_is_not_stored),
         cmocka_unit_test(only_questions_are_reading),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
