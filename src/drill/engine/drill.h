@@ -174,6 +174,10 @@ enum fs_status drill_audit(struct drill *drill, struct err *err);
 /* The same while the streams are failed over, and so not as before. */
 enum fs_status drill_audit_content(struct drill *drill, struct err *err);
 
+/* The streams, sequences and phases of the messages and jobs that an audit misses. For tests. */
+void drill_describe_missing(const struct drill_report *report, struct json_span audit,
+                            struct strbuf *out);
+
 /* Audit the lab, and put what it lacks now into drill->written_off. */
 enum fs_status drill_write_off(struct drill *drill, struct err *err);
 

@@ -3,6 +3,7 @@
  *
  * See: docs/LAB.md "Workload"
  */
+#include <inttypes.h>
 #include <string.h>
 
 #include "drill.h"
@@ -29,6 +30,66 @@ static bool is_unchanged(struct json_span stream, struct json_span audit)
     return false;
 }
 
+/* The phase that was running at this wall time; NULL before the first. */
+static const char *find_phase(const struct drill_report *report, int64_t at_ms)
+{
+    int64_t since_ns = at_ms * NS_PER_MS - report->at_ns;
+    for (size_t i = 0; since_ns >= 0 && i < report->phase_count; i++) {
+        const struct drill_phase *phase = &report->phases[i];
+        if (phase->state == DRILL_NOT_REACHED || since_ns < phase->begin_ns + phase->took_ns) {
+            return phase->name;
+        }
+    }
+    return NULL;
+}
+
+static void describe_ranges(const struct drill_report *report, struct json_span owner,
+                            struct strbuf *out)
+{
+    char account[DRILL_NAME_BYTES] = "";
+    bool has_account = json_get_text(owner, "account", account, sizeof(account));
+    for (struct json_list ranges = json_list(owner, "missing_ranges"); json_list_object(&ranges);) {
+        char stream[DRILL_NAME_BYTES] = "";
+        uint64_t first = json_u64(ranges.item, "first_seq");
+        uint64_t count = json_u64(ranges.item, "count");
+        const char *phase = find_phase(report, (int64_t)json_u64(ranges.item, "acked_ms"));
+        (void)json_get_text(ranges.item, "stream", stream, sizeof(stream));
+        STRBUF_PUT(out, out->length > 0 ? "; " : "", account, has_account ? "/" : "", stream);
+        if (first == 0) {
+            strbuf_printf(out, " never stored %" PRIu64 " that it", count);
+        } else if (count == 1) {
+            strbuf_printf(out, " %" PRIu64 ",", first);
+        } else {
+            strbuf_printf(out, " %" PRIu64 " to %" PRIu64 ",", first, first + count - 1);
+        }
+        STRBUF_PUT(out, " acknowledged ", phase != NULL ? "during " : "before the first phase",
+                   phase != NULL ? phase : "",
+                   first == 0
+                       ? " with sequence 0 (a defect of nats-server 2.10: use a newer server)"
+                       : "");
+    }
+}
+
+void drill_describe_missing(const struct drill_report *report, struct json_span audit,
+                            struct strbuf *out)
+{
+    for (struct json_list accounts = json_list(audit, "accounts"); json_list_object(&accounts);) {
+        describe_ranges(report, accounts.item, out);
+    }
+    describe_ranges(report, json_get(audit, "work_queue"), out);
+}
+
+static enum fs_status fail_missing(const struct drill *drill, struct json_span audit,
+                                   unsigned long long count, const char *what, struct err *err)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    drill_describe_missing(drill->report, audit, &text);
+    enum fs_status status = err_set(err, ST_CORRUPT, "%llu %s: %.400s", count, what, text.text);
+    strbuf_destroy(&text);
+    return status;
+}
+
 static enum fs_status check_counts(const struct drill *drill, struct json_span audit,
                                    struct err *err)
 {
@@ -36,8 +97,10 @@ static enum fs_status check_counts(const struct drill *drill, struct json_span a
     unsigned long long unexplained = json_u64(audit, "twice_unexplained");
     unsigned long long accepted = (unsigned long long)drill->written_off.messages;
     if (missing > accepted) {
-        return err_set(err, ST_CORRUPT, "%llu %sacknowledged messages are missing",
-                       missing - accepted, accepted > 0 ? "more " : "");
+        return fail_missing(drill, audit, missing - accepted,
+                            accepted > 0 ? "more acknowledged messages are missing"
+                                         : "acknowledged messages are missing",
+                            err);
     }
     if (unexplained > 0) {
         return err_set(err, ST_CORRUPT,
@@ -95,15 +158,16 @@ static enum fs_status check_bucket(const char *title, const struct drill_bucket 
                          (long long)bucket->corrupt_reads);
 }
 
-static enum fs_status check_apps(const struct drill_apps *apps, const struct drill_loss *accepted,
-                                 struct err *err)
+static enum fs_status check_apps(const struct drill *drill, struct json_span audit, struct err *err)
 {
+    const struct drill_apps *apps = &drill->report->apps;
+    const struct drill_loss *accepted = &drill->written_off;
     if (!apps->is_audited) {
         return err_set(err, ST_CORRUPT, "the audit did not cover the work queue and the buckets");
     }
     if (apps->jobs_lost > accepted->jobs) {
-        return err_set(err, ST_CORRUPT, "%lld acknowledged jobs are lost",
-                       (long long)apps->jobs_lost);
+        return fail_missing(drill, audit, (unsigned long long)apps->jobs_lost,
+                            "acknowledged jobs are lost", err);
     }
     enum fs_status status = check_bucket("KV bucket", &apps->kv, accepted->keys, err);
     return status == ST_OK ? check_bucket("object store", &apps->objects, accepted->objects, err)
@@ -125,8 +189,7 @@ static enum fs_status audit_lab(struct drill *drill, bool is_as_before, struct e
     status = check_counts(drill, audit, err);
     status = status == ST_OK && is_as_before ? check_streams(drill, audit, err) : status;
     bool has_apps = report->names == DRILL_NAMES_KEPT;
-    return status == ST_OK && has_apps ? check_apps(&report->apps, &drill->written_off, err)
-                                       : status;
+    return status == ST_OK && has_apps ? check_apps(drill, audit, err) : status;
 }
 
 enum fs_status drill_audit(struct drill *drill, struct err *err)

@@ -21,7 +21,8 @@
 #include "farshore/base/file.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "lab/workload/worker_ledger.h"
+
+#define SAME_EVENT_MS 5000 /* acks without a sequence that are further apart get their own range */
 
 static bool read_whole(int fd, struct audit_run *run)
 {
@@ -106,22 +107,64 @@ void audit_see(struct audit_run *runs, size_t count, const char *id)
     }
 }
 
+static void add_to_ranges(struct audit_ranges *ranges, const struct worker_ledger_entry *entry,
+                          int64_t at_ms)
+{
+    for (size_t i = 0; i < ranges->count; i++) {
+        struct audit_range *row = &ranges->rows[i];
+        bool follows = row->last_seq == 0 ? entry->seq == 0 && at_ms - row->acked_ms < SAME_EVENT_MS
+                                          : entry->seq == row->last_seq + 1;
+        if (row->origin == entry->origin && follows) {
+            row->last_seq = entry->seq;
+            row->count++;
+            return;
+        }
+    }
+    ranges->count += ranges->count < AUDIT_RANGES ? 1 : 0;
+    memmove(ranges->rows + 1, ranges->rows, (ranges->count - 1) * sizeof *ranges->rows);
+    ranges->rows[0] = (struct audit_range){.origin = entry->origin,
+                                           .first_seq = entry->seq,
+                                           .last_seq = entry->seq,
+                                           .count = 1,
+                                           .acked_ms = at_ms};
+}
+
+void audit_put_ranges(struct json_out *out, const struct audit_ranges *ranges,
+                      const struct lab_account *account)
+{
+    json_open(out, "missing_ranges", '[');
+    for (const struct audit_range *row = ranges->rows; row < ranges->rows + ranges->count; row++) {
+        json_open(out, NULL, '{');
+        json_text(out, "stream",
+                  row->origin < account->origin_count ? account->origins[row->origin].stream
+                                                      : NULL);
+        json_uint(out, "first_seq", row->first_seq);
+        json_uint(out, "last_seq", row->last_seq);
+        json_uint(out, "count", row->count);
+        json_int(out, "acked_ms", row->acked_ms);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
 void audit_add_up(const struct audit_run *runs, size_t count, struct audit_sum *out)
 {
     *out = (struct audit_sum){.acked = 0};
     for (size_t i = 0; i < count; i++) {
         for (size_t n = 0; n < runs[i].count; n++) {
-            bool was_unanswered = false;
-            int64_t after_ms = 0;
-            if (!worker_ledger_read(runs[i].entries[n], &was_unanswered, &after_ms)) {
+            const struct worker_ledger_entry *entry = &runs[i].entries[n];
+            if (!entry->is_acked) {
                 continue;
             }
-            int64_t at_ms = runs[i].began_ms + after_ms;
+            int64_t at_ms = runs[i].began_ms + entry->after_ms;
             bool is_missing = runs[i].seen[n] == 0;
             out->acked++;
             out->missing += is_missing ? 1 : 0;
             out->twice += runs[i].seen[n] > 1 ? 1 : 0;
-            out->twice_unexplained += runs[i].seen[n] > 1 && !was_unanswered ? 1 : 0;
+            out->twice_unexplained += runs[i].seen[n] > 1 && !entry->was_unanswered ? 1 : 0;
+            if (is_missing) {
+                add_to_ranges(&out->ranges, entry, at_ms);
+            }
             if (is_missing && (out->oldest_missing_ms == 0 || at_ms < out->oldest_missing_ms)) {
                 out->oldest_missing_ms = at_ms;
             }

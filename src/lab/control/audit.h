@@ -10,16 +10,33 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_out.h"
+#include "lab/env/accounts.h"
+#include "lab/workload/worker_ledger.h"
 
 #define AUDIT_RUNS 32
+#define AUDIT_RANGES 16
 
 /* The messages of one worker process (worker_ledger.h), and how often the audit found each. */
 struct audit_run {
     char name[64]; /* the RUN in its Nats-Msg-Ids, "RUN-n" */
     int64_t began_ms;
     size_t count;
-    uint32_t *entries;
+    struct worker_ledger_entry *entries;
     uint8_t *seen; /* saturates at 255 */
+};
+
+/* Missing messages of one origin, whose acks had consecutive sequences or all had the sequence 0. */
+struct audit_range {
+    size_t origin;
+    uint64_t first_seq, last_seq, count;
+    int64_t acked_ms; /* of the first */
+};
+
+/* The newest ranges, newest first. */
+struct audit_ranges {
+    struct audit_range rows[AUDIT_RANGES];
+    size_t count;
 };
 
 struct audit_sum {
@@ -28,6 +45,7 @@ struct audit_sum {
     int64_t oldest_missing_ms;  /* when the first of those was acknowledged; 0: none */
     uint64_t twice;             /* stored more than once */
     uint64_t twice_unexplained; /* of those: not resent after a timeout */
+    struct audit_ranges ranges; /* of one account; audit_merge() leaves them out */
 };
 
 struct audit_jobs {
@@ -36,6 +54,7 @@ struct audit_jobs {
     uint64_t waiting;  /* stored above the consumer's ack floor */
     uint64_t lost;
     uint64_t repeated; /* finished more than once, which at-least-once delivery allows */
+    struct audit_ranges lost_ranges;
 };
 
 struct audit_bucket {
@@ -60,6 +79,10 @@ void audit_runs_free(struct audit_run *runs, size_t count);
 void audit_see(struct audit_run *runs, size_t count, const char *id);
 
 void audit_add_up(const struct audit_run *runs, size_t count, struct audit_sum *out);
+
+/* Write the member "missing_ranges" of an open object. */
+void audit_put_ranges(struct json_out *out, const struct audit_ranges *ranges,
+                      const struct lab_account *account);
 
 /* Add the sum of one account to that of the lab. */
 void audit_merge(struct audit_sum *total, const struct audit_sum *part);

@@ -49,6 +49,7 @@ void audit_jobs_add_up(struct audit_run *runs, size_t count, const char *finishe
                                .finished = lost.acked - unfinished.missing,
                                .waiting = unfinished.missing - lost.missing,
                                .lost = lost.missing,
+                               .lost_ranges = lost.ranges,
                                .repeated = unfinished.twice};
 }
 
@@ -208,6 +209,7 @@ void audit_apps_put(struct json_out *out, const struct audit_apps *apps)
     json_uint(out, "waiting", apps->jobs.waiting);
     json_uint(out, "lost", apps->jobs.lost);
     json_uint(out, "repeated", apps->jobs.repeated);
+    audit_put_ranges(out, &apps->jobs.lost_ranges, &lab_work_queue);
     json_close(out, '}');
     put_bucket(out, bucket_client_kv.kind, &apps->kv);
     put_bucket(out, bucket_client_objects.kind, &apps->objects);

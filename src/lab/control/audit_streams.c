@@ -344,6 +344,7 @@ enum fs_status audit_lab(const char *dir, bool in_mirrors, struct audit_sum *sum
     for (int i = 0; i < count; i++) {
         json_open(&out, NULL, '{');
         json_text(&out, "account", accounts_name(i));
+        audit_put_ranges(&out, &sums[i].ranges, &lab_accounts[i]);
         put_sum(&out, &sums[i]);
         audit_merge(sum, &sums[i]);
     }

@@ -47,19 +47,10 @@ int worker_ledger_open(const char *dir, const char *run)
                : -1;
 }
 
-/* Bit 0 is was_unanswered. The other bits are the time plus one, so that 0 means no ack. */
-void worker_ledger_put(int fd, uint64_t number, bool was_unanswered, int64_t after_ms)
+void worker_ledger_put(int fd, uint64_t number, struct worker_ledger_entry entry)
 {
-    int64_t after = after_ms < 0 ? 0 : after_ms < INT32_MAX - 1 ? after_ms : INT32_MAX - 1;
-    uint32_t entry = ((uint32_t)after + 1) << 1 | (was_unanswered ? 1 : 0);
+    entry.is_acked = 1;
     if (fd >= 0 && number < WORKER_LEDGER_MAX) {
         (void)file_write_at(fd, (int64_t)(number * sizeof entry), &entry, sizeof entry);
     }
-}
-
-bool worker_ledger_read(uint32_t entry, bool *was_unanswered, int64_t *after_ms)
-{
-    *was_unanswered = (entry & 1) != 0;
-    *after_ms = (int64_t)(entry >> 1) - 1;
-    return entry != 0;
 }

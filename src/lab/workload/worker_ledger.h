@@ -1,7 +1,7 @@
 /*
  * worker_ledger.h - the record of every acknowledged message, and of each subject's stream.
  *
- * In the file DIR/acked/RUN, the Nats-Msg-Id "RUN-n" has 4 bytes at offset 4 * n. `lab audit`
+ * In the file DIR/acked/RUN, the Nats-Msg-Id "RUN-n" has the n-th worker_ledger_entry. `lab audit`
  * compares the streams with it.
  */
 #ifndef FARSHORE_LAB_WORKER_LEDGER_H
@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #define WORKER_LEDGER_NAME_BYTES 32
-#define WORKER_LEDGER_MAX ((uint64_t)4 << 20) /* messages recorded for a run: 16 MiB */
+#define WORKER_LEDGER_MAX ((uint64_t)4 << 20) /* messages recorded for a run: 64 MiB */
 #define WORKER_STREAM_BYTES 64
 #define WORKER_RUN_BYTES 40
 
@@ -20,6 +20,15 @@
 #define WORKER_APPS_FOLDER "apps"
 #define WORKER_JOBS_ACKED "jobs-acked"       /* a folder like DIR/acked */
 #define WORKER_JOBS_FINISHED "jobs-finished" /* the id of each finished job, one a line */
+
+/* All zeros: the message was never acknowledged. */
+struct worker_ledger_entry {
+    uint64_t seq;      /* in the ack; nats-server 2.10 can return 0 for a message that it dropped */
+    uint32_t after_ms; /* since the run began */
+    uint16_t origin;   /* the index in its account's origins */
+    uint8_t is_acked;
+    uint8_t was_unanswered; /* an earlier send timed out */
+};
 
 /* The stream that acknowledges a subject's messages, and the previous one. Times: ms since 1970. */
 struct worker_taker {
@@ -43,10 +52,6 @@ int worker_ledger_open(const char *dir, const char *run);
 /* The name of a run that begins now: the wall time in hex, and the pid. */
 void worker_ledger_run(char out[WORKER_RUN_BYTES], int64_t now_ms);
 
-/* Record an ack, after_ms into the run. was_unanswered: an earlier send of it timed out. */
-void worker_ledger_put(int fd, uint64_t number, bool was_unanswered, int64_t after_ms);
-
-/* Decode an entry; false if the message was never acknowledged. */
-bool worker_ledger_read(uint32_t entry, bool *was_unanswered, int64_t *after_ms);
+void worker_ledger_put(int fd, uint64_t number, struct worker_ledger_entry entry);
 
 #endif

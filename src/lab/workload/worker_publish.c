@@ -7,7 +7,8 @@
  *        number must match the slot's, so a late ack completes the message and a repeated one
  *        counts once. A resend has the same Nats-Msg-Id, which streams deduplicate for 2 minutes.
  * Rules: nothing is sent while disconnected. At most two seconds' worth of messages are in flight.
- *        nats.c is never called under the mutex.
+ *        nats.c is never called under the mutex. An ack with sequence 0 counts, as it does for
+ *        applications, so that the audit shows what they would lose.
  * See:   worker.h for the counters; tests/unit/lab/workload/test_worker.c
  */
 #include "worker_publish.h"
@@ -135,15 +136,20 @@ static struct slot *find_slot(struct worker_publisher *publisher, const char *su
 
 /* Under the mutex. */
 static void record_ack(struct worker_publisher *publisher, const struct slot *slot,
-                       const char *stream)
+                       const struct worker_ack *ack)
 {
     int64_t now_ms = clock_wall_ns() / NS_PER_MS;
     size_t origin = (size_t)(slot - publisher->slots) % publisher->origin_count;
-    worker_taker_put(&publisher->counts.takers[origin], stream, now_ms);
+    worker_taker_put(&publisher->counts.takers[origin], ack->stream, now_ms);
     worker_pauses_add(&publisher->counts.pauses[origin], now_ms,
                       1000 * (int64_t)publisher->origin_count / publisher->rate_per_s);
-    worker_ledger_put(publisher->ledger_fd, slot->number, slot->is_unknown,
-                      now_ms - publisher->began_ms);
+    int64_t after_ms = now_ms - publisher->began_ms;
+    worker_ledger_put(
+        publisher->ledger_fd, slot->number,
+        (struct worker_ledger_entry){.seq = ack->seq,
+                                     .after_ms = after_ms > 0 ? (uint32_t)after_ms : 0,
+                                     .origin = (uint16_t)origin,
+                                     .was_unanswered = slot->is_unknown});
 }
 
 static void on_reply(natsConnection *nc, natsSubscription *sub, natsMsg *msg, void *closure)
@@ -162,7 +168,7 @@ static void on_reply(natsConnection *nc, natsSubscription *sub, natsMsg *msg, vo
         publisher->counts.unknown -= slot->is_unknown ? 1 : 0;
         publisher->counts.lost_acks += ack.is_duplicate ? 1 : 0;
         count_ack(&publisher->counts, &ack);
-        record_ack(publisher, slot, ack.stream);
+        record_ack(publisher, slot, &ack);
         slot->state = SLOT_FREE;
     } else if (slot != NULL) {
         publisher->counts.errors++;

@@ -60,6 +60,8 @@ def check_lost_jobs(lab, say, api):
     say.check(lab.audit()["work_queue"]["lost"] == 0, "and are not lost")
     api("STREAM.PURGE.JOBS")
     say.check(lab.audit()["work_queue"]["lost"] > 10 and audit_exit_code(lab) == 1, "purged jobs are lost, and fail the audit")
+    ranges = lab.audit()["work_queue"]["missing_ranges"]
+    say.check(ranges and all(row["stream"] == "JOBS" and row["first_seq"] > 0 for row in ranges), f"which names them: {ranges}")
 
 
 def check_lost_writes(lab, say, api):

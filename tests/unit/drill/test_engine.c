@@ -85,6 +85,33 @@ static void a_phase_that_cannot_measure_is_inconclusive_unless_another_fails(voi
     assert_string_equal(drill_first_problem(&report)->name, "cleanup");
 }
 
+static void missing_messages_are_named_with_their_phase(void **state)
+{
+    static const char audit[] =
+        "{\"accounts\":[{\"account\":\"APP\",\"missing_ranges\":["
+        "{\"stream\":\"EVENTS\",\"first_seq\":0,\"count\":5,\"acked_ms\":2500},"
+        "{\"stream\":\"AGENTESE\",\"first_seq\":871,\"count\":4,\"acked_ms\":990}]}],"
+        "\"work_queue\":{\"missing_ranges\":["
+        "{\"stream\":\"JOBS\",\"first_seq\":9,\"count\":1,\"acked_ms\":3500}]}}";
+    struct strbuf text;
+    (void)state;
+    drill_report_init(&report, "test", "a test");
+    report.at_ns = NS_PER_S;
+    report.phases[0] = (struct drill_phase){"kill", DRILL_DONE, .took_ns = NS_PER_S};
+    report.phases[1] =
+        (struct drill_phase){"failback", DRILL_DONE, .begin_ns = NS_PER_S, .took_ns = NS_PER_S};
+    report.phases[2].name = "count";
+    report.phase_count = 3;
+    strbuf_init(&text, alloc_heap());
+    drill_describe_missing(&report, json_span_text(audit), &text);
+    assert_string_equal(text.text,
+                        "APP/EVENTS never stored 5 that it acknowledged during failback with "
+                        "sequence 0 (a defect of nats-server 2.10: use a newer server); "
+                        "APP/AGENTESE 871 to 874, acknowledged before the first phase; "
+                        "JOBS 9, acknowledged during count");
+    strbuf_destroy(&text);
+}
+
 static void all_is_every_drill_that_has_a_lab(void **state)
 {
     struct drill_session session = {.dir = NULL};
@@ -158,6 +185,7 @@ int main(void)
         cmocka_unit_test(a_failed_phase_ends_the_drill_but_for_its_cleanup),
         cmocka_unit_test(a_missed_objective_fails_the_drill_and_does_not_end_it),
         cmocka_unit_test(a_phase_that_cannot_measure_is_inconclusive_unless_another_fails),
+        cmocka_unit_test(missing_messages_are_named_with_their_phase),
         cmocka_unit_test(all_is_every_drill_that_has_a_lab),
         cmocka_unit_test(two_drills_run_across_domains),
         cmocka_unit_test(the_command_line_overrides_an_objective),

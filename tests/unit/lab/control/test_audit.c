@@ -49,9 +49,13 @@ static void each_promise_is_looked_for(void **state)
     int fd = worker_ledger_open(dir, run);
     assert_true(fd >= 0);
     for (uint64_t number = 1; number <= 4; number++) {
-        worker_ledger_put(fd, number, number == 3, (int64_t)number * 10);
+        worker_ledger_put(fd, number,
+                          (struct worker_ledger_entry){.seq = 100 + number,
+                                                       .after_ms = (uint32_t)number * 10,
+                                                       .was_unanswered = number == 3});
     }
-    worker_ledger_put(fd, WORKER_LEDGER_MAX, false, 0); /* beyond what is kept */
+    worker_ledger_put(fd, WORKER_LEDGER_MAX,
+                      (struct worker_ledger_entry){.seq = 1}); /* beyond what is kept */
     (void)close(fd);
     size_t count = 0;
     struct err err = {.status = ST_OK};
@@ -71,11 +75,41 @@ static void each_promise_is_looked_for(void **state)
     assert_int_equal(sum.acked, 4);
     assert_int_equal(sum.missing, 1);
     assert_int_equal(sum.oldest_missing_ms, BEGAN_MS + 20);
+    assert_int_equal(sum.ranges.rows[0].first_seq, 102);
     assert_int_equal(sum.twice, 2);
     assert_int_equal(sum.twice_unexplained, 1);
     (void)snprintf(path, sizeof(path), "%s/%s", dir, run);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(rmdir(dir), 0);
+}
+
+static void missing_messages_are_listed_by_stream_and_sequence(void **state)
+{
+    struct worker_ledger_entry entries[] = {
+        {.is_acked = 1, .origin = 0, .seq = 7, .after_ms = 10},
+        {.is_acked = 1, .origin = 1, .seq = 8, .after_ms = 20},
+        {.is_acked = 1, .origin = 0, .seq = 8, .after_ms = 30},
+        {.is_acked = 1, .origin = 1, .seq = 0, .after_ms = 40},
+        {.is_acked = 1, .origin = 1, .seq = 0, .after_ms = 50},
+        {.is_acked = 1, .origin = 1, .seq = 0, .after_ms = 60000},
+    };
+    uint8_t seen[6] = {0};
+    const struct audit_run run = {.count = 6, .entries = entries, .seen = seen};
+    struct audit_sum sum;
+    struct strbuf json;
+    (void)state;
+    audit_add_up(&run, 1, &sum);
+    strbuf_init(&json, alloc_heap());
+    struct json_out out = json_out_object(&json);
+    audit_put_ranges(&out, &sum.ranges, &lab_accounts[0]);
+    assert_string_equal(
+        json.text,
+        "{\"missing_ranges\":["
+        "{\"stream\":\"EVENTS\",\"first_seq\":0,\"last_seq\":0,\"count\":1,\"acked_ms\":60000},"
+        "{\"stream\":\"EVENTS\",\"first_seq\":0,\"last_seq\":0,\"count\":2,\"acked_ms\":40},"
+        "{\"stream\":\"EVENTS\",\"first_seq\":8,\"last_seq\":8,\"count\":1,\"acked_ms\":20},"
+        "{\"stream\":\"AGENTESE\",\"first_seq\":7,\"last_seq\":8,\"count\":2,\"acked_ms\":10}]");
+    strbuf_destroy(&json);
 }
 
 /* Or its messages would count as neither promised nor missing. */
@@ -122,7 +156,8 @@ static void the_sums_of_accounts_add_up(void **state)
 /* 1 is finished; 2 twice; 3 finished and still queued; 4 queued; 5 neither; 6 was never acknowledged. */
 static void a_job_is_finished_waiting_or_lost(void **state)
 {
-    uint32_t entries[] = {0, 2, 2, 2, 2, 2, 0};
+    const struct worker_ledger_entry acked = {.is_acked = 1};
+    struct worker_ledger_entry entries[7] = {[1] = acked, acked, acked, acked, acked};
     uint8_t seen[7] = {0};
     struct audit_run run = {.name = "r", .count = 7, .entries = entries, .seen = seen};
     struct audit_apps apps = {.is_present = true};
@@ -141,6 +176,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_taker_remembers_who_was_before),
         cmocka_unit_test(each_promise_is_looked_for),
+        cmocka_unit_test(missing_messages_are_listed_by_stream_and_sequence),
         cmocka_unit_test(a_job_is_finished_waiting_or_lost),
         cmocka_unit_test(what_cannot_be_read_is_said),
         cmocka_unit_test(the_sums_of_accounts_add_up),
