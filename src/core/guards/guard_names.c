@@ -461,6 +461,24 @@ static void note_uncopied(struct guard_ctx *ctx, const struct plan_stream *strea
                     "--parallel-moves limits how many streams are at risk at once.");
 }
 
+/* Every move elects a leader, and a new leader of 2.10.14 to 2.10.29 may drop its first messages. */
+static void note_false_acks(struct guard_ctx *ctx)
+{
+    bool moves = false;
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        moves |= ctx->plan->streams[i].is_relocated && ctx->plan->streams[i].lack == NULL;
+    }
+    if (moves && versions_all_from(ctx->model, ROW_NONE, 2, 11, 0) == TRI_NO &&
+        versions_any_from(ctx->model, ROW_NONE, 2, 10, 14) == TRI_YES) {
+        FIND(ctx, GUARD_GO, 0,
+             "publishers can lose messages in a move: nats-server 2.10 may drop a message at a "
+             "leader change, and acknowledge its resend as a duplicate with sequence 0");
+        guard_set_note(ctx);
+        SET_REMEDY(ctx, "Pause the publishers, make them treat sequence 0 as a failure, or "
+                        "upgrade nats-server. The run cannot detect this loss.");
+    }
+}
+
 static void check_detached(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -499,6 +517,7 @@ static void check_detached(struct guard_ctx *ctx)
             guard_set_risk(ctx, RISK_UNMIRRORED_MOVE, -1);
         }
     }
+    note_false_acks(ctx);
 }
 
 const struct guard guard_detached = {
@@ -520,5 +539,6 @@ const struct guard guard_detached = {
     .note =
         "A stream moves without a temporary mirror, for lack of space or permissions, or because "
         "of its config. If a region dies meanwhile, the stream may be down until that region "
-        "returns.",
+        "returns. Or a stream moves on nats-server 2.10, which can acknowledge a resent message "
+        "that it has dropped.",
 };

@@ -266,6 +266,30 @@ static size_t count_warnings_on_one_replica(const char *version)
     return found;
 }
 
+static size_t count_notes_on_false_acks(const char *version)
+{
+    struct guard_report report;
+    size_t found = 0;
+    world.version = version;
+    world_round(&world);
+    put_pair(RG1, JOBS("\"num_replicas\":3," IN_RG1), RG2, COPY(IN_RG2));
+    make(VERB_SWITCHOVER, true, NULL);
+    guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
+    for (uint32_t i = 0; i < report.count; i++) {
+        found += report.rows[i].is_note && strstr(report.rows[i].text, "sequence 0") != NULL;
+    }
+    guard_report_end(&report);
+    return found;
+}
+
+static void a_move_on_2_10_notes_that_an_ack_can_be_false(void **state)
+{
+    (void)state;
+    assert_int_equal(count_notes_on_false_acks("2.10.27"), 1);
+    assert_int_equal(count_notes_on_false_acks("2.10.12"), 0);
+    assert_int_equal(count_notes_on_false_acks("2.11.0"), 0);
+}
+
 static void before_2_15_the_move_of_one_replica_needs_a_waiver(void **state)
 {
     (void)state;
@@ -815,6 +839,7 @@ int main(void)
         TEST(no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket),
         TEST(a_work_queue_moves_without_its_mirrors),
         TEST(before_2_15_the_move_of_one_replica_needs_a_waiver),
+        TEST(a_move_on_2_10_notes_that_an_ack_can_be_false),
         TEST(a_new_plan_finishes_a_half_moved_pair),
         TEST(an_origin_that_is_on_its_way_keeps_its_recorded_placement),
         TEST(a_switchover_says_why_it_cannot_move_a_stream),
