@@ -121,13 +121,18 @@ static int check_regions(const struct config *config, const char *own)
     return 0;
 }
 
+static void print_line(const char *line)
+{
+    gate_print(stdout, "%s", line);
+}
+
 static enum fs_status watch_domain(const struct gate_options *gate, struct err *err)
 {
     struct gate_store store;
     const struct domain_watcher_options watcher = {.config = gate->config,
                                                    .region = gate->region,
                                                    .folder = store.aside,
-                                                   .out = gate->out,
+                                                   .print = print_line,
                                                    .is_ending = &is_ending};
     enum fs_status status = gate_store_locate(&store, gate->store, err);
     status = status == ST_OK ? domain_watcher_run(&watcher, err) : status;
@@ -165,8 +170,8 @@ static int pass_gate(const struct options *options, const char *key, bool is_wat
     bool is_needless = code == 0 && config_strategy(&config)->fence == FENCE_ON_RETURN;
     code = code == 0 && !is_needless ? check_regions(&config, args->region) : code;
     if (is_needless && !is_watcher) {
-        (void)puts("farshore gate: across JetStream domains the gate changes nothing, and the "
-                   "watcher fences the old origins; the server may start");
+        gate_print(stdout, "across JetStream domains the gate changes nothing, and the "
+                           "watcher fences the old origins; the server may start");
     } else if (code == 0 && (is_watcher ? watch(&gate, &err) : gate_run(&gate, &err)) != ST_OK) {
         code = command_fail(err.status == ST_INVALID ? EXIT_CONFIG : EXIT_REFUSED, "gate: %s",
                             err.text);
@@ -302,6 +307,7 @@ const struct command cmd_gate = {
         "  0    the server may start, or the export is complete\n"
         "  1    there is nothing to export\n"
         "  2    the server must not start, or the export or the copy is incomplete\n"
+        "  78   the configuration, its login or the store's key is missing or wrong\n"
         "  127  PROGRAM cannot be executed\n",
     .options = {&own_options},
     .needs_config_file = true,

@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-/* Cleans the text, and flushes it. Thread: any. */
+/* Cleans the text, adds the time unless out is the systemd journal, and flushes it. Thread: any. */
 __attribute__((format(printf, 2, 3))) void gate_print(FILE *out, const char *format, ...);
 
 #endif

@@ -8,6 +8,7 @@
  */
 #include "domain_watcher.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -37,8 +38,7 @@ static bool is_over(void *context)
 static void print_line(void *context, const char *line)
 {
     const struct watcher *watcher = context;
-    (void)fprintf(watcher->options->out, "farshore gate: %s\n", line);
-    (void)fflush(watcher->options->out);
+    watcher->options->print(line);
 }
 
 static enum fs_status open_journal(void *context, struct journal **out, struct err *err)

@@ -11,16 +11,15 @@
 #define FARSHORE_FAILOVER_DOMAIN_WATCHER_H
 
 #include <signal.h>
-#include <stdio.h>
 
 #include "config/config_types.h"
 #include "farshore/base/err.h"
 
 struct domain_watcher_options {
-    const struct config *config; /* with `operator.app` logins in both domains */
-    const char *region;          /* the server's */
-    const char *folder;          /* gets the folder `keepers`, at the first fence */
-    FILE *out;                   /* gets a line for each change */
+    const struct config *config;     /* with `operator.app` logins in both domains */
+    const char *region;              /* the server's */
+    const char *folder;              /* gets the folder `keepers`, at the first fence */
+    void (*print)(const char *line); /* gets a line for each change */
     const volatile sig_atomic_t *is_ending;
 };
 
