@@ -38,6 +38,7 @@ struct mover {
     bool (*place)(const char *from, const char *to);
     bool wants_replaced, wants_unsure; /* unsure: fenced streams that may be deleted */
     bool may_grow;                     /* the server will go on writing to what is linked */
+    bool is_unidentified;              /* they go into GATE_UNIDENTIFIED */
     char **folders;                    /* of each wanted stream: where it goes; else NULL */
     enum fs_status status;
     struct err *err;
@@ -128,7 +129,7 @@ static void print_stamp(char out[DURATION_TEXT_BYTES], int64_t at_ns)
  * killed continues in it. If it is complete, the same stream has come back, as from a backup.
  */
 static void choose_folder(const struct gate_store *store, const struct gate_stream *stream,
-                          char out[FILE_PATH_BYTES])
+                          bool is_unidentified, char out[FILE_PATH_BYTES])
 {
     char stamp[DURATION_TEXT_BYTES], name[2 * DURATION_TEXT_BYTES], last[FILE_PATH_BYTES];
     print_stamp(stamp, stream->fate == GATE_REPLACED && stream->successor != NULL
@@ -137,7 +138,8 @@ static void choose_folder(const struct gate_store *store, const struct gate_stre
     unsigned number = 0;
     do {
         (void)snprintf(name, sizeof(name), "%s-%u", stamp, ++number);
-        (void)PATH(out, store->aside, "streams", stream->account, stream->name, name);
+        (void)PATH(out, store->aside, is_unidentified ? GATE_UNIDENTIFIED : "streams",
+                   stream->account, stream->name, name);
     } while (exists(PATH(last, out, "stream")));
 }
 
@@ -174,7 +176,7 @@ static void prepare_folders(struct mover *mover)
     for (size_t i = 0; i < store->stream_count && mover->status == ST_OK; i++) {
         if ((mover->wants_replaced && store->streams[i].fate == GATE_REPLACED) ||
             (mover->wants_unsure && store->streams[i].may_be_deleted)) {
-            choose_folder(store, &store->streams[i], folder);
+            choose_folder(store, &store->streams[i], mover->is_unidentified, folder);
             mover->folders[i] = strdup(folder);
             mover->status = mover->folders[i] != NULL
                                 ? write_record(&store->streams[i], folder, mover->err)
@@ -303,12 +305,29 @@ enum fs_status gate_link_aside(const struct gate_store *store, const char *key, 
     return place_all(&mover, key, NULL, &are_groups_known);
 }
 
-enum fs_status gate_move_aside(const struct gate_store *store, const char *key, struct err *err)
+enum fs_status gate_move_aside(const struct gate_store *store, const char *key,
+                               bool is_unidentified, struct err *err)
 {
     bool are_groups_known = false;
-    struct mover mover = {
-        .store = store, .place = rename_synced, .wants_replaced = true, .err = err};
+    struct mover mover = {.store = store,
+                          .place = rename_synced,
+                          .wants_replaced = true,
+                          .is_unidentified = is_unidentified,
+                          .err = err};
     return place_all(&mover, key, NULL, &are_groups_known);
+}
+
+enum fs_status gate_move_identified(const struct gate_store *store,
+                                    const struct gate_stream *stream, const char *folder,
+                                    struct err *err)
+{
+    char to[FILE_PATH_BYTES], parent[FILE_PATH_BYTES];
+    choose_folder(store, stream, false, to);
+    path_parent(parent, to);
+    enum fs_status status = write_record(stream, folder, err);
+    return status != ST_OK || (dir_make_all(parent) && rename_synced(folder, to))
+               ? status
+               : err_set_errno(err, ST_IO, errno, "cannot move %.200s to %.200s", folder, to);
 }
 
 void gate_report_streams(const struct gate_store *store, const struct gate_replies *replies,

@@ -10,6 +10,9 @@
 
 #include "gate_store.h"
 
+/* In the set-aside folder, laid out like "streams". Neither an export nor a watcher offers these. */
+#define GATE_UNIDENTIFIED "unidentified"
+
 /*
  * After gate_store_compare(): rename the superseded streams, their Raft groups and the meta state.
  * A process that is killed in here leaves a store in which the next comparison finds what remains.
@@ -24,7 +27,13 @@ enum fs_status gate_set_aside(const struct gate_store *store, const char *key,
 enum fs_status gate_link_aside(const struct gate_store *store, const char *key, struct err *err);
 
 /* Instead, only rename the replaced streams and their Raft groups: for a tree of links. */
-enum fs_status gate_move_aside(const struct gate_store *store, const char *key, struct err *err);
+enum fs_status gate_move_aside(const struct gate_store *store, const char *key,
+                               bool is_unidentified, struct err *err);
+
+/* Move a folder of GATE_UNIDENTIFIED to those of the replaced streams. */
+enum fs_status gate_move_identified(const struct gate_store *store,
+                                    const struct gate_stream *stream, const char *folder,
+                                    struct err *err);
 
 /* After gate_compare(): print a line for each superseded stream. */
 void gate_report_streams(const struct gate_store *store, const struct gate_replies *replies,

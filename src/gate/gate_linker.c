@@ -24,7 +24,8 @@
 #define IDLE_TICK_NS (2 * NS_PER_S)
 #define BUSY_TICK_NS (200 * NS_PER_MS) /* while something is held */
 #define SETTLE_NS NS_PER_S
-#define REPAIR_NS (5 * NS_PER_S) /* between full updates while something fails */
+#define IDENTIFY_NS (10 * NS_PER_S) /* between judgements of unidentified folders */
+#define REPAIR_NS (5 * NS_PER_S)    /* between full updates while something fails */
 
 struct watched_folder {
     int id; /* from system_changes_add(); ascends */
@@ -221,7 +222,8 @@ static void tend_links(struct gate_linker *linker, int64_t now_ns, bool was_prov
         gate_links_update_consumers(links);
         linker->consumers_ns = next_turn(now_ns, NS_PER_S / 2);
     }
-    if ((links->has_removed || linker->judging.left > 0) && now_ns >= linker->judge_ns) {
+    if (((links->has_removed || linker->judging.left > 0) && now_ns >= linker->judge_ns) ||
+        (linker->judging.unidentified > 0 && now_ns >= linker->judge_ns + IDENTIFY_NS)) {
         judge(linker, before_ns);
     }
     if (links->change_count == 0 || links->has_removed) {

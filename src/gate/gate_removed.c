@@ -1,17 +1,14 @@
 /*
  * gate_removed.c - judge the links of removed streams by the server's own meta state.
  *
- * How:   a failover records an origin before it deletes it, and a server stores the meta log before it
- *        applies it. So the meta state on this disk has the record when the folder goes, and no other
- *        server is needed.
- * Rules: a failback removes the record, and earlier releases wrote none. So a stream that went without
- *        proof of contact is also kept if a newer one has its name, or if nothing can be read. Clocks
- *        are compared only to keep more.
+ * Rules: only a folder that is proved to be a replaced origin's is offered to reconcile. One that may be
+ *        is kept apart, with its Raft logs, until a tail record identifies it or a person deletes it.
  * See:   gate_removed.h; tests/unit/gate/test_gate_links.c
  */
 #include "gate_removed.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
 #include <stdlib.h>
@@ -20,13 +17,12 @@
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
-#include "farshore/base/duration.h"
-#include "farshore/core/replaced.h"
 #include "gate_aside.h"
+#include "gate_identity.h"
 #include "gate_print.h"
+#include "store/store.h"
+#include "store/store_bytes.h"
 #include "store/store_export.h"
-
-#define SKEW_NS (5 * NS_PER_S) /* each replica dates a stream by its own clock */
 
 static int is_block(const struct dirent *entry)
 {
@@ -44,8 +40,9 @@ static bool is_needless(const struct gate_store *tree, const struct gate_stream 
     (void)snprintf(folder, sizeof(folder), "%s/%s/streams/%s/msgs", tree->root, stream->account,
                    stream->name);
     int count = scandir(folder, &blocks, is_block, versionsort);
+    bool is_found = count == 0 || (count < 0 && errno == ENOENT);
     (void)snprintf(path, sizeof(path), "%s/../" STORE_UNATTENDED, folder);
-    bool is_found = count == 0, is_attended = access(path, F_OK) != 0;
+    bool is_attended = access(path, F_OK) != 0;
     if (count > 0) {
         const char *newest = blocks[count - 1]->d_name;
         (void)snprintf(path, sizeof(path), "%s/%s", folder, newest);
@@ -71,38 +68,6 @@ static bool is_needless(const struct gate_store *tree, const struct gate_stream 
     return is_found;
 }
 
-/* Fills in *mirror from the earliest tail record that is younger than the stream. */
-static bool may_be_failed_over(const struct gate_store *live, const char *region,
-                               const struct gate_stream *stream, bool is_proven,
-                               struct gate_mirror *mirror)
-{
-    char account[JSZ_NAME_BYTES], name[JSZ_NAME_BYTES];
-    int64_t created_ns = 0;
-    bool is_dated = json_get_time(json_span_text(stream->config), "Created", &created_ns);
-    bool is_listed = false, has_successor = false;
-    (void)text_clean(account, sizeof(account), stream->account, strlen(stream->account));
-    (void)text_clean(name, sizeof(name), stream->name, strlen(stream->name));
-    for (size_t i = 0; i < live->assigned_count; i++) {
-        const struct gate_replica *row = &live->assigned[i];
-        is_listed = is_listed || (region == NULL && /* then any region may be this server's */
-                                  replaced_has(json_span_buf(&live->record),
-                                               replaced_entry_of(account, name, row->region)));
-        if (strcmp(row->name.account, account) != 0 || row->created_ns <= created_ns) {
-            continue;
-        }
-        has_successor = has_successor || (strcmp(row->name.stream, name) == 0 &&
-                                          row->created_ns > created_ns + SKEW_NS);
-        if (is_dated && row->has_after_seq && strcmp(row->origin, name) == 0 &&
-            (!mirror->has_after_seq || row->after_seq < mirror->after_seq)) {
-            *mirror = (struct gate_mirror){.has_after_seq = true, .after_seq = row->after_seq};
-        }
-    }
-    is_listed =
-        is_listed || (region != NULL && replaced_has(json_span_buf(&live->record),
-                                                     replaced_entry_of(account, name, region)));
-    return is_listed || (!is_proven && (has_successor || live->is_meta_unreadable));
-}
-
 static _Thread_local uint64_t counted_bytes;
 
 static int count_bytes(const char *path, const struct stat *info, int kind, struct FTW *place)
@@ -113,10 +78,17 @@ static int count_bytes(const char *path, const struct stat *info, int kind, stru
     return 0;
 }
 
-static enum fs_status set_aside(const struct gate_judging *judging, struct gate_store *tree,
-                                const struct gate_store *live, struct err *err)
+static void report_origin(const struct gate_judging *judging, const struct gate_stream *stream,
+                          const char *aside)
 {
+    gate_print(judging->out,
+               "the server has erased %s/%s after a failover; its messages are kept in %s",
+               stream->account, stream->name, aside);
+}
 
+static enum fs_status set_aside(const struct gate_judging *judging, struct gate_store *tree,
+                                const struct gate_store *live, bool is_origin, struct err *err)
+{
     /* The linked meta state still knows the stream's Raft groups, whose links are beside it. */
     if (live->meta[0] != '\0' &&
         snprintf(tree->meta, sizeof(tree->meta), "%s/" GATE_LINKS "/" GATE_CURRENT_TREE "%s",
@@ -124,11 +96,16 @@ static enum fs_status set_aside(const struct gate_judging *judging, struct gate_
         tree->meta_ns = 1;
     }
     tree->streams[0].fate = GATE_REPLACED;
-    enum fs_status status = gate_move_aside(tree, judging->key, err);
-    if (status == ST_OK) {
-        gate_print(judging->out,
-                   "the server has erased %s/%s after a failover; its messages are kept in %s",
-                   tree->streams[0].account, tree->streams[0].name, tree->aside);
+    enum fs_status status = gate_move_aside(tree, judging->key, !is_origin, err);
+    if (status == ST_OK && is_origin) {
+        report_origin(judging, tree->streams, tree->aside);
+    } else if (status == ST_OK) {
+        gate_print(
+            judging->out,
+            "the server has erased %s/%s, and its meta state does not show whether a failover did "
+            "that; the messages are kept in %s/" GATE_UNIDENTIFIED
+            ", which reconcile does not read",
+            tree->streams[0].account, tree->streams[0].name, tree->aside);
     }
     return status;
 }
@@ -145,12 +122,15 @@ static enum fs_status judge_tree(struct gate_judging *judging, const struct gate
     enum fs_status status = path_join(tree.root, sizeof(tree.root), folder, name, err);
     status = status == ST_OK ? gate_store_read(&tree, judging->key, err) : status;
     bool is_over = status == ST_OK && (tree.stream_count == 0 || is_needless(&tree, tree.streams));
-    if (status == ST_OK && !is_over &&
-        may_be_failed_over(live, judging->region, tree.streams, *end != GATE_UNPROVEN, &mirror)) {
-        tree.streams[0].mirror = &mirror;
-        status = set_aside(judging, &tree, live, err);
+    enum gate_identity identity =
+        status == ST_OK && !is_over
+            ? gate_identify(live, judging->region, tree.streams, *end != GATE_UNPROVEN, &mirror)
+            : GATE_IS_PENDING;
+    if (identity == GATE_IS_ORIGIN || identity == GATE_IS_UNKNOWN) {
+        tree.streams[0].mirror = identity == GATE_IS_ORIGIN ? &mirror : NULL;
+        status = set_aside(judging, &tree, live, identity == GATE_IS_ORIGIN, err);
         is_over = status == ST_OK;
-    } else if (status == ST_OK && !is_over) {
+    } else if (identity == GATE_IS_OTHER) {
         /* A time in the future is from before the machine's restart. */
         is_over = judging->before_ns > 0 &&
                   (removed_ns < judging->before_ns || removed_ns > clock_mono_ns()) &&
@@ -169,12 +149,58 @@ static enum fs_status judge_tree(struct gate_judging *judging, const struct gate
     return status;
 }
 
+static enum fs_status judge_unidentified(struct gate_judging *judging,
+                                         const struct gate_store *live, const char *const *names,
+                                         const char *folder, struct err *err)
+{
+    char path[FILE_PATH_BYTES];
+    struct gate_mirror mirror;
+    struct gate_stream stream = {.account = names[0], .name = names[1], .mirror = &mirror};
+    struct strbuf config;
+    strbuf_init(&config, alloc_heap());
+    enum fs_status status = path_join(path, sizeof(path), folder, "stream", err);
+    if (status == ST_OK &&
+        store_read_config(path, names[0], names[1], judging->key, &config, NULL) == ST_OK) {
+        stream.config = config.text;
+        if (!gate_identify_by_tail(live, &stream, &mirror)) {
+            judging->unidentified++;
+        } else if ((status = gate_move_identified(live, &stream, folder, err)) == ST_OK) {
+            report_origin(judging, &stream, live->aside);
+        }
+    }
+    strbuf_destroy(&config);
+    return status;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the tree has three levels */
+static enum fs_status walk_unidentified(struct gate_judging *judging, const struct gate_store *live,
+                                        const char *folder, const char **names, size_t depth,
+                                        struct err *err)
+{
+    char path[FILE_PATH_BYTES];
+    struct store_list list = {0};
+    if (depth == STORE_FOLDER_NAMES) {
+        return judge_unidentified(judging, live, names, folder, err);
+    }
+    enum fs_status status = store_list_open(&list, folder, err);
+    for (size_t i = 0; i < list.count && status == ST_OK; i++) {
+        names[depth] = list.entries[i]->d_name;
+        status = path_join(path, sizeof(path), folder, names[depth], err);
+        status = status == ST_OK ? walk_unidentified(judging, live, path, names, depth + 1, err)
+                                 : status;
+    }
+    store_list_close(&list);
+    (void)rmdir(folder); /* only if it is empty */
+    return status;
+}
+
 enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
 {
     struct gate_store live;
     char folder[FILE_PATH_BYTES];
     judging->left = 0;
     judging->left_bytes = 0;
+    judging->unidentified = 0;
     enum fs_status status = gate_store_locate(&live, judging->store, err);
     if (status == ST_OK) {
         status =
@@ -184,7 +210,8 @@ enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
     struct dirent **trees = NULL;
     int lock = status == ST_OK ? open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     int count = lock >= 0 && flock(lock, LOCK_EX) == 0 ? scandir(folder, &trees, NULL, NULL) : 0;
-    bool is_read = count > 2 && (status = gate_store_read(&live, judging->key, err)) == ST_OK;
+    bool is_read = (count > 2 || (count > 0 && dir_has(live.aside, GATE_UNIDENTIFIED))) &&
+                   (status = gate_store_read(&live, judging->key, err)) == ST_OK;
     for (int i = 0; i < count; i++) {
         if (is_read && trees[i]->d_name[0] != '.') {
             enum fs_status result = judge_tree(judging, &live, folder, trees[i]->d_name, err);
@@ -193,6 +220,11 @@ enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
         free(trees[i]);
     }
     free((void *)trees);
+    if (is_read && status == ST_OK &&
+        (status = path_join(folder, sizeof(folder), live.aside, GATE_UNIDENTIFIED, err)) == ST_OK) {
+        status = walk_unidentified(judging, &live, folder, (const char *[STORE_FOLDER_NAMES]){0}, 0,
+                                   err);
+    }
     file_close(lock);
     gate_store_end(&live);
     return status;

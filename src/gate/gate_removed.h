@@ -1,6 +1,6 @@
 /*
  * gate_removed.h - decide about the links of streams that the server has removed: set them aside if a
- * failover may have deleted the stream, and otherwise release them.
+ * failover has deleted the stream, keep them apart if that is unknown, and otherwise release them.
  */
 #ifndef FARSHORE_GATE_GATE_REMOVED_H
 #define FARSHORE_GATE_GATE_REMOVED_H
@@ -18,6 +18,7 @@ struct gate_judging {
     /* The results. */
     size_t left;         /* streams that are still held */
     uint64_t left_bytes; /* their size */
+    size_t unidentified; /* folders that are kept apart, and that a later call may identify */
 };
 
 /* It needs no lock on the links. */

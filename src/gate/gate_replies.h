@@ -32,8 +32,11 @@ struct gate_replica {
     /* Of a local entry: */
     const char *origin; /* the stream that it copies; "" if none */
     const char *region; /* "" if unknown */
-    bool has_after_seq; /* it is a mirror with a tail record */
+    size_t order;       /* of the meta state's entries */
+    bool has_tail,
+        is_tail_late; /* it is a mirror with a tail record; late: a failback has kept that */
     uint64_t after_seq;
+    int64_t origin_created_ns; /* of the tail record; 0 if unknown */
 };
 
 /* The record that a failover from the gate's region left on a mirror, or on a home marker. */

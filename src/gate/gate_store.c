@@ -202,23 +202,30 @@ static void take_assignment(void *context, const char *account, const char *stre
     struct gate_store *store = context;
     char group[JSZ_NAME_BYTES] = "", origin[JSZ_NAME_BYTES] = "", region[JSZ_NAME_BYTES] = "";
     struct tail_record tail;
-    struct gate_replica *rows =
-        reallocarray(store->assigned, store->assigned_count + 1, sizeof(*rows));
+    struct gate_replica **list = assignment.length > 0 ? &store->assigned : &store->deleted;
+    size_t *count = assignment.length > 0 ? &store->assigned_count : &store->deleted_count;
+    struct gate_replica *rows = reallocarray(*list, *count + 1, sizeof(*rows));
     if (rows == NULL) {
         store->texts.has_failed = true;
+        return;
+    }
+    *list = rows;
+    struct gate_replica *row = &rows[(*count)++];
+    *row = (struct gate_replica){.name = {keep_clean(store, account), keep_clean(store, stream)},
+                                 .order = store->assigned_count + store->deleted_count};
+    if (assignment.length == 0) {
         return;
     }
     (void)json_get_text(assignment, "group.name", group, sizeof(group));
     (void)json_get_text(assignment, "stream.mirror.name", origin, sizeof(origin));
     (void)json_get_text(assignment, "group.cluster", region, sizeof(region));
-    store->assigned = rows;
-    struct gate_replica *row = &rows[store->assigned_count++];
-    *row = (struct gate_replica){.name = {keep_clean(store, account), keep_clean(store, stream)},
-                                 .group = keep_clean(store, group),
-                                 .origin = keep_clean(store, origin),
-                                 .region = keep_clean(store, region)};
-    row->has_after_seq = tail_record_read(json_get(assignment, "stream"), &tail);
+    row->group = keep_clean(store, group);
+    row->origin = keep_clean(store, origin);
+    row->region = keep_clean(store, region);
+    row->has_tail = tail_record_read_any(json_get(assignment, "stream"), &tail);
+    row->is_tail_late = tail.is_late;
     row->after_seq = tail.after_seq;
+    row->origin_created_ns = tail.origin_created_ns;
     (void)json_get_time(assignment, "created", &row->created_ns);
     if (strcmp(stream, REPLACED_STREAM) == 0) {
         struct json_span entries = replaced_read(json_get(assignment, "stream"));
@@ -247,6 +254,7 @@ enum fs_status gate_store_read(struct gate_store *store, const char *key, struct
             store->is_unknown ||
             (meta == ST_CORRUPT && store->assigned_count == 0 && store->stream_count == 0);
         gate_sort(store->assigned, store->assigned_count, sizeof(*store->assigned));
+        gate_sort(store->deleted, store->deleted_count, sizeof(*store->deleted));
     }
     return status == ST_OK && (store->texts.has_failed || store->record.has_failed)
                ? err_set(err, ST_NO_MEMORY, "out of memory")
@@ -257,6 +265,7 @@ void gate_store_end(struct gate_store *store)
 {
     free(store->streams);
     free(store->assigned);
+    free(store->deleted);
     strbuf_destroy(&store->record);
     strbuf_destroy(&store->peers);
     ready_facts_end(&store->texts);

@@ -39,6 +39,8 @@ struct gate_store {
     bool is_meta_unreadable;
     struct gate_replica *assigned; /* every version of each stream that it has, sorted */
     size_t assigned_count;
+    struct gate_replica *deleted; /* the name and order of each deletion that its log has, sorted */
+    size_t deleted_count;
     struct strbuf record; /* its last version of the record of replaced origins */
     bool is_foreign;      /* gate_compare() found that the replies are another deployment's */
     struct gate_stream *streams;

@@ -42,7 +42,8 @@ struct group_walk {
 };
 
 /* A stream's assignment has its config under "stream"; a consumer's has the stream's name there. */
-static void take_assignment(const struct group_walk *walk, struct json_span assignment)
+static void take_assignment(const struct group_walk *walk, struct json_span assignment,
+                            bool is_deletion)
 {
     char account[STORE_NAME_BYTES], stream[STORE_NAME_BYTES], group[STORE_NAME_BYTES];
     if (!(json_get_text(assignment, "client.svc", account, sizeof(account)) ||
@@ -53,7 +54,8 @@ static void take_assignment(const struct group_walk *walk, struct json_span assi
     }
     if (walk->take_stream != NULL) {
         if (json_has(assignment, "stream.name")) {
-            walk->take_stream(walk->context, account, stream, assignment);
+            walk->take_stream(walk->context, account, stream,
+                              is_deletion ? (struct json_span){0} : assignment);
         }
         return;
     }
@@ -78,7 +80,7 @@ static bool take_snapshot(struct group_walk *walk, struct store_bytes data)
     }
     struct json_list list = json_list(json_span_buf(&walk->inflated), "");
     while (json_list_object(&list)) {
-        take_assignment(walk, list.item);
+        take_assignment(walk, list.item, false);
     }
     return json_is_valid(json_span_buf(&walk->inflated));
 }
@@ -91,6 +93,7 @@ static bool take_entry(void *context, enum store_entry_kind kind, struct store_b
         return kind != STORE_ENTRY_SNAPSHOT || take_snapshot(walk, data);
     }
     uint64_t op = store_take_number(&data, 1);
+    bool is_deletion = op == STORE_OP_REMOVE_STREAM && walk->take_stream != NULL;
     if (op == STORE_OP_ASSIGN_COMPRESSED_CONSUMER) {
         /* Older servers wrote a bare block, and newer ones write a framed stream. */
         if (!store_inflate_frames(data, &walk->inflated)) {
@@ -99,10 +102,10 @@ static bool take_entry(void *context, enum store_entry_kind kind, struct store_b
         }
         data = store_bytes_of(&walk->inflated);
     } else if (op != STORE_OP_ASSIGN_STREAM && op != STORE_OP_ASSIGN_CONSUMER &&
-               op != STORE_OP_UPDATE_STREAM) {
+               op != STORE_OP_UPDATE_STREAM && !is_deletion) {
         return true;
     }
-    take_assignment(walk, store_bytes_json(data));
+    take_assignment(walk, store_bytes_json(data), is_deletion);
     return json_is_valid(store_bytes_json(data));
 }
 

@@ -33,7 +33,7 @@ enum fs_status store_read_groups(const char *meta_folder, const char *key,
                                  void *context, struct err *err);
 
 /* The same for each assignment or update of a stream, oldest first. An assignment has "created",
- * "group" and the config "stream", and is valid until take returns. */
+ * "group" and the config "stream", and is valid until take returns. It is empty for a deletion. */
 enum fs_status store_read_streams(const char *meta_folder, const char *key,
                                   void (*take)(void *context, const char *account,
                                                const char *stream, struct json_span assignment),

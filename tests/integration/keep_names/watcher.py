@@ -4,6 +4,7 @@ usage: watcher.py FARSHORE
 
 A region is cut off by freezing all others, or frozen itself. tests/integration/incident has real network outages.
 """
+import concurrent.futures
 import contextlib
 import glob
 import json
@@ -13,12 +14,13 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
 import parts
-from deployment import Deployment, check, server_version
+from deployment import ORIGINS, Deployment, check, server_version
 from gate import ORDERS, check_tail, export, gate, gate_command, local_subjects, strand
-from guards import AFTER_LOSS, AFTER_RESTART
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
 from operator_mode import retry, write_private
 from servers import TERM, die_with_parent
 
@@ -168,6 +170,99 @@ def watcher_wakes_first(farshore):
               and site.servers.running[EAST].poll() is None, log_of(site, EAST))
 
 
+def failback(farshore):
+    """A work queue moves home while the record of replaced origins still lists its name, and fails over again."""
+    with Deployment(farshore, origins={"JOBS": ORIGINS["JOBS"]}, has_tails=False, servers=2) as site:
+        def folders():
+            return sorted(glob.glob(os.path.join(site.dir, "*/set-aside/[su]*/*/JOBS/*")))
+
+        def lose_and_recover(tag):
+            tail = [f"{tag}-{n}" for n in range(20)]
+            site.wait_until_mirrored()
+            site.wait_until_observed()
+            site.lose("west")
+            site.publish("jobs.mail", tail, "east")
+            time.sleep(2)  # for the observer's next sample
+            site.kill("east")
+            site.start("west")
+            site.wait_for_meta_leader()
+            site.wait_until_saving()
+            site.finish("failover", waive=["G4", "G13", "G23:JOBS", "G33:JOBS"], retry_on=AFTER_LOSS + AFTER_RESTART)
+            for name in site.regions["east"]:
+                gate(site, name)
+            site.start("east")
+            site.wait_for_meta_leader()
+            before = site.payloads("JOBS")
+            site.finish("reconcile", *export(site), retry_on=AFTER_RESTART)
+            added = site.payloads("JOBS")[len(before):]
+            check("the reconcile copies each unreplicated job once, and no other", list(map(json.loads, added)) == tail, added)
+
+        watchers = [watch(site, name) for name in (*site.regions["east"], *site.regions["west"])]
+        site.publish("jobs.mail", ["first"], "east")
+        lose_and_recover("one")
+        kept = folders()
+        apps = site.start_apps("a")
+        apps.wait_until_working()
+        is_moved = threading.Event()
+
+        def disturb():
+            """As on a loaded machine, a watcher finds that a folder has changed all its files since its last turn."""
+            while not is_moved.wait(0.1):
+                with frozen(*watchers):
+                    time.sleep(0.7)
+                    site.request("$JS.API.STREAM.PURGE.JOBS")  # begins a new block
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            disturbing = pool.submit(disturb)
+            try:
+                site.finish("failback", waive=["G13", "G37:JOBS"], retry_on=AFTER_RESTART + BEFORE_MOVE)
+            finally:
+                is_moved.set()
+            disturbing.result()
+        apps.stop()
+        site.ask("STREAM.PURGE.JOBS")
+        retry("the release of the removed replicas", lambda: not glob.glob(os.path.join(site.dir, "*/set-aside/links/removed/*")))
+        check("the failback sets no folder aside", folders() == kept, folders())
+        lose_and_recover("two")
+        check("each server has one folder of each failover", len(folders()) == 2 * len(kept) == 4, folders())
+
+
+def moved_by_owner(farshore):
+    """The successor visits the old region without a failback, so the record lists its name all the time."""
+    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+        strand(site)
+        site.finish("failover", waive=["G4", "G33:ORDERS"], retry_on=AFTER_LOSS + AFTER_RESTART)
+        gate(site, EAST)
+        site.start("east")
+        site.wait_for_meta_leader()
+        watch(site, EAST)
+        wait_until_sound(site)
+        config = site.info("ORDERS")["config"]
+
+        def move(region):
+            retry("the move", lambda: site.ask("STREAM.UPDATE.ORDERS", {**config, "placement": {"cluster": region}}))
+            retry("its end", lambda: (group := site.info("ORDERS")["cluster"]).get("leader") == region + "-n1"
+                  and not group.get("replicas"))
+
+        def check_released(what):
+            retry("the removal", lambda: not blocks(site, "set-aside/links/now", "ORDERS"))
+            retry("the judgement", lambda: not glob.glob(os.path.join(site.dir, EAST, "set-aside/links/removed/*")))
+            folders = glob.glob(os.path.join(site.dir, EAST, "set-aside/streams/*/ORDERS/*"))
+            check(f"{what} is not taken for the origin", len(folders) == 1, log_of(site, EAST))
+
+        move("east")
+        retry("the replica's links", lambda: blocks(site, "set-aside/links/now", "ORDERS"))
+        move("west")
+        check_released("a replica that moved away")
+        check("its links are released", not os.path.exists(os.path.join(site.dir, EAST, "set-aside/unidentified")))
+        move("east")
+        retry("the replica's links", lambda: blocks(site, "set-aside/links/now", "ORDERS"))
+        site.ask("STREAM.DELETE.ORDERS")
+        check_released("a stream that its owner deleted")
+        check("it is kept, because a second failover would look the same",
+              glob.glob(os.path.join(site.dir, EAST, "set-aside/unidentified/*/ORDERS/*/stream/msgs/*.blk")), log_of(site, EAST))
+
+
 def self_fence(farshore):
     with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
         fencing = with_config(site, gate={"self_fence": "3s"})
@@ -276,8 +371,8 @@ def main():
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    for part in parts.select([releases, server_wakes_first, watcher_wakes_first, self_fence, misconfigured, unchecked_start, survivors,
-                              other_stores]):
+    for part in parts.select([releases, server_wakes_first, watcher_wakes_first, failback, moved_by_owner, self_fence, misconfigured,
+                              unchecked_start, survivors, other_stores]):
         part(sys.argv[1])
 
 

@@ -4,6 +4,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include <fnmatch.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,14 +14,20 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
+#include "gate/gate_print.h"
 #include "gate/gate_removed.h"
 #include "gate/gate_server_name.h"
 
 #define OLD "2026-01-01T00:00:00Z"
 #define NEW "2026-02-01T00:00:00Z"
+#define LATER "2026-02-01T00:00:01Z" /* the failover recreates the mirror */
+#define MOVED "2026-03-01T00:00:00Z"
+#define LAST "2026-04-01T00:00:00Z"
 #define ORDERS "SHOP/streams/ORDERS"
 #define LINKED "set-aside/links/now/"
 #define KEPT "set-aside/streams/SHOP/ORDERS/*/"
+#define UNIDENTIFIED "set-aside/unidentified/SHOP/ORDERS/*/"
+#define DELETED(name) "{\"deleted\":true,\"stream\":{\"name\":\"" name "\"}}"
 #define ASSIGNED(name, created, region, config)                                                    \
     "{\"created\":\"" created "\",\"group\":{\"cluster\":\"" region "\"},"                         \
     "\"stream\":{\"name\":\"" name "\"" config "}}"
@@ -29,6 +36,12 @@
 #define MIRROR(created, more)                                                                      \
     ASSIGNED("ORDERS_MIRROR", created, "west", ",\"mirror\":{\"name\":\"ORDERS\"}" more)
 #define TAIL ",\"metadata\":{\"farshore.tail\":\"{\\\"after_seq\\\":41}\"}"
+#define TAIL_OF(key, origin, seq)                                                                  \
+    ",\"metadata\":{\"farshore." key "\":\"{\\\"after_seq\\\":" seq                                \
+    ",\\\"origin_created\\\":\\\"" origin "\\\"}\"}"
+#define FAILED_OVER SUCCESSOR "," MIRROR(LATER, TAIL_OF("tail", OLD, "41"))
+#define BACK_HOME ASSIGNED("ORDERS", NEW, "east", "")
+#define GONE DELETED("ORDERS")
 /* Lists SHOP/ORDERS of east. */
 #define RECORD                                                                                     \
     ASSIGNED("FARSHORE_JOURNAL", OLD, "west", ",\"metadata\":{\"farshore.replaced\":\"v9hOwY\"}")
@@ -59,7 +72,8 @@ enum fs_status __wrap_store_read_streams(const char *folder, const char *key, ta
     for (struct json_list rows = json_list(json_span_text(meta_state), "");
          json_list_object(&rows);) {
         assert_true(json_get_text(rows.item, "stream.name", name, sizeof(name)));
-        take(context, "SHOP", name, rows.item);
+        take(context, "SHOP", name,
+             json_has(rows.item, "deleted") ? (struct json_span){0} : rows.item);
     }
     return meta_state != NULL ? ST_OK : ST_REFUSED;
 }
@@ -287,36 +301,170 @@ static void consumers_are_linked_only_without_a_proof(void **state)
     assert_string_equal(text_of(scene, LINKED ORDERS "/obs"), "none");
 }
 
-static void a_removed_stream_is_kept_if_a_failover_may_have_deleted_it(void **state)
+enum outcome {
+    RELEASED,
+    OFFERED,
+    ONLY_KEPT
+};
+
+struct removal {
+    const char *created; /* of the folder; NULL if it has no meta.inf */
+    const char *meta_state;
+    bool was_proven;
+    enum outcome outcome;
+};
+
+static void remove_stream(struct scene *scene, const struct removal *removal)
 {
-    static const struct {
-        const char *meta_state;
-        bool was_proven, is_kept;
-    } rows[] = {
-        {"[" ORIGIN "]", true, false},
-        {"[" ORIGIN "]", false, false},
-        {"[" ORIGIN "," RECORD "]", true, true},
-        {"[" SUCCESSOR "]", true, false}, /* its owner has created it again */
-        {"[" SUCCESSOR "]", false, true},
-        {"[" ASSIGNED("ORDERS", OLD, "west", "") "]", false, false}, /* it was moved */
-        {NULL, true, false},
-        {NULL, false, true},
-    };
-    struct scene *scene = *state;
-    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
-        meta_state = rows[i].meta_state;
-        scene->links.is_proven = rows[i].was_proven;
-        erase(scene, ORDERS);
-        gate_links_update(&scene->links, ORDERS);
-        assert_int_equal(judge(scene, false), !rows[i].is_kept);
-        assert_int_equal(judge(scene, true), 0);
-        assert_string_equal(text_of(scene, KEPT "stream/msgs/2.blk"),
-                            rows[i].is_kept ? "two" : "none");
-        assert_string_equal(text_of(scene, "set-aside/links/removed/*"), "none");
-        assert_int_equal(dir_remove_tree(scene->dir, "set-aside/streams", NULL), ST_OK);
-        fill_stream(scene);
-        gate_links_update(&scene->links, ORDERS);
+    char config[64];
+    erase(scene, ORDERS);
+    assert_int_equal(dir_remove_tree(scene->dir, LINKED ORDERS, NULL), ST_OK);
+    assert_int_equal(dir_remove_tree(scene->dir, "set-aside/streams", NULL), ST_OK);
+    assert_int_equal(dir_remove_tree(scene->dir, "set-aside/unidentified", NULL), ST_OK);
+    put(scene, ORDERS "/msgs/2.blk", "two");
+    if (removal->created != NULL) {
+        (void)snprintf(config, sizeof(config), "{\"Created\":\"%s\"}", removal->created);
+        put(scene, ORDERS "/meta.inf", config);
     }
+    gate_links_update(&scene->links, ORDERS);
+    meta_state = removal->meta_state;
+    scene->links.is_proven = removal->was_proven;
+    erase(scene, ORDERS);
+    gate_links_update(&scene->links, ORDERS);
+}
+
+static bool has_block(const struct scene *scene, const char *pattern)
+{
+    return strcmp(text_of(scene, pattern), "two") == 0;
+}
+
+static void check_removals(struct scene *scene, const struct removal *rows, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        remove_stream(scene, &rows[i]);
+        if (judge(scene, false) != (rows[i].outcome == RELEASED) || judge(scene, true) != 0 ||
+            has_block(scene, KEPT "stream/msgs/2.blk") != (rows[i].outcome == OFFERED) ||
+            has_block(scene, UNIDENTIFIED "stream/msgs/2.blk") != (rows[i].outcome == ONLY_KEPT)) {
+            fail_msg("row %zu has another outcome", i);
+        }
+        assert_string_equal(text_of(scene, "set-aside/links/removed/*"), "none");
+    }
+}
+
+static void the_origin_that_a_failover_deleted_is_set_aside(void **state)
+{
+    static const struct removal rows[] = {
+        {OLD, "[" ORIGIN "," RECORD "," GONE "]", true, OFFERED},
+        {OLD, "[" RECORD "]", false, OFFERED},
+        {OLD, "[" ORIGIN "," RECORD "," GONE "," SUCCESSOR "]", true, OFFERED},
+        {OLD, "[" RECORD "," FAILED_OVER "]", false, OFFERED},
+        {OLD, "[" FAILED_OVER "]", false, OFFERED}, /* the record was refused */
+        /* The server returns during the failback, and after it. */
+        {OLD, "[" RECORD "," FAILED_OVER "," BACK_HOME "]", false, OFFERED},
+        {OLD, "[" BACK_HOME "," MIRROR(MOVED, TAIL_OF("unrecovered", OLD, "41")) "]", false,
+         OFFERED},
+        /* The second failover has deleted the first one's successor. */
+        {NEW, "[" FAILED_OVER "," BACK_HOME "," MIRROR(MOVED, "") "," RECORD "," GONE "]", true,
+         OFFERED},
+    };
+    check_removals(*state, rows, ARRAY_COUNT(rows));
+}
+
+static void a_namesake_of_the_origin_is_released(void **state)
+{
+    static const struct removal rows[] = {
+        /* A replica goes in a failback, a switchover or a scale-down. */
+        {NEW, "[" RECORD "," FAILED_OVER "]", true, RELEASED},
+        {NEW, "[" RECORD "," FAILED_OVER "," BACK_HOME "]", true, RELEASED},
+        {NEW, "[" ORIGIN "," RECORD "," GONE "," SUCCESSOR "]", false, RELEASED},
+        {MOVED, "[" RECORD "," FAILED_OVER "]", true, RELEASED}, /* dated as before 2.15 */
+        {OLD, "[" ORIGIN "," RECORD "]", true, RELEASED}, /* the failover has not deleted it */
+        {OLD, "[" ASSIGNED("ORDERS", OLD, "west", "") "]", false, RELEASED},
+        /* Its owner has deleted it, or created it again. */
+        {OLD, "[" ORIGIN "," GONE "]", true, RELEASED},
+        {OLD, "[" ORIGIN "," GONE "]", false, RELEASED},
+        {OLD, "[" SUCCESSOR "]", true, RELEASED},
+        {NEW, "[" RECORD "," FAILED_OVER "," GONE "," ASSIGNED("ORDERS", LAST, "east", "") "]",
+         true, RELEASED},
+        {OLD, NULL, true, RELEASED},
+    };
+    check_removals(*state, rows, ARRAY_COUNT(rows));
+}
+
+static void a_folder_of_unknown_identity_is_kept_but_not_offered(void **state)
+{
+    static const struct removal rows[] = {
+        {OLD, "[" SUCCESSOR "]", false, ONLY_KEPT},
+        {OLD, NULL, false, ONLY_KEPT},
+        {NULL, "[" RECORD "," FAILED_OVER "]", true, ONLY_KEPT},
+        /* Before 2.15: a replica of the successor, or the origin with the time of a restart. */
+        {MOVED, "[" RECORD "," FAILED_OVER "]", false, ONLY_KEPT},
+        /* The record's entry may be the first failover's, or a second one's. */
+        {NEW, "[" RECORD "," FAILED_OVER "," BACK_HOME "," GONE "]", true, ONLY_KEPT},
+    };
+    check_removals(*state, rows, ARRAY_COUNT(rows));
+}
+
+static void a_kept_folder_is_offered_once_a_tail_record_identifies_it(void **state)
+{
+    struct scene *scene = *state;
+    remove_stream(scene, &(struct removal){OLD, NULL, false, ONLY_KEPT});
+    assert_int_equal(judge(scene, true), 0);
+    meta_state = "[" RECORD "," ASSIGNED("ORDERS", LAST, "west",
+                                         "") "," MIRROR(LAST, TAIL_OF("tail", NEW, "7")) "]";
+    assert_int_equal(judge(scene, true), 0);
+    assert_true(has_block(scene, UNIDENTIFIED "stream/msgs/2.blk"));
+    meta_state = "[" FAILED_OVER "]";
+    assert_int_equal(judge(scene, true), 0);
+    assert_true(has_block(scene, KEPT "stream/msgs/2.blk"));
+    assert_string_equal(text_of(scene, KEPT "replaced.json"), "{\"version\":1,\"after_seq\":41}");
+    assert_string_equal(text_of(scene, UNIDENTIFIED), "none");
+}
+
+static void a_second_origin_gets_the_position_of_its_own_tail(void **state)
+{
+    struct scene *scene = *state;
+    remove_stream(scene, &(struct removal){NEW,
+                                           "[" RECORD "," FAILED_OVER
+                                           "," ASSIGNED("ORDERS", LAST, "west", "") "," MIRROR(
+                                               LAST, TAIL_OF("tail", NEW, "90")) "]",
+                                           false, OFFERED});
+    assert_int_equal(judge(scene, true), 0);
+    assert_string_equal(text_of(scene, KEPT "replaced.json"), "{\"version\":1,\"after_seq\":90}");
+}
+
+static void a_folder_that_the_server_had_only_begun_is_not_kept(void **state)
+{
+    struct scene *scene = *state;
+    erase(scene, ORDERS);
+    gate_links_update(&scene->links, ORDERS);
+    assert_int_equal(judge(scene, true), 0);
+    meta_state = "[" RECORD "," FAILED_OVER "]";
+    put(scene, ORDERS "/_test_1", "");
+    gate_links_update(&scene->links, ORDERS);
+    erase(scene, ORDERS "/_test_1");
+    fill_stream(scene);
+    gate_links_update(&scene->links, ORDERS);
+    assert_int_equal(judge(scene, false), 0);
+    assert_string_equal(text_of(scene, "set-aside/*/SHOP"), "none");
+}
+
+static void a_log_line_has_the_time_unless_it_goes_to_the_journal(void **state)
+{
+    struct scene *scene = *state;
+    char text[128];
+    struct stat info;
+    assert_int_equal(fstat(fileno(scene->log), &info), 0);
+    for (uintmax_t other = 0; other < 2; other++) {
+        (void)snprintf(text, sizeof(text), "%ju:%ju", (uintmax_t)info.st_dev,
+                       (uintmax_t)info.st_ino + other);
+        assert_int_equal(setenv("JOURNAL_STREAM", text, 1), 0); /* NOLINT(concurrency-mt-unsafe) */
+        gate_print(scene->log, "text");
+    }
+    rewind(scene->log);
+    assert_string_equal(fgets(text, sizeof(text), scene->log), "farshore gate: text\n");
+    assert_non_null(fgets(text, sizeof(text), scene->log));
+    assert_int_equal(fnmatch("2*-*-*T*:*:*.*Z farshore gate: text\n", text, 0), 0);
 }
 
 static void a_server_without_a_meta_state_has_nothing_released(void **state)
@@ -357,7 +505,7 @@ static void a_gate_leaves_a_watchers_links_and_removes_its_own(void **state)
     assert_string_equal(text_of(scene, LINKED "*"), "none");
     assert_int_equal(gate_tend_links(&judging, false, true, NULL), ST_OK);
     erase(scene, ORDERS);
-    meta_state = "[" ORIGIN "," RECORD "]";
+    meta_state = "[" ORIGIN "," RECORD "," GONE "]";
     assert_int_equal(gate_tend_links(&judging, false, false, NULL), ST_OK); /* as the export does */
     assert_string_equal(text_of(scene, KEPT "stream/msgs/2.blk"), "two");
 }
@@ -464,7 +612,13 @@ int main(void)
         TEST(a_short_disk_costs_the_oldest_removed_blocks_and_leaves_a_mark),
         TEST(links_that_may_lack_the_newest_blocks_are_marked),
         TEST(consumers_are_linked_only_without_a_proof),
-        TEST(a_removed_stream_is_kept_if_a_failover_may_have_deleted_it),
+        TEST(the_origin_that_a_failover_deleted_is_set_aside),
+        TEST(a_namesake_of_the_origin_is_released),
+        TEST(a_folder_of_unknown_identity_is_kept_but_not_offered),
+        TEST(a_kept_folder_is_offered_once_a_tail_record_identifies_it),
+        TEST(a_second_origin_gets_the_position_of_its_own_tail),
+        TEST(a_folder_that_the_server_had_only_begun_is_not_kept),
+        TEST(a_log_line_has_the_time_unless_it_goes_to_the_journal),
         TEST(a_server_without_a_meta_state_has_nothing_released),
         TEST(a_folder_that_the_gate_has_set_aside_is_not_kept_twice),
         TEST(a_gate_leaves_a_watchers_links_and_removes_its_own),
