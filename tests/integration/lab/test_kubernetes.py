@@ -206,7 +206,7 @@ def script(say: Say) -> None:
         say.check(run().returncode == 3, "the installer fails: exit 3")
         for target, code in ((shutil.which("false"), 3), (shutil.which("true"), 0)):
             write_program(tools / "conda", f'echo "$@" >{name}/arguments; mkdir -p "$5/bin"\n'
-                                           f'for one in {" ".join(PROGRAMS)}; do ln -s {target} "$5/bin/$one"; done')
+                                           f'for one in {" ".join(PROGRAMS)} helm; do ln -s {target} "$5/bin/$one"; done')
             say.check(run().returncode == code, f"programs that behave like {target}: exit {code}")
         say.check("--override-channels --channel conda-forge " in (tools / "arguments").read_text(), "only conda-forge is used")
         (tools / "conda").unlink()
