@@ -134,7 +134,8 @@ const struct guard guard_tails = {
               "clients that name the stream stay down until then.",
     .go = "Each origin that is deleted is stored in files in a region whose servers all have a "
           "gate, or has a tail mirror that was following it, or its region is "
-          "back and it is reconciled first.",
+          "back and it is reconciled first. A frozen or cut-off server also needs its watcher, "
+          "which only `farshore check` tests.",
     .warn = "No gate covers the origin, and its tail mirror is missing, lagging, too small or was "
             "never observed. The finding "
             "counts the messages, and is waived for each stream. Or a mirror has skipped messages, "

@@ -476,14 +476,14 @@ const struct guard guard_retention = {
     .accepts = "that acknowledged messages are delivered again",
     .is_about_origins = true,
     .remedy = "Accept the redelivery for each stream with --waive G23:STREAM, or name only the "
-              "other streams with --streams. Such a stream cannot be failed back.",
+              "other streams with --streams.",
     .go = "The origin retains acknowledged messages; or, with `keep_names`, its mirror has no "
           "message after the last known ack floor.",
     .not_checked = "A stream's config is unknown.",
     .warn = "With `keep_names`: the origin deletes acknowledged messages, and those after the last "
             "known ack floor may be delivered again. The finding counts them.",
-    .stop = "The origin deletes acknowledged messages, and its mirror still has them. The finding "
-            "shows their number, and is waived for each stream.",
+    .stop = "The origin deletes acknowledged messages, and its mirror is promoted with them, as "
+            "without `keep_names`. The finding counts them, and is waived for each stream.",
 };
 
 static int64_t bytes_of(const struct guard_ctx *ctx, uint32_t row)
@@ -595,7 +595,7 @@ const struct guard guard_verify = {
     .accepts = "that writes to some streams are not verified",
     .remedy = "Accept it with --waive G16, and publish a test message after the run.",
     .go = "Each promoted stream gets a write probe, which stores nothing. Of a stream with "
-          "`no_ack`, the config and leader are read instead.",
+          "`no_ack`, or a bucket that keeps its name, the config is read instead.",
     .warn = "A stream has no subject that can be probed.",
 };
 
