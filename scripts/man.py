@@ -16,6 +16,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 COMPLETIONS = {"bash": "farshore.bash", "zsh": "_farshore", "fish": "farshore.fish"}
 BEGIN, END = '.\\" BEGIN the output of scripts/man.py\n', '.\\" END the output of scripts/man.py\n'
 OPTION = re.compile(r"  (--[a-z-]+)(?: (\S+))?\s{2,}(.+)")
+WRAPPED = re.compile(r"\n {25}(?=\S)")  # between the lines of one option
 GLOBAL = "\nGlobal options:\n"
 
 
@@ -25,7 +26,8 @@ def escape(text: str) -> str:
 
 
 def options(text: str) -> Iterator[str]:
-    for name, value, meaning in (found.groups() for line in text.splitlines() if (found := OPTION.fullmatch(line))):
+    lines = WRAPPED.sub(" ", text).splitlines()
+    for name, value, meaning in (found.groups() for line in lines if (found := OPTION.fullmatch(line))):
         yield ".TP"
         yield f'.BI "{escape(name)} " {escape(value)}' if value else f".B {escape(name)}"
         yield escape(meaning)
@@ -54,6 +56,18 @@ def command(text: str) -> Iterator[str]:
     yield from options("".join(own_options))
 
 
+def verb(text: str) -> Iterator[str]:
+    """Only the names of its options, which the section of `plan` explains."""
+    usage, summary, about, example, own = re.match(r"(.*?)\n  (.*?)\n\n(.*?)\nExample:\n(.*?)\n(.*)", text, flags=re.DOTALL).groups()
+    yield f".SS {escape(usage.removeprefix('farshore plan ').removesuffix(' [OPTIONS]'))}"
+    yield escape(summary[0].upper() + summary[1:] + ".")
+    yield from prose(about)
+    yield ".PP"
+    yield escape("Options: " + ", ".join(found[1] for found in OPTION.finditer(WRAPPED.sub(" ", own))) + ".")
+    yield ".PP"
+    yield from prose(example)
+
+
 def output_of(*arguments: str) -> str:
     return subprocess.run(arguments, stdout=subprocess.PIPE, encoding="utf-8", check=True).stdout
 
@@ -69,6 +83,9 @@ def commands(program: str) -> Iterator[str]:
     yield ".SH COMMANDS"
     for name in re.findall(r"^  farshore ([a-z]+)", overview, flags=re.MULTILINE):
         yield from command(output_of(program, "help", name))
+    yield ".SH VERBS"
+    for name in re.findall(r"^  ([a-z]+)  ", output_of(program, "help", "plan"), flags=re.MULTILINE):
+        yield from verb(output_of(program, "help", "plan", name))
     yield ".SH CONFIGURATION"
     yield "The file is YAML."
     yield ".BR farshore.yaml (5)"

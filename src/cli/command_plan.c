@@ -33,6 +33,7 @@
 #include "plan_progress.h"
 #include "report/plan/plan_out.h"
 #include "session/session.h"
+#include "verb_options.h"
 
 #define EXIT_NO_PLAN 3
 #define OPENED_CHECK_S 0.005
@@ -260,6 +261,9 @@ int command_plan(const struct options *options)
     if (is_return(options)) {
         return command_return(options, false);
     }
+    if (verb_check_options(options) != 0) {
+        return EXIT_USAGE;
+    }
     struct config config = {0};
     struct plan_asked asked;
     struct err err = {0};
@@ -285,12 +289,15 @@ int command_run_export(const struct options *options)
 static const struct option_range moves_range = {1, PLAN_MOVES_MOST, "a number from 1 to 256"};
 const struct option_range max_erase_range = {0, INT32_MAX, "a number of messages, from 0 on"};
 static const struct option_spec plan_table[] = {
-    {"--from", "REGION", "the region to move from (default: the one with the streams)",
+    {"--from", "REGION",
+     "the region that has the streams, or that was failed over (default: found from the servers)",
      SHARED(from)},
-    {"--to", "REGION", "the region that takes over (default: the one with their mirrors)",
+    {"--to", "REGION",
+     "the region that takes over (default: the one with the mirrors; for the Kubernetes verbs, the "
+     "configured standby)",
      SHARED(to)},
-    {"--region", "REGION",
-     "return: the region that comes back (default: the one that was failed over)", SHARED(region)},
+    {"--region", "REGION", "the region that comes back (default: the one that was failed over)",
+     SHARED(region)},
     {"--streams", "A,B",
      "only these streams of --from, as STREAM or ACCOUNT/STREAM; \\, is a comma in a name; may be "
      "repeated (default: all that have a mirror)",
@@ -299,7 +306,7 @@ static const struct option_spec plan_table[] = {
      "promote this mirror instead of the most complete one of its origin; may be repeated",
      SHARED(mirrors)},
     {"--create-empty", "STREAM",
-     "failover: create this stream, which has no usable mirror, without its messages; may be "
+     "create this stream, which has no usable mirror, without its messages; may be "
      "repeated",
      SHARED(empties)},
     {"--recipe", "NAME",
@@ -309,47 +316,43 @@ static const struct option_spec plan_table[] = {
      "accept this guard's WARN; for one stream: G23:JOBS or G23:APP/JOBS; may be repeated",
      SHARED(waive)},
     {"--assert-death", "REASON",
-     "treat the region as dead although it is not DOWN; REASON is your evidence",
+     "treat the region as dead although it is not DOWN, after observing it for 11s; REASON is your "
+     "evidence",
      SHARED(assert_death)},
     {"--stream-config", "FILE",
      "a dead origin's configuration, as `nats stream info --json` prints it; may be repeated",
      SHARED(stream_configs)},
     {"--import", "FILE",
-     "reconcile, failback, demote: also copy the messages in this file of `farshore gate export`; "
+     "also copy the messages in this file of `farshore gate export`; "
      "may be repeated",
      SHARED(imports)},
     {"--unknown-floors", "WHAT",
      "for a consumer whose ack floor is unknown: redeliver every message (default), or skip them",
      SHARED(unknown_floors)},
-    {"--without-dns", NULL, "failover, switchover, failback: leave the DNS records as they are",
-     SHARED(without_dns)},
+    {"--without-dns", NULL, "leave the DNS records as they are", SHARED(without_dns)},
     {"--without-kubernetes", NULL,
-     "failover, switchover, failback: leave out the Kubernetes steps, so that DNS does not wait "
+     "leave out the Kubernetes steps, so that DNS does not wait "
      "for them; also with --resume",
      SHARED(without_kubernetes)},
     {"--without-steps", NULL,
-     "failover, switchover, failback: leave out the commands, HTTP calls and approvals of the "
+     "leave out the commands, HTTP calls and approvals of the "
      "configuration's `steps`",
      SHARED(without_steps)},
     {"--backup", "NAME", "the Velero backup to restore (default: the newest completed one)",
      SHARED(backup)},
     {"--max-erase", "N",
-     "repair: erase at most N messages, and leave out a mirror that needs more (default: as many "
+     "erase at most N messages, and leave out a mirror that needs more (default: as many "
      "as differ now)",
      SHARED(max_erase), .range = &max_erase_range},
     {"--keep-names", NULL,
-     "streams keep their names; a failover deletes the dead origins for that (failover.keep_names)",
+     "streams keep their names (the default with failover.keep_names, which `config init` sets)",
      SHARED(keep_names)},
-    {"--no-keep-names", NULL,
-     "override failover.keep_names: mirrors are promoted under their own names",
+    {"--no-keep-names", NULL, "the other mode: mirrors are promoted under their own names",
      SHARED(no_keep_names)},
-    {"--parallel-moves", "N",
-     "switchover, failback, demote: at most N streams move at a time (default 256)",
+    {"--parallel-moves", "N", "at most N streams move at a time (default 256)",
      SHARED(parallel_moves), .range = &moves_range},
-    {"--json", NULL, "JSON; docs/FORMATS.md", SHARED(json)},
-    {"--for", "TIME",
-     "how long to observe first (default: until the observer is confirmed, at most 3s; 11s with "
-     "--assert-death)",
+    {"--json", NULL, "print JSON; see docs/FORMATS.md", SHARED(json)},
+    {"--for", "TIME", "how long to observe first (default: as needed; for most verbs at most 3s)",
      SHARED(for_ns)},
     {0},
 };
@@ -364,27 +367,18 @@ static const struct option_spec own_table[] = {
 static const struct option_group own_options = {.table = own_table,
                                                 .own_bytes = sizeof(struct plan_args)};
 
-static void put_verbs(struct strbuf *out)
-{
-    verb_put_help(out);
-    strbuf_put(out, "`plan return` explains how to restart a region after a failover, and shows "
-                    "the state of each of\nits servers (docs/RETURN.md).\n"
-                    "docs/GUARDS.md lists the guards. Exit codes:\n"
-                    "  0  the plan would run\n"
-                    "  1  the plan needs waivers\n"
-                    "  2  a guard says STOP\n"
-                    "  3  no plan could be made\n");
-}
-
 const struct command cmd_plan = {
     .name = "plan",
     .arguments = "VERB",
-    .summary = "show what a verb would do and lose, and what would block it",
-    .details = "A dry run: observes the servers, evaluates the guards, and prints a summary and "
-               "the run command.\n"
-               "Nothing is changed on any server. The verbs:\n",
+    .summary = "preview a failover or another verb; changes nothing",
+    .details = "A plan shows what the verb would do and lose, and which guards would block it\n"
+               "(docs/GUARDS.md). It ends with the command that runs it. Exit codes:\n"
+               "  0  the plan would run\n"
+               "  1  the plan needs waivers\n"
+               "  2  a guard says STOP\n"
+               "  3  no plan could be made\n",
     .options = {&plan_options, &own_options},
     .needs_config_file = true,
+    .has_verbs = true,
     .run = command_plan,
-    .put_details = put_verbs,
 };

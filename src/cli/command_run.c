@@ -23,6 +23,7 @@
 #include "report/format/plain_out.h"
 #include "report/plan/guard_words.h"
 #include "session/session_first_look.h"
+#include "verb_options.h"
 
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3
@@ -436,6 +437,9 @@ static int check_options(const struct options *options)
         return usage_error(
             "--resume RUN takes no --without-steps; --take-as-done STEP passes over one step");
     }
+    if (options->resume != NULL && options->max_erase.is_given) {
+        return usage_error("--max-erase is only for a new repair");
+    }
     if (options->resume != NULL) {
         return check_resume(options);
     }
@@ -461,6 +465,7 @@ static int run_verb(const struct options *options)
         return command_run_export(options);
     }
     int code = check_options(options);
+    code = code == 0 ? verb_check_options(options) : code;
     if (code == 0 && options->resume == NULL && plan_ask(options, &asked, &err) != ST_OK) {
         code = usage_error("%s", err.text);
     }
@@ -482,8 +487,7 @@ static const struct option_spec run_table[] = {
     {"--hash", "H", "run only the plan with this hash", SHARED(hash)},
     {"--parallel", "N", "work on up to N streams at a time (default 64); 1 runs the steps in order",
      SHARED(parallel), .range = &parallel_range},
-    {"--export", "FILE",
-     "reconcile: write the missing messages to a new FILE as JSON lines, and send nothing",
+    {"--export", "FILE", "write the missing messages to a new FILE as JSON lines, and send nothing",
      SHARED(export_file)},
     {"--resume", "RUN",
      "continue an interrupted run, on any machine; it needs no verb and no --confirm",
@@ -510,20 +514,17 @@ static const struct option_group own_options = {
 const struct command cmd_run = {
     .name = "run",
     .arguments = "VERB",
-    .summary = "execute a plan",
-    .details =
-        "Changes servers. Executes the plan that `farshore plan` shows, if --confirm has its\n"
-        "confirmation phrase and --reason says why. The guards are evaluated again before each "
-        "step.\n"
-        "Each request is journaled before it is sent (docs/FORMATS.md). --resume continues an\n"
-        "interrupted run. INT and TERM stop a run after its current steps; HUP does not. `run "
-        "return`\n"
-        "starts the servers of a lab's region as `plan return` says, and needs no --confirm. Exit "
-        "codes:\n"
-        "  0  DONE\n"
-        "  2  STOPPED: the journal says where\n"
-        "  3  REFUSED: nothing was sent, except by the step `setup`\n",
-    .options = {&plan_options, &own_options},
+    .summary = "execute a plan, or resume a run that stopped",
+    .details = "A run changes servers. Start with `farshore plan VERB`, which ends with the\n"
+               "command to run. The guards are evaluated again before each step, and each\n"
+               "request is journaled before it is sent (docs/FORMATS.md). INT and TERM stop a\n"
+               "run after its current steps; HUP does not. To continue a run that stopped, use\n"
+               "`farshore run --resume RUN --reason TEXT`. Exit codes:\n"
+               "  0  DONE\n"
+               "  2  STOPPED: the journal says where\n"
+               "  3  REFUSED: nothing was sent, except by the step `setup`\n",
+    .options = {&own_options, &plan_options},
     .needs_config_file = true,
+    .has_verbs = true,
     .run = run_verb,
 };

@@ -10,31 +10,33 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/suggest.h"
+#include "help_text.h"
+#include "verb_help.h"
+#include "verb_options.h"
 
-#define USAGE_COLUMN 45
-#define OPTION_COLUMN 20
+#define NAME_COLUMN 20
 
 /* clang-format off */
 #define COMMANDS \
     COMMAND(cmd_console) \
-    COMMAND(cmd_wall) \
-    COMMAND(cmd_setup) \
-    COMMAND(cmd_observe) \
-    COMMAND(cmd_notify) \
     COMMAND(cmd_status) \
-    COMMAND(cmd_check) \
     COMMAND(cmd_plan) \
     COMMAND(cmd_run) \
     COMMAND(cmd_approve) \
     COMMAND(cmd_acknowledge) \
-    COMMAND(cmd_keep) \
-    COMMAND(cmd_gate) \
     COMMAND(cmd_lab) \
     COMMAND(cmd_drill) \
-    COMMAND(cmd_replay) \
-    COMMAND(cmd_verify) \
-    COMMAND(cmd_export) \
     COMMAND(cmd_config) \
+    COMMAND(cmd_setup) \
+    COMMAND(cmd_check) \
+    COMMAND(cmd_observe) \
+    COMMAND(cmd_wall) \
+    COMMAND(cmd_notify) \
+    COMMAND(cmd_gate) \
+    COMMAND(cmd_keep) \
+    COMMAND(cmd_replay) \
+    COMMAND(cmd_export) \
+    COMMAND(cmd_verify) \
     COMMAND(cmd_keymap) \
     COMMAND(cmd_theme) \
     COMMAND(cmd_completion) \
@@ -50,6 +52,19 @@ const struct command *const command_list[] = {COMMANDS NULL};
 #undef COMMAND
 
 #define COMMAND_COUNT (ARRAY_COUNT(command_list) - 1)
+
+/* The groups of the overview, in the order of need. Each lasts until the next one's first command. */
+static const struct {
+    const struct command *first;
+    const char *heading;
+} groups[] = {
+    {&cmd_console, "During an incident (docs/RUNBOOK.md)"},
+    {&cmd_lab, "Try it, and rehearse"},
+    {&cmd_config, "Prepare a deployment (docs/SETUP.md)"},
+    {&cmd_observe, "Keep watch"},
+    {&cmd_replay, "After an incident"},
+    {&cmd_keymap, "Settings and help"},
+};
 
 const struct command *command_find(const char *name)
 {
@@ -120,49 +135,53 @@ static void print_computed(void (*put)(struct strbuf *out))
     strbuf_destroy(&text);
 }
 
+static void print_table(const struct option_spec *table, bool has_verbs)
+{
+    for (const struct option_spec *option = table; option->name != NULL; option++) {
+        struct strbuf prefix;
+        strbuf_init(&prefix, alloc_heap());
+        if (has_verbs) {
+            verb_put_option_prefix(option->name, &prefix);
+        }
+        help_print_option(option, prefix.text);
+        strbuf_destroy(&prefix);
+    }
+}
+
 static void print_options(const struct command *command, const char *heading)
 {
     if (command->options[0] != NULL) {
         printf("\n%s:\n", heading);
     }
     for (size_t i = 0; i < COMMAND_GROUPS && command->options[i] != NULL; i++) {
-        option_print(command->options[i]->table, OPTION_COLUMN, stdout);
+        print_table(command->options[i]->table, command->has_verbs);
     }
     fputs("\nGlobal options:\n", stdout);
-    option_print(global_options.table, OPTION_COLUMN, stdout);
-}
-
-static void print_usage(const struct command *command, int width)
-{
-    char usage[128];
-    (void)snprintf(usage, sizeof(usage), "farshore%s%s%s%s", command->name[0] != '\0' ? " " : "",
-                   command->name, command->arguments != NULL ? " " : "",
-                   command->arguments != NULL ? command->arguments : "");
-    printf("%-*s", width, usage);
+    print_table(global_options.table, false);
 }
 
 static void print_overview(void)
 {
-    fputs("farshore: a terminal console for the failover of a two-region NATS super-cluster\n\n"
-          "Commands:\n",
+    fputs("farshore: a terminal console for the failover of a two-region NATS super-cluster\n",
           stdout);
-    for (size_t i = 0; i < COMMAND_COUNT; i++) {
-        fputs("  ", stdout);
-        print_usage(command_list[i], USAGE_COLUMN);
-        printf("  %s\n", command_list[i]->summary);
+    for (size_t i = 0, group = 0; i < COMMAND_COUNT; i++) {
+        char name[64];
+        if (group < ARRAY_COUNT(groups) && groups[group].first == command_list[i]) {
+            printf("\n%s:\n", groups[group++].heading);
+        }
+        (void)snprintf(name, sizeof(name), "farshore %s", command_list[i]->name);
+        help_print_entry(name, NAME_COLUMN, command_list[i]->summary);
     }
-    fputs("\n"
-          "Run `farshore COMMAND --help` for the details of a command.\n"
-          "The pages in docs/ that help and messages cite come with the source and the "
-          "packages.\n",
-          stdout);
     print_options(&cmd_console, "Options of the console");
     fputs("\n"
-          "The exit code is 64 for a usage error, and 78 for an invalid configuration.\n",
+          "The exit code is 64 for a usage error, and 78 for an invalid configuration.\n"
+          "The pages in docs/ come with the source and the packages.\n"
+          "Run `farshore COMMAND --help` for the details of a command.\n"
+          "In an incident, run `farshore` or `farshore status`: both name the next step.\n",
           stdout);
 }
 
-int command_print_help(const char *name)
+int command_print_help(const char *name, const char *verb)
 {
     if (name == NULL) {
         print_overview();
@@ -172,23 +191,35 @@ int command_print_help(const char *name)
     if (command == NULL) {
         return command_unknown(name);
     }
-    print_usage(command, 0);
-    printf(" [OPTIONS]\n  %s\n\n%s", command->summary, command->details);
+    if (command->has_verbs && verb_is_known(verb)) {
+        verb_print_help(command, verb);
+        return 0;
+    }
+    printf("farshore%s%s%s%s [OPTIONS]\n  %s\n", name[0] != '\0' ? " " : "", name,
+           command->arguments != NULL ? " " : "",
+           command->arguments != NULL ? command->arguments : "", command->summary);
+    if (command->has_verbs) {
+        verb_print_list();
+    }
+    printf("\n%s", command->details);
     print_computed(command->put_details);
     print_options(command, command->options_heading != NULL ? command->options_heading : "Options");
     print_computed(command->put_epilogue);
+    if (command->has_verbs) {
+        printf("\nRun `farshore %s VERB --help` for one verb's options and an example.\n", name);
+    }
     return 0;
 }
 
 static int run_help(const struct options *options)
 {
-    return command_print_help(options->operands[0]);
+    return command_print_help(options->operands[0], options->operands[1]);
 }
 
 const struct command cmd_help = {
     .name = "help",
-    .arguments = "[COMMAND]",
-    .summary = "print the help of farshore, or of one command",
+    .arguments = "[COMMAND [VERB]]",
+    .summary = "print the help of farshore, a command or a verb",
     .details = "",
     .run = run_help,
 };

@@ -45,6 +45,7 @@ struct command {
     const struct option_group *options[COMMAND_GROUPS];
     const char *options_heading; /* NULL: "Options" */
     bool needs_config_file;      /* explain this if --context or --url is given instead */
+    bool has_verbs; /* its operand is a verb, which has a help of its own: verb_help.h */
 
     /* Returns the exit code. */
     int (*run)(const struct options *options);
@@ -68,8 +69,11 @@ extern const struct command *const command_list[];
 /* NULL when there is none of that name. */
 const struct command *command_find(const char *name);
 
-/* Print the help of a command, or the overview for NULL. Returns 0 or EXIT_USAGE. */
-int command_print_help(const char *name);
+/*
+ * Print the help of a command, or the overview for NULL. If the command has verbs and `verb` is one,
+ * print only that verb's help. Returns 0 or EXIT_USAGE.
+ */
+int command_print_help(const char *name, const char *verb);
 
 /* Print `farshore: text` with a hint at --help. Returns EXIT_USAGE. */
 int usage_error(const char *format, ...) __attribute__((format(printf, 1, 2)));

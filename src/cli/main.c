@@ -58,7 +58,7 @@ static int dispatch(const struct command_line *line, int argc, char **argv)
                                              argv + line->subcommand_at);
     }
     if (options->help) {
-        return command_print_help(options->command);
+        return command_print_help(options->command, options->operands[0]);
     }
     if (line->misplaced != NULL) {
         return refuse_misplaced(line);

@@ -2,6 +2,7 @@
 
 import os
 import re
+import shlex
 import shutil
 import stat
 import subprocess
@@ -18,20 +19,87 @@ def run(*arguments, **options):
                           stdin=subprocess.DEVNULL, check=False, **options)
 
 
+def verbs_of(command):
+    """The verbs in the order of the command's help."""
+    return re.findall(r"^  ([a-z]+)  ", run("help", command).stdout, flags=re.M)
+
+
+def options_in(text):
+    """Each option that a help lists before the global ones, with the name of its value."""
+    return dict(re.findall(r"^  (--[a-z-]+) (\S*)", text.partition("Global options:")[0], flags=re.M))
+
+
+def parse(*arguments):
+    """A command line that parses ends with 78, because its configuration is missing."""
+    return run("--config", "/nonexistent/farshore.yaml", *arguments)
+
+
 class Words(unittest.TestCase):
     """Everything that needs neither a server nor a terminal."""
 
     def test_help_is_complete_and_the_man_page_says_the_same(self):
         """Each option and sentence of every help is in the man page."""
         commands = re.findall(r"^  farshore ([a-z]+)", run("help").stdout, flags=re.M)
-        self.assertEqual(commands, ["wall", "setup", "observe", "notify", "status", "check", "plan", "run", "approve", "acknowledge",
-                                    "keep", "gate", "lab", "drill", "replay", "verify", "export", "config", "keymap", "theme",
+        self.assertEqual(commands, ["status", "plan", "run", "approve", "acknowledge", "lab", "drill", "config", "setup", "check",
+                                    "observe", "wall", "notify", "gate", "keep", "replay", "export", "verify", "keymap", "theme",
                                     "completion", "help"])
         for command in commands:
             self.assertEqual(run(command, "--help").stdout, run("help", command).stdout)
         done = subprocess.run([os.path.join(SOURCE, "scripts", "man.py"), PROGRAM, "--check"], capture_output=True, text=True,
                               timeout=120, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_help_leads_with_the_runbook_and_lists_every_verb(self):
+        """The verbs are those that the parser knows, and the lists fit a terminal."""
+        known = re.search(r"needs one verb: (.*)", run("plan").stderr)[1].replace(" or ", ", ").split(", ")
+        for command in ("plan", "run"):
+            self.assertEqual(verbs_of(command)[:5], ["failover", "return", "reconcile", "failback", "switchover"])
+            self.assertCountEqual(verbs_of(command), known)
+            self.assertEqual(run(command, "nonsense", "--help").stdout, run("help", command).stdout)
+        for topic in ([], ["plan"], ["run"]):
+            self.assertLessEqual(max(map(len, run("help", *topic).stdout.splitlines())), 80, topic)
+
+    def test_each_verb_has_a_help_whose_example_parses(self):
+        """Both ways to ask give the same page, which fits a terminal and cites a page that exists."""
+        for command in ("plan", "run"):
+            self.assertEqual(run(command, "fence", "--help").stdout, run("help", command, "fence").stdout)
+            for verb in verbs_of(command):
+                text = run(command, verb, "--help").stdout
+                self.assertLessEqual(max(map(len, text.splitlines())), 80, text)
+                self.assertTrue(os.path.exists(os.path.join(SOURCE, re.search(r"See (docs/\S+\.md)", text)[1])), text)
+                example = shlex.split(re.search(r"^Example:\n(.*)", text.replace("\\\n", ""), flags=re.M)[1])
+                self.assertEqual(example[:3], ["farshore", command, verb])
+                done = parse(*example[1:])
+                self.assertEqual(done.returncode, 78, (example, done.stderr))
+
+    def test_a_verb_takes_the_options_of_its_help(self):
+        """An option is refused for exactly the verbs whose help omits it, unless released versions ignored it there."""
+        moves, names = "failover, switchover and failback", "failover, switchover, reconcile, demote and failback"
+        owners = {"--region": "return", "--mirror": "promote, failover, switchover and reclaim", "--create-empty": "failover",
+                  "--stream-config": "fence, unfence, reopen, promote, consumers, failover and reclaim",
+                  "--import": "reconcile, demote and failback", "--unknown-floors": "consumers, failover and reclaim",
+                  "--without-dns": moves, "--without-kubernetes": moves, "--without-steps": moves, "--max-erase": "repair",
+                  "--backup": "failover, switchover, failback and restore", "--keep-names": names, "--no-keep-names": names}
+        values = {"--recipe": "restore", "--unknown-floors": "skip", "--for": "1s"}
+        every = options_in(run("help", "plan").stdout)
+        listed = {verb: options_in(run("help", "plan", verb).stdout) for verb in verbs_of("plan")}
+
+        def words(*options):
+            return [f"{option}={values.get(option, '1')}" if every[option] else option for option in options]
+
+        for verb, options in listed.items():
+            # Two options contradict others, and a file would be read before the configuration.
+            compatible = [name for name in options if name not in ("--no-keep-names", "--without-kubernetes") and every[name] != "FILE"]
+            done = parse("plan", verb, *words(*compatible))
+            self.assertEqual(done.returncode, 78, (verb, done.stderr))
+        for option, verbs in owners.items():
+            self.assertCountEqual([verb for verb in listed if option in listed[verb]], re.split(", | and ", verbs), option)
+            done = parse("plan", "flip", *words(option))
+            self.assertEqual(done.returncode, 64, option)
+            self.assertIn(f"{option} is only for {verbs};", done.stderr)
+        self.assertEqual(parse("run", "switchover", "--confirm=x", "--reason=x", *words("--unknown-floors")).returncode, 64)
+        self.assertEqual(parse("plan", "leader", *words("--recipe", "--parallel-moves", "--assert-death", "--streams")).returncode, 78)
+        self.assertEqual(list(listed["return"]), ["--region", "--json", "--for"])
 
     def test_an_installed_tree_may_lie_anywhere(self):
         """Themes are found beside the program, wherever it was built for."""

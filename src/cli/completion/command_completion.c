@@ -143,7 +143,7 @@ static int run_unparsed(int argc, char **argv)
         return print_candidates(operands + 1, count - 1);
     }
     if (count == 2 && (strcmp(operands[1], "--help") == 0 || strcmp(operands[1], "-h") == 0)) {
-        return command_print_help(argv[0]);
+        return command_print_help(argv[0], NULL);
     }
     return print_script(operands, count);
 }

@@ -12,6 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/verb_help.h"
+#include "cli/verb_options.h"
 #include "completion.h"
 #include "config/state_folder.h"
 #include "drill/drill_list.h"
@@ -74,7 +76,7 @@ static void offer_verbs(struct candidates *found)
         text = text != NULL ? text + strlen(start) : NULL;
         offer(found, names_plan_verb.words[i], text != NULL ? text + strspn(text, " ") : NULL);
     }
-    offer(found, "return", "restart a region after a failover");
+    offer(found, "return", RETURN_SUMMARY);
     strbuf_destroy(&help);
 }
 
@@ -293,9 +295,14 @@ static void offer_operands(struct candidates *found)
 
 static void offer_options(struct candidates *found)
 {
-    for (const struct option_spec *const *table = found->line->tables; *table != NULL; table++) {
+    const struct completion_line *line = found->line;
+    bool has_verb = line->command->has_verbs && verb_is_known(line->first_operand);
+    for (const struct option_spec *const *table = line->tables; *table != NULL; table++) {
         for (const struct option_spec *option = *table; option->name != NULL; option++) {
-            offer(found, option->name, option->help);
+            if (!has_verb || *table == global_options.table ||
+                verb_uses_option(line->first_operand, option->name)) {
+                offer(found, option->name, option->help);
+            }
         }
     }
 }
@@ -310,6 +317,11 @@ static void offer_next_word(struct candidates *found)
         }
     } else if (line->command->name[0] == '\0') {
         offer_commands(found);
+    } else if (line->command == command_find("help") && line->operand_count == 1) {
+        const struct command *topic = command_find(line->first_operand);
+        if (topic != NULL && topic->has_verbs) {
+            offer_verbs(found);
+        }
     } else if (line->command->arguments != NULL) {
         offer_operands(found);
     }

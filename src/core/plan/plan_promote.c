@@ -353,7 +353,7 @@ const struct verb verb_promote = {
     .traits = VERB_NEEDS_DEATH | VERB_PROMOTES | VERB_LOSES_MESSAGES | VERB_TAKES_STREAM_CONFIG,
     .select = plan_take_streams,
     .add_steps = add_promote_steps,
-    .help = "turn mirrors into streams with the subjects of their fenced origins",
+    .help = "turn mirrors into streams that accept the writes",
     .form_help = "form: promote the mirrors of a fenced region",
     .button = "Promote",
     .undo = "not possible: a promoted stream cannot become a mirror again",
@@ -368,7 +368,7 @@ const struct verb verb_consumers = {
     .traits = VERB_RECREATES_CONSUMERS | VERB_TAKES_STREAM_CONFIG,
     .select = plan_take_streams,
     .add_steps = add_consumer_steps,
-    .help = "recreate consumers on the promoted streams, after their ack floors",
+    .help = "recreate the consumers on the promoted streams",
     .button = "Recreate",
     .undo = "delete the consumers by hand",
 };
@@ -435,7 +435,7 @@ const struct verb verb_failover = {
               VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = plan_add_failover,
-    .help = "fence, promote, recreate consumers and flip DNS, in a safe order",
+    .help = "move the streams and DNS from a dead region to the standby",
     .when_done = "before the old region's servers start again, run `farshore plan return`; stop "
                  "frozen or cut-off ones before they wake, unless watchers run there",
     .when_done_gated =

@@ -240,7 +240,7 @@ const struct verb verb_repair = {
     .traits = VERB_REPAIRS | VERB_LISTS_MIRRORS,
     .select = take_mirrors,
     .add_steps = add_repairs,
-    .help = "give mirrors their origins' limits, and erase what the origins purged or deleted",
+    .help = "apply the origins' purges, deletes and limits to their mirrors",
     .button = "Repair",
     .undo = "erased messages cannot be restored",
 };

@@ -346,7 +346,7 @@ const struct verb verb_offline = {
     .traits = VERB_NEEDS_DEATH | VERB_ONLY_FLAGS | VERB_NAMES_FROM,
     .select = take_servers,
     .add_steps = add_offline_steps,
-    .help = "flag a dead region's servers offline, so that its stream configs are listed now",
+    .help = "flag a dead region's servers offline, to get its stream configs",
     .when_done =
         "a plan that waits for the configs continues; otherwise run `farshore plan failover`",
     .form_help = "form: flag a dead region's servers offline",

@@ -118,40 +118,6 @@ static void put_options(const struct options *options, struct strbuf *out)
     strbuf_put(out, options->no_keep_names ? " --no-keep-names" : "");
 }
 
-static enum fs_status check_verb(const struct options *options, enum plan_verb verb,
-                                 struct err *err)
-{
-    bool has_consumers = verb_has(verb, VERB_RECREATES_CONSUMERS);
-    if (options->unknown_floors != NULL && !has_consumers) {
-        return err_set(err, ST_INVALID, "--unknown-floors is for failover, reclaim and consumers");
-    }
-    if (options->mirrors.count > 0 &&
-        (!verb_has(verb, VERB_PROMOTES) || verb_has(verb, VERB_AFTER_FAILOVER))) {
-        return err_set(err, ST_INVALID,
-                       "--mirror is for failover, promote, reclaim and switchover");
-    }
-    if (options->empties.count > 0 && verb != VERB_FAILOVER) {
-        return err_set(err, ST_INVALID, "--create-empty is for failover");
-    }
-    if (options->imports.count > 0 && verb != VERB_RECONCILE && !verb_has(verb, VERB_DEMOTES)) {
-        return err_set(err, ST_INVALID, "--import is for reconcile, failback and demote");
-    }
-    if (options->keep_names && options->no_keep_names) {
-        return err_set(err, ST_INVALID, "give either --keep-names or --no-keep-names, not both");
-    }
-    if ((options->keep_names || options->no_keep_names) && !verb_has(verb, VERB_TAKES_KEEP_NAMES)) {
-        return err_set(err, ST_INVALID,
-                       "%s is for failover, switchover, reconcile, demote and failback",
-                       options->no_keep_names ? "--no-keep-names" : "--keep-names");
-    }
-    if (options->stream_configs.count > 0 && !verb_has(verb, VERB_TAKES_STREAM_CONFIG)) {
-        return err_set(err, ST_INVALID,
-                       "--stream-config is for failover, reclaim, fence, reopen, promote, "
-                       "consumers and unfence");
-    }
-    return ST_OK;
-}
-
 enum fs_status plan_files_read(const struct options *options, struct plan_request *request,
                                struct plan_files **out, struct err *err)
 {
@@ -161,8 +127,8 @@ enum fs_status plan_files_read(const struct options *options, struct plan_reques
         return err_set(err, ST_INVALID, "out of memory");
     }
     strbuf_init(&files->options, alloc_heap());
-    enum fs_status status = check_verb(options, request->verb, err);
-    if (status == ST_OK && options->unknown_floors != NULL &&
+    enum fs_status status = ST_OK;
+    if (options->unknown_floors != NULL &&
         !name_value(&names_plan_floors, options->unknown_floors, &floors)) {
         status = option_unknown_word("value of --unknown-floors", options->unknown_floors,
                                      names_plan_floors.words, names_plan_floors.count, err);

@@ -121,9 +121,6 @@ enum fs_status plan_query_config(const struct options *options, const struct con
         .archives = {config->copies.archives.rows, config->copies.archives.count},
         .has_limit = options->max_erase.is_given,
         .limit = options->max_erase.value};
-    if (options->max_erase.is_given && !verb_has(asked->request.verb, VERB_REPAIRS)) {
-        return err_set(err, ST_INVALID, "--max-erase is only for a new repair");
-    }
     asked->request.accept = config_accept_list(config);
     asked->request.self_fence_ns = config->gate.self_fence_ns;
     asked->request.kube = plan_kube_settings_of(config);
@@ -166,18 +163,9 @@ static enum fs_status take_records(const struct options *options, struct plan_as
 static enum fs_status take_kube(const struct options *options, enum plan_verb verb,
                                 struct plan_asked *out, struct err *err)
 {
-    bool moves_workloads = verb_has(verb, VERB_MOVES_WORKLOADS);
     bool is_alone = verb_has(verb, VERB_ONLY_KUBERNETES);
-    if (options->without_kubernetes && !moves_workloads) {
-        return err_set(err, ST_INVALID,
-                       "--without-kubernetes is for failover, switchover and failback");
-    }
-    if (options->without_steps && !moves_workloads) {
-        return err_set(err, ST_INVALID, "--without-steps is for failover, switchover and failback");
-    }
-    if (options->backup != NULL && verb != VERB_RESTORE &&
-        (!moves_workloads || options->without_kubernetes)) {
-        return err_set(err, ST_INVALID, "--backup is for restore, and for a move that restores");
+    if (options->backup != NULL && options->without_kubernetes) {
+        return err_set(err, ST_INVALID, "--backup has no effect with --without-kubernetes");
     }
     if (verb == VERB_RESTORE && options->operand_count > 1) {
         return err_set(err, ST_INVALID, "restore takes the backup's name as --backup NAME");
@@ -209,13 +197,8 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
         status = verb_has(verb, VERB_ONLY_DNS) ? take_records(options, out, err)
                                                : needs_verb(options, err);
     }
-    if (status == ST_OK && options->without_dns &&
-        (verb_has(verb, VERB_ONLY_DNS) || !verb_has(verb, VERB_CHANGES_DNS))) {
-        return err_set(err, ST_INVALID, "--without-dns is for failover, switchover and failback");
-    }
-    if (status == ST_OK && options->region != NULL) {
-        return err_set(err, ST_INVALID, "--region is only for return: %s takes --from and --to",
-                       options->operands[0]);
+    if (status == ST_OK && options->keep_names && options->no_keep_names) {
+        return err_set(err, ST_INVALID, "give either --keep-names or --no-keep-names, not both");
     }
     if (status == ST_OK && options->recipe != NULL) {
         status = parse_name("recipe", options->recipe, &names_plan_recipe, &recipe, err);

@@ -27,9 +27,10 @@ static void every_verb_has_steps_and_wording(void **state)
     for (enum plan_verb i = 0; i < VERBS; i++) {
         const struct verb *verb = verb_of(i);
         assert_true(verb->add_steps != NULL && verb->button != NULL && verb->undo != NULL);
+        assert_non_null(verb->help);
         assert_non_null(strstr(help.text, name_of(&names_plan_verb, i)));
     }
-    assert_non_null(strstr(help.text, "\n  switchover move writes to the mirrors "));
+    assert_non_null(strstr(help.text, "\n  switchover move the streams "));
     assert_non_null(strstr(help.text, "\n  leader     move the meta leader to the region --to\n"));
     strbuf_destroy(&help);
 }

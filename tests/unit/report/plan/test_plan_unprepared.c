@@ -64,7 +64,6 @@ static void wrong_options_are_usage_errors(void **state)
         struct options options;
     } cases[] = {
         {VERB_FAILOVER, {.unknown_floors = "drop"}},
-        {VERB_SWITCHOVER, {.unknown_floors = "skip"}},
         {VERB_FAILOVER, {.stream_configs = {.rows = {"APP=" GOLDEN ".absent"}, .count = 1}}},
         {VERB_FAILOVER, {.stream_configs = {.rows = {FS_GOLDEN_DIR}, .count = 1}}},
         {VERB_FAILOVER, {.stream_configs = {.rows = {GOLDEN}, .count = 1}}},
