@@ -116,7 +116,8 @@ const struct discovery_region *discovery_next_region(const struct discovery *fou
 
 size_t discovery_missing_servers(const struct discovery *found)
 {
-    uint64_t answered = 0, expected = found->meta_size; /* or else each region has one */
+    uint64_t answered = found->edge_peers;
+    uint64_t expected = found->meta_size; /* or else each region has one */
     for (size_t i = 0; i < found->region_count; i++) {
         expected =
             (uint64_t)wide_add(wide_signed(expected), wide_signed(found->regions[i].meta_size));

@@ -15,6 +15,7 @@
 
 #include "config/config_schema.h"
 #include "discovery_domains.h"
+#include "discovery_edges.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
@@ -132,6 +133,17 @@ static void take_gateway(struct discovery *found, struct json_span gateway)
     }
 }
 
+static void take_gateway_domain(struct discovery *found, const char *long_domain)
+{
+    char domain[DISCOVERY_NAME_BYTES];
+    text_copy(domain, sizeof(domain), long_domain);
+    if (found->gateway_domain[0] == '\0') {
+        text_copy(found->gateway_domain, sizeof(found->gateway_domain), domain);
+    } else if (domain[0] != '\0' && strcmp(found->gateway_domain, domain) != 0) {
+        found->has_mixed_domains = true;
+    }
+}
+
 bool config_ask_is_varz(const char *text, size_t length, char system_account[ACCOUNT_BYTES])
 {
     struct json_span data = json_get(json_span(text, length), "data");
@@ -143,12 +155,18 @@ void config_ask_take_varz(struct discovery *found, const char *text, size_t leng
 {
     struct jsz_reply reply;
     (void)jsz_decode_reply(json_span(text, length), &reply);
-    struct discovery_server *server =
-        reply.data.length > 0 ? server_of(found, &reply.server) : NULL;
+    bool is_of_region = reply.data.length > 0 && !discovery_take_edge_varz(found, &reply);
+    struct discovery_server *server = is_of_region ? server_of(found, &reply.server) : NULL;
     if (server == NULL) {
         return;
     }
     server->has_varz = true;
+    if (json_u64(reply.data, "leafnodes") > 0) {
+        found->has_leaf_connections = true;
+    }
+    if (found->has_gateway) {
+        take_gateway_domain(found, reply.server.domain);
+    }
     take_urls(&found->regions[server->region], reply.data);
     for (struct json_list list = json_list(reply.data, "gateway.gateways");
          !found->is_by_domain && json_list_object(&list);) {
@@ -261,7 +279,8 @@ void config_ask_take_jsz(struct discovery *found, const char *text, size_t lengt
 {
     struct jsz_reply reply;
     (void)jsz_decode_reply(json_span(text, length), &reply);
-    struct discovery_server *server = server_of(found, &reply.server);
+    struct discovery_server *server =
+        discovery_take_edge_jsz(found, &reply) ? NULL : server_of(found, &reply.server);
     if (server == NULL) {
         return;
     }

@@ -5,6 +5,8 @@
 
 #include "discovery.h"
 #include "discovery_domains.h"
+#include "discovery_edges.h"
+#include "farshore/core/view_topology.h"
 
 #define ACCOUNTS_LISTED 10
 
@@ -71,6 +73,7 @@ void discovery_put_summary(const struct discovery *found, struct strbuf *out)
          region = discovery_next_region(found, region)) {
         put_region(found, region, width, out);
     }
+    discovery_put_edges(found, out);
     strbuf_put(out, "Logins:\n");
     for (size_t i = 0; i < found->login_count; i++) {
         put_login(found, &found->logins[found->order[i]], out);
@@ -106,6 +109,9 @@ void discovery_put_region_warnings(const struct discovery *found, struct strbuf 
             "dead cluster that no gateway setting names must be added to the regions by "
             "hand\n",
             missing, (unsigned long long)found->meta_size);
+    }
+    if (found->has_mixed_domains) {
+        strbuf_put(out, "warning: " MIXED_DOMAINS_CAUSE ": " MIXED_DOMAINS_FIX "\n");
     }
     if (found->silent_streams > 0) {
         strbuf_printf(out,

@@ -34,8 +34,9 @@
 #define SERVER_NS (NATS_CONNECT_MS * NS_PER_MS) /* what one silent URL costs */
 #define REPLY_NS (2 * NS_PER_S) /* silence after which no more replies are expected */
 #define FIRST_REPLY_NS (6 * NS_PER_S)
-#define JSZ_NS (20 * NS_PER_S)  /* for a server that is known to live: it may have many streams */
-#define RETRY_NS (3 * NS_PER_S) /* when no login connects: the servers may be starting */
+#define JSZ_NS (20 * NS_PER_S)    /* for a server that is known to live: it may have many streams */
+#define RETRY_NS (3 * NS_PER_S)   /* when no login connects: the servers may be starting */
+#define EDGE_NS (500 * NS_PER_MS) /* for edges, which may answer later than the regions */
 #define CLOSE_MS 500
 #define INBOX_MSGS 4096
 #define INBOX_PENDING_BYTES (256 << 20)
@@ -278,6 +279,7 @@ static unsigned take_identity(struct discovery_ctx *ctx, size_t index)
         bool is_own = strcmp(envelope.server.id, login->server_id) == 0;
         if (is_own) {
             text_copy(login->domain, sizeof(login->domain), envelope.server.domain);
+            text_copy(login->cluster, sizeof(login->cluster), envelope.server.cluster);
         }
         if (request == REQUEST_USER_INFO) {
             (void)account_read_user_info(reply->bytes, reply->length, &login->account);
@@ -407,7 +409,9 @@ static const struct discovery_server *find_pending_server(const struct discovery
 
 static bool is_querying(const struct discovery_ctx *ctx, size_t index)
 {
-    return ctx->found->is_by_domain ? ctx->found->logins[index].can_monitor : index == ctx->system;
+    return ctx->links[index] != NULL &&
+           (ctx->found->is_by_domain ? ctx->found->logins[index].can_monitor
+                                     : index == ctx->system);
 }
 
 /* Returns whether there was a reply to JSZ. */
@@ -437,7 +441,9 @@ static void query_servers(struct discovery_ctx *ctx)
     }
     int64_t latest_ns = clock_mono_ns() + JSZ_NS;
     int64_t until_ns = clock_mono_ns() + FIRST_REPLY_NS;
-    while (!config_ask_is_complete(ctx->found) &&
+    int64_t edges_ns = clock_mono_ns() + EDGE_NS;
+    while ((!config_ask_is_complete(ctx->found) ||
+            (ctx->found->has_leaf_connections && clock_mono_ns() < edges_ns)) &&
            wait_before(find_pending_server(ctx->found) != NULL ? latest_ns : until_ns)) {
         for (size_t i = 0; i < ctx->found->login_count; i++) {
             if (is_querying(ctx, i) && take_servers(ctx, i)) {
@@ -470,6 +476,14 @@ static enum fs_status check_logins(const struct discovery_ctx *ctx, struct err *
 {
     const struct discovery *found = ctx->found;
     const char *system = found->logins[ctx->system].label;
+    for (size_t i = 0; i < found->login_count; i++) {
+        if (found->logins[i].is_at_edge) {
+            return err_set(err, ST_INVALID,
+                           "%s reaches an edge leaf node, which is not a region. Give only "
+                           "contexts of the clusters that the gateways join",
+                           found->logins[i].label);
+        }
+    }
     if (discovery_find_server(found, ctx->states[ctx->system].server_id) == NULL) {
         const char *why = found->skipped[0] != '\0'
                               ? "a cluster's name must be at most 64 letters, digits, - _ and ."

@@ -20,6 +20,7 @@
 #define DISCOVERY_ID_BYTES 64
 #define DISCOVERY_PATH_BYTES 1025
 #define DISCOVERY_SERVERS 256
+#define DISCOVERY_EDGES 10
 /* In place of a region's index: the domain `missing_domain`, and any other that is no region. */
 #define DISCOVERY_MISSING ((size_t)CONFIG_MAX_REGIONS)
 #define DISCOVERY_ELSEWHERE (DISCOVERY_MISSING + 1)
@@ -88,6 +89,8 @@ struct discovery_login {
     enum discovery_use use;
     char server_id[DISCOVERY_ID_BYTES]; /* "" when it has not connected */
     char domain[DISCOVERY_NAME_BYTES];  /* of that server; "" none or unknown */
+    char cluster[DISCOVERY_NAME_BYTES]; /* of that server; "" none or unknown */
+    bool is_at_edge;                    /* that server is an edge leaf node */
     char system_account[ACCOUNT_BYTES]; /* that server's, if can_monitor */
     size_t jetstream; /* with is_by_domain: the index of its region plus 1, or 0 for none; else 0 */
 };
@@ -119,6 +122,13 @@ struct discovery {
     char missing_domain[DISCOVERY_NAME_BYTES]; /* that mirrors name and no login reaches; "" none */
     bool has_gateway;                          /* the server of a system login has one */
     bool is_by_domain; /* each region is a JetStream domain with its own logins and accounts */
+    char edges[DISCOVERY_EDGES][DISCOVERY_NAME_BYTES]; /* the first by name of those left out */
+    size_t edge_count;
+    size_t edge_peers; /* servers of edges that extend the regions' meta group */
+    bool has_more_edges;
+    bool has_leaf_connections; /* a server of a region has some, so edges may still answer */
+    char gateway_domain[DISCOVERY_NAME_BYTES]; /* the first one reported in a super-cluster */
+    bool has_mixed_domains; /* another server of the super-cluster reports another one */
     bool has_standalone_server, has_failed; /* has_failed: out of memory */
 };
 

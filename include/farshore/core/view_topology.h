@@ -13,6 +13,11 @@
 /* Begins the name of each probe that farshore itself starts for the NATS ports of its only region. */
 #define PORT_PROBE_PREFIX "NATS port "
 
+/* See view_has_mixed_domains(). */
+#define MIXED_DOMAINS_CAUSE "the clusters of the super-cluster have different JetStream domains"
+#define MIXED_DOMAINS_FIX                                                                          \
+    "set the same jetstream.domain on all servers, and restart them one at a time"
+
 enum topology {
     TOPOLOGY_UNKNOWN,         /* no server has reported how it is joined to the others */
     TOPOLOGY_SUPER_CLUSTER,   /* a cluster in each region, joined by gateways */
@@ -45,6 +50,12 @@ const char *view_region_loss(const struct model *model);
 
 /* Why farshore cannot move streams between these regions; NULL if it can. */
 const char *view_topology_refusal(const struct model *model);
+
+/*
+ * Do gateways join regions that report different JetStream domains? They form one meta group, but its
+ * leader ignores the servers of other domains: it lists them as offline, and places no stream there.
+ */
+bool view_has_mixed_domains(const struct model *model);
 
 /* The way to fail over that the configuration has chosen. */
 const struct strategy *model_strategy(const struct model *model);

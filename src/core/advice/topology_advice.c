@@ -174,6 +174,11 @@ void topology_next_step(const struct model *model, struct situation *now, struct
             return;
         }
     }
+    if (view_has_mixed_domains(model) && !now->is_blind && now->has_quorum != TRI_NO) {
+        begin_step(out, SEV_CRIT, NULL);
+        step_say(out, MIXED_DOMAINS_FIX);
+        return;
+    }
     now->leader_region = NULL; /* where the meta leader is matters only to a failover */
     next_step(now, out);
     if (out->kind == STEP_NUDGE) {

@@ -8,6 +8,7 @@
 
 #include "core/health/judge.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_topology.h"
 #include "source.h"
 
 /* The claim of a server: its own, a free one, or the oldest. */
@@ -67,7 +68,9 @@ static void apply_meta_peer(struct model *model, const struct event *any)
     model_set_text(model, &peer->name, event->peer);
     peer->server = model_find_server(model, event->peer);
     peer->is_current = event->is_current;
-    peer->is_offline = event->is_offline;
+    /* A leader lists a peer of another domain as offline and without its name, whatever its state. */
+    peer->is_offline =
+        event->is_offline && (peer->server != ROW_NONE || !view_has_mixed_domains(model));
     peer->active_ns = event->active_ns;
     peer->lag = event->lag;
 }

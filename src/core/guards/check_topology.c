@@ -209,6 +209,7 @@ void ready_run_in_topology(struct ready_ctx *ctx, const struct ready_check_def *
     if (has_id(check, "regions") && refusal != NULL && !is_stretched) {
         ready_raise(ctx, READY_STOP);
         EVIDENCE(ctx, "; no failover is possible: ", refusal);
-        ADD_REMEDY(ctx, ctx->strategy->words->topology_remedy);
+        ADD_REMEDY(ctx, view_has_mixed_domains(ctx->model) ? MIXED_DOMAINS_FIX
+                                                           : ctx->strategy->words->topology_remedy);
     }
 }

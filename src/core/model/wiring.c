@@ -119,6 +119,32 @@ bool wiring_has_domains(const struct model *model)
     return false;
 }
 
+/* A cluster without a role may be an edge with gateways of its own. */
+static const char *gateway_domain(const struct model *model, uint32_t region)
+{
+    const struct region_row *row = region < model->region_count ? &model->regions[region] : NULL;
+    bool is_member = row != NULL && row->role != ROLE_NONE && row->wiring.has_gateway;
+    return is_member ? row->wiring.domain_name : NULL;
+}
+
+bool wiring_mixes_domains(const struct model *model, uint32_t one, uint32_t other)
+{
+    const char *first = gateway_domain(model, one), *second = gateway_domain(model, other);
+    return first != NULL && second != NULL && !text_equal(first, second);
+}
+
+bool view_has_mixed_domains(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        for (uint32_t k = 0; k < i; k++) {
+            if (wiring_mixes_domains(model, i, k)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 uint32_t wiring_first_region(const struct model *model, uint32_t domain)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {

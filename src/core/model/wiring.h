@@ -48,6 +48,9 @@ bool wiring_is_single(const struct model *model);
 /* Do the primary and the standby report that leaf node connections join them, and no gateways? */
 bool wiring_is_leaf(const struct model *model);
 
+/* Are both regions part of the super-cluster, and do they report different JetStream domains? */
+bool wiring_mixes_domains(const struct model *model, uint32_t one, uint32_t other);
+
 enum link_kind wiring_link_kind(const struct model *model, uint32_t from, uint32_t to);
 
 /* "gateway", "leaf" or "route". */

@@ -133,6 +133,11 @@ void view_quorum_advice(const struct model *model, struct quorum_advice *out)
         report_lost(model, out);
         return;
     }
+    if (view_has_mixed_domains(model)) {
+        out->severity = SEV_WARN;
+        line_set(out->text, sizeof(out->text), MIXED_DOMAINS_CAUSE ": " MIXED_DOMAINS_FIX);
+        return;
+    }
     struct meta_view view;
     view_meta(model, &view);
     if (view.is_absent ||

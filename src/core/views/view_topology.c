@@ -122,6 +122,11 @@ const char *view_topology_refusal(const struct model *model)
     }
     uint32_t primary = model_region_of_role(model, ROLE_PRIMARY);
     uint32_t standby = model_region_of_role(model, ROLE_STANDBY);
+    /* In an outage it is too late for the fix, and the guards decide whether a plan can work. */
+    if (wiring_mixes_domains(model, primary, standby) && judge_answers(model, primary) &&
+        judge_answers(model, standby)) {
+        return MIXED_DOMAINS_CAUSE ": " MIXED_DOMAINS_FIX;
+    }
     bool is_apart = primary != ROW_NONE && standby != ROW_NONE &&
                     wiring_link_kind(model, primary, standby) != LINK_BY_GATEWAYS;
     return is_apart

@@ -350,13 +350,18 @@ static void evaluate_meta(const struct model *model, struct judgement *out)
     } else if (meta.has_quorum == TRI_UNKNOWN && has_jetstream(model) && !meta.is_absent) {
         status_raise(out, STATUS_UNKNOWN, "JetStream quorum unknown", "");
     }
+    if (view_has_mixed_domains(model)) {
+        bool is_refused = view_topology_refusal(model) != NULL;
+        status_raise(out, is_refused ? STATUS_CRITICAL : STATUS_WARNING, MIXED_DOMAINS_CAUSE, "");
+    }
     if (meta.alive.trust == TRUST_OK && meta.alive.number < meta.size.number) {
         snprintf(what, sizeof(what), "%lld of %lld JetStream peers do not respond",
                  (long long)(meta.size.number - meta.alive.number), (long long)meta.size.number);
         status_raise(out, STATUS_WARNING, what, "");
     }
-    bool has_others =
-        view_has_system_account(model) && view_topology(model) != TOPOLOGY_SINGLE_CLUSTER;
+    bool has_others = view_has_system_account(model) &&
+                      view_topology(model) != TOPOLOGY_SINGLE_CLUSTER &&
+                      !view_has_mixed_domains(model);
     for (size_t i = 0; i < view_regions(model) && has_others; i++) {
         struct region_view region;
         view_region(model, i, &region);

@@ -82,6 +82,7 @@ static void post_identity(struct wired_world *wired, int index)
                       .domain = server->domain,
                       .has_jetstream = true,
                       .is_clustered = !server->is_standalone,
+                      .has_gateway = wired->has_gateways,
                       .accepts_leaf_nodes = !wired->is_stretched && server->hub == 0,
                       .leaf_remotes = server->hub != 0 ? 1 : 0});
 }
@@ -116,13 +117,16 @@ static void post_meta(struct wired_world *wired, int index)
     int64_t size = 0;
     for (int i = 0; i < count_servers(wired); i++) {
         const struct wired_server *peer = &wired->servers[i];
-        bool is_member = wired->is_stretched || text_equal(peer->region, server->region);
+        bool is_member =
+            wired->is_stretched || wired->has_gateways || text_equal(peer->region, server->region);
+        bool is_unknown = wired->has_gateways && !text_equal(peer->domain, server->domain);
         size += is_member ? 1 : 0;
         if (is_member && i != index && server->is_meta_leader) {
             POST(wired, .type = EVT_META_PEER,
                  .u.meta_peer = {.server = server->name,
                                  .cluster = server->region,
-                                 .peer = peer->name,
+                                 .peer = is_unknown ? ids[i] : peer->name,
+                                 .is_offline = is_unknown,
                                  .is_current = !peer->is_dead,
                                  .active_ns = peer->is_dead ? 20 * NS_PER_S : 100 * WORLD_MS});
         }

@@ -70,6 +70,7 @@ static void add_system(const char *context, const char *domain, const char *clus
     struct jsz_reply varz;
     struct discovery_login *login = add_login(context, domain, context);
     login->can_monitor = true;
+    text_copy(login->cluster, sizeof(login->cluster), cluster);
     text_copy(login->system_account, sizeof(login->system_account), context);
     assert_true(jsz_decode_reply(json_span_text(reply(domain, cluster, data)), &varz));
     discovery_take_own_varz(found, &varz);
@@ -207,6 +208,121 @@ static void a_gateway_or_no_leaf_node_means_one_jetstream(void **state)
     assert_int_equal(found->region_count, 0);
 }
 
+/* ---- edges ---- */
+
+#define GATEWAY ",`gateway`:{`name`:`x`}"
+#define REMOTES ",`leaf`:{`remotes`:[{}]}"
+
+/* Both replies of a server with one stream, in a meta group of meta_size. */
+static void answer(const char *id, const char *cluster, const char *domain, const char *varz,
+                   int meta_size)
+{
+    char text[1024];
+    (void)snprintf(text, sizeof(text),
+                   "{`server`:{`id`:`%s`,`name`:`%s`,`domain`:`%s`,`cluster`:`%s`},`data`:{"
+                   "`server_id`:`%s`,`meta_cluster`:{`cluster_size`:%d},`account_details`:[{`id`:"
+                   "`SHOP`,`stream_detail`:[{`name`:`%s`}]}]%s}}",
+                   id, id, domain, cluster, id, meta_size, id, varz);
+    for (char *at = strchr(text, '`'); at != NULL; at = strchr(at, '`')) {
+        *at = '"';
+    }
+    config_ask_take_varz(found, text, strlen(text));
+    config_ask_take_jsz(found, text, strlen(text));
+}
+
+static const char *summary(void)
+{
+    strbuf_reset(&out);
+    discovery_put_summary(found, &out);
+    discovery_put_region_warnings(found, &out);
+    return out.text;
+}
+
+static void add_super_cluster(const char *other_domain, int meta_size)
+{
+    add_system("sys", "hub", "rg1", LEAF GATEWAY);
+    discovery_choose_topology(found);
+    answer("a", "rg1", "hub", GATEWAY, meta_size);
+    answer("b", "rg2", other_domain, GATEWAY, meta_size);
+}
+
+static void edges_of_a_super_cluster_are_named_and_count_for_nothing(void **state)
+{
+    (void)state;
+    add_super_cluster("hub", 2);
+    add_login("app", "till", "SHOP");
+    answer("till", "", "till", REMOTES, 0);
+    answer("s1", "shop", "shop", REMOTES, 9);
+    answer("s2", "shop", "shop", "", 9);
+    answer("p1", "plant", "plant", REMOTES GATEWAY, 9);
+    assert_int_equal(found->region_count, 2);
+    assert_int_equal(found->stream_count, 2);
+    assert_true(config_ask_is_complete(found));
+    assert_true(!found->logins[0].is_at_edge && found->logins[1].is_at_edge);
+    discovery_assign_roles(found);
+    assert_non_null(strstr(summary(), "left out: plant, shop, till\nLogins"));
+    assert_null(strstr(out.text, "different JetStream domains"));
+}
+
+static void more_edges_than_regions_displace_no_region(void **state)
+{
+    (void)state;
+    add_super_cluster("hub", 3);
+    for (int i = 2 * CONFIG_MAX_REGIONS; i >= 0; i--) {
+        char name[16];
+        (void)snprintf(name, sizeof(name), "e%02d", i);
+        answer(name, name, name, REMOTES, 0);
+    }
+    answer("z", "z", "z", REMOTES, 0);
+    answer("c", "rg3", "hub", GATEWAY, 3);
+    assert_int_equal(found->region_count, 3);
+    discovery_assign_roles(found);
+    assert_non_null(strstr(summary(), ": e00, e01, "));
+    assert_non_null(strstr(out.text, "e09, and more\n"));
+}
+
+static void an_edge_in_the_meta_group_is_no_missing_server(void **state)
+{
+    (void)state;
+    add_super_cluster("hub", 3);
+    answer("other", "other", "other", REMOTES, 1);
+    assert_int_equal(discovery_missing_servers(found), 1);
+    answer("edge", "edge", "hub", REMOTES, 3);
+    assert_int_equal(found->region_count, 2);
+    assert_int_equal(discovery_missing_servers(found), 0);
+}
+
+static void an_edge_of_a_single_cluster_is_no_standby(void **state)
+{
+    (void)state;
+    add_system("sys", "", "rg1", LEAF);
+    discovery_choose_topology(found);
+    answer("edge", "edge", "edge", REMOTES, 0);
+    answer("a", "rg1", "", "", 1);
+    assert_int_equal(found->region_count, 1);
+    discovery_assign_roles(found);
+    assert_non_null(strstr(summary(), ": edge\nIf one of them is your other region"));
+}
+
+static void an_edge_beside_a_pair_of_domains_is_named(void **state)
+{
+    (void)state;
+    add_pair();
+    answer("B", "B", "B", REMOTES, 0);
+    answer("edge", "edge", "edge", REMOTES, 0);
+    assert_string_equal(finish(2)[1].domain, "B");
+    assert_non_null(strstr(summary(), "left out: edge\nLogins"));
+}
+
+static void a_domain_for_each_cluster_behind_gateways_is_a_warning(void **state)
+{
+    (void)state;
+    add_super_cluster("rg2", 2);
+    assert_int_equal(found->region_count, 2);
+    discovery_assign_roles(found);
+    assert_non_null(strstr(summary(), "different JetStream domains: set the same"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -219,6 +335,12 @@ int main(void)
         TEST(contexts_that_do_not_connect_are_of_the_domain_that_the_mirrors_name),
         TEST(a_domain_without_a_system_login_is_an_error),
         TEST(a_gateway_or_no_leaf_node_means_one_jetstream),
+        TEST(edges_of_a_super_cluster_are_named_and_count_for_nothing),
+        TEST(more_edges_than_regions_displace_no_region),
+        TEST(an_edge_in_the_meta_group_is_no_missing_server),
+        TEST(an_edge_of_a_single_cluster_is_no_standby),
+        TEST(an_edge_beside_a_pair_of_domains_is_named),
+        TEST(a_domain_for_each_cluster_behind_gateways_is_a_warning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -103,6 +103,54 @@ static void leaf_nodes_refuse_every_verb_about_streams_and_the_check_says_why(vo
                         "restore harbor: farshore cannot promote mirrors across JetStream domains");
 }
 
+static const struct model *play_gateways(const char *standby_domain, const char *arbiter_domain)
+{
+    wired =
+        (struct wired_world){.has_gateways = true,
+                             .servers = {{"e1", "east", "hub", .is_meta_leader = true},
+                                         {"e2", "east", "hub", .is_meta_leader = false},
+                                         {"w1", "west", standby_domain, .is_meta_leader = false},
+                                         {"w2", "west", standby_domain, .is_meta_leader = false},
+                                         {"a1", "north", arbiter_domain, .is_meta_leader = false}}};
+    return play(8);
+}
+
+static void a_domain_for_each_cluster_is_named_and_only_dead_peers_cost_the_quorum(void **state)
+{
+    struct meta_view meta;
+    struct quorum_advice quorum;
+    (void)state;
+    const struct model *model = play_gateways("west", "north");
+    view_meta(model, &meta);
+    view_quorum_advice(model, &quorum);
+    assert_int_equal(meta.has_quorum, TRI_YES);
+    assert_int_equal(meta.alive.number, 5);
+    assert_int_equal(view_topology(model), TOPOLOGY_SUPER_CLUSTER);
+    assert_string_equal(quorum.text, MIXED_DOMAINS_CAUSE ": " MIXED_DOMAINS_FIX);
+    assert_int_equal(checked("regions", MIXED_DOMAINS_CAUSE), READY_STOP);
+    assert_string_equal(advice(), MIXED_DOMAINS_FIX);
+    wired_kill(&wired, "west");
+    wired_kill(&wired, "north");
+    wired_seconds(&wired, 8);
+    view_meta(model, &meta);
+    assert_int_equal(meta.has_quorum, TRI_NO);
+    assert_null(view_topology_refusal(model));
+}
+
+static void an_arbiter_with_another_domain_is_named_but_refuses_no_plan(void **state)
+{
+    (void)state;
+    const struct model *model = play_gateways("hub", "north");
+    assert_true(view_has_mixed_domains(model));
+    assert_null(view_topology_refusal(model));
+}
+
+static void a_cluster_without_a_domain_fits_any(void **state)
+{
+    (void)state;
+    assert_false(view_has_mixed_domains(play_gateways("hub", NULL)));
+}
+
 static void begin_stretch(void)
 {
     wired_stretch(&wired);
@@ -192,6 +240,10 @@ int main(void)
                                   end),
         cmocka_unit_test_teardown(a_stream_survives_a_region_that_holds_a_minority_of_its_replicas,
                                   end),
+        cmocka_unit_test_teardown(
+            a_domain_for_each_cluster_is_named_and_only_dead_peers_cost_the_quorum, end),
+        cmocka_unit_test_teardown(an_arbiter_with_another_domain_is_named_but_refuses_no_plan, end),
+        cmocka_unit_test_teardown(a_cluster_without_a_domain_fits_any, end),
         cmocka_unit_test_teardown(dead_replicas_count_for_the_size_of_a_quorum, end),
         cmocka_unit_test_teardown(
             a_replica_that_never_answered_is_unknown_unless_the_meta_leader_misses_it, end),
