@@ -66,7 +66,7 @@ struct verb {
     /* Add its steps, in order. */
     void (*add_steps)(struct plan_ctx *ctx);
 
-    const char *help;            /* in `farshore help plan`; NULL: another verb's line covers it */
+    const char *help;            /* its line in `farshore help plan` */
     const char *when_done;       /* what to do next, printed after a run; NULL nothing */
     const char *when_done_gated; /* instead, if the old region has gates; NULL the same */
 
