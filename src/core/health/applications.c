@@ -33,7 +33,6 @@
 #define RECREATE_NS                                                                                \
     (5 * NS_PER_MINUTE)          /* every library creates an ordered consumer again in this time */
 #define SHARE_NS (25 * NS_PER_S) /* more than two of the shortest rounds of consumers */
-#define ORDERED "ordered consumers" /* no consumer's name has a space */
 #define ORDERED_SHARE "ordered consumers of a server"
 #define SOURCE "source "
 #define SAME_LIST_NS NS_PER_S /* from a row's event to the end of its list */
@@ -64,7 +63,7 @@ static const char *source_of(const struct application_row *row)
 
 static bool is_ordered(const struct application_row *row)
 {
-    return row->stream != NULL && strcmp(row->name, ORDERED) == 0;
+    return row->stream != NULL && strcmp(row->name, APPLICATION_ORDERED) == 0;
 }
 
 /* ---- usage ---- */
@@ -160,7 +159,7 @@ void applications_note_readers(struct model *model, const struct evt_readers *ev
     }
     const struct stream_row *stream = &model->streams[at];
     char name[NAME_MAX_BYTES + 1] = "";
-    LINE_ADD(name, sizeof(name), event->source != NULL ? SOURCE : ORDERED,
+    LINE_ADD(name, sizeof(name), event->source != NULL ? SOURCE : APPLICATION_ORDERED,
              event->source != NULL ? event->source : "");
     const struct application_key key = {model->regions[stream->region].name,
                                         view_account_key(model, stream->account), stream->stream,

@@ -8,6 +8,8 @@
 
 #include "core/model/model_impl.h"
 
+#define APPLICATION_ORDERED "ordered consumers" /* no consumer's name has a space */
+
 /* Call before the consumer's row takes the report. */
 void applications_note_consumer(struct model *model, const struct consumer_row *consumer,
                                 const struct evt_consumer *event);
