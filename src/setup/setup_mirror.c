@@ -1,14 +1,7 @@
 /*
- * setup_mirror.c - decide which streams get a mirror, and derive its config from the origin's.
+ * setup_mirror.c - decide which streams get a mirror, and where.
  *
- * Why:   a promoted stream keeps its mirror's limits, so the mirror must have the origin's.
- * How:   the origin's raw config is edited as for a demotion (plan_renew_mirror()), and then gets
- *        its name and place. Members that this program does not know are copied.
- * Facts: a mirror of a bucket stalls at the first roll-up unless it allows them; sealing turns them
- *        off in the origin. An update cannot make a stream a work queue, so across domains, where the
- *        mirror is promoted in place, a work queue's mirror is one from the start. An interest stream's
- *        is not: without consumers it would store nothing.
- * See:   setup_mirror.h; tests/unit/setup/test_setup.c
+ * See:   setup_mirror.h; core/mirror_config.h; tests/unit/setup/test_setup.c
  */
 #include "setup_mirror.h"
 
@@ -21,11 +14,10 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/home_marker.h"
-#include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/mqtt.h"
+#include "farshore/core/pair_notes.h"
 #include "farshore/core/plan_step.h"
-#include "farshore/core/promoted.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_coverage.h"
 #include "setup_tail.h"
@@ -46,62 +38,6 @@ const char *setup_mirror_obstacle(const struct setup_facts *facts,
     return queue_mirror_hazard(config, json_span_text(origin->consumer_list), facts->lowest_version,
                                facts->highest_version)
         .why;
-}
-
-/* Drop what only an origin may have, and name the origin. */
-static enum fs_status as_mirror(const struct setup_facts *facts, const struct ready_stream *origin,
-                                struct strbuf *out, struct err *err)
-{
-    char api[SETUP_NAME_BYTES + 16];
-    struct strbuf wanted, config;
-    strbuf_init(&wanted, out->alloc);
-    strbuf_init(&config, out->alloc);
-    struct json_out json = json_out_object(&wanted);
-    json_open(&json, "mirror", '{');
-    json_text(&json, "name", origin->name);
-    if (facts->far != NULL) {
-        (void)snprintf(api, sizeof(api), "$JS.%s.API", facts->far->domain);
-        json_open(&json, "external", '{');
-        json_text(&json, "api", api);
-        json_close(&json, '}');
-    }
-    json_close(&json, '}');
-    json_close(&json, '}');
-    enum fs_status status =
-        wanted.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                          : edit_metadata(origin->config, strlen(origin->config),
-                                          &(struct edit){PROMOTED_KEY, NULL}, 1, &config, err);
-    if (status == ST_OK) {
-        status =
-            plan_renew_mirror(config.text, config.length, wanted.text, wanted.length, out, err);
-    }
-    strbuf_destroy(&config);
-    strbuf_destroy(&wanted);
-    return status;
-}
-
-/*
- * The mirror of a queue has no consumers, so it keeps finished messages until setup_fit()'s max_bytes
- * discards them. The origin's limits count only waiting ones, and would push those out.
- */
-static enum fs_status as_queue_mirror(const struct setup_facts *facts,
-                                      const struct ready_stream *origin, struct strbuf *out,
-                                      struct err *err)
-{
-    bool stays_queue = facts->far != NULL && setup_is_work_queue(origin);
-    const struct edit edits[] = {{"retention", stays_queue ? "\"workqueue\"" : "\"limits\""},
-                                 {"discard", "\"old\""},
-                                 {"discard_new_per_subject", NULL},
-                                 {"max_msgs", "-1"},
-                                 {"max_msgs_per_subject", "-1"}};
-    struct strbuf mirror;
-    strbuf_init(&mirror, out->alloc);
-    enum fs_status status = as_mirror(facts, origin, &mirror, err);
-    if (status == ST_OK) {
-        status = edit_object(mirror.text, mirror.length, edits, ARRAY_COUNT(edits), out, err);
-    }
-    strbuf_destroy(&mirror);
-    return status;
 }
 
 static const char *suffix_in(const struct setup_facts *facts)
@@ -125,45 +61,17 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
                                    const struct ready_stream *origin, struct strbuf *out,
                                    struct err *err)
 {
-    char plain_name[SETUP_NAME_BYTES + sizeof(SETUP_MIRROR_SUFFIX)];
-    char replicas[NUMBER_TEXT_BYTES];
-    struct strbuf mirror, name, placement;
-    uint64_t count = json_u64(json_span_text(origin->config), "num_replicas");
-    unsigned servers = is_switched(facts, origin) ? facts->primary_servers : facts->standby_servers;
-    count = count < servers ? count : servers;
-    number_print_u64(replicas, count > 0 ? count : 1);
-    (void)snprintf(plain_name, sizeof(plain_name), "%s%s", origin->name, suffix_in(facts));
-    strbuf_init(&mirror, out->alloc);
-    strbuf_init(&name, out->alloc);
-    strbuf_init(&placement, out->alloc);
-    strbuf_put_json(&name, plain_name);
-    struct json_out json = json_out_object(&placement);
-    json_text(&json, "cluster", mirror_region_of(facts, origin));
-    json_close(&json, '}');
-    const struct edit edits[] = {
-        {"name", name.text},
-        {"placement", facts->far != NULL ? NULL : placement.text},
-        {"num_replicas", replicas},
-        {"sealed", NULL},
-        {"template_owner", NULL},
-        /* for buckets only */
-        {"allow_rollup_hdrs", "true"},
-        {"deny_purge", "false"},
-        /* for object stores only: the mirror keeps the chunks of replaced objects */
-        {"max_bytes", "-1"}};
-    size_t unused = !stream_is_bucket(origin->name) ? 3 : stream_is_kv(origin->name) ? 1 : 0;
-    size_t edit_count = ARRAY_COUNT(edits) - unused;
-    enum fs_status status = name.has_failed || placement.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                            : setup_is_queue(origin) ? as_queue_mirror(facts, origin, &mirror, err)
-                                                     : as_mirror(facts, origin, &mirror, err);
-    if (status == ST_OK) {
-        status = edit_object(mirror.text, mirror.length, edits, edit_count, out, err);
+    char api[SETUP_NAME_BYTES + 16];
+    struct mirror_spec spec = {.origin = origin->name,
+                               .config = origin->config,
+                               .cluster = mirror_region_of(facts, origin),
+                               .servers = is_switched(facts, origin) ? facts->primary_servers
+                                                                     : facts->standby_servers};
+    if (facts->far != NULL) {
+        (void)snprintf(api, sizeof(api), "$JS.%s.API", facts->far->domain);
+        spec.api = api;
     }
-    strbuf_destroy(&placement);
-    strbuf_destroy(&name);
-    strbuf_destroy(&mirror);
-    return status;
+    return mirror_put_config(&spec, out, err);
 }
 
 bool setup_put_limit(struct strbuf *config, int64_t max_bytes)

@@ -8,10 +8,11 @@
 
 #include "config/config_login.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/mirror_config.h"
 #include "farshore/core/tail_mirror.h"
 #include "setup_facts.h"
 
-#define SETUP_MIRROR_SUFFIX "_MIRROR"
+#define SETUP_MIRROR_SUFFIX MIRROR_SUFFIX
 
 enum setup_mirror_state {
     SETUP_MIRROR_MISSING,
