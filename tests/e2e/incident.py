@@ -129,10 +129,12 @@ class Incident(unittest.TestCase):
         self.fail(f"n never opened {title}:\n{console.text()}")
 
     def start(self, verb):
-        """Confirm the open form with its phrase."""
+        """Confirm the open form with its phrase, which has no guard number in a prepared deployment."""
         console = self.console
         console.wait("type the phrase first")
-        console.submit(console.wait(rf"Type +({verb} rg\d [^│|\n]*?) *[│|\n]").group(1))
+        phrase = console.wait(rf"Type +({verb} rg\d [^│|\n]*?) *[│|\n]").group(1)
+        self.assertNotIn("waive", phrase, console.text())
+        console.submit(phrase)
         console.press("Tab", "Enter")
 
     def confirm(self, verb, limit_s=60):

@@ -225,7 +225,7 @@ fs_lab_test(approval_console failover/approval_console.py 80 RUNS farshore PARTS
 fs_lab_test(permissions setup/permissions.py 120 RUNS farshore PARTS)
 fs_lab_test(canary drills/canary.py 240 RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_rehearsal keep_names/rehearsal.py 200 RUNS farshore)
-fs_lab_test(waivers deployments/waivers.py 40 RUNS farshore stop_at PARTS)
+fs_lab_test(waivers deployments/waivers.py 70 RUNS farshore stop_at PARTS)
 
 fs_lab_test(lab lab/test_lab.py 80 RUNS farshore lab PARTS)
 fs_lab_test(lab_gate lab/test_gate.py 60 RUNS farshore)

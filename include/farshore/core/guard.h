@@ -139,6 +139,14 @@ size_t guard_waivable(const struct guard_report *report, struct plan_waiver *out
 size_t guard_waivable_up_to(const struct guard_report *report, enum guard_state worst,
                             struct plan_waiver *out, size_t most);
 
+bool guard_refuses_phrase(const struct guard_report *report);
+
+/* A note needs no waiver, but an earlier release may have asked for one. So list the facts' waivers, with
+ * that of a note exactly if the typed phrase has it, and return their number. */
+size_t guard_align_waivers(const struct plan *plan, const struct plan_facts *facts,
+                           const struct guard_report *report, const struct plan_waiver *typed,
+                           size_t typed_count, struct plan_waiver *out, size_t most);
+
 /* The exit code of `plan`: 0 would run, 1 needs waivers, 2 a STOP, 3 cannot be planned. */
 int guard_exit_code(const struct plan *plan, const struct guard_report *report);
 

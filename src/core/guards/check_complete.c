@@ -75,7 +75,7 @@ static enum ready_result explain_finished(struct ready_ctx *ctx, const struct re
                removed == 1 ? " message" : " messages", " that ", origin->name,
                " has removed, which a failover would bring back");
     const struct ready_finding *redelivery = ready_find_finding(ctx, origin, "G23", NULL);
-    if (redelivery != NULL && redelivery->is_accepted) {
+    if (redelivery != NULL && (redelivery->is_accepted || redelivery->is_note)) {
         return READY_GO;
     }
     ready_add_effect(ctx, "keeps-removed", removed);

@@ -111,7 +111,7 @@ static int64_t suggest_limit(int64_t amount)
 static const char *suggest_entry(const struct guard_finding *row, struct ready_facts *out)
 {
     struct strbuf text, name;
-    if (!row->has_risk || row->accepted != NULL || row->reason.account == NULL ||
+    if (!row->has_risk || row->state == GUARD_GO || row->reason.account == NULL ||
         (accept_is_counted(row->risk) && row->amount < 0)) {
         return NULL;
     }

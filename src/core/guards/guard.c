@@ -24,12 +24,13 @@ const size_t guard_count = ARRAY_COUNT(guard_table);
 
 /* ---- findings ---- */
 
-static bool is_waived(const struct guard_ctx *ctx, const char *id)
+static bool is_listed(const struct plan *plan, const struct plan_waiver *waivers, size_t count,
+                      const char *id)
 {
-    char waived[GUARD_ID_BYTES];
-    for (size_t i = 0; i < ctx->facts->waiver_count; i++) {
-        plan_waiver_id(ctx->plan, ctx->facts->waivers[i].id, waived, sizeof(waived));
-        if (strcmp(waived, id) == 0) {
+    char other[GUARD_ID_BYTES];
+    for (size_t i = 0; i < count; i++) {
+        plan_waiver_id(plan, waivers[i].id, other, sizeof(other));
+        if (strcmp(other, id) == 0) {
             return true;
         }
     }
@@ -119,7 +120,8 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_
     row->reason = (struct guard_reason){reason.kind, store_text(report, reason.account),
                                         store_text(report, reason.subject)};
     row->is_waivable = is_waivable(ctx->guard, state);
-    row->is_waived = row->is_waivable && is_waived(ctx, row->id);
+    row->is_waived = row->is_waivable &&
+                     is_listed(ctx->plan, ctx->facts->waivers, ctx->facts->waiver_count, row->id);
     row->step = ctx->next_step;
     row->age_ns = age_ns;
     row->text = store_parts(report, parts);
@@ -157,6 +159,21 @@ void guard_set_risk(struct guard_ctx *ctx, enum accept_risk risk, int64_t amount
     } else if (entry != NULL) {
         row->text = store_parts(report, TEXT_PARTS(row->text, " (failover.accept covers at most ",
                                                    ready_print(&limit, entry->limit), ")"));
+    }
+}
+
+void guard_set_ordinary_risk(struct guard_ctx *ctx, enum accept_risk risk, int64_t amount,
+                             const char *advice)
+{
+    struct guard_report *report = ctx->report;
+    guard_set_risk(ctx, risk, amount);
+    struct guard_finding *row = report->has_failed ? NULL : &report->rows[report->count - 1];
+    if (row != NULL && accept_find(ctx->model, &ctx->plan->accept, risk, row->reason.account,
+                                   row->reason.subject) == NULL) {
+        row->state = GUARD_GO;
+        row->is_note = true;
+        row->is_waivable = row->is_waived = false;
+        line_set(row->remedy, sizeof(row->remedy), advice);
     }
 }
 
@@ -446,6 +463,50 @@ size_t guard_waivable_up_to(const struct guard_report *report, enum guard_state 
         count++;
     }
     return count;
+}
+
+/* True if a finding with this id is a note, and none needs a waiver. */
+static bool is_only_noted(const struct guard_report *report, const char *id)
+{
+    bool is_noted = false;
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct guard_finding *row = &report->rows[i];
+        if (strcmp(row->id, id) == 0 && row->state != GUARD_GO) {
+            return false;
+        }
+        is_noted = is_noted || (row->is_note && strcmp(row->id, id) == 0);
+    }
+    return is_noted;
+}
+
+size_t guard_align_waivers(const struct plan *plan, const struct plan_facts *facts,
+                           const struct guard_report *report, const struct plan_waiver *typed,
+                           size_t typed_count, struct plan_waiver *out, size_t most)
+{
+    char id[GUARD_ID_BYTES];
+    size_t count = 0;
+    for (size_t i = 0; i < facts->waiver_count && count < most; i++) {
+        plan_waiver_id(plan, facts->waivers[i].id, id, sizeof(id));
+        if (!is_only_noted(report, id) || is_listed(plan, typed, typed_count, id)) {
+            out[count++] = facts->waivers[i];
+        }
+    }
+    for (size_t i = 0; i < typed_count && count < most; i++) {
+        if (is_only_noted(report, typed[i].id) && !is_listed(plan, out, count, typed[i].id)) {
+            out[count++] = typed[i];
+        }
+    }
+    return count;
+}
+
+bool guard_refuses_phrase(const struct guard_report *report)
+{
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (strcmp(report->rows[i].id, guard_phrase.id) == 0) {
+            return report->rows[i].state != GUARD_GO;
+        }
+    }
+    return false;
 }
 
 int guard_exit_code(const struct plan *plan, const struct guard_report *report)

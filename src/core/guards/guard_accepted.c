@@ -82,8 +82,9 @@ void guard_accepted_add(struct guard_accepted *accepted, const struct model *mod
     struct strbuf key;
     strbuf_init(&key, accepted->alloc);
     for (uint32_t i = 0; i < report->count; i++) {
-        if (report->rows[i].is_waived || report->rows[i].accepted != NULL) {
-            build_key(model, &report->rows[i], &key);
+        const struct guard_finding *row = &report->rows[i];
+        if (row->is_waived || (row->has_risk && row->state == GUARD_GO)) {
+            build_key(model, row, &key);
             accepted->has_failed = accepted->has_failed || key.has_failed;
             append_key(accepted, key.text, key.length);
         }

@@ -195,6 +195,11 @@ void guard_add_stream_finding(struct guard_ctx *ctx, const char *kind,
  */
 void guard_set_risk(struct guard_ctx *ctx, enum accept_risk risk, int64_t amount);
 
+/* Like guard_set_risk(), for a WARN that every healthy deployment with such a stream would get. It is
+ * only a note with this advice, unless an entry of failover.accept sets a lower limit. */
+void guard_set_ordinary_risk(struct guard_ctx *ctx, enum accept_risk risk, int64_t amount,
+                             const char *advice);
+
 /* Set report->worst again, after a finding's state or waiver has changed. */
 void guard_find_worst(struct guard_report *report);
 

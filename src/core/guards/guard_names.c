@@ -506,15 +506,20 @@ static void check_detached(struct guard_ctx *ctx)
         int64_t own = origin != ROW_NONE ? rows[origin].msgs : 0;
         int64_t copied = mirror != ROW_NONE ? rows[mirror].msgs : 0;
         struct ready_number count;
+        bool has_copy = stream->has_copy[0] || stream->has_copy[1];
         FIND_BY_STREAM(ctx, "detached", stream, GUARD_WARN, stream->origin,
-                       stream->has_copy[0] || stream->has_copy[1]
-                           ? " has only a snapshot while it moves: "
-                           : " has no mirror while it moves: ",
+                       has_copy ? " has only a snapshot while it moves: "
+                                : " has no mirror while it moves: ",
                        stream->mirror, " is deleted, with about ",
                        ready_print(&count, copied > own ? copied - own : 0),
                        " consumed messages, and created again", is_fragile ? ". It" : "",
                        is_fragile ? risk : "");
-        if (!is_fragile) {
+        if (!is_fragile && has_copy) {
+            guard_set_ordinary_risk(
+                ctx, RISK_UNMIRRORED_MOVE, -1,
+                "If a region dies during the move, the jobs published since "
+                "the snapshot may be lost. Pause the publishers to rule that out.");
+        } else if (!is_fragile) {
             guard_set_risk(ctx, RISK_UNMIRRORED_MOVE, -1);
         }
     }
@@ -533,13 +538,12 @@ const struct guard guard_detached = {
               "stream backup`. Also save a mirror whose consumed messages you need.",
     .go = "No mirror is deleted for a move, and no stream with one replica moves while a server "
           "reports a version before 2.15.",
-    .warn = "A work queue or interest stream can drop messages if it moves "
-            "while it is mirrored. So its mirror is deleted first, and created again afterwards. "
-            "A failover in between loses the messages that were published since the deletion. "
-            "Or a stream with one replica moves while a server is older than 2.15.",
+    .warn = "A work queue or interest stream moves without any mirror. Or a stream with one "
+            "replica moves while a server is older than 2.15.",
     .note =
-        "A stream moves without a temporary mirror, for lack of space or permissions, or because "
-        "of its config. If a region dies meanwhile, the stream may be down until that region "
-        "returns. Or a stream moves on nats-server 2.10, which can acknowledge a resent message "
-        "that it has dropped.",
+        "A work queue or interest stream has only a paused mirror while it moves, so a failover "
+        "meanwhile loses its newer messages. Or a stream moves without a "
+        "[temporary mirror](OPERATIONS.md#temporary-mirrors), and may be down while either "
+        "region is. Or a stream moves on nats-server 2.10, which can acknowledge a resent "
+        "message that it has dropped.",
 };

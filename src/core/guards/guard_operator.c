@@ -364,7 +364,12 @@ static void check_cooldown(struct guard_ctx *ctx)
                     " is unfinished (last active ", ago,
                     " ago): continue it with farshore run --resume");
     }
-    if (is_reversal) {
+    if (is_reversal && last->needs_both_regions) {
+        FIND(ctx, GUARD_GO, last->age_ns, last->run, " moved the streams to ", last->to, " ", ago,
+             " ago");
+        guard_set_note(ctx);
+        SET_REMEDY(ctx, "Make sure that you mean to reverse that move.");
+    } else if (is_reversal) {
         FIND_REASON(ctx, "reversal", NULL, last->run, state, last->age_ns, last->run,
                     " went in the opposite direction ", ago, " ago");
         SET_REMEDY(ctx, "If you mean to reverse it, accept that with --waive G13.");
@@ -388,8 +393,9 @@ const struct guard guard_cooldown = {
     .remedy = "Finish the earlier run with `farshore run --resume RUN`, or accept a new run with "
               "--waive G13.",
     .go = "No run is unfinished, and no run of the last hour went in the opposite direction.",
-    .note = "A failover supersedes an unfinished switchover, failback or demote.",
-    .warn = "There is such a run, and it was not acknowledged.",
+    .note = "The plan reverses a switchover or failback, or is a failover that supersedes an "
+            "unfinished one.",
+    .warn = "There is another such run, and it was not acknowledged.",
 };
 
 static void check_readiness(struct guard_ctx *ctx)

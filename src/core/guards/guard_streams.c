@@ -18,7 +18,8 @@
 #include "guard_impl.h"
 
 #define FLOOR_SAMPLE_NS (10 * NS_PER_S) /* consumers are sampled this often */
-#define BUSY_NS (60 * NS_PER_S)         /* a queue with a newer message is in use */
+#define OUT_OF_ORDER_MOST 1000  /* finished jobs above a floor: the default max_ack_pending */
+#define BUSY_NS (60 * NS_PER_S) /* a queue with a newer message is in use */
 
 /* ---- subject ownership ---- */
 
@@ -391,6 +392,20 @@ static int64_t count_unsampled(const struct guard_ctx *ctx, const struct stream_
                : 0;
 }
 
+/* True if the queue was watched until the end, and no stuck job has held its ack floor far back. Its
+ * consumers then repeat only their last seconds, as those of any stream do. */
+static bool has_recent_floor(const struct model *model, const struct plan_stream *stream)
+{
+    uint32_t at = plan_origin_row(model, stream);
+    if (at == ROW_NONE || stream->unseen.is_unseen || stream->unseen.outdated_ns > 0) {
+        return false;
+    }
+    const struct stream_row *origin = &model->streams[at];
+    int64_t after_floor =
+        wide_signed(origin->last_seq) - wide_signed(last_acked_seq(model, origin));
+    return origin->first_seq > 0 && wide_add(after_floor, -origin->msgs) <= OUT_OF_ORDER_MOST;
+}
+
 /* Report redeliveries for a reclaimed stream, whose consumers restart at sampled ack floors. */
 static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
@@ -420,7 +435,12 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
                    count == 1 ? " message" : " messages",
                    " after the last known ack floor may be delivered again");
     remedy_retention(ctx);
-    guard_set_risk(ctx, RISK_REDELIVERY, count);
+    if (has_recent_floor(model, stream)) {
+        guard_set_ordinary_risk(ctx, RISK_REDELIVERY, count,
+                                "Its consumers must tolerate repeated messages.");
+    } else {
+        guard_set_risk(ctx, RISK_REDELIVERY, count);
+    }
 }
 
 static void check_retention(struct guard_ctx *ctx)
@@ -480,8 +500,10 @@ const struct guard guard_retention = {
     .go = "The origin retains acknowledged messages; or, with `keep_names`, its mirror has no "
           "message after the last known ack floor.",
     .not_checked = "A stream's config is unknown.",
-    .warn = "With `keep_names`: the origin deletes acknowledged messages, and those after the last "
+    .note = "With `keep_names`: the origin deletes acknowledged messages, and those after the last "
             "known ack floor may be delivered again. The finding counts them.",
+    .warn = "That floor is old or unknown, over 1,000 jobs after it had finished, or the count "
+            "exceeds a limit in `failover.accept`.",
     .stop = "The origin deletes acknowledged messages, and its mirror is promoted with them, as "
             "without `keep_names`. The finding counts them, and is waived for each stream.",
 };

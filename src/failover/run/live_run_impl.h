@@ -69,8 +69,8 @@ struct live_run {
     struct run_kubernetes kubernetes; /* set after the confirmation is checked */
     struct run_custom custom;
     struct plan_facts facts;
-    struct plan_waiver waivers[OPTIONS_LIST]; /* of a resumed run: new and original waivers */
-    char *waived;                             /* storage for the original waivers' ids */
+    struct plan_waiver waivers[OPTIONS_LIST]; /* those of --waive and of the phrase */
+    char *waived;                             /* storage for the ids of the phrase */
     struct guard_accepted accepted;           /* the reasons that the waivers cover */
     struct strbuf risks; /* a line for each finding that failover.accept covers, for the journal */
     bool has_resumed;    /* the guards of a resumed run's first step were evaluated */
@@ -143,6 +143,9 @@ enum fs_status live_run_settle(const struct live_run *live, struct journal *jour
 
 /* Load the waivers and accepted findings from the form, or from the resumed run's journal. */
 void live_run_take_waivers(struct live_run *live);
+
+/* Set the run's waivers to those of guard_align_waivers(). */
+void live_run_follow_phrase(struct live_run *live, const struct guard_report *report);
 /* Call before each guard evaluation. At the start or resume of a run, it records the current
  * findings that --waive covers as accepted. */
 void live_run_accept(struct live_run *live, const struct plan *plan, size_t step);

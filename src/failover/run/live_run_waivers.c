@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "live_run_impl.h"
+#include "report/plan/guard_words.h"
 
 #define WAIVE " waive " /* in the confirmation phrase, followed only by comma-separated ids */
 
@@ -41,6 +42,24 @@ void live_run_take_waivers(struct live_run *live)
     if (logged != NULL) {
         take_confirmed(live);
     }
+}
+
+void live_run_follow_phrase(struct live_run *live, const struct guard_report *report)
+{
+    const char *waived = live->facts.typed != NULL ? strstr(live->facts.typed, WAIVE) : NULL;
+    struct plan_waiver typed[OPTIONS_LIST];
+    size_t count = 0;
+    live->waived = waived != NULL ? strdup(waived + strlen(WAIVE)) : NULL;
+    for (char *rest = live->waived; rest != NULL && rest[0] != '\0' && count < OPTIONS_LIST;) {
+        typed[count++].id = rest;
+        rest += phrase_waiver_bytes(rest);
+        if (rest[0] == ',') {
+            *rest++ = '\0';
+        }
+    }
+    live->facts.waiver_count = guard_align_waivers(live->plan, &live->facts, report, typed, count,
+                                                   live->waivers, OPTIONS_LIST);
+    live->facts.waivers = live->waivers;
 }
 
 static void notify(const struct live_run *live, const char *prefix, const struct guard_finding *row)

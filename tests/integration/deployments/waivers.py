@@ -8,6 +8,7 @@ import json
 import os
 import sys
 
+import guards
 import scenario
 from operator_mode import retry
 from servers import KILL, check
@@ -79,4 +80,23 @@ def new_reason_stops_the_run(site):
           "waived: 2 of 3 servers of west" in process.stdout, process.stdout)
 
 
-scenario.run(shown_reason_stays_waived, new_reason_stops_the_run)
+def a_note_needs_no_waiver(site):
+    """Earlier releases asked for G13 in each switchover after the first, so a script may have it in --waive, the phrase, or both."""
+    east, _ = site.standard({"east": 1, "west": 1, "arbiter": 1})
+    site.mirrored("ORDERS")
+
+    def switch(phrase, *words):
+        plan = guards.Retries("the switchover", guards.BEFORE_MOVE).plan(lambda: site.json("plan", "switchover"), waive=())
+        check("the plan's phrase has no guard number", plan["confirm"] == f"switchover {phrase.split()[0]} 1", plan["confirm"])
+        return site.farshore("run", "switchover", *words, "--confirm", "switchover " + phrase, "--reason", "a test")
+
+    for phrase, words in (("west 1", []), ("east 1", []), ("west 1 waive G13", ["--waive", "G13"]), ("east 1 waive G13", []),
+                          ("west 1", ["--waive", "G13"])):
+        process = switch(phrase, *words)
+        check(f"{phrase!r} with {words} confirms the run", process.returncode == 0, process.stdout)
+    process = switch("east 1 waive G22")
+    check("any other waiver in the phrase still needs --waive", process.returncode != 0 and "G11" in process.stdout, process.stdout)
+    check("the stream has stayed", east.must("$JS.API.STREAM.NAMES", {"subject": "orders.a"})["streams"] == ["ORDERS_MIRROR"])
+
+
+scenario.run(shown_reason_stays_waived, new_reason_stops_the_run, a_note_needs_no_waiver)

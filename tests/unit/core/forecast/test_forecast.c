@@ -121,11 +121,11 @@ static void an_accepted_loss_or_new_name_is_go_in_its_check(void **state)
     expect("plan", READY_GO);
 }
 
-static void a_busy_queue_needs_a_waiver_although_nothing_is_pending_now(void **state)
+static void a_busy_queue_has_a_note_although_nothing_is_pending_now(void **state)
 {
     (void)state;
     make_queue();
-    expect_text("retention", READY_WARN, "up to 11 messages after the last known ack floor");
+    expect_text("retention", READY_GO, "up to 11 messages after the last known ack floor");
     assert_string_equal(required_item("plan", "G23")->kind, "after-floor");
     for (unsigned i = 0; i < 130; i++) {
         world_second(&world);
@@ -209,7 +209,7 @@ static void the_night_needs_the_phrase_that_the_day_has_shown(void **state)
     guard_evaluate(world.model, &night_facts, plan, GUARD_ALL, alloc_heap(), &guards);
     strbuf_init(&phrase, alloc_heap());
     plan_phrase(plan, waivers, guard_waivable_up_to(&guards, GUARD_STOP, waivers, 16), &phrase);
-    assert_non_null(strstr(phrase.text, "G4,G23:AGENTESE,G33:AGENTESE"));
+    assert_non_null(strstr(phrase.text, "G4,G33:AGENTESE"));
     assert_non_null(report.confirm);
     assert_string_equal(report.confirm, phrase.text);
     strbuf_destroy(&phrase);
@@ -254,7 +254,7 @@ int main(void)
         TEST(a_finding_is_shown_once_with_the_entry_that_accepts_it),
         TEST(an_accepted_risk_is_go_in_both_checks_within_its_limit),
         TEST(an_accepted_loss_or_new_name_is_go_in_its_check),
-        TEST(a_busy_queue_needs_a_waiver_although_nothing_is_pending_now),
+        TEST(a_busy_queue_has_a_note_although_nothing_is_pending_now),
         TEST(what_dies_with_the_primary_refuses_the_plan),
         cmocka_unit_test(a_quorum_that_needs_the_primary_stops_unless_it_can_be_rescued),
         TEST(who_holds_the_lock_now_does_not_matter),

@@ -319,6 +319,10 @@ static void a_run_that_went_the_other_way_is_acknowledged_first(void **state)
     facts.last_run.is_acknowledged = true;
     judge(VERB_FAILOVER, &facts);
     says("G13", GUARD_GO, "R1");
+    facts.last_run.is_acknowledged = false;
+    facts.last_run.needs_both_regions = true; /* a planned move is no flapping */
+    judge(VERB_FAILOVER, &facts);
+    says("G13", GUARD_GO, "R1 moved the streams to rg1");
 }
 
 /* ---- before a step ---- */

@@ -252,6 +252,16 @@ static void a_listed_stream_has_its_name_before_buckets_of_a_lower_rank(void **s
     assert_true(plan_world_step(plan, "erase.KV_X") < plan_world_step(plan, "erase.A"));
 }
 
+/* The number of a run's waivers, with this one in --waive and that one in the phrase. */
+static size_t count_aligned(const char *given, const char *typed)
+{
+    const struct plan_facts waived = {.waivers = &(struct plan_waiver){given},
+                                      .waiver_count = given != NULL};
+    struct plan_waiver out[2];
+    return guard_align_waivers(plan, &waived, &report, &(struct plan_waiver){typed}, typed != NULL,
+                               out, 2);
+}
+
 static void a_work_queue_copies_only_its_open_jobs(void **state)
 {
     (void)state;
@@ -261,7 +271,28 @@ static void a_work_queue_copies_only_its_open_jobs(void **state)
     make(VERB_FAILOVER, true);
     assert_true(json_is_text(body_of("mirror.X"), "retention", "workqueue"));
     assert_string_equal(value_of("mirror.X", PLAN_FIRST_SEQ), "81");
-    expect("G23:X", GUARD_WARN, "up to 6 messages");
+    expect("G23:X", GUARD_GO, "up to 6 messages");
+    assert_string_equal(guard_result_name(finding("G23:X")), "NOTE");
+    assert_int_equal(count_aligned(NULL, "G23:X"), 1);
+    assert_int_equal(count_aligned("G23:APP/X", "G23:X"), 1);
+    assert_int_equal(count_aligned("G23:APP/X", NULL), 0);
+}
+
+static void jobs_that_finished_behind_a_stuck_one_need_a_waiver(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", "\"retention\":\"workqueue\""), 81);
+    put_worker(80);
+    struct event origin = world_stream("APP", "X", 0, 1082);
+    origin.u.stream.first_seq = 81;
+    origin.u.stream.msgs = 1;
+    origin.u.stream.created_ns = 1;
+    world_post(&world, &origin);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    expect("G23:X", GUARD_WARN, "may be delivered again");
+    assert_int_equal(count_aligned(NULL, "G23:X"), 0);
+    assert_int_equal(count_aligned("G23:X", NULL), 1);
 }
 
 static void make_accepting(const struct accept_entry *entry)
@@ -291,9 +322,9 @@ static void a_risk_is_accepted_only_for_its_stream_and_within_its_limit(void **s
     assert_false(required_finding("G23:X")->is_waivable);
     guard_accepted_add(&confirmed, world.model, &report);
     make_accepting(&other_stream);
-    expect("G23:X", GUARD_WARN, "up to 6 messages");
+    assert_string_equal(guard_result_name(finding("G23:X")), "NOTE");
     make_accepting(&other_risk);
-    expect("G23:X", GUARD_WARN, "up to 6 messages");
+    assert_string_equal(guard_result_name(finding("G23:X")), "NOTE");
     make_accepting(&below);
     expect("G23:X", GUARD_WARN, "(failover.accept covers at most 5)");
 
@@ -897,6 +928,7 @@ int main(void)
         TEST(a_name_is_never_left_without_a_stream_and_buckets_come_first),
         TEST(a_listed_stream_has_its_name_before_buckets_of_a_lower_rank),
         TEST(a_work_queue_copies_only_its_open_jobs),
+        TEST(jobs_that_finished_behind_a_stuck_one_need_a_waiver),
         TEST(a_work_queue_without_open_jobs_needs_no_waiver),
         TEST(a_risk_is_accepted_only_for_its_stream_and_within_its_limit),
         TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),

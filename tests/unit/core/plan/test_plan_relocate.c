@@ -212,7 +212,7 @@ static void no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket(void
     guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
     for (uint32_t i = 0; i < report.count; i++) {
         const struct guard_finding *row = &report.rows[i];
-        if (row->state != GUARD_GO && strcmp(row->id, "G37:JOBS") != 0 &&
+        if (row->state != GUARD_GO &&
             strstr("G6 G9 G11 G15", row->id) == NULL) { /* the operator's */
             fail_msg("%s: %s", row->id, row->text);
         }

@@ -76,9 +76,9 @@ static void other_limits_and_retention_matter_only_under_the_mirrors_name(void *
     ORIGIN->hazard.why = NULL;
     ORIGIN->retention = "workqueue";
     post_consumer("worker", 0, WORKER(""));
-    expect_text("retention", READY_WARN, "keeps its retention workqueue");
+    expect_text("retention", READY_GO, "keeps its retention workqueue");
     ORIGIN->sources = "OTHER";
-    expect_text("retention", READY_WARN, "keeps its retention workqueue");
+    expect_text("retention", READY_GO, "keeps its retention workqueue");
     ORIGIN->has_counters = true;
     expect_text("retention", READY_STOP, "once promoted, it has the retention limits");
 }
