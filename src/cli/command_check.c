@@ -8,6 +8,9 @@
  * See:   docs/SETUP.md "Check readiness"
  */
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <ev.h>
@@ -21,6 +24,20 @@
 #include "live_session.h"
 #include "report/check/check.h"
 #include "report/status/status.h"
+
+struct check_args {
+    bool verbose;
+};
+
+static const struct option_spec own_table[] = {
+    {"--verbose", NULL, "print every check with its evidence, also those that passed",
+     OPTION_IN(struct check_args, verbose)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct check_args),
+                                                .match_rank = 6,
+                                                .misplaced_rank = 1};
 
 struct check_ctx {
     struct live_session live;
@@ -63,12 +80,27 @@ static void on_surveyed(struct ev_loop *loop, ev_async *async, int events)
     check_ctx->is_surveyed = true;
 }
 
+/* Only a terminal gets colour and wrapped lines. */
+static struct check_style find_style(const struct options *options)
+{
+    struct check_style style = {.config_path = options->config};
+    struct winsize size;
+    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0) {
+        const char *term = getenv("TERM"), *no_color = getenv("NO_COLOR");
+        style.columns = size.ws_col;
+        style.has_color = !options->no_color && (no_color == NULL || no_color[0] == '\0') &&
+                          term != NULL && term[0] != '\0' && strcmp(term, "dumb") != 0;
+    }
+    return style;
+}
+
 /* Returns the exit code. */
 static int print_report(struct check_ctx *check_ctx)
 {
     struct ready_report report;
     struct strbuf out;
     const char *name = check_ctx->config->name;
+    const struct check_args *args = check_ctx->options->own;
     check_evaluate(check_ctx->config, session_model(check_ctx->live.session), &check_ctx->inputs,
                    &report);
     strbuf_init(&out, alloc_heap());
@@ -77,8 +109,11 @@ static int print_report(struct check_ctx *check_ctx)
         strbuf_put_char(&out, '\n');
     } else if (check_ctx->options->prometheus) {
         check_prometheus(&report, name, &out);
+    } else if (args->verbose) {
+        check_table(&report, name, &out);
     } else {
-        check_text(&report, name, &out);
+        const struct check_style style = find_style(check_ctx->options);
+        check_text(&report, name, &style, &out);
     }
     if (!out.has_failed) {
         (void)fwrite(out.text, 1, out.length, stdout); /* main() reports a write error */
@@ -179,15 +214,16 @@ const struct command cmd_check = {
         "Observes the deployment for a few seconds, queries every stream, consumer, store and "
         "clock,\n"
         "and tests the operator's logins and the DNS providers' credentials.\nPlans the failover "
-        "as if the primary died now, and evaluates its guards.\nPrints one line for "
-        "each check (GO, WARN, STOP or UNKNOWN) with its evidence,\n"
-        "then each problem and its remedy. Changes nothing, except that it stores its\n"
+        "as if the primary died now, and evaluates its guards.\nPrints what to fix, the worst "
+        "first: each problem's consequence, what it\n"
+        "concerns, and its fix. One line counts the checks that passed.\n"
+        "Changes nothing, except that it stores its\n"
         "test of the link between JetStream domains.\n"
         "Exit codes:\n"
         "  0  every check is GO\n"
         "  1  WARN: a failover would work, but has a cost or a risk\n"
         "  2  STOP: a failover would fail, or lose data whose loss was not accepted\n"
         "  3  UNKNOWN: a check could not be completed\n" HELP_WITHOUT_FILE,
-    .options = {&report_options, &discovery_options},
+    .options = {&report_options, &own_options, &discovery_options},
     .run = run_check,
 };

@@ -19,14 +19,31 @@
 #include "farshore/core/names.h"
 #include "farshore/core/readiness_facts.h"
 
-/* One stream, region, server or login within a check. */
 /* Something that an item warns of, for programs. docs/FORMATS.md "Check" lists the ids. */
 struct ready_effect {
     const char *id;   /* static */
     int64_t messages; /* the number that the item's text states; -1 none */
 };
 
+/*
+ * How a result is explained to people, where the descriptor of its check says too little. The texts
+ * are static, and NULL for the default. They may contain {primary}, {standby}, {account}, and a
+ * plural such as {streams}, which becomes the item's name, or "3 streams" for several.
+ */
+struct ready_cause {
+    const char *consequence; /* a sentence; results that share it are one problem */
+    const char *fix;         /* default: the check's remedy */
+    const char *follows;     /* id of a check; if that is as bad, people see only its result */
+    const char *list;        /* introduces the items' names, which replace their texts */
+    const char *section; /* the YAML keys above the item's `entry`; each ends with a line feed */
+    bool is_first;       /* among the problems with the same result */
+};
+
+/* One stream, region, server or login within a check. */
 struct ready_item {
+    struct ready_cause cause;
+    char *entry;       /* with cause.section: a list entry for the configuration, as YAML */
+    char *consequence; /* a sentence; NULL for GO */
     enum ready_result result;
     char *name, *text;
     char *account, *account_key; /* name and key of the account that it concerns; NULL none */
@@ -54,11 +71,26 @@ struct ready_check {
     int64_t age_ns;         /* of its oldest input; -1 if it has none */
     struct strbuf evidence; /* one line */
     struct strbuf remedy;   /* one line; empty when there is nothing to do */
+    char *consequence;      /* of its result, as a sentence; NULL for GO */
     struct ready_item *items;
     uint32_t item_count, item_capacity;
 };
 
-#define READY_CHECKS_MOST 42
+#define READY_CHECKS_MOST 44
+
+enum ready_line_kind {
+    READY_LINE_PROBLEM, /* the consequence, with which each problem begins */
+    READY_LINE_DETAIL,  /* a stream or server that it concerns */
+    READY_LINE_FIX,
+    READY_LINE_OR,    /* an alternative to the fix */
+    READY_LINE_PASTE, /* a line of YAML; never wrap it */
+};
+
+struct ready_line {
+    enum ready_line_kind kind;
+    enum ready_result result;
+    char *text;
+};
 
 struct ready_report {
     const struct fs_alloc *alloc;
@@ -66,6 +98,8 @@ struct ready_report {
     struct ready_check checks[READY_CHECKS_MOST];
     size_t count;
     enum ready_result worst;
+    struct ready_line *lines; /* what to fix: each problem once, the worst first */
+    uint32_t line_count, line_capacity;
     char
         *confirm; /* the phrase that a failover would need; NULL if it has no plan, or is refused */
     bool has_failed; /* out of memory: the report is unreliable */

@@ -289,12 +289,20 @@ static void check_buckets(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_buckets = {
     .id = "buckets",
     .title = "the lock, state and journal buckets exist",
+    .consequence =
+        "A failover may lack its lock, its journal, or the saved positions of the consumers.",
+    .stop = "If {primary} fails, a failover may not start, because farshore has no working lock.",
+    .unknown = COULD_NOT_CHECK("whether its own buckets exist"),
     .run = check_buckets,
 };
 
 /* Without an observer, only a farshore process that saw the region fail can fail it over. */
 static void check_observer(struct ready_ctx *ctx)
 {
+    static const struct ready_cause no_observer = {
+        .consequence = "If {primary} fails, a failover may lack the streams' configs and the "
+                       "consumers' positions, because no observer saves them.",
+        .list = ""};
     struct observer_view observer;
     view_observer(ctx->model, &observer);
     ready_note_age(ctx, observer.age_ns);
@@ -312,7 +320,7 @@ static void check_observer(struct ready_ctx *ctx)
         REMEDY(ctx, "restart the observer on its host: systemctl restart farshore-observe");
         return;
     case OBSERVER_NONE:
-        ready_raise(ctx, READY_WARN);
+        ready_raise_for(ctx, READY_WARN, no_observer);
         REMEDY(ctx, "run `farshore observe` as a service outside the primary: `farshore setup "
                     "unit` prints its systemd unit");
         return;
@@ -325,6 +333,9 @@ static void check_observer(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_observer = {
     .id = "observer",
     .title = "an observer saves the state that a failover needs",
+    .consequence = "If {primary} fails, the consumers' positions or the outage's recording may be "
+                   "missing, because the observer is not working properly.",
+    .unknown = COULD_NOT_CHECK("whether an observer is running"),
     .run = check_observer,
 };
 
@@ -358,6 +369,8 @@ static void check_rehearsal(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_rehearsal = {
     .id = "rehearsal",
     .title = "a rehearsal on this deployment has passed",
+    .consequence = "A failover on this deployment is untested.",
+    .unknown = COULD_NOT_CHECK("when a failover was last rehearsed"),
     .applies = has_state_bucket,
     .run = check_rehearsal,
 };
@@ -410,6 +423,8 @@ static void check_rehearsed(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_rehearsed = {
     .id = "rehearsed",
     .title = "a copy of each stream has failed over in a rehearsal",
+    .consequence = "A failover of {streams} is likely to fail, as it did in the last rehearsal.",
+    .unknown = COULD_NOT_CHECK("the last rehearsal of the streams"),
     .applies = has_read_streams_rehearsal,
     .run = check_rehearsed,
 };

@@ -142,6 +142,7 @@ static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
                    " lacks; unknown what the origin has written since it lost them");
     } else if (contact_result != READY_GO) {
         ready_add_effect(ctx, "not-mirroring", -1);
+        ctx->cause.follows = result == READY_GO ? "fresh" : NULL;
         STRBUF_PUT(&text, then, name_of(&names_mirror_state, contact->state),
                    ": unknown which messages it lacks now");
     } else if (text.length == 0) {
@@ -187,5 +188,8 @@ static void check_complete(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_complete = {
     .id = "complete",
     .title = "mirrors are complete",
+    .consequence =
+        "If {primary} fails, {mirrors} will take over with missing or outdated messages.",
+    .unknown = COULD_NOT_CHECK("whether the mirrors have all of their origins' messages"),
     .run = check_complete,
 };

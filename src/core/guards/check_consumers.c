@@ -68,6 +68,7 @@ static bool need_sample(struct ready_ctx *ctx, const struct consumer_set *set, c
                               set->pair.origin, &server)) {
         return true;
     }
+    ctx->cause.follows = "consumers";
     ITEM(ctx, READY_UNKNOWN, name, "its consumers", server != NULL ? " on " : "",
          server != NULL ? server : "", " were not sampled");
     return false;
@@ -113,6 +114,8 @@ static void check_known(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_consumers = {
     .id = "consumers",
     .title = "consumer definitions are known",
+    .consequence = "If {primary} fails, the consumers of {streams} may be missing in {standby}.",
+    .unknown = COULD_NOT_CHECK("which consumers a failover would have to create"),
     .run = check_known,
 };
 
@@ -212,5 +215,8 @@ static void check_fit(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_consumer_fit = {
     .id = "fit",
     .title = "consumers fit the promoted streams",
+    .consequence =
+        "After a failover, consumers of {streams} may be missing, or skip or repeat messages.",
+    .unknown = COULD_NOT_CHECK("whether every consumer would continue at its position"),
     .run = check_fit,
 };

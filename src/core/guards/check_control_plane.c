@@ -37,6 +37,8 @@ static void check_control_plane(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_control_plane = {
     .id = "control_plane",
     .title = "the DNS flip does not depend on the primary's AWS region",
+    .consequence = "If the AWS region of {primary} fails, farshore may be unable to change DNS.",
+    .unknown = COULD_NOT_CHECK("whether DNS can be changed without the primary's AWS region"),
     .applies = uses_route53,
     .run = check_control_plane,
 };

@@ -175,6 +175,9 @@ static bool has_samples(const struct ready_ctx *ctx)
 const struct ready_check_def ready_check_copies = {
     .id = "copies",
     .title = "copies follow their origins",
+    .consequence = "If {primary} fails, {mirrors} may bring back deleted messages, or keep other "
+                   "messages than the origin.",
+    .unknown = COULD_NOT_CHECK("whether the mirrors follow their origins' limits and deletes"),
     .applies = has_samples,
     .run = check_copies,
 };

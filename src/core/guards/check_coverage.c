@@ -63,6 +63,7 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
             worst = result > worst ? result : worst;
             if (result == READY_WARN || result == READY_STOP) {
                 ctx->fate_reasons |= 1u << reason;
+                ready_explain_fate(ctx, fate, scanned, reason);
                 ready_add_effect(ctx, name_of(&names_fate_reason, reason), -1);
             }
         }
@@ -238,5 +239,8 @@ static void check_coverage(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_coverage = {
     .id = "coverage",
     .title = "every stream of the primary has a mirror",
+    .consequence =
+        "If their region fails, {streams} will not continue unchanged in the other region.",
+    .unknown = COULD_NOT_CHECK("whether every stream has a mirror"),
     .run = check_coverage,
 };

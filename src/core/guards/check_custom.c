@@ -29,6 +29,8 @@ static void check_steps(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_custom_steps = {
     .id = "custom_steps",
     .title = "the custom steps can be started",
+    .consequence = "A run from this machine will be refused, because a custom step cannot start.",
+    .unknown = COULD_NOT_CHECK("whether the custom steps can start"),
     .is_of_any_topology = true,
     .applies = has_steps,
     .run = check_steps,

@@ -359,5 +359,9 @@ static void check_dns(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_dns = {
     .id = "dns",
     .title = "whether clients would follow a DNS flip within a minute",
+    .consequence = "DNS may send clients to the wrong region, now or after a failover.",
+    .stop = "If {primary} fails, DNS may not send the clients to a working region.",
+    .unknown = COULD_NOT_CHECK("whether clients would follow a change of DNS"),
+    .is_outside_nats = true,
     .run = check_dns,
 };

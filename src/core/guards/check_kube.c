@@ -125,6 +125,10 @@ static void check_clusters(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_kubernetes = {
     .id = "kubernetes",
     .title = "each region's API server and nodes are ready",
+    .consequence =
+        "If {primary} fails, a failover may be unable to start the applications in Kubernetes.",
+    .unknown = COULD_NOT_CHECK("the Kubernetes clusters"),
+    .is_outside_nats = true,
     .is_of_any_topology = true,
     .applies = has_clusters,
     .run = check_clusters,
@@ -210,6 +214,10 @@ static void check_workloads(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_workloads = {
     .id = "workloads",
     .title = "the standby has the primary's workloads and images",
+    .consequence =
+        "After a move to the other region, applications may be missing, not ready or outdated.",
+    .unknown = COULD_NOT_CHECK("whether {standby} has the workloads of {primary}"),
+    .is_outside_nats = true,
     .is_of_any_topology = true,
     .applies = has_clusters,
     .run = check_workloads,
@@ -249,6 +257,9 @@ static void check_velero(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_velero = {
     .id = "velero",
     .title = "the last good backup is recent, and the standby sees it",
+    .consequence = "If {primary} fails, {standby} may have no recent Velero backup to restore.",
+    .unknown = COULD_NOT_CHECK("the Velero backups"),
+    .is_outside_nats = true,
     .is_of_any_topology = true,
     .applies = has_clusters,
     .run = check_velero,
@@ -322,6 +333,10 @@ static void check_argocd(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_argocd = {
     .id = "argocd",
     .title = "both regions' Applications are synced, healthy and at one revision",
+    .consequence = "After a failover, Argo CD may run another revision of the applications, or "
+                   "scale them down.",
+    .unknown = COULD_NOT_CHECK("the Applications of Argo CD"),
+    .is_outside_nats = true,
     .is_of_any_topology = true,
     .applies = has_clusters,
     .run = check_argocd,
@@ -367,6 +382,9 @@ static void check_secrets(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_secrets = {
     .id = "secrets",
     .title = "both regions' ExternalSecrets are ready and refreshed in time",
+    .consequence = "After a failover, applications may start with missing or outdated secrets.",
+    .unknown = COULD_NOT_CHECK("the ExternalSecrets"),
+    .is_outside_nats = true,
     .is_of_any_topology = true,
     .applies = has_clusters,
     .run = check_secrets,
@@ -441,6 +459,9 @@ static void check_controllers(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_controllers = {
     .id = "controllers",
     .title = "no controller would undo a failover",
+    .consequence = "A Kubernetes controller may undo a failover.",
+    .unknown = COULD_NOT_CHECK("whether a Kubernetes controller would undo a failover"),
+    .is_outside_nats = true,
     .is_of_any_topology = true,
     .applies = has_clusters,
     .run = check_controllers,

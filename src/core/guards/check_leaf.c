@@ -91,6 +91,9 @@ static void check_link(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_link = {
     .id = "link",
     .title = "the link carries only replication",
+    .consequence = "If {primary} returns after a failover, both regions may store the same "
+                   "messages and take each other's acks.",
+    .unknown = COULD_NOT_CHECK("that the link between the regions carries only replication"),
     .is_of_any_topology = true,
     .only = &strategy_domains,
     .run = check_link,
@@ -243,6 +246,9 @@ static void check_updaters(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_updaters = {
     .id = "updaters",
     .title = "no application can promote a mirror or undo a fence",
+    .consequence = "An application that updates a stream can promote its mirror by accident, which "
+                   "ends the replication for good.",
+    .unknown = COULD_NOT_CHECK("whether an application can promote a mirror by accident"),
     .is_of_any_topology = true,
     .only = &strategy_domains,
     .run = check_updaters,

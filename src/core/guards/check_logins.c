@@ -316,6 +316,11 @@ static void check_logins(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_logins = {
     .id = "logins",
     .title = "logins work, in the accounts that have mirrors",
+    .consequence =
+        "A failover or a failback may stop halfway, because a login or a permission is missing.",
+    .stop = "If {primary} fails, farshore cannot fail every stream over, because a login is "
+            "missing or does not work.",
+    .unknown = COULD_NOT_CHECK("whether the logins for a failover work"),
     .affects_promotion = true,
     .run = check_logins,
 };

@@ -16,7 +16,7 @@ bool ready_need_mirrors(struct ready_ctx *ctx)
     if (ctx->check->item_count > 0) {
         return true;
     }
-    ready_raise(ctx, READY_UNKNOWN);
+    ready_raise_for(ctx, READY_UNKNOWN, READY_NO_MIRRORS);
     EVIDENCE(ctx, "there is no mirror in ", ctx->standby);
     REMEDY(ctx, "create a mirror of each stream of the primary: `farshore setup --mirrors`");
     return false;
@@ -72,7 +72,9 @@ static bool each_view(struct ready_ctx *ctx,
         }
     }
     if (ctx->check->item_count == 0) {
-        ready_raise(ctx, READY_UNKNOWN);
+        ready_raise_for(ctx, READY_UNKNOWN,
+                        ready_has_region(ctx, ctx->standby) ? READY_NO_MIRRORS
+                                                            : (struct ready_cause){0});
         EVIDENCE(ctx, "no mirror was seen in the standby");
         return false;
     }
@@ -90,6 +92,9 @@ static void check_fresh(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_fresh = {
     .id = "fresh",
     .title = "mirrors are in contact with their origins",
+    .consequence = "If {primary} fails, the newest messages will be lost, because {mirrors} "
+                   "stopped copying them.",
+    .unknown = COULD_NOT_CHECK("whether the mirrors are copying new messages"),
     .run = check_fresh,
 };
 
@@ -116,11 +121,18 @@ static bool violates_metadata_limits(struct ready_ctx *ctx, const char *name,
         return true;
     }
     if (row->peer_expect > 0 && row->peers != row->peer_expect) {
+        ctx->cause = (struct ready_cause){
+            .consequence =
+                "After a failover, {mirrors} will not have the expected number of replicas.",
+            .fix = "run `nats stream edit MIRROR --replicas N`, or correct the metadata"};
         ITEM(ctx, READY_WARN, name, "has ", ready_print(&is, row->peers),
              " replicas; its metadata peer-expect is ", ready_print(&limit, row->peer_expect));
         return true;
     }
     if (row->has_bad_monitor) {
+        ctx->cause = (struct ready_cause){
+            .consequence = "The lag of {mirrors} can exceed your limits unnoticed.",
+            .fix = "correct the metadata with `nats stream edit MIRROR`"};
         ITEM(ctx, READY_WARN, name, "its io.nats.monitor.* metadata has invalid limits");
         return true;
     }
@@ -144,6 +156,7 @@ static void judge_lag(struct ready_ctx *ctx, const struct mirror_view *mirror)
     }
     if (contact != READY_GO) {
         bool is_counted = contact != READY_UNKNOWN && mirror->lag_msgs.trust != TRUST_UNKNOWN;
+        ctx->cause.follows = "fresh";
         ITEM(ctx, contact, name, name_of(&names_mirror_state, mirror->state),
              is_counted ? ", " : ": its lag is unknown",
              is_counted ? ready_print(&lag, mirror->lag_msgs.number) : "",
@@ -185,6 +198,8 @@ static void check_lag(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_lag = {
     .id = "lag",
     .title = "mirrors are within the lag objective",
+    .consequence = "If {primary} fails, more messages may be lost than your limits allow.",
+    .unknown = COULD_NOT_CHECK("how far the mirrors are behind"),
     .run = check_lag,
 };
 
@@ -233,5 +248,8 @@ static void check_subjects(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_subjects = {
     .id = "subjects",
     .title = "no other stream has the subjects that a promotion needs",
+    .consequence = "If {primary} fails, the failover will be refused, because another stream has "
+                   "the same subjects.",
+    .unknown = COULD_NOT_CHECK("whether the mirrors could take over their origins' subjects"),
     .run = check_subjects,
 };

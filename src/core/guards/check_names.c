@@ -239,5 +239,8 @@ static void check_names(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_names = {
     .id = "names",
     .title = "applications that use stream names work after a failover",
+    .consequence =
+        "After a failover, applications that open or declare {streams} by name may fail.",
+    .unknown = COULD_NOT_CHECK("whether every stream would keep its name"),
     .run = check_names,
 };

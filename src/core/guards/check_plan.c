@@ -9,7 +9,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/view_account_api.h"
-#include "readiness_impl.h"
+#include "guard_impl.h"
 
 #define ITEMS_SHOWN 8
 #define ACCEPT_REMEDY                                                                              \
@@ -52,7 +52,8 @@ void ready_need_plan(struct ready_ctx *ctx)
 {
     enum ready_plan_state state = ctx->facts->plan.state;
     if (state != READY_PLAN_MADE && ctx->check->result == READY_GO) {
-        ready_raise(ctx, state == READY_PLAN_UNKNOWN ? READY_UNKNOWN : READY_GO);
+        ready_raise_for(ctx, state == READY_PLAN_UNKNOWN ? READY_UNKNOWN : READY_GO,
+                        (struct ready_cause){.follows = "plan"});
         ctx->check->is_unchecked = state != READY_PLAN_UNKNOWN;
         EVIDENCE(ctx, ctx->check->evidence.length > 0 ? "; " : "", "there is no plan to check");
     }
@@ -70,10 +71,32 @@ static const char *name_of_finding(const struct ready_ctx *ctx, char room[READY_
     return finding->subject != NULL ? finding->subject : finding->guard;
 }
 
+/* A finding is explained by its guard, or else as the check that it belongs to would. */
+static void explain_finding(const struct ready_ctx *ctx, struct ready_item *item,
+                            const struct ready_finding *finding)
+{
+    const struct guard *guard = guard_find(finding->guard, strlen(finding->guard));
+    if (item->cause.consequence != NULL || finding->result < item->result) {
+        return;
+    }
+    if (guard != NULL && guard->consequence != NULL && finding->result != READY_UNKNOWN) {
+        item->cause.consequence = guard->consequence;
+        item->cause.fix = finding->remedy;
+        return;
+    }
+    for (size_t i = 0; ready_check_def_at(i) != NULL; i++) {
+        const struct ready_check_def *def = ready_check_def_at(i);
+        if (text_equal(def->id, finding->check) && !text_equal(def->id, ctx->check->id)) {
+            item->cause.consequence = ready_consequence_of(def, finding->result);
+        }
+    }
+}
+
 static void label_item(struct ready_ctx *ctx, struct ready_item *item,
                        const struct ready_finding *finding)
 {
     const struct fs_alloc *alloc = ctx->report->alloc;
+    explain_finding(ctx, item, finding);
     item->result = finding->result > item->result ? finding->result : item->result;
     item->guard = alloc_text(alloc, finding->guard);
     item->guard_title = finding->title;
@@ -96,6 +119,7 @@ static struct ready_item *add_item(struct ready_ctx *ctx, const struct ready_fin
         ready_add_effect(ctx, finding->kind, -1);
     }
     ctx->item_account = finding->account_key;
+    ctx->cause.fix = finding->remedy;
     ITEM(ctx, finding->result, name_of_finding(ctx, name, finding), finding->text,
          is_unavoidable ? " (needs a waiver, which no preparation avoids)" : "");
     if (ctx->check->item_count == before) {
@@ -146,7 +170,7 @@ void ready_take_findings(struct ready_ctx *ctx)
         if (finding->result > check->result) {
             EVIDENCE(ctx, check->evidence.length > 0 ? "; " : "", finding->guard, " ",
                      finding->title, " is ", name_of(&names_ready_result, finding->result));
-            ready_raise(ctx, finding->result);
+            check->result = finding->result;
         }
         struct ready_item *twin = find_twin(ctx, own, finding);
         if (twin != NULL) {
@@ -284,7 +308,11 @@ static void check_plan(struct ready_ctx *ctx)
         EVIDENCE(ctx, plan->why);
         return;
     case READY_PLAN_IMPOSSIBLE:
-        ready_raise(ctx, READY_STOP);
+        ready_raise_for(
+            ctx, READY_STOP,
+            (struct ready_cause){.consequence = "If {primary} fails, no stream can be failed over.",
+                                 .fix = "`farshore plan failover` shows what each stream lacks",
+                                 .follows = "coverage"});
         EVIDENCE(ctx, "no failover can be planned: ", plan->why);
         REMEDY(ctx, "see the checks above that are STOP");
         return;
@@ -304,6 +332,8 @@ static void check_plan(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_plan = {
     .id = "plan",
     .title = "the failover's plan needs no waiver",
+    .consequence = "If {primary} fails, the failover will need a waiver, or be refused.",
+    .unknown = COULD_NOT_CHECK("whether a failover would be refused"),
     .is_of_any_topology = true,
     .run = check_plan,
 };
@@ -337,6 +367,9 @@ static void check_reclaim(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_reclaim = {
     .id = "reclaim",
     .title = "the standby has space to restore the original stream names",
+    .consequence =
+        "If {primary} fails, {standby} may lack the space to give the streams their names back.",
+    .unknown = COULD_NOT_CHECK("whether {standby} has space for a second copy of each stream"),
     .except = &strategy_domains,
     .run = check_reclaim,
 };

@@ -45,6 +45,9 @@ static void check_priority(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_priority = {
     .id = "priority",
     .title = "every entry of failover.priority matches a stream",
+    .consequence =
+        "A failover will not start with the streams that you meant in failover.priority.",
+    .unknown = COULD_NOT_CHECK("whether every entry of failover.priority matches a stream"),
     .applies = is_configured,
     .run = check_priority,
 };
@@ -66,6 +69,9 @@ static void check_accept(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_accept = {
     .id = "accept",
     .title = "every entry of failover.accept matches a stream",
+    .consequence = "An entry of failover.accept has no effect, so the risk that you meant may "
+                   "still stop a failover.",
+    .unknown = COULD_NOT_CHECK("whether every entry of failover.accept matches a stream"),
     .applies = has_accepted_risks,
     .run = check_accept,
 };

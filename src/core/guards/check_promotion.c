@@ -89,7 +89,7 @@ static void report_total(struct ready_ctx *ctx, uint32_t promoted, bool in_place
         EVIDENCE(ctx, ", in an unknown time");
     }
     if (ctx->facts->stream_rto_ns > 0 && plan->writes_ns > ctx->facts->stream_rto_ns) {
-        ready_raise(ctx, READY_WARN);
+        ready_raise_for(ctx, READY_WARN, (struct ready_cause){.follows = "rto"});
         EVIDENCE(ctx, ", over objectives.stream_rto ",
                  ready_print_time(&limit, ctx->facts->stream_rto_ns));
         REMEDY(ctx,
@@ -111,14 +111,14 @@ static void check_promotion(struct ready_ctx *ctx)
         return;
     }
     if (!ready_lowest_version(ctx, &lowest, &text)) {
-        ready_raise(ctx, READY_UNKNOWN);
+        ready_raise_for(ctx, READY_UNKNOWN, (struct ready_cause){.follows = "versions"});
         EVIDENCE(ctx, "the promotion method depends on the lowest server version, and some "
                       "versions are unknown");
         return;
     }
     bool in_place = is_in_place(&lowest);
     if (!can_restore(ctx) && !in_place) {
-        ready_raise(ctx, READY_STOP);
+        ready_raise_for(ctx, READY_STOP, (struct ready_cause){.follows = "versions"});
         EVIDENCE(ctx, ctx->standby, " runs ", text, ", which cannot promote a mirror in place");
         REMEDY(ctx, "see the check `versions`");
         return;
@@ -135,7 +135,7 @@ static void check_promotion(struct ready_ctx *ctx)
         return;
     }
     if (ctx->check->item_count == 0) {
-        ready_raise(ctx, READY_STOP);
+        ready_raise_for(ctx, READY_STOP, READY_NO_MIRRORS);
         EVIDENCE(ctx, "there is no mirror in ", ctx->standby, ": nothing could be promoted");
         REMEDY(ctx, "create a mirror of each stream of the primary: `farshore setup --mirrors`");
         return;
@@ -146,6 +146,9 @@ static void check_promotion(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_promotion = {
     .id = "promotion",
     .title = "how each mirror would be promoted",
+    .consequence = "If {primary} fails, writes may not resume in {standby} within your objective.",
+    .stop = "If {primary} fails, no mirror in {standby} can take over.",
+    .unknown = COULD_NOT_CHECK("how the mirrors would take over"),
     .run = check_promotion,
 };
 
@@ -282,6 +285,7 @@ static void judge_hazard(struct ready_ctx *ctx, const struct ready_stream *mirro
     if (notes->hazards++ == 0 || origin->hazard.loses_messages) {
         notes->harmed = origin;
     }
+    ctx->cause.consequence = "Even without a failover, {mirrors} can make a queue lose messages.";
     ITEM(ctx, origin->hazard.loses_messages ? READY_WARN : READY_GO,
          ready_name_item(ctx, name, mirror->account, mirror->name),
          origin->hazard.loses_messages ? "it is not safe: " : "it restricts its origin: ",
@@ -390,5 +394,8 @@ static void check_retention(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_retention = {
     .id = "retention",
     .title = "retention survives a promotion",
+    .consequence =
+        "After a failover, {mirrors} will not store messages in the same way as the origin.",
+    .unknown = COULD_NOT_CHECK("whether a failover would deliver acknowledged messages again"),
     .run = check_retention,
 };

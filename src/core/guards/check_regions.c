@@ -67,6 +67,12 @@ static void judge_region(struct ready_ctx *ctx, const struct region_view *region
              region->conn_reason != NULL ? region->conn_reason : "no direct connection");
         return;
     }
+    if (result == READY_STOP && text_equal(region->name, ctx->primary)) {
+        ctx->cause = (struct ready_cause){
+            .consequence = "The primary, {primary}, is down, unstable or cut off, so its streams "
+                           "may be unavailable now.",
+            .fix = "run `farshore status`, which shows the evidence and the next step"};
+    }
     if (result == READY_UNKNOWN || region->servers == 0) {
         ITEM(ctx, result, region->name, name_of(&names_verdict, region->verdict), ": ",
              region->reason[0] != '\0' ? region->reason : "no server has responded yet");
@@ -131,6 +137,10 @@ static void check_regions(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_regions = {
     .id = "regions",
     .title = "regions respond",
+    .consequence = "A region is not fully healthy, so a failover may be slow or need a waiver.",
+    .stop = "A region is down, unstable or cut off, so the deployment would not survive another "
+            "failure.",
+    .unknown = COULD_NOT_CHECK("whether every region is healthy"),
     .run = check_regions,
 };
 
@@ -307,6 +317,9 @@ static void check_versions(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_versions = {
     .id = "versions",
     .title = "server versions",
+    .consequence = "The version of some servers can make a failover or a failback go wrong.",
+    .stop = "The servers are too old for a failover.",
+    .unknown = COULD_NOT_CHECK("the version of every server"),
     .affects_promotion = true,
     .run = check_versions,
 };
@@ -396,7 +409,8 @@ static void check_meta_leader(struct ready_ctx *ctx, enum tri has_quorum)
         ready_leave_unchecked(ctx, "whether the quorum survives a region is");
         return;
     }
-    ready_raise(ctx, has_quorum == TRI_NO ? READY_STOP : READY_UNKNOWN);
+    ready_raise_for(ctx, has_quorum == TRI_NO ? READY_STOP : READY_UNKNOWN,
+                    has_quorum == TRI_NO ? READY_NO_QUORUM : (struct ready_cause){0});
     EVIDENCE(ctx, "no meta leader responds to STREAM.NAMES");
     REMEDY(ctx, "check again in 20 s, and then contact the operator of the servers");
 }
@@ -417,7 +431,7 @@ static void check_quorum(struct ready_ctx *ctx)
     }
     ready_note_age(ctx, meta.leader_age_ns);
     if (meta.has_quorum == TRI_NO) {
-        ready_raise(ctx, READY_STOP);
+        ready_raise_for(ctx, READY_STOP, READY_NO_QUORUM);
         EVIDENCE(ctx, "the quorum is lost: ");
         report_leader(ctx, &meta);
         REMEDY(ctx, "restore servers, or use `rescue` if all are 2.15 or newer");
@@ -437,5 +451,8 @@ static void check_quorum(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_quorum = {
     .id = "quorum",
     .title = "JetStream quorum, now and without each region",
+    .consequence = "If a region fails, JetStream loses its quorum, without which no stream can be "
+                   "failed over.",
+    .unknown = COULD_NOT_CHECK("whether JetStream would keep its quorum without a region"),
     .run = check_quorum,
 };

@@ -157,6 +157,8 @@ static bool has_two_samples(const struct ready_ctx *ctx)
 const struct ready_check_def ready_check_replicas = {
     .id = "replicas",
     .title = "replicas and consumers agree",
+    .consequence = "Clients of {streams} may miss messages, even without a failover.",
+    .unknown = COULD_NOT_CHECK("whether the replicas of each stream agree"),
     .is_of_any_topology = true,
     .applies = has_two_samples,
     .run = check_replicas,

@@ -105,6 +105,9 @@ static void check_clock(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_clock = {
     .id = "clock",
     .title = "clocks agree",
+    .consequence =
+        "The ages of messages and the times in journals may be wrong, because the clocks disagree.",
+    .unknown = COULD_NOT_CHECK("the clock of every server"),
     .affects_promotion = true,
     .run = check_clock,
 };
@@ -190,6 +193,7 @@ static void judge_accounts(struct ready_ctx *ctx)
         }
     }
     if (!is_reported) {
+        ctx->cause.follows = "logins";
         ITEM(ctx, READY_UNKNOWN, "account", "account limits are unknown: no operator.app login of ",
              region, " reported them for an established account");
     }
@@ -198,6 +202,7 @@ static void judge_accounts(struct ready_ctx *ctx)
             char name[READY_NAME_BYTES];
             ready_stream_name(name, "account", ready_account_name(ctx, mirrored.key));
             ctx->item_account = mirrored.key;
+            ctx->cause.follows = "logins";
             ITEM(ctx, READY_UNKNOWN, name, "its limits are unknown: no operator.app login of ",
                  region, " works in this account");
         }
@@ -261,6 +266,9 @@ static void check_limits(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_limits = {
     .id = "limits",
     .title = "disk and limits of the standby",
+    .consequence =
+        "After a failover, {standby} may refuse messages or consumers, because it is near a limit.",
+    .unknown = COULD_NOT_CHECK("whether {standby} has enough space"),
     .affects_promotion = true,
     .run = check_limits,
 };
@@ -334,6 +342,9 @@ static void check_places(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_places = {
     .id = "places",
     .title = "journal and recordings can be written here",
+    .consequence =
+        "A failover from this machine may not be able to write its journal or its snapshots.",
+    .unknown = COULD_NOT_CHECK("whether this machine has space for a failover's files"),
     .affects_promotion = true,
     .run = check_places,
 };

@@ -162,6 +162,9 @@ static void check_gate(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_gate = {
     .id = "gate",
     .title = "a region that returns by itself harms no application",
+    .consequence = "If a failed region restarts by itself, it can accept writes that are then "
+                   "erased, or stop consumers.",
+    .unknown = COULD_NOT_CHECK("whether a failed region could restart without harm"),
     .except = &strategy_domains,
     .run = check_gate,
 };
@@ -310,6 +313,8 @@ static void judge_held(struct ready_ctx *ctx, const struct ready_stream *tail)
     char name[READY_NAME_BYTES];
     struct ready_number seq;
     ready_name_item(ctx, name, tail->account, tail->name);
+    ctx->cause.consequence =
+        "An earlier failover is not cleaned up, so its unreplicated messages may still be missing.";
     if (tail->leader != NULL && tail->msgs == 0) {
         ITEM(ctx, READY_WARN, name, "held in ", tail->region,
              " since a failover, and empty: it replicates no origin");
@@ -394,6 +399,9 @@ static void check_tail_mirrors(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_tail_mirrors = {
     .id = "tails",
     .title = "unreplicated messages survive a failover that keeps names",
+    .consequence = "If {primary} fails, the last messages of {streams} may be lost for good, even "
+                   "if {primary} returns.",
+    .unknown = COULD_NOT_CHECK("whether unreplicated messages could be recovered after a failover"),
     .except = &strategy_domains,
     .run = check_tail_mirrors,
 };

@@ -124,5 +124,8 @@ static void check_rto(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_rto = {
     .id = "rto",
     .title = "consumers would work again within the RTO",
+    .consequence = "If {primary} fails, the clients of {streams} will be down for longer than "
+                   "objectives.stream_rto.",
+    .unknown = COULD_NOT_CHECK("how long a failover would take"),
     .run = check_rto,
 };

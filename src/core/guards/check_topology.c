@@ -35,6 +35,11 @@ static void put_stream(struct ready_ctx *ctx, const struct stream_quorum_view *s
                        ctx->model->regions[i].name);
         }
     }
+    ctx->cause.consequence =
+        stream->severity == SEV_UNKNOWN ? COULD_NOT_CHECK("the replicas of {streams}")
+        : stream->severity == SEV_CRIT
+            ? "Clients of {streams} get no response, because too few replicas are up."
+            : "If one region fails, {streams} will stop working.";
     ITEM(ctx, result_of(stream->severity), ready_stream_name(name, stream->account, stream->stream),
          stream->severity == SEV_CRIT      ? "has no quorum"
          : stream->severity == SEV_UNKNOWN ? "the state of its replicas is unknown"
@@ -77,6 +82,7 @@ static void put_group(struct ready_ctx *ctx, const char *name, bool is_absent, e
                        : has_quorum == TRI_YES ? "the meta group has a quorum"
                        : has_quorum == TRI_NO  ? "the meta group has no quorum"
                                                : "no meta leader has reported";
+    ctx->cause = has_quorum == TRI_NO ? READY_NO_QUORUM : ctx->cause;
     ITEM(ctx,
          is_absent || has_quorum == TRI_YES ? READY_GO
          : has_quorum == TRI_NO             ? READY_STOP
@@ -127,6 +133,7 @@ static void put_source(struct ready_ctx *ctx, const struct source_view *source, 
                         source->state == MIRROR_BEHIND &&
                         source->backlog.rpo_ns < 0; /* it was never seen caught up */
     result = is_undecided ? READY_UNKNOWN : result;
+    ctx->cause.follows = is_lag && !is_late && !is_undecided ? "fresh" : NULL;
     ITEM(ctx, is_late ? READY_WARN : result,
          ready_name_item(ctx, name, ready_account_key(ctx, source->account), source->stream),
          "source ", source->origin, ": ", name_of(&names_mirror_state, source->state),
@@ -207,7 +214,11 @@ void ready_run_in_topology(struct ready_ctx *ctx, const struct ready_check_def *
                         : "keep a majority of the JetStream servers up outside each region");
     }
     if (has_id(check, "regions") && refusal != NULL && !is_stretched) {
-        ready_raise(ctx, READY_STOP);
+        ready_raise_for(
+            ctx, READY_STOP,
+            (struct ready_cause){
+                .consequence =
+                    "No failover is possible, because of how the servers are connected."});
         EVIDENCE(ctx, "; no failover is possible: ", refusal);
         ADD_REMEDY(ctx, view_has_mixed_domains(ctx->model) ? MIXED_DOMAINS_FIX
                                                            : ctx->strategy->words->topology_remedy);

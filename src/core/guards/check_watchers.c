@@ -222,6 +222,9 @@ static void check_watchers(struct ready_ctx *ctx)
 const struct ready_check_def ready_check_watchers = {
     .id = "watchers",
     .title = "a region that is cut off or frozen loses no message",
+    .consequence = "If {servers} should be cut off or frozen during a failover, acknowledged "
+                   "messages may be lost.",
+    .unknown = COULD_NOT_CHECK("whether every server has a working watcher"),
     .applies = has_gate_or_watcher,
     .run = check_watchers,
 };

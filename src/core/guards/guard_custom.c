@@ -73,6 +73,7 @@ static void check_repeats(struct guard_ctx *ctx)
 const struct guard guard_custom_repeats = {
     .id = "G47",
     .title = "Repeated custom steps",
+    .consequence = "A failover may run its custom steps a second time.",
     .judge = check_repeats,
     .day = {.remedy = "finish the earlier run, which has started the custom steps"},
     .verbs = VERB_MOVES_WORKLOADS,

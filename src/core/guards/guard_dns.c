@@ -156,6 +156,7 @@ static void check_steering(struct guard_ctx *ctx)
 const struct guard guard_steering = {
     .id = "G18",
     .title = "Risk that DNS is reverted",
+    .consequence = "After a failover, DNS may be changed back to {primary} automatically.",
     .judge = check_steering,
     .day = {.check = "dns",
             .remedy = "take the record out of the control of the provider's health checks and of "
@@ -276,6 +277,8 @@ static void check_served(struct guard_ctx *ctx)
 const struct guard guard_served = {
     .id = "G29",
     .title = "Writes in the DNS target",
+    .consequence = "If {primary} fails, the failover will be refused, because a stream in "
+                   "{standby} would accept no writes.",
     .judge = check_served,
     .day = {.remedy = "delete the standby's mirrors that no failover promotes, and unfence its "
                       "fenced streams"},
@@ -404,6 +407,7 @@ static void check_ttl(struct guard_ctx *ctx)
 const struct guard guard_ttl = {
     .id = "G31",
     .title = "DNS TTL",
+    .consequence = "After a failover, clients may keep using {primary} for longer than a minute.",
     .judge = check_ttl,
     .day = {.check = "dns", .remedy = "lower the TTL to 60 s or less"},
     .verbs = VERB_CHANGES_DNS,
@@ -488,6 +492,7 @@ static void check_reached(struct guard_ctx *ctx)
 const struct guard guard_reached = {
     .id = "G32",
     .title = "Public names in the target",
+    .consequence = "After a failover, clients may not reach {standby} under its public name.",
     .judge = check_reached,
     .day = {.remedy = "repair the standby's public endpoint"},
     .verbs = VERB_CHANGES_DNS,

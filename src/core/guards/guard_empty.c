@@ -57,6 +57,7 @@ static void check_emptied(struct guard_ctx *ctx)
 const struct guard guard_emptied = {
     .id = "G54",
     .title = "Streams created empty",
+    .consequence = READY_OVER_LIMIT,
     .judge = check_emptied,
     .day = {.check = "coverage",
             .remedy = "let its consumers catch up, or raise the limit in failover.accept"},
@@ -92,6 +93,7 @@ static void check_mqtt(struct guard_ctx *ctx)
 const struct guard guard_mqtt = {
     .id = "G55",
     .title = "MQTT",
+    .consequence = READY_MQTT_DOWN,
     .judge = check_mqtt,
     .day = {.remedy = "set failover.keep_names, so that MQTT's streams keep their names"},
     .verbs = VERB_LOSES_MESSAGES,

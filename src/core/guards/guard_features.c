@@ -212,6 +212,8 @@ static void check_features(struct guard_ctx *ctx)
 const struct guard guard_features = {
     .id = "G57",
     .title = "Server features",
+    .consequence = "If {primary} fails, streams or consumers may not work, because a server lacks "
+                   "a feature that they use.",
     .judge = check_features,
     .day = {.check = "versions", .remedy = "upgrade the servers of the standby and the arbiter"},
     .verbs = VERB_RECREATES_CONSUMERS,

@@ -39,9 +39,12 @@ struct guard {
         const char *not_applicable; /* without a judge: the finding */
     } variant;                      /* replaces `judge` in plans of that strategy */
     struct guard_day day;           /* the default for its findings; guard_day() changes one */
-    unsigned verbs;                 /* applies to verbs with any of these traits; 0 for all verbs */
-    unsigned except;                /* does not apply to verbs with any of these traits */
-    unsigned before;                /* evaluated again before each step with any of these traits */
+    /* What its WARN or STOP means for the applications, in `check`: a sentence, with the
+     * placeholders of struct ready_cause. NULL: that of the check that takes the finding. */
+    const char *consequence;
+    unsigned verbs;  /* applies to verbs with any of these traits; 0 for all verbs */
+    unsigned except; /* does not apply to verbs with any of these traits */
+    unsigned before; /* evaluated again before each step with any of these traits */
     enum guard_waiver waiver;
     const char *accepts;     /* completes "You accept ..." beside a phrase that waives the guard */
     bool has_plain_findings; /* with WAIVE_STOP: some are waived without a stream name */

@@ -529,6 +529,7 @@ static void check_argocd(struct guard_ctx *ctx)
 const struct guard guard_kube_argocd = {
     .id = "G44",
     .title = "Argo CD, Flux and autoscalers",
+    .consequence = "After a failover, a Kubernetes controller may undo or refuse a step.",
     .judge = check_argocd,
     .day = {.check = "argocd",
             .remedy = "leave the replicas out of Git, or ignore /spec/replicas with "

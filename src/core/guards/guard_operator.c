@@ -383,6 +383,7 @@ static void check_cooldown(struct guard_ctx *ctx)
 const struct guard guard_cooldown = {
     .id = "G13",
     .title = "Earlier runs",
+    .consequence = "A failover will need a waiver, because an earlier run is unfinished.",
     .judge = check_cooldown,
     .day = {.remedy = "finish the earlier run with `farshore run --resume RUN`, or give it up in "
                       "the console (:run)"},

@@ -487,6 +487,8 @@ static void check_retention(struct guard_ctx *ctx)
 const struct guard guard_retention = {
     .id = "G23",
     .title = "Redelivery",
+    .consequence = "If {primary} fails, consumers of {streams} may get messages again that they "
+                   "have acknowledged.",
     .judge = check_retention,
     .day = {.check = "retention",
             .remedy = "make the stream's consumers tolerate repeated messages"},
@@ -610,6 +612,7 @@ static void check_verify(struct guard_ctx *ctx)
 const struct guard guard_verify = {
     .id = "G16",
     .title = "Write verification",
+    .consequence = "After a failover, farshore cannot verify that {streams} will accept writes.",
     .judge = check_verify,
     .day = {.remedy = "put a subject first in the stream's list that a write probe can be sent to"},
     .verbs = VERB_LOSES_MESSAGES | VERB_CHANGES_DNS,

@@ -174,6 +174,8 @@ static void check_in_place(struct guard_ctx *ctx)
 const struct guard guard_in_place = {
     .id = "G62",
     .title = "Promotion across domains",
+    .consequence =
+        "If {primary} fails, {streams} cannot take over with every setting of the origin.",
     .variant = {&strategy_domains, .judge = check_in_place},
     .day = {.remedy = "upgrade the region's servers to nats-server 2.12 or later"},
     .verbs = VERB_PROMOTES | VERB_RETURNS_HOME,

@@ -87,6 +87,11 @@ const char *ready_check_id(size_t n)
     return NULL;
 }
 
+const struct ready_check_def *ready_check_def_at(size_t index)
+{
+    return index < CHECKS ? checks[index] : NULL;
+}
+
 const char *ready_check_word(const struct ready_check *check)
 {
     return check->is_unchecked && check->result == READY_GO
@@ -123,11 +128,19 @@ const char *ready_stream_name(char room[READY_NAME_BYTES], const char *account, 
 
 /* ---- results ---- */
 
+void ready_raise_for(struct ready_ctx *ctx, enum ready_result result, struct ready_cause cause)
+{
+    struct ready_outcome *own = &ctx->outcomes[ctx->check - ctx->report->checks];
+    if (result > own->result) {
+        own->result = result;
+        own->cause = cause;
+    }
+    ctx->check->result = result > ctx->check->result ? result : ctx->check->result;
+}
+
 void ready_raise(struct ready_ctx *ctx, enum ready_result result)
 {
-    if (result > ctx->check->result) {
-        ctx->check->result = result;
-    }
+    ready_raise_for(ctx, result, (struct ready_cause){0});
 }
 
 void ready_leave_unchecked(struct ready_ctx *ctx, const char *what)
@@ -198,12 +211,17 @@ static bool reserve_item(struct ready_ctx *ctx)
     return true;
 }
 
+static void release_text(const struct fs_alloc *alloc, char *text)
+{
+    alloc_release(alloc, text, text != NULL ? strlen(text) + 1 : 0);
+}
+
 static void release_item(const struct fs_alloc *alloc, const struct ready_item *item)
 {
-    char *const texts[] = {item->name,        item->text,  item->account,
-                           item->account_key, item->guard, item->accept};
+    char *const texts[] = {item->name,  item->text,   item->account, item->account_key,
+                           item->guard, item->accept, item->entry,   item->consequence};
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
-        alloc_release(alloc, texts[i], texts[i] != NULL ? strlen(texts[i]) + 1 : 0);
+        release_text(alloc, texts[i]);
     }
     alloc_release(alloc, item->effects, item->effect_count * sizeof(*item->effects));
 }
@@ -230,7 +248,7 @@ void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char 
     struct strbuf text;
     ctx->item_account = NULL;
     ctx->effect_count = 0;
-    ready_raise(ctx, result);
+    ctx->check->result = result > ctx->check->result ? result : ctx->check->result;
     if (!reserve_item(ctx)) {
         return;
     }
@@ -240,6 +258,13 @@ void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char 
         .result = result, .name = alloc_text(alloc, name), .text = alloc_text(alloc, text.text)};
     bool is_whole = !text.has_failed && item.name != NULL && item.text != NULL;
     strbuf_destroy(&text);
+    item.cause = ctx->cause;
+    if (item.cause.section != NULL) {
+        item.entry = alloc_text(alloc, ctx->entry.text);
+        is_whole = is_whole && item.entry != NULL && !ctx->entry.has_failed;
+    }
+    ctx->cause = (struct ready_cause){0};
+    strbuf_reset(&ctx->entry);
     if (key != NULL) {
         item.account = alloc_text(alloc, ready_account_name(ctx, key));
         item.account_key = alloc_text(alloc, key);
@@ -354,6 +379,35 @@ bool ready_is_before(const struct ready_ctx *ctx, int64_t major, int64_t minor)
 
 /* ---- all of it ---- */
 
+static void run_check(struct ready_ctx *ctx, const struct ready_check_def *def)
+{
+    struct ready_report *out = ctx->report;
+    struct ready_outcome *own = &ctx->outcomes[out->count];
+    ctx->check = &out->checks[out->count++];
+    ctx->check->id = def->id;
+    ctx->check->title = def->title;
+    ctx->check->age_ns = -1;
+    ctx->check->affects_promotion = def->affects_promotion;
+    own->def = def;
+    ctx->item_account = NULL;
+    ctx->cause = (struct ready_cause){0};
+    ctx->has_fenced = false;
+    ctx->fate_reasons = 0;
+    strbuf_init(&ctx->check->evidence, out->alloc);
+    strbuf_init(&ctx->check->remedy, out->alloc);
+    ready_run_in_topology(ctx, def);
+    own->evidence_bytes = ctx->check->evidence.length;
+    own->remedy_bytes = ctx->check->remedy.length;
+    ready_take_findings(ctx);
+    if (ctx->check->result == READY_UNKNOWN && ctx->check->remedy.length == 0) {
+        REMEDY(ctx, "see `farshore status` for what does not respond, then check again, e.g. "
+                    "with --for 15s");
+    }
+    out->worst = ctx->check->result > out->worst ? ctx->check->result : out->worst;
+    out->has_failed =
+        out->has_failed || ctx->check->evidence.has_failed || ctx->check->remedy.has_failed;
+}
+
 void ready_evaluate(const struct model *model, const struct ready_facts *facts,
                     const struct fs_alloc *alloc, struct ready_report *out)
 {
@@ -372,32 +426,17 @@ void ready_evaluate(const struct model *model, const struct ready_facts *facts,
     const char *lowest = NULL;
     ctx.has_lowest = ready_lowest_version(&ctx, &ctx.lowest, &lowest);
     ready_contact_begin(&ctx);
+    strbuf_init(&ctx.entry, alloc);
     for (size_t i = 0; i < CHECKS; i++) {
         if ((checks[i]->applies != NULL && !checks[i]->applies(&ctx)) ||
             checks[i]->except == ctx.strategy ||
             (checks[i]->only != NULL && checks[i]->only != ctx.strategy)) {
             continue;
         }
-        ctx.check = &out->checks[out->count++];
-        ctx.check->id = checks[i]->id;
-        ctx.check->title = checks[i]->title;
-        ctx.check->age_ns = -1;
-        ctx.check->affects_promotion = checks[i]->affects_promotion;
-        ctx.item_account = NULL;
-        ctx.has_fenced = false;
-        ctx.fate_reasons = 0;
-        strbuf_init(&ctx.check->evidence, alloc);
-        strbuf_init(&ctx.check->remedy, alloc);
-        ready_run_in_topology(&ctx, checks[i]);
-        ready_take_findings(&ctx);
-        if (ctx.check->result == READY_UNKNOWN && ctx.check->remedy.length == 0) {
-            REMEDY(&ctx, "see `farshore status` for what does not respond, then check again, e.g. "
-                         "with --for 15s");
-        }
-        out->worst = ctx.check->result > out->worst ? ctx.check->result : out->worst;
-        out->has_failed =
-            out->has_failed || ctx.check->evidence.has_failed || ctx.check->remedy.has_failed;
+        run_check(&ctx, checks[i]);
     }
+    ready_advise(&ctx);
+    strbuf_destroy(&ctx.entry);
     ready_contact_end(&ctx);
     out->has_failed = out->has_failed || facts->has_failed;
 }
@@ -412,9 +451,16 @@ void ready_report_end(struct ready_report *report)
         alloc_release(report->alloc, check->items, check->item_capacity * sizeof(*check->items));
         strbuf_destroy(&check->evidence);
         strbuf_destroy(&check->remedy);
+        release_text(report->alloc, check->consequence);
+    }
+    for (uint32_t i = 0; i < report->line_count; i++) {
+        release_text(report->alloc, report->lines[i].text);
+    }
+    if (report->lines != NULL) {
+        alloc_release(report->alloc, report->lines, report->line_capacity * sizeof(*report->lines));
     }
     if (report->confirm != NULL) {
-        alloc_release(report->alloc, report->confirm, strlen(report->confirm) + 1);
+        release_text(report->alloc, report->confirm);
     }
     memset(report, 0, sizeof(*report));
 }

@@ -42,6 +42,14 @@ struct ready_contact {
 
 #define READY_EFFECTS_MOST 32 /* more than there are reasons in fate.h */
 
+/* What a check has reported by itself: not in items, and before it took the guards' findings. */
+struct ready_outcome {
+    const struct ready_check_def *def;
+    enum ready_result result;
+    struct ready_cause cause;
+    size_t evidence_bytes, remedy_bytes;
+};
+
 struct ready_ctx {
     const struct model *model;
     const struct ready_facts *facts;
@@ -51,6 +59,9 @@ struct ready_ctx {
     const char *item_account;      /* key of the account that the next item concerns; NULL none */
     struct ready_effect effects[READY_EFFECTS_MOST]; /* of the next item */
     uint32_t effect_count;
+    struct ready_cause cause; /* of the next item; optional */
+    struct strbuf entry;      /* of the next item, if its cause has a section */
+    struct ready_outcome outcomes[READY_CHECKS_MOST]; /* one for each check of the report */
     const struct strategy *strategy;
     int64_t facts_age_ns; /* -1: no survey */
     struct fate_options failover;
@@ -64,8 +75,12 @@ struct ready_ctx {
 
 /* One check. Define it beside its code, and add it to READY_CHECKS in readiness.c. */
 struct ready_check_def {
-    const char *id;          /* in text, JSON and metrics; never renamed */
-    const char *title;       /* what GO means */
+    const char *id;    /* in text, JSON and metrics; never renamed */
+    const char *title; /* what GO means */
+    /* What WARN and STOP mean for the applications, and what UNKNOWN leaves open: sentences, with
+     * the placeholders of struct ready_cause. `stop` replaces `consequence` for a STOP, or is NULL. */
+    const char *consequence, *stop, *unknown;
+    bool is_outside_nats;    /* silent NATS servers do not explain its UNKNOWN */
     bool affects_promotion;  /* a plan's guards repeat its WARN or STOP */
     bool is_of_any_topology; /* it does not depend on how the NATS servers are joined */
     const struct strategy *only, *except; /* the strategy that alone has it, or lacks it; or NULL */
@@ -74,6 +89,11 @@ struct ready_check_def {
     /* Fill ctx->check, which starts as GO. What could not be verified must raise UNKNOWN. */
     void (*run)(struct ready_ctx *ctx);
 };
+
+#define COULD_NOT_CHECK(what) "farshore could not check " what "."
+
+/* Every check, and NULL after the last. */
+const struct ready_check_def *ready_check_def_at(size_t index);
 
 /* Texts put together without printf: parts end with NULL. */
 void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char *name,
@@ -94,6 +114,9 @@ void ready_add_effect(struct ready_ctx *ctx, const char *id, int64_t messages);
 /* Make the check's result at least this bad. */
 void ready_raise(struct ready_ctx *ctx, enum ready_result result);
 
+/* The same, with an explanation. */
+void ready_raise_for(struct ready_ctx *ctx, enum ready_result result, struct ready_cause cause);
+
 /* End the evidence with what needs the system account: "the clocks are". */
 void ready_leave_unchecked(struct ready_ctx *ctx, const char *what);
 
@@ -111,6 +134,31 @@ void ready_report_unknown(struct ready_ctx *ctx, const char *before);
 /* "account/stream", valid until the next call with the same room. */
 #define READY_NAME_BYTES 320
 const char *ready_stream_name(char room[READY_NAME_BYTES], const char *account, const char *stream);
+
+/* ---- readiness_advice.c, readiness_fate.c: consequences, and what to fix ---- */
+
+#define READY_ACCEPT_SECTION "failover:\n  accept:\n"
+#define READY_MQTT_DOWN "If {primary} fails, no MQTT client of {account} can connect."
+#define READY_OVER_LIMIT                                                                           \
+    "If {primary} fails, {streams} will lose more messages than you have accepted."
+#define READY_NO_MIRRORS                                                                           \
+    ((struct ready_cause){.consequence =                                                           \
+                              "If {primary} fails, {standby} has no mirror to take over.",         \
+                          .fix = "run `farshore setup --mirrors`",                                 \
+                          .follows = "coverage"})
+#define READY_NO_QUORUM                                                                            \
+    ((struct ready_cause){                                                                         \
+        .consequence = "JetStream has no quorum, so no stream can be created or failed over."})
+
+/* The check's sentence for a result other than GO. */
+const char *ready_consequence_of(const struct ready_check_def *check, enum ready_result result);
+
+/* Give the next item the cause of this reason, unless it has one. origin may be NULL. */
+void ready_explain_fate(struct ready_ctx *ctx, const struct stream_fate *fate,
+                        const struct ready_stream *origin, enum fate_reason reason);
+
+/* After all checks: write their consequences, and the report's lines. */
+void ready_advise(struct ready_ctx *ctx);
 
 /* ---- streams ---- */
 

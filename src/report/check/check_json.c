@@ -28,6 +28,7 @@ static void put_check(const struct ready_check *check, struct json_out *out)
     json_text(out, "result", name_of(&names_ready_result, check->result));
     json_text(out, "check", check->is_unchecked ? "NOT_CHECKED" : "CHECKED");
     json_text(out, "evidence", check->evidence.text);
+    json_text(out, "consequence", check->consequence);
     json_age(out, "age_ms", check->age_ns);
     json_text(out, "remedy", check->remedy.length > 0 ? check->remedy.text : NULL);
     json_bool(out, "waivable", check->is_waivable);
@@ -38,6 +39,9 @@ static void put_check(const struct ready_check *check, struct json_out *out)
         json_text(out, "name", item->name);
         json_text(out, "result", name_of(&names_ready_result, item->result));
         json_text(out, "evidence", item->text);
+        if (item->consequence != NULL) {
+            json_text(out, "consequence", item->consequence);
+        }
         if (item->account_key != NULL) {
             json_text(out, "account", item->account);
             json_text(out, "account_key", item->account_key);

@@ -1,8 +1,8 @@
 /*
  * page_check.c - the `:check` page: the result of `farshore check` inside the console.
  *
- * Shows the app's report with its age, worst checks first, each with evidence, failing items and
- * remedy. While a check runs, the page shows its progress.
+ * Shows the app's report with its age: what to fix, as `farshore check` prints it, and then every
+ * check with its evidence. While a check runs, the page shows its progress.
  */
 #include <stdio.h>
 #include <string.h>
@@ -82,6 +82,29 @@ static int draw_check(const struct area *area, int y, const struct ready_check *
     return y;
 }
 
+static int draw_advice(const struct area *area, int y, const struct ready_line *row)
+{
+    struct line line = line_begin(area, y);
+    int column = area->cols < 60 ? 2 : 12;
+    switch (row->kind) {
+    case READY_LINE_PROBLEM:
+        put_result(&line, row->result);
+        return area->cols < 60 ? line_wrapped(area, y + 1, column, ROLE_TITLE, row->text, NULL)
+                               : line_wrapped(area, y, column, ROLE_TITLE, row->text, &line);
+    case READY_LINE_DETAIL:
+        return line_wrapped(area, y, column, ROLE_TEXT, row->text, NULL);
+    case READY_LINE_FIX:
+    case READY_LINE_OR:
+        line_to(&line, column);
+        line_put(&line, ROLE_WARN, row->kind == READY_LINE_FIX ? "Fix:" : "Or:");
+        return line_wrapped(area, y, column + 5, ROLE_WARN, row->text, &line);
+    case READY_LINE_PASTE:
+        break;
+    }
+    size_t indent = strspn(row->text, " ");
+    return line_wrapped(area, y, column + 5 + (int)indent, ROLE_DIM, row->text + indent, NULL);
+}
+
 static int draw_head(const struct screen *screen, const struct area *area, int y)
 {
     static const char *const words[] = {
@@ -122,6 +145,11 @@ static int check_draw(const struct screen *screen, const struct area *body, int 
         return y;
     }
     y = draw_head(screen, body, y);
+    for (uint32_t i = 0; i < report->line_count; i++) {
+        y = draw_advice(body, y, &report->lines[i]);
+        y += i + 1 == report->line_count || report->lines[i + 1].kind == READY_LINE_PROBLEM ? 1 : 0;
+    }
+    y = line_wrapped(body, y, 1, ROLE_DIM, "All checks:", NULL);
     for (int result = READY_STOP; result >= READY_GO; result--) {
         for (size_t i = 0; i < report->count; i++) {
             if ((int)report->checks[i].result == result) {

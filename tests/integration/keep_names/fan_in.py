@@ -101,7 +101,7 @@ def ledger(farshore):
         book.audit("before the failover")
         site.wait_until_mirrored()
         configs = {name: config_of(site, name) for name in (*FAN_INS, "WEST_COPY")}
-        text = site.farshore("check").stdout
+        text = site.farshore("check", "--verbose").stdout
         check("check expects every stream to keep its name", "GO names:" in text and "G36" not in text, text)
 
         site.servers.signal(CUT_OFF, TERM)

@@ -159,7 +159,9 @@ def all_well(checker, lab, say):
     named = items(by["logins"])["rg2/operator.app"][1]
     say.check(("works as app in account APP" if version_of(lab) >= (2, 10) else "in account APP; its permissions are unchecked") in named,
               "the login: " + named)
-    text = checker.settled(code=0).stdout
+    brief = checker.settled(code=0).stdout.splitlines()
+    say.check(len(brief) == 3 and brief[1].startswith("GO: ") and "NOT CHECKED" in brief[2], "text: three lines: %s" % brief)
+    text = checker.settled("--verbose", code=0).stdout
     say.check(re.findall(r"(?m)^(?:GO|NOT CHECKED) +(\w+) +(?:\d+s|-) ", text) == list(by), "text: a line for each check")
     say.check(re.search(r"(?m)^NOT CHECKED +rehearsal .*never rehearsed", text) is not None, "text: never rehearsed")
     say.check("farshore_check_status 0" in checker.settled("--prometheus", code=0).stdout, "prometheus: status 0")
@@ -296,7 +298,7 @@ def elsewhere(checker, say):
     say.check(said in by["logins"]["evidence"] and "APP in rg2" in by["logins"]["remedy"],
               by["logins"]["evidence"])
     text = checker.settled(config=config, code=2).stdout
-    say.check(said in text.splitlines()[1], "its second line names it: " + text.splitlines()[1])
+    say.check(said in text.split("\n\n")[1] and "\nUNKNOWN " not in text, "its first problem names it: " + text)
 
 
 def outside(checker, say):

@@ -60,8 +60,12 @@ static void check_all(const char *name)
     snprintf(file, sizeof(file), "%s.json", name);
     compare(file);
     strbuf_reset(&out);
-    check_text(&report, "prod \"east\"", &out);
+    check_text(&report, "prod \"east\"", &(struct check_style){.columns = 80}, &out);
     snprintf(file, sizeof(file), "%s.txt", name);
+    compare(file);
+    strbuf_reset(&out);
+    check_table(&report, "prod \"east\"", &out);
+    snprintf(file, sizeof(file), "%s-verbose.txt", name);
     compare(file);
     strbuf_reset(&out);
     check_prometheus(&report, "prod \"east\"", &out);
@@ -207,6 +211,11 @@ static void what_is_not_well_comes_with_its_remedy(void **state)
     ready_evaluate(world.model, &facts, alloc_heap(), &report);
     assert_int_equal(ready_exit_code(&report), 2);
     check_all("bad");
+    strbuf_init(&out, alloc_heap());
+    check_text(&report, "prod", &(struct check_style){"my prod.yaml", 0, true}, &out);
+    assert_non_null(strstr(out.text, "`farshore --config 'my prod.yaml' setup --mirrors`"));
+    assert_non_null(strstr(out.text, "\033[1;31mSTOP\033[0;1m  If rg1 fails"));
+    strbuf_destroy(&out);
     ready_report_end(&report);
     ready_facts_end(&facts);
     world_end(&world);

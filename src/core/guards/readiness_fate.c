@@ -1,0 +1,88 @@
+/*
+ * readiness_fate.c - what it means for applications that a stream would not fail over unchanged.
+ *
+ * See: include/farshore/core/fate.h; readiness_advice.c
+ */
+#include "farshore/base/text.h"
+#include "farshore/core/mqtt.h"
+#include "farshore/core/wide.h"
+#include "readiness_impl.h"
+
+#define STOPS_WORKING                                                                              \
+    "If {primary} fails, {streams} will stop working, for lack of a mirror in {standby}."
+#define LEFT_OUT "If {primary} fails, {streams} will be left out of the failover."
+#define LOSES_PART                                                                                 \
+    "If {primary} fails, {streams} will lose the messages that {standby} does not copy."
+#define KEEP_NAMES "failover:\n  keep_names: true\n"
+#define ACCEPT_LOSS "objectives:\n  accept_loss:\n"
+#define LEAST_LIMIT 1000
+
+/* A reason without an entry has the check's consequence. */
+static const char *const consequences[FATE_REASONS] = {
+    [FATE_NO_MIRROR] = STOPS_WORKING,
+    [FATE_ONLY_SOURCED] = STOPS_WORKING,
+    [FATE_ORIGIN_DELETED] = LEFT_OUT,
+    [FATE_SEALED] = LEFT_OUT,
+    [FATE_AGGREGATE] = LEFT_OUT,
+    [FATE_CHAINED] = LEFT_OUT,
+    [FATE_EXTERNAL] = LEFT_OUT,
+    [FATE_NO_LOGIN] = LEFT_OUT,
+    [FATE_NO_QUORUM] = LEFT_OUT,
+    [FATE_FILTER] = LOSES_PART,
+    [FATE_SOURCE_PARTIAL] = LOSES_PART,
+    [FATE_SOURCE_SKIPS] = LOSES_PART,
+    [FATE_EMPTIED_OVER] = READY_OVER_LIMIT,
+};
+
+/* The servers need all of MQTT's streams, so the number of their messages says nothing. */
+static void explain_mqtt(struct ready_ctx *ctx, const struct stream_fate *fate)
+{
+    char name[READY_NAME_BYTES];
+    ctx->cause = (struct ready_cause){
+        .consequence = READY_MQTT_DOWN,
+        .list = "The servers need these streams, which {standby} would lack:",
+        .fix = "run `farshore setup --mirrors --tail-mirrors` with this in the configuration, "
+               "which accepts the loss of the MQTT messages in flight:",
+        .section = ctx->failover.creates_empty ? ACCEPT_LOSS : KEEP_NAMES ACCEPT_LOSS,
+        .is_first = true};
+    strbuf_put_json(&ctx->entry, ready_stream_name(name, fate->account, MQTT_MESSAGES));
+}
+
+/* `setup` creates no mirror that would endanger its queue. */
+static void explain_queue(struct ready_ctx *ctx, const struct stream_fate *fate)
+{
+    char name[READY_NAME_BYTES];
+    ctx->cause = (struct ready_cause){
+        .consequence = "If {primary} fails, {queues} will stop working, because a mirror is not "
+                       "safe on these servers.",
+        .fix = "let a failover create each queue empty, and lose up to `limit` waiting messages:",
+        .section = ctx->failover.creates_empty ? READY_ACCEPT_SECTION : KEEP_NAMES "  accept:\n"};
+    strbuf_put(&ctx->entry, "{stream: ");
+    strbuf_put_json(&ctx->entry, ready_stream_name(name, fate->account, fate->stream));
+    strbuf_put(&ctx->entry, ", risk: empty, limit: ");
+    strbuf_put_i64(&ctx->entry, wide_later(wide_scale(fate->msgs, 2, 1), LEAST_LIMIT));
+    strbuf_put(&ctx->entry, ", reason: WHY}");
+}
+
+void ready_explain_fate(struct ready_ctx *ctx, const struct stream_fate *fate,
+                        const struct ready_stream *origin, enum fate_reason reason)
+{
+    if (ctx->cause.consequence != NULL) {
+        return;
+    }
+    bool is_unmirrored = reason == FATE_NO_MIRROR && fate->other_region == NULL;
+    /* A JetStream domain of its own has its own MQTT streams. */
+    bool shares_names = strategy_shares_names(ctx->strategy, ctx->primary, ctx->standby);
+    if (is_unmirrored && shares_names && mqtt_is_stream(fate->stream)) {
+        explain_mqtt(ctx, fate);
+    } else if (is_unmirrored && origin != NULL && origin->hazard.why != NULL &&
+               (shares_names || ctx->failover.creates_empty)) {
+        explain_queue(ctx, fate);
+    } else {
+        ctx->cause.consequence = consequences[reason];
+        ctx->cause.fix = is_unmirrored ? "run `farshore setup --mirrors`" : NULL;
+        if (reason != FATE_NO_MIRROR && fate_remedy(reason)[0] != '\0') {
+            ctx->cause.fix = fate_remedy(reason);
+        }
+    }
+}
