@@ -30,7 +30,7 @@ static size_t list_alarms(const struct model *model)
     for (size_t at = 0; view_alarm(model, &at, &alarm);) {
         if (alarm_can_be_acknowledged(&alarm)) {
             alarm_print(text, &alarm, 0);
-            printf("%s: %s\n", name_of(&names_alarm_kind, alarm.kind), text);
+            printf("%s: %s\n", alarm_label(alarm.kind), text);
             count++;
         }
     }
@@ -100,7 +100,7 @@ static int run_acknowledge(const struct options *options)
 const struct command cmd_acknowledge = {
     .name = "acknowledge",
     .summary = "end the alarms about a return's harm",
-    .details = "Lists the alarms TWO WRITERS, WRITES ERASED, WRITES UNKNOWN and CONSUMER STOPPED, "
+    .details = "Lists the alarms SPLIT BRAIN, WRITES ERASED, WRITES UNKNOWN and CONSUMER STOPPED, "
                "and ends\n"
                "them on every machine (docs/RETURN.md). Later harm is an alarm again. It needs the "
                "observe\n"

@@ -234,7 +234,7 @@ static void update_harm(struct tracker *tracker, const struct tracker_input *inp
         alarm_print(text, &input->alarms->first[kind], count - 1);
         notice.severity = severity_of_alarm(kind) == SEV_CRIT ? NOTICE_CRITICAL : NOTICE_WARNING;
         text_copy(notice.state, sizeof(notice.state), name);
-        (void)snprintf(notice.summary, sizeof(notice.summary), "%s: %s", name, text);
+        (void)snprintf(notice.summary, sizeof(notice.summary), "%s: %s", alarm_label(kind), text);
         (void)snprintf(notice.detail, sizeof(notice.detail),
                        "Run \"farshore status\" for the list, and %s.",
                        alarm_remedy(&input->alarms->first[kind]));
@@ -244,7 +244,8 @@ static void update_harm(struct tracker *tracker, const struct tracker_input *inp
         notice.may_be_open = notice.is_quiet = is_inherited;
         text_copy(notice.state, sizeof(notice.state), "ENDED");
         text_copy(notice.previous, sizeof(notice.previous), name);
-        (void)snprintf(notice.summary, sizeof(notice.summary), "The alarm %s has ended", name);
+        (void)snprintf(notice.summary, sizeof(notice.summary), "The alarm %s has ended",
+                       alarm_label(kind));
         tracker_report(tracker, input, topic, &notice);
     }
 }

@@ -30,7 +30,10 @@ enum alarm_kind {
     ALARM_UNPROTECTED, /* an origin and all its mirrors are in one region */
     ALARM_KINDS,
 };
-extern const struct name_table names_alarm_kind; /* "CLIENTS WAITING" */
+extern const struct name_table names_alarm_kind; /* in JSON and metrics: "CLIENTS WAITING" */
+
+/* The alarm's name in text for people. */
+const char *alarm_label(enum alarm_kind kind);
 
 /* Why a stream accepts writes in two JetStream domains. */
 enum writers_cause {

@@ -25,7 +25,10 @@ enum moved_state {
     MOVED_FENCED,     /* each of its servers shows the fence */
     MOVED_STALE, /* a server still lists a stream that was deleted and created again elsewhere */
 };
-extern const struct name_table names_moved_state; /* "SPLIT BRAIN" */
+extern const struct name_table names_moved_state; /* in JSON and recordings: "SPLIT BRAIN" */
+
+/* The state's name in text for people. */
+const char *moved_label(enum moved_state state);
 
 struct moved_view {
     enum moved_state state;

@@ -119,6 +119,11 @@ static const char *const moved_words[] = {
 };
 TABLE(names_moved_state, moved_words);
 
+const char *moved_label(enum moved_state state)
+{
+    return state == MOVED_UNREPORTED ? "BACK" : name_of(&names_moved_state, state);
+}
+
 static const char *const trust_words[] = {
     [TRUST_OK] = "ok",
     [TRUST_STALE] = "stale",

@@ -398,7 +398,7 @@ static void check_tail_mirrors(struct ready_ctx *ctx)
 
 const struct ready_check_def ready_check_tail_mirrors = {
     .id = "tails",
-    .title = "unreplicated messages survive a failover that keeps names",
+    .title = "a failover leaves no message unrecoverable",
     .consequence = "If {primary} fails, the last messages of {streams} may be lost for good, even "
                    "if {primary} returns.",
     .unknown = COULD_NOT_CHECK("whether unreplicated messages could be recovered after a failover"),

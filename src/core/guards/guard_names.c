@@ -118,7 +118,7 @@ static void check_tails(struct guard_ctx *ctx)
 
 const struct guard guard_tails = {
     .id = "G33",
-    .title = "Recovery of unreplicated data",
+    .title = "Unrecoverable messages",
     .judge = check_tails,
     .day = {.check = "tails",
             .remedy =

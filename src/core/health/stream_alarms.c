@@ -40,6 +40,11 @@ static const char *const alarm_names[] = {
 };
 const struct name_table names_alarm_kind = {alarm_names, ALARM_KINDS};
 
+const char *alarm_label(enum alarm_kind kind)
+{
+    return kind == ALARM_TWO_WRITERS ? moved_label(MOVED_SPLIT) : name_of(&names_alarm_kind, kind);
+}
+
 static const char *const cause_names[] = {
     [WRITERS_NO_CAUSE] = "none",
     [WRITERS_NOT_FENCED] = "not-fenced",
@@ -643,7 +648,7 @@ void alarms_print_brief(char out[ALARM_TEXT_BYTES], const struct alarms_view *al
         return;
     }
     const struct alarm_view *alarm = &alarms->first[kind];
-    LINE_ADD(out, ALARM_TEXT_BYTES, alarm_names[alarm->kind], " ", alarm->stream,
+    LINE_ADD(out, ALARM_TEXT_BYTES, alarm_label(alarm->kind), " ", alarm->stream,
              alarm->consumer != NULL ? "/" : NULL, alarm->consumer);
     if (alarms->counts[alarm->kind] > 1) {
         LINE_ADD(out, ALARM_TEXT_BYTES, " +");

@@ -139,7 +139,7 @@ static void text_alarms(const struct status_input *in, struct strbuf *out)
             continue;
         }
         alarm_print(text, &alarm, 0);
-        table_cell(&rows.table, name_of(&names_alarm_kind, alarm.kind));
+        table_cell(&rows.table, alarm_label(alarm.kind));
         table_cell(&rows.table,
                    view_qualified(has_accounts ? alarm.account : NULL, alarm.stream, name));
         table_cell(&rows.table, alarm.region);
@@ -148,7 +148,7 @@ static void text_alarms(const struct status_input *in, struct strbuf *out)
     rows_end(&rows, NULL, out);
     for (enum alarm_kind kind = 0; kind < ALARM_KINDS; kind++) {
         if (remedies[kind] != NULL && alarm_is_of_return(kind)) {
-            strbuf_printf(out, "%s: %s.\n", name_of(&names_alarm_kind, kind), remedies[kind]);
+            strbuf_printf(out, "%s: %s.\n", alarm_label(kind), remedies[kind]);
         }
     }
 }

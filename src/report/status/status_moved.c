@@ -123,7 +123,7 @@ static void evaluate_moved(const struct model *model, struct judgement *out)
     if (moved.region != NULL) {
         snprintf(what, sizeof(what), "%.60s %s", moved.region, words[moved.state]);
         status_raise(out, moved.severity == SEV_CRIT ? STATUS_CRITICAL : STATUS_WARNING, what,
-                     name_of(&names_moved_state, moved.state));
+                     moved_label(moved.state));
     }
 }
 

@@ -108,7 +108,7 @@ void top_title(const struct model *model, char *out, size_t out_bytes)
         (moved.region != NULL && index == SIZE_MAX && severity != SEV_CRIT)) {
         (void)duration_print_clock(clock, moved.for_ns);
         (void)snprintf(out, out_bytes, "%s %s %s %s", moved.severity == SEV_CRIT ? "!!" : "!",
-                       name_of(&names_moved_state, moved.state), moved.region, clock);
+                       moved_label(moved.state), moved.region, clock);
         return;
     }
     if (index == SIZE_MAX) {

@@ -80,7 +80,7 @@ static void add_state(struct headline *out, enum severity severity, enum rank ra
 /* Verdicts do not cover these states: the region responds and may be OK. */
 static void add_moved(const struct moved_problem *moved, struct headline *out)
 {
-    const char *word = name_of(&names_moved_state, moved->state);
+    const char *word = moved_label(moved->state);
     const char *meaning = "";
     char clock[DURATION_TEXT_BYTES];
 
@@ -91,7 +91,7 @@ static void add_moved(const struct moved_problem *moved, struct headline *out)
         meaning = "two regions accept the same writes";
         break;
     case MOVED_UNREPORTED:
-        add_state(out, moved->severity, RANK_STAYS, moved->region, "BACK", moved->for_ns);
+        add_state(out, moved->severity, RANK_STAYS, moved->region, word, moved->for_ns);
         meaning = "its old streams may still accept writes";
         break;
     case MOVED_UNSERVED:
@@ -184,7 +184,7 @@ static void add_harm(const struct alarms_view *alarms, struct headline *out)
             alarms_print_brief(text, alarms, kind);
             segment_set_brief(
                 add(out, severity, severity == SEV_CRIT ? RANK_URGENT : RANK_LOSS, "%s", text),
-                kind == alarms->worst ? RANK_OTHER : RANK_DETAIL, name_of(&names_alarm_kind, kind));
+                kind == alarms->worst ? RANK_OTHER : RANK_DETAIL, alarm_label(kind));
         }
     }
 }
@@ -250,7 +250,7 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
     alarms_print_brief(text, &facts->alarms, facts->alarms.worst);
     if (wanted == SEV_WARN && text[0] != '\0' && !is_harm(facts->alarms.worst)) {
         segment_set_brief(add(out, wanted, RANK_URGENT, "stream alarm: %s", text), RANK_OTHER,
-                          name_of(&names_alarm_kind, facts->alarms.worst));
+                          alarm_label(facts->alarms.worst));
     }
     if (wanted == SEV_WARN && meta->alive.trust == TRUST_OK && silent > 0) {
         (void)add(out, wanted, RANK_LOSS, "%lld of %lld JetStream servers not responding",

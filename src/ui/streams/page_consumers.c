@@ -27,7 +27,7 @@ static const struct {
     enum severity severity;
     const char *meaning;
 } states[] = {
-    [CONSUMER_STRANDED] = {"STRANDED", SEV_CRIT,
+    [CONSUMER_STRANDED] = {"CLIENTS WAITING", SEV_CRIT,
                            "Its clients are waiting on a fenced stream, which gets no new "
                            "messages. Connect them to the promoted stream."},
     [CONSUMER_LAST_KNOWN] = {"LAST KNOWN", SEV_WARN,
@@ -88,7 +88,7 @@ static const struct listing_kind consumers = {
             [COL_STREAM] = {.head = "STREAM", .rank = 1},
             [COL_CONSUMER] = {.head = "CONSUMER"},
             [COL_REGION] = {.head = "REGION", .rank = RANK_EXTRA + 1, .want = 14},
-            [COL_STATE] = {.head = "STATE", .least = 10},
+            [COL_STATE] = {.head = "STATE", .least = 15},
             [COL_PENDING] = {.head = "PENDING", .want = 10, .is_right = true},
             [COL_UNACKED] = {.head = "UNACKED", .rank = 3, .is_right = true},
             [COL_REDELIVERED] = {.head = "REDELIVERED", .rank = 4, .is_right = true},

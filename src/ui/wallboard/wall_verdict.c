@@ -28,7 +28,7 @@ static enum theme_role big_role(enum severity severity)
 
 static const char *shown_word(const struct wall_region *region)
 {
-    return wall_is_moved(region) ? name_of(&names_moved_state, region->moved.state)
+    return wall_is_moved(region) ? moved_label(region->moved.state)
                                  : verdict_word(region->view.verdict);
 }
 
@@ -358,7 +358,7 @@ static const char *moved_meaning(enum moved_state state)
 static void draw_headline(const struct wall *wall)
 {
     const struct moved_problem *moved = &wall->facts.moved;
-    const char *state = name_of(&names_moved_state, moved->state);
+    const char *state = moved_label(moved->state);
     bool is_wide = wall->layout.is_wide;
     struct area names = wall_area(wall, BAND_NAMES, -1);
     struct area area = wall_area(wall, BAND_VERDICT, -1);

@@ -256,7 +256,7 @@ def a_return_without_a_gate(farshore):
             check("two writers are critical", line["exit_code"] == 2 and "KV_PREFS had two writers" in line["summary"], line["summary"])
         check("the writes are really gone", len(site.payloads("ORDERS")) == 20)
         text = site.farshore("status").stdout
-        check("the text has the sum and the remedy", "at least 8" in text and "TWO WRITERS: restart" in text, text)
+        check("the text has the sum and the remedy", "at least 8" in text and "SPLIT BRAIN: restart" in text, text)
         metrics = site.farshore("status", "--prometheus").stdout
         check("a metric has the count",
               f'farshore_stale_copy_writes{{account="{ACCOUNT}",stream="ORDERS",region="east"}} 7' in metrics, metrics)

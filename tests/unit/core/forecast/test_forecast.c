@@ -81,7 +81,7 @@ static void a_finding_is_shown_once_with_the_entry_that_accepts_it(void **state)
     (void)state;
     expect_text("plan", READY_WARN, "\"failover rg2 1 delete-origins waive G33:AGENTESE\"");
     const struct ready_item *item = required_item("tails", "G33");
-    assert_string_equal(item->guard_title, "Recovery of unreplicated data");
+    assert_string_equal(item->guard_title, "Unrecoverable messages");
     assert_string_equal(item->accept,
                         "{stream: \"APP/AGENTESE\", risk: unrecoverable, limit: 100, reason: WHY}");
     assert_int_equal(count_shown("G33"), 1);

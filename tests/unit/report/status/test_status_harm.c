@@ -36,7 +36,7 @@ static void two_writers_are_critical_and_every_format_has_the_count(void **state
     assert_non_null(strstr(why, "KV_LOCKS had two writers"));
     expect((const char *const[]){
         "\"stream\":\"ORDERS\",\"region\":\"rg1\",\"state\":\"WRITES\",\"writes_at_least\":14,",
-        "at least 16\n", "TWO WRITERS: restart the applications that hold locks",
+        "at least 16\n", "SPLIT BRAIN: restart the applications that hold locks",
         "farshore_stale_copy_writes{account=\"APP\",stream=\"KV_LOCKS\",region=\"rg1\"} 2\n",
         "{kind=\"CONSUMER STOPPED\",account=\"APP\",stream=\"ORDERS\",consumer=\"new\"} 1\n",
         NULL});
