@@ -96,6 +96,7 @@ static void set_defaults(struct config *config)
 {
     config->interval_ns = NS_PER_S;
     config->verdict.hold_ns = 60 * NS_PER_S;
+    config->failover.max_sequence_gap = 100000;
     config->verdict.clear_ns = 120 * NS_PER_S;
     config->objectives.api_rto_ns = 5 * NS_PER_MINUTE;
     config->objectives.stream_rto_ns = 15 * NS_PER_MINUTE;

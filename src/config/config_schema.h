@@ -52,7 +52,7 @@ struct config_key {
     const char *name;
     enum config_kind kind;
     bool is_required;
-    bool is_always_shown;  /* `config show` prints a false bool or an empty list too */
+    bool is_always_shown;  /* `config show` prints false, 0 or an empty list too */
     bool ignores_case;     /* a text that is stored in lower case */
     bool is_arguments;     /* a list that becomes a program's argv */
     bool has_placeholders; /* a URL in which {name} may also be a part of the host */

@@ -169,7 +169,7 @@ static bool is_set(const struct config_key *key, const char *base)
     case KIND_INT:
     case KIND_DURATION:
     case KIND_SIZE:
-        return *(const int64_t *)at != 0 || key->is_required;
+        return *(const int64_t *)at != 0 || key->is_required || key->is_always_shown;
     case KIND_WORD:
         return true;
     case KIND_BOOL:

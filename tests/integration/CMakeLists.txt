@@ -145,6 +145,7 @@ fs_lab_test(released_continued released/continued.py 45 RUNS farshore stop_at PA
 fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore stop_at PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_stalled_restore keep_names/stalled_restore.py 180 RUNS farshore stop_at PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_fan_in keep_names/fan_in.py 180 RUNS farshore PARTS TIMEOUT 1800)
+fs_lab_test(keep_names_sequence_gap keep_names/sequence_gap.py 120 RUNS farshore stop_at PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_move keep_names/move.py 210 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_either_region keep_names/either_region.py 100 RUNS farshore stop_at PARTS DEFAULT release:lose_own_streams release:migrate)
 fs_lab_test(keep_names_move_copies keep_names/move_copies.py 210 RUNS farshore stop_at PARTS TIMEOUT 1800)

@@ -105,4 +105,7 @@ void rate_meter_add(struct rate_meter *meter, const struct plan_step *step, int6
 /* Set the rates that are not set yet, so call it for the newest run first. */
 void rate_meter_end(const struct rate_meter *meter, struct measured_rates *rates);
 
+/* By how long the gap in a stream's sequences delays its writes. */
+int64_t estimate_gap_ns(const struct plan *plan, const struct plan_stream *stream);
+
 #endif

@@ -87,8 +87,9 @@ struct plan_request {
     bool assumes_death;   /* for `check`: plan as if `from` died now; such a plan is never run */
     bool omits_consumers; /* for a preview (preview.h): they are slow to plan, and never a STOP */
     struct repair_request repair;
-    uint32_t parallel_moves; /* 0: the default */
-    int64_t self_fence_ns;   /* gate.self_fence; 0: off */
+    uint32_t parallel_moves;  /* 0: the default */
+    int64_t self_fence_ns;    /* gate.self_fence; 0: off */
+    int64_t max_sequence_gap; /* failover.max_sequence_gap; 0: off */
 };
 
 /* What an earlier run left of a stream. All zero if the plan is based on the model alone. */

@@ -28,6 +28,13 @@ enum plan_tail_state {
 };
 extern const struct name_table names_plan_tail_state;
 
+/* The sequences that a failover leaves unused, for the readers that were ahead of the mirror. */
+struct plan_gap {
+    int64_t sequences;
+    const char *risk; /* why known readers may skip messages anyway, as a sentence; or NULL */
+    bool has_unknown_readers; /* no observer has counted them */
+};
+
 struct plan_naming {
     bool is_reclaimed;         /* the plan deletes the origin, and gives its name to a new stream */
     enum empty_choice emptied; /* that new stream gets no messages, and no mirror is promoted */
@@ -35,6 +42,8 @@ struct plan_naming {
     const char *obstacle;      /* why the name cannot be kept as requested, or NULL */
 
     bool has_name; /* the stream that finally accepts the writes has the origin's name */
+
+    struct plan_gap gap;
 
     /* Set only across domains, where no origin is deleted. */
     bool is_copied; /* for its name, the mirror is first copied; it needs `replicas` and `bytes` */

@@ -166,7 +166,11 @@ static inline bool plan_has_home(const char *config)
 #define PLAN_COPIED_NS "farshore.copied_ns"
 
 /* Streams with sources, and the other copies of an origin. */
-#define PLAN_COPIES "copies"           /* FILL, and a move record: those copies */
+#define PLAN_COPIES "copies" /* FILL, and a move record: those copies */
+#define PLAN_GAP_SEQ                                                                               \
+    "gap_seq"               /* in PLAN_COPIES: the last sequence of the gap for readers; 0 none */
+#define PLAN_GAP "gap"      /* FILL: the size of that gap */
+#define PLAN_GAP_ROUND 5000 /* sequences that FILL uses up in one round trip */
 #define PLAN_REPLICATED "replicated"   /* ATTACH: the sources that the run fails over */
 #define PLAN_FILLED ".fill."           /* follows PLAN_RESTORED and the name, during a FILL */
 #define PLAN_PAUSED "FARSHORE_PAUSED_" /* prefix of a paused source's name */

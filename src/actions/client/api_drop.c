@@ -105,6 +105,12 @@ enum fs_status api_prove_drop(struct api *api, const struct drop *drop,
         rehearsal_hides(name)) {
         return ST_OK;
     }
+    /* A purge that is allowed even for a stream in full use needs no read. */
+    if (by == DROP_BY_PURGE && !json_has(body, "seq") &&
+        drop_check_purge(drop, name, &(struct drop_stream){.accepts_writes = true}, by, body,
+                         NULL) == ST_OK) {
+        return ST_OK;
+    }
     bool may_be_dead = request->is_seen != NULL || request->is_unanswered;
     bool is_read = by == DROP_BY_UPDATE && was_just_read(api, request->region, name);
     if (may_be_dead && (by == DROP_BY_UPDATE ? !is_read : drop->claim == DROP_ACCEPTED)) {

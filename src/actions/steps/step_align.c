@@ -16,9 +16,11 @@
 #include "farshore/core/json_out.h"
 #include "farshore/core/permission.h"
 #include "farshore/core/view_subjects.h"
-#include "step.h"
+#include "marker_pause.h"
 
-#define COPIED_NS (3 * NS_PER_S)
+#define INTEREST_NS (3 * NS_PER_S)
+#define COPIED_NS (20 * NS_PER_S) /* a replicated mirror skips a gap one sequence at a time */
+#define PAUSE_NS (30 * NS_PER_S)  /* ends by itself, because a later plan may lack this step */
 #define NO_RESPONDERS 503
 #define POLL_NS (10 * NS_PER_MS)
 
@@ -90,38 +92,53 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
     return status == ST_END ? ST_OK : status;
 }
 
-static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+/* Publish the marker unless it is there, and remove it once the mirror has it. */
+static enum fs_status pass_marker(struct step_ctx *ctx, const char *parking, struct ending *ending,
+                                  struct api_reply *reply, struct err *err)
 {
     static const struct nats_header ttl = {"Nats-TTL", "1m"};
-    char parking[STEP_SUBJECT_BYTES];
-    struct ending ending = {0};
-    (void)snprintf(parking, sizeof(parking), SUBJECT_PARKING "%s.align", ctx->step->stream);
-    enum fs_status status = read_ending(ctx, parking, &ending, reply, err);
     const struct api_request marker = {.region = ctx->step->region,
                                        .subject = parking,
                                        .headers = &ttl,
-                                       .header_count = ending.allows_ttl ? 1 : 0,
+                                       .header_count = ending->allows_ttl ? 1 : 0,
                                        .wait_ns = NS_PER_S};
-    if (status == ST_OK && ending.has_expired && ending.can_publish) {
-        int64_t until_ns = clock_mono_ns() + COPIED_NS;
+    enum fs_status status = ST_OK;
+    if (!ending->has_marker) {
+        int64_t until_ns = clock_mono_ns() + INTEREST_NS;
         do { /* the interest in the parking subject may not have reached this server yet */
             status = api_change(ctx->api, &ctx->right, &marker, reply, err);
         } while (status == ST_OK && reply->status == NO_RESPONDERS && clock_mono_ns() < until_ns &&
                  clock_sleep_ns(10 * POLL_NS));
-        ending.has_marker = reply->outcome != OUTCOME_REFUSED;
-        ending.last_seq += ending.has_marker ? 1 : 0;
+        ending->has_marker = reply->outcome != OUTCOME_REFUSED;
+        ending->last_seq += ending->has_marker ? 1 : 0;
     }
-    if (status == ST_OK && ending.has_marker) {
-        status =
-            await_sequence(ctx, ending.last_seq)
-                ? purge(ctx, step_expect_region(ctx->step), ctx->step->expect, parking, reply, err)
-                : err_set(err, ST_REFUSED, "%.255s has stopped copying", ctx->step->expect);
-        if (status == ST_OK && reply->outcome != OUTCOME_REFUSED && !ending.allows_ttl) {
-            status = purge(ctx, ctx->step->region, ctx->step->stream, parking, reply, err);
-        }
-        if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
+    if (status != ST_OK || !ending->has_marker) {
+        return status;
+    }
+    status = await_sequence(ctx, ending->last_seq)
+                 ? purge(ctx, step_expect_region(ctx->step), ctx->step->expect, parking, reply, err)
+                 : err_set(err, ST_REFUSED, "%.255s has stopped copying", ctx->step->expect);
+    return status == ST_OK && reply->outcome != OUTCOME_REFUSED && !ending->allows_ttl
+               ? purge(ctx, ctx->step->region, ctx->step->stream, parking, reply, err)
+               : status;
+}
+
+static enum fs_status execute_align(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    char parking[STEP_SUBJECT_BYTES];
+    struct ending ending = {0};
+    (void)snprintf(parking, sizeof(parking), SUBJECT_PARKING "%s.align", ctx->step->stream);
+    enum fs_status status = read_ending(ctx, parking, &ending, reply, err);
+    if (status == ST_OK && (ending.has_marker || (ending.has_expired && ending.can_publish))) {
+        /* The run opens the durable consumers only later. */
+        const struct marker_pause pause = {step_expect_region(ctx->step), ctx->step->expect,
+                                           parking, (clock_wall_ns() + PAUSE_NS) / NS_PER_MS, true};
+        (void)marker_pause_begin(ctx, &pause, NULL);
+        status = pass_marker(ctx, parking, &ending, reply, err);
+        if (status != ST_OK || (ending.has_marker && reply->outcome == OUTCOME_REFUSED)) {
             return status;
         }
+        (void)marker_pause_end(ctx, &pause, NULL);
     }
     reply->outcome = OUTCOME_OK;
     reply->code = 0;

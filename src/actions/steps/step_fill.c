@@ -1,12 +1,14 @@
 /*
- * step_fill.c - FILL: bring a mirror up to the origin's other copies, before it accepts writes.
+ * step_fill.c - FILL: bring a mirror up to the origin's other copies and readers, before it accepts writes.
  *
  * How:   the mirror becomes a stream with one private subject, whose transform removes that prefix
  *        again. So no client can write in between, and each message gets its old subject and its
  *        old sequence. A sequence without a message is used up by a marker, which is then purged.
- * Rules: if no copy is ahead, nothing is sent. The step can be repeated from any point.
+ * Rules: if no copy or reader may be ahead, nothing is sent. The step can be repeated from any point.
+ *        A marker is published only after a purge has worked, into free space, and while the
+ *        consumers that would deliver it are paused.
  *        Publishers wait for the promotion, so a refusal is reported and does not stop it.
- * See:   src/core/plan/plan_fan_in.c; tests/integration/keep_names/fan_in.py
+ * See:   src/core/plan/plan_fan_in.c; tests/integration/keep_names/fan_in.py, sequence_gap.py
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,15 +23,25 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/move.h"
+#include "farshore/core/wide.h"
+#include "marker_pause.h"
 #include "surplus.h"
 
-#define MARKER "_FARSHORE_UNUSED" /* the stored subject of a marker */
-#define MARKERS_MOST 512          /* stored at a time */
-#define MARKERS_BYTES 65536       /* enough space for those */
-#define ANSWER_NS (5 * NS_PER_S)
+#define MARKER "_FARSHORE_UNUSED"                   /* the stored subject of a marker */
+#define MARKER_BYTES 64                             /* at most, in a stream's count of bytes */
+#define MARKERS_MOST (2 * (uint64_t)PLAN_GAP_ROUND) /* stored at a time */
+#define ROUNDS_MOST 200 /* of markers in a stream that has little space */
+#define ACKS_MOST 512   /* that are awaited at a time */
+/* The year 2201: after a kill, the markers stay until a run continues. */
+#define PAUSED_UNTIL_MS INT64_C(7289654400000)
+#define ANSWER_NS (15 * NS_PER_S)
 #define READY_NS (15 * NS_PER_S)
 #define POLL_NS (50 * NS_PER_MS)
 #define IN_FLIGHT_BYTES ((size_t)1 << 20)
+
+struct attempts {
+    bool has_timed_out;
+};
 
 struct fill {
     struct step_ctx *ctx;
@@ -41,6 +53,9 @@ struct fill {
     uint64_t last_seq;      /* the stream's, as far as it has acknowledged */
     size_t pending, bytes;  /* of the publishes without an ack */
     uint64_t added, unused; /* messages and markers */
+    uint64_t space;         /* for so many markers at a time */
+    bool is_open;           /* the stream may have the transform and the raised limits */
+    bool has_markers, has_paused;
 };
 
 static enum fs_status change(struct fill *fill, const char *verb, const char *body)
@@ -63,21 +78,49 @@ static enum fs_status purge_markers(struct fill *fill)
     return change(fill, "PURGE", "{\"filter\":\"" MARKER "\"}");
 }
 
-/* ---- the config ---- */
-
-static void print_limit(const struct fill *fill, const char *name, uint64_t more,
-                        char out[NUMBER_TEXT_BYTES])
+static struct marker_pause pause_of(const struct fill *fill)
 {
-    uint64_t limit = json_u64(json_span_text(fill->ctx->body), name);
-    number_print_i64(out, limit > 0 && limit < INT64_MAX - more ? (int64_t)(limit + more) : -1);
+    const struct plan_step *step = fill->ctx->step;
+    return (struct marker_pause){step->region, step->stream, MARKER, PAUSED_UNTIL_MS, false};
 }
 
-/* Give the stream the transform or, unless is_open, take it away. With has_space, the limits leave
- * space for the markers, so that they push no message out. */
-static enum fs_status configure(struct fill *fill, struct json_span config, bool is_open,
-                                bool has_space)
+/* ---- the config ---- */
+
+/*
+ * A limit with or without space for the markers; 0 if there is none. Only the planned limit is raised,
+ * so that a later attempt can tell what to restore.
+ */
+static uint64_t choose_limit(const struct fill *fill, struct json_span config, const char *name,
+                             uint64_t each, bool has_space)
 {
-    char msgs[NUMBER_TEXT_BYTES], bytes[NUMBER_TEXT_BYTES], pattern[STEP_SUBJECT_BYTES + 1];
+    uint64_t planned = json_u64(json_span_text(fill->ctx->body), name);
+    uint64_t present = json_u64(config, name), raised = planned + MARKERS_MOST * each;
+    bool is_planned =
+        planned > 0 && planned < INT64_MAX / 2 && (present == planned || present == raised);
+    return !is_planned ? present : has_space ? raised : planned;
+}
+
+/* Lower fill->space to the markers that fit under a limit, beside what the stream holds. */
+static void fit_space(struct fill *fill, uint64_t limit, uint64_t held, uint64_t each)
+{
+    uint64_t count = limit > held ? (limit - held) / each : 0;
+    fill->space = limit > 0 && count < fill->space ? count : fill->space;
+}
+
+static void print_limit(char out[NUMBER_TEXT_BYTES], uint64_t limit)
+{
+    number_print_i64(out, limit > 0 ? wide_signed(limit) : -1);
+}
+
+/*
+ * Give the stream the transform and higher limits or, unless is_open, take them away. No limit may remove
+ * a marker either, because a server that is killed forgets such a removal.
+ */
+static enum fs_status configure(struct fill *fill, struct json_span config, bool is_open,
+                                bool has_bytes)
+{
+    char msgs[NUMBER_TEXT_BYTES], each[NUMBER_TEXT_BYTES], bytes[NUMBER_TEXT_BYTES];
+    char pattern[STEP_SUBJECT_BYTES + 1];
     struct strbuf subjects, transform, fresh, body;
     struct strbuf *const buffers[] = {&subjects, &transform, &fresh, &body};
     for (size_t i = 0; i < ARRAY_COUNT(buffers); i++) {
@@ -91,8 +134,9 @@ static enum fs_status configure(struct fill *fill, struct json_span config, bool
     json_text(&out, "src", pattern);
     json_text(&out, "dest", ">");
     json_close(&out, '}');
-    print_limit(fill, "max_msgs", has_space ? MARKERS_MOST : 0, msgs);
-    print_limit(fill, "max_bytes", has_space ? MARKERS_BYTES : 0, bytes);
+    print_limit(msgs, choose_limit(fill, config, "max_msgs", 1, is_open));
+    print_limit(each, choose_limit(fill, config, "max_msgs_per_subject", 1, is_open));
+    print_limit(bytes, choose_limit(fill, config, "max_bytes", MARKER_BYTES, has_bytes));
     bool allows_ttl = json_is_true(json_span_text(fill->ctx->body), "allow_msg_ttl");
     /* The promotion sets the origin's transform, republish and no_ack. */
     const struct edit edits[] = {{"mirror", NULL},
@@ -103,6 +147,7 @@ static enum fs_status configure(struct fill *fill, struct json_span config, bool
                                  {"subject_transform", is_open ? transform.text : NULL},
                                  {"max_msgs", msgs},
                                  {"max_bytes", bytes},
+                                 {"max_msgs_per_subject", each},
                                  {"allow_msg_ttl", "true"}};
     enum fs_status status = subjects.has_failed || transform.has_failed
                                 ? err_set(fill->err, ST_NO_MEMORY, "out of memory")
@@ -115,6 +160,27 @@ static enum fs_status configure(struct fill *fill, struct json_span config, bool
     for (size_t i = 0; i < ARRAY_COUNT(buffers); i++) {
         strbuf_destroy(buffers[i]);
     }
+    return status;
+}
+
+/* Give the stream the transform, and set fill->space. The account may not allow a higher max_bytes. */
+static enum fs_status open_stream(struct fill *fill, struct json_span info,
+                                  const struct surplus *surplus)
+{
+    struct json_span config = json_get(info, "config");
+    enum fs_status status = configure(fill, config, true, true);
+    bool has_bytes = status != ST_REFUSED;
+    if (!has_bytes) {
+        err_reset(fill->err);
+        status = configure(fill, config, true, false);
+    }
+    fill->is_open = fill->is_open || status != ST_REFUSED;
+    fill->space = MARKERS_MOST;
+    fit_space(fill, choose_limit(fill, config, "max_msgs", 1, true),
+              json_u64(info, "state.messages"), 1);
+    fit_space(fill, choose_limit(fill, config, "max_msgs_per_subject", 1, true), 0, 1);
+    fit_space(fill, choose_limit(fill, config, "max_bytes", MARKER_BYTES, has_bytes),
+              json_u64(info, "state.bytes") + (has_bytes ? 0 : surplus->bytes), MARKER_BYTES);
     return status;
 }
 
@@ -180,48 +246,91 @@ static enum fs_status publish(struct fill *fill, const struct surplus_message *m
     return status;
 }
 
+static enum fs_status refuse_for_space(struct fill *fill)
+{
+    return err_set(fill->err, ST_REFUSED,
+                   "%.255s has no space for more messages: raise its limits, or its account's",
+                   fill->ctx->step->stream);
+}
+
 /*
- * Publish the next sequences, up to MARKERS_MOST of them. *next is the first message that was not
- * sent yet. Each round checks the permit and the lock, and ends with a journaled purge.
+ * Publish the next messages, and markers between them. *next is the first message that was not sent
+ * yet. Each round checks the permit and the lock, and ends with a journaled purge.
  */
-static enum fs_status send_round(struct fill *fill, const struct surplus *surplus, size_t *next)
+static enum fs_status send_messages(struct fill *fill, const struct surplus *surplus, size_t *next)
 {
     uint64_t before = fill->last_seq, stored = 0, markers = 0;
     size_t first = *next;
     enum fs_status status = api_check_right(&fill->ctx->right, fill->err);
-    for (uint64_t seq = before + 1; status == ST_OK && seq <= surplus->last_seq &&
-                                    fill->pending < MARKERS_MOST && fill->bytes < IN_FLIGHT_BYTES;
+    for (uint64_t seq = before + 1; status == ST_OK && *next < surplus->count &&
+                                    fill->pending < ACKS_MOST && fill->bytes < IN_FLIGHT_BYTES;
          seq++) {
         const struct surplus_message *message = NULL;
         for (; *next < surplus->count && surplus->messages[*next].seq <= seq; (*next)++) {
             message = &surplus->messages[*next];
         }
+        if (message == NULL && markers == fill->space) {
+            break;
+        }
         markers += message == NULL ? 1 : 0;
         status = publish(fill, message);
     }
+    fill->has_markers = markers > 0;
     status = status == ST_OK ? settle(fill, &stored) : status;
     fill->unused += stored < markers ? stored : markers;
     fill->added += stored > markers ? stored - markers : 0;
     if (status == ST_OK && fill->last_seq == before && *next == first) {
-        return err_set(fill->err, ST_REFUSED, "%.255s refuses new messages: raise its limits",
-                       fill->ctx->step->stream);
+        return refuse_for_space(fill);
     }
-    return status == ST_OK && markers > 0 ? purge_markers(fill) : status;
+    status = status == ST_OK && markers > 0 ? purge_markers(fill) : status;
+    fill->has_markers = fill->has_markers && status != ST_OK;
+    return status;
 }
 
-static enum fs_status send_all(struct fill *fill, struct json_span config,
+/*
+ * Use up the next sequences, at most to `goal`. Only the last marker has an ack, which shows how far the
+ * stream has come. The purge of the previous round's markers shares its round trip.
+ */
+static enum fs_status send_markers(struct fill *fill, uint64_t goal)
+{
+    char subject[2 * STEP_SUBJECT_BYTES];
+    uint64_t before = fill->last_seq, stored = 0, left = goal - before, most = fill->space / 2;
+    bool has_earlier = fill->has_markers;
+    if (most < PLAN_GAP_ROUND && left > most * ROUNDS_MOST) {
+        return refuse_for_space(fill);
+    }
+    (void)snprintf(subject, sizeof(subject), "%s" MARKER, fill->prefix);
+    const struct nats_outgoing marker = {.subject = subject, .body = ""};
+    enum fs_status status = api_check_right(&fill->ctx->right, fill->err);
+    fill->has_markers = true;
+    for (uint64_t i = 1; status == ST_OK && i < left && i < most; i++) {
+        status = bulk_publish(fill->writer, &marker, NATS_UNNUMBERED, fill->err);
+    }
+    status = status == ST_OK ? publish(fill, NULL) : status;
+    status = status == ST_OK && has_earlier ? purge_markers(fill) : status;
+    status = status == ST_OK ? settle(fill, &stored) : status;
+    fill->unused += fill->last_seq - before;
+    return status == ST_OK && stored == 0 ? refuse_for_space(fill) : status;
+}
+
+static enum fs_status send_all(struct fill *fill, struct json_span info,
                                const struct surplus *surplus)
 {
     struct step_ctx *ctx = fill->ctx;
-    struct stream_state state = {0};
+    const struct marker_pause pause = pause_of(fill);
+    struct stream_state state = {.last_seq = json_u64(info, "state.last_seq")};
     size_t next = 0;
-    enum fs_status status = configure(fill, config, true, true);
-    if (status == ST_REFUSED && step_is_over_limit(fill->reply)) {
-        err_reset(fill->err);
-        status = configure(fill, config, true, false);
+    enum fs_status status = open_stream(fill, info, surplus);
+    status = status == ST_OK ? purge_markers(fill) : status;
+    if (status == ST_OK && json_u64(info, "state.consumer_count") > 0 &&
+        surplus->last_seq - state.last_seq > surplus->count) {
+        fill->has_paused = true;
+        status = marker_pause_begin(ctx, &pause, fill->err);
     }
     status = status == ST_OK ? await_subject(fill) : status;
-    if (status == ST_OK && step_query_state(ctx, ctx->step->stream, &state) != STEP_CHECK_YES) {
+    /* The mirror may have copied more until it was opened, and a message needs its exact sequence. */
+    if (status == ST_OK && surplus->count > 0 &&
+        step_query_state(ctx, ctx->step->stream, &state) != STEP_CHECK_YES) {
         status = err_set(fill->err, ST_TIMEOUT, "%s", ctx->text);
     }
     fill->last_seq = state.last_seq;
@@ -229,11 +338,11 @@ static enum fs_status send_all(struct fill *fill, struct json_span config,
         next++;
     }
     if (status == ST_OK) {
-        status =
-            bulk_open_writer(ctx->api, ctx->step->region, MARKERS_MOST, &fill->writer, fill->err);
+        status = bulk_open_writer(ctx->api, ctx->step->region, ACKS_MOST, &fill->writer, fill->err);
     }
     while (status == ST_OK && fill->last_seq < surplus->last_seq) {
-        status = send_round(fill, surplus, &next);
+        status = next < surplus->count ? send_messages(fill, surplus, &next)
+                                       : send_markers(fill, surplus->last_seq);
     }
     bulk_close(fill->writer);
     return status;
@@ -248,7 +357,8 @@ static void report(const struct fill *fill, const struct surplus *surplus)
     reply->code = 0;
     if (fill->refusal.text[0] != '\0') {
         (void)snprintf(reply->text, sizeof(reply->text),
-                       "OTHER COPIES MAY SKIP THE NEW MESSAGES UP TO %" PRIu64 ": %.300s",
+                       "OTHER COPIES AND READERS MAY SKIP THE NEW MESSAGES UP TO %" PRIu64
+                       ": %.300s",
                        surplus->last_seq, fill->refusal.text);
         return;
     }
@@ -259,32 +369,76 @@ static void report(const struct fill *fill, const struct surplus *surplus)
                                          : "");
 }
 
-static enum fs_status fill_stream(struct fill *fill, struct json_span info, struct surplus *surplus)
+/* Turn a failure into a note. A first timeout fails the step instead, which is then repeated. */
+static enum fs_status tolerate(struct fill *fill, enum fs_status status)
 {
-    struct json_span config = json_get(info, "config");
-    uint64_t last_seq = json_u64(info, "state.last_seq");
-    int64_t last_ns = 0;
-    bool has_begun = move_is_being_filled(config);
+    struct attempts *attempts = fill->ctx->state;
+    if (status == ST_OK || status == ST_NO_MEMORY ||
+        api_check_right(&fill->ctx->right, NULL) != ST_OK) {
+        return status;
+    }
+    if (status != ST_REFUSED && !attempts->has_timed_out) {
+        attempts->has_timed_out = true;
+        return ST_TIMEOUT;
+    }
+    fill->refusal = fill->refusal.text[0] != '\0' ? fill->refusal : *fill->err;
+    err_reset(fill->err);
+    return ST_OK;
+}
+
+/* Undo all but the sequences. A failure stops the step, because clients must not meet any of it. */
+static enum fs_status clean_up(struct fill *fill, struct json_span config)
+{
+    const struct marker_pause pause = pause_of(fill);
+    enum fs_status status = fill->has_markers ? purge_markers(fill) : ST_OK;
+    if (status == ST_OK && fill->has_paused) {
+        status = marker_pause_end(fill->ctx, &pause, fill->err);
+        status = status == ST_REFUSED ? tolerate(fill, status) : status;
+    }
+    return status == ST_OK && fill->is_open ? configure(fill, config, false, false) : status;
+}
+
+/* Remove the markers of an interrupted attempt, and read the stream without them. */
+static enum fs_status take_up(struct fill *fill, struct api_reply *info)
+{
+    fill->is_open = true;
+    enum fs_status status = purge_markers(fill);
+    if (status == ST_REFUSED && fill->reply->is_denied) {
+        status = tolerate(fill, status);
+    }
+    if (status == ST_OK &&
+        step_query_stream(fill->ctx, fill->ctx->step->stream, info) != STEP_CHECK_YES) {
+        status = err_set(fill->err, ST_TIMEOUT, "%s", fill->ctx->text);
+    }
+    fill->has_paused = json_u64(json_span_buf(&info->body), "state.consumer_count") > 0;
+    return status;
+}
+
+static enum fs_status fill_stream(struct fill *fill, struct api_reply *reply,
+                                  struct surplus *surplus)
+{
+    struct json_span config = json_get(json_span_buf(&reply->body), "config");
     if (!json_has(config, "mirror") && !move_is_half_restored(config)) {
         return ST_OK; /* it already accepts writes */
     }
+    bool has_begun = move_is_being_filled(config);
+    enum fs_status status = has_begun ? take_up(fill, reply) : ST_OK;
+    struct json_span info = json_span_buf(&reply->body);
+    uint64_t last_seq = json_u64(info, "state.last_seq");
+    int64_t last_ns = 0;
     /* What an interrupted attempt has added is newer than the copies' messages. */
     if (!has_begun && json_u64(info, "state.messages") > 0) {
         (void)json_get_time(info, "state.last_ts", &last_ns);
     }
-    enum fs_status status = surplus_read(fill->ctx, last_seq, last_ns, surplus, fill->err);
-    bool is_behind = surplus->last_seq > last_seq && !json_is_true(config, "deny_purge");
-    if (status != ST_OK || (!is_behind && !has_begun)) {
-        return status;
+    status =
+        status == ST_OK ? surplus_read(fill->ctx, last_seq, last_ns, surplus, fill->err) : status;
+    if (status == ST_OK && surplus->last_seq > last_seq) {
+        status = tolerate(fill, json_is_true(info, "config.deny_purge")
+                                    ? err_set(fill->err, ST_REFUSED, "%.255s has deny_purge",
+                                              fill->ctx->step->stream)
+                                    : send_all(fill, info, surplus));
     }
-    status = has_begun ? purge_markers(fill) : ST_OK;
-    status = status == ST_OK && is_behind ? send_all(fill, config, surplus) : status;
-    if (status == ST_REFUSED) {
-        fill->refusal = *fill->err;
-        err_reset(fill->err);
-        status = ST_OK;
-    }
-    return status == ST_OK ? configure(fill, config, false, false) : status;
+    return status == ST_OK ? clean_up(fill, json_get(info, "config")) : status;
 }
 
 static enum fs_status execute_fill(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -295,7 +449,7 @@ static enum fs_status execute_fill(struct step_ctx *ctx, struct api_reply *reply
     (void)snprintf(fill.prefix, sizeof(fill.prefix), PLAN_RESTORED "%.255s" PLAN_FILLED,
                    ctx->step->stream);
     enum fs_status status = step_query_stream(ctx, ctx->step->stream, &info) == STEP_CHECK_YES
-                                ? fill_stream(&fill, json_span_buf(&info.body), &surplus)
+                                ? fill_stream(&fill, &info, &surplus)
                                 : err_set(err, ST_TIMEOUT, "%s", ctx->text);
     if (status == ST_OK) {
         report(&fill, &surplus);
@@ -305,4 +459,5 @@ static enum fs_status execute_fill(struct step_ctx *ctx, struct api_reply *reply
     return status;
 }
 
-const struct step_ops step_ops_fill = {.execute = execute_fill, .drops = DROP_ACCEPTED};
+const struct step_ops step_ops_fill = {
+    .execute = execute_fill, .drops = DROP_ACCEPTED, .state_bytes = sizeof(struct attempts)};

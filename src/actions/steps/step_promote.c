@@ -204,7 +204,7 @@ static struct pair_change change_of(const struct step_ctx *ctx, struct json_span
 }
 
 /*
- * The last sequence is the boundary only while the stream has accepted no writes of its own. An
+ * The last sequence is the boundary only while the stream has no writes and no gap of its own. An
  * application that gave it retention by interest has dropped messages that no consumer had got, so then
  * none counts as replicated.
  */
@@ -212,8 +212,9 @@ static void put_record(const struct step_ctx *ctx, struct strbuf *out)
 {
     struct json_span info = json_span_buf(&ctx->info.body);
     struct promoted record = {.seq = json_u64(info, "state.last_seq"),
-                              .is_at_least = !json_has(config_of(ctx), "mirror") &&
-                                             !move_is_half_restored(config_of(ctx))};
+                              .is_at_least = move_is_being_filled(config_of(ctx)) ||
+                                             (!json_has(config_of(ctx), "mirror") &&
+                                              !move_is_half_restored(config_of(ctx)))};
     if (record.is_at_least) {
         uint64_t planned = json_u64(value_of(ctx, PROMOTED_AT_LEAST), "");
         uint64_t drained =

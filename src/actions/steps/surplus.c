@@ -194,6 +194,8 @@ enum fs_status surplus_read(struct step_ctx *ctx, uint64_t after_seq, int64_t af
     strbuf_destroy(&reading.headers);
     uint64_t highest = has_unread ? json_u64(copies, "highest_seq") : 0;
     out->last_seq = highest > out->last_seq ? highest : out->last_seq;
+    uint64_t gap_seq = json_u64(copies, PLAN_GAP_SEQ);
+    out->last_seq = gap_seq > out->last_seq ? gap_seq : out->last_seq;
     out->is_unbounded = has_unread && highest == 0;
     if (out->count > 0) {
         qsort(out->messages, out->count, sizeof(*out->messages), compare);

@@ -17,7 +17,7 @@ struct surplus_message {
 struct surplus {
     struct surplus_message *messages; /* sorted by sequence; a sequence may occur twice */
     size_t count, capacity, bytes;
-    uint64_t last_seq; /* the highest sequence that a copy has, or may have */
+    uint64_t last_seq; /* the highest sequence that a copy or a reader has, or may have */
     bool is_unbounded; /* a copy was not read, and nothing limits how many messages it has */
 };
 

@@ -89,6 +89,7 @@ void forms_open_plan(struct forms *forms, enum action action, const char *words)
     forms->ask.asked.request.priority = plan_priority_of(forms->host.config);
     forms->ask.asked.request.accept = config_accept_list(forms->host.config);
     forms->ask.asked.request.self_fence_ns = forms->host.config->gate.self_fence_ns;
+    forms->ask.asked.request.max_sequence_gap = forms->host.config->failover.max_sequence_gap;
     forms->ask.asked.request.kube = plan_kube_settings_of(forms->host.config);
     forms->ask.asked.request.custom =
         custom_steps_check(forms->host.config, (enum plan_verb)verb, &forms->ask.asked.problems);

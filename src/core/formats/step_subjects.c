@@ -153,14 +153,15 @@ DECLARE(clone,
 DECLARE(prune, LIST(READS_BOTH, FETCHES("{stream}"), STREAM(SOMETIMES, "PURGE.{stream}")));
 DECLARE(align, LIST(READS_BOTH, STREAM(REQUIRED, "MSG.GET.{stream}"),
                     APP(SOMETIMES, SUBJECT_PARKING "{stream}.align"),
-                    STREAM(SOMETIMES, "PURGE.{expect}"), STREAM(SOMETIMES, "PURGE.{stream}")));
+                    STREAM(SOMETIMES, "PURGE.{expect}"), STREAM(SOMETIMES, "PURGE.{stream}"),
+                    LISTS(SOMETIMES, "{expect}"), CONSUMER(SOMETIMES, "PAUSE.{expect}.*")));
 DECLARE(unreserve,
         LIST(UPDATES, STREAM(SOMETIMES, "INFO.{expect}"), FETCHES("{stream}"), FETCHES("{expect}"),
              CONSUMER(SOMETIMES, "INFO.{expect}.*")),
         .republishes = true, .reclaim = MIRROR);
-DECLARE(fill,
-        LIST(UPDATES, STREAM(SOMETIMES, "INFO.{source}"), FETCHES("{source}"),
-             STREAM(SOMETIMES, "PURGE.{stream}"), APP(SOMETIMES, "_RESTORED.{stream}.fill.>")));
+DECLARE(fill, LIST(UPDATES, STREAM(SOMETIMES, "INFO.{source}"), FETCHES("{source}"),
+                   STREAM(SOMETIMES, "PURGE.{stream}"), APP(SOMETIMES, "_RESTORED.{stream}.fill.>"),
+                   LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "PAUSE.{stream}.*")));
 DECLARE(relink, LIST(STREAM(REQUIRED, "INFO.{expect}"), STREAM(REQUIRED, "UPDATE.{expect}"),
                      FETCHES("{expect}")));
 DECLARE(attach, LIST(UPDATES, STREAM(SOMETIMES, "INFO.{source}"), FETCHES("{expect}")));

@@ -349,6 +349,50 @@ const struct guard guard_second_copy = {
 
 /* ---- other copies ---- */
 
+/* Where no gap is possible, a waiver would change nothing, so that is only a note. */
+static void report_gap(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    static const char harm[] = ": its watchers, ordered consumers and copies on edges may skip new "
+                               "messages";
+    const struct plan_gap *gap = &stream->naming.gap;
+    if (gap->sequences > 0) {
+        FIND_BY_STREAM(ctx, "small-gap", stream, GUARD_WARN, gap->risk, harm);
+        SET_REMEDY(ctx,
+                   "Raise failover.max_sequence_gap. Or accept it with --waive G35:STREAM, and "
+                   "after the run restart those clients and create those copies again.");
+        guard_day(ctx)->remedy = "raise failover.max_sequence_gap";
+        return;
+    }
+    FIND_REASON(ctx, "no-gap", stream->account, stream->origin, GUARD_GO, 0, gap->risk, harm);
+    guard_set_note(ctx);
+    SET_REMEDY(ctx, "After the run, restart those clients and create those copies again.");
+    guard_day(ctx)->check = "names";
+    guard_day(ctx)->remedy = "after a failover, restart the readers of a stream that gets no gap";
+}
+
+static void report_gaps(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    struct ready_number number;
+    int64_t unknown = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        const struct plan_gap *gap = &stream->naming.gap;
+        unknown += gap->has_unknown_readers && gap->sequences == 0 ? 1 : 0;
+        if (gap->risk != NULL && stream->lack == NULL) {
+            report_gap(ctx, stream);
+        }
+    }
+    if (unknown > 0) {
+        FIND(ctx, GUARD_GO, 0, "no observer has counted the readers of ",
+             ready_print(&number, unknown),
+             unknown == 1 ? " stream, so it gets" : " streams, so they get",
+             " no gap: an ordered consumer or an edge that was ahead skips new messages");
+        guard_set_note(ctx);
+        SET_REMEDY(ctx, "After the run, restart such clients and create such copies again.");
+    }
+}
+
 static void check_ahead(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -358,6 +402,7 @@ static void check_ahead(struct guard_ctx *ctx)
             FIND_BY_STREAM(ctx, "ahead", stream, GUARD_STOP, stream->naming.ahead);
         }
     }
+    report_gaps(ctx);
     if (!guard_has_found(ctx) && count_reclaimed(plan) > 0 &&
         strategy_has_verb(plan->strategy, VERB_RECLAIM)) {
         FIND(ctx, GUARD_GO, 0,
@@ -377,8 +422,8 @@ const struct guard guard_ahead = {
     .remedy = "Accept it for each stream with --waive G35:STREAM, and create that copy again "
               "afterwards. Or fail over with --no-keep-names. A sourcing stream that has a mirror "
               "in the standby is failed over too, and needs no waiver.",
-    .go = "The origins have no other mirror or sourcing stream, or the run lets each continue "
-          "without skipping a message.",
+    .go = "No other copy or known reader of an origin will skip a message.",
+    .warn = "Known readers may be ahead by more than `failover.max_sequence_gap`.",
     .stop = "Another copy may be ahead, and the run cannot make up for it: the mirror was promoted "
             "earlier or has `deny_purge`, or the copy does not respond and its lead is unknown or "
             "above 500,000 messages. Or, from nats-server 2.15 on, a sourcing stream stays in the "

@@ -15,6 +15,7 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/core/wide.h"
+#include "shortfall.h"
 #include "witness_impl.h"
 
 /* Interpolate a mirror's sequence between its last two samples. It is rounded up, or each message
@@ -57,7 +58,7 @@ int64_t judge_lag(const struct model *model, const struct mirror_row *row, int64
                           ? history_seq_at(&origin->history, then)
                           : origin->last_seq;
     uint64_t reached = seq_between(mirror, then);
-    if (reached >= target) {
+    if (reached >= target || shortfall_reached_seq(model, row) > mirror->last_seq) {
         return 0;
     }
     if (!has_history) {

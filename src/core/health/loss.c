@@ -207,11 +207,13 @@ int64_t loss_in_silence(const struct model *model, const struct stream_row *orig
     return loss.in_silence;
 }
 
-static void time_loss(const struct model *model, const struct stream_row *origin,
-                      const struct stream_row *mirror, int64_t end_ns, struct loss_view *out)
+static void time_loss(const struct model *model, const struct mirror_row *row, int64_t end_ns,
+                      struct loss_view *out)
 {
+    const struct stream_row *mirror = &model->streams[row->stream];
+    const struct stream_row *origin = &model->streams[row->origin];
     int64_t passed_ns = origin->sample_mono_ns; /* if the mirror has all sampled messages */
-    if (mirror->last_seq < origin->last_seq) {
+    if (shortfall_reached_seq(model, row) < origin->last_seq) {
         passed_ns = history_time_of(&origin->history, mirror->last_seq, &out->is_rpo_at_least);
         passed_ns = origin->history.count > 0 ? passed_ns : origin->sample_mono_ns;
     }
@@ -256,11 +258,12 @@ static void narrow_by_crash(const struct model *model, const struct mirror_row *
     }
     int64_t silent_ns = wide_minus(died_ns, row->contact_mono_ns);
     int64_t since_ns = wide_minus(died_ns, origin->sample_mono_ns);
-    int64_t ahead = wide_signed(mirror->last_seq - origin->last_seq);
+    uint64_t reached = shortfall_reached_seq(model, row);
+    int64_t ahead = wide_signed(reached - origin->last_seq);
     int64_t behind = 0;
     int64_t saved_ns = burst_ns; /* for what publishers had saved up at the sample */
-    if (mirror->last_seq < origin->last_seq) {
-        behind = wide_signed(origin->last_seq - mirror->last_seq);
+    if (reached < origin->last_seq) {
+        behind = wide_signed(origin->last_seq - reached);
         ahead = 0;
     } else if (origin->last_ts_ns > 0) {
         /* Count from the last sampled message. A mirror preserves the origin's timestamps. */
@@ -278,7 +281,7 @@ static void narrow_by_crash(const struct model *model, const struct mirror_row *
     int64_t by_contact = wide_add(row->lag, wide_scale(rate, unheard_ns, NS_PER_S));
     int64_t lost = wide_add(wide_later(by_sample, by_contact), 1); /* both were rounded down */
     out->high = wide_add(lost, out->missing.high);
-    time_loss(model, origin, mirror, died_ns + CRASH_NS, out);
+    time_loss(model, row, died_ns + CRASH_NS, out);
     if (behind == 0) {
         out->rpo_ns = wide_clamp(wide_scale(lost, NS_PER_S, rate), 0, out->rpo_ns);
     }
@@ -310,6 +313,7 @@ static bool take_shared(const struct model *model, const struct mirror_row *row,
     if (shared == NULL || mirror->last_seq > shared->last_seq ||
         outage_is_outlived(model, &model->regions[shared->region], row->contact_mono_ns) ||
         (origin->last_seq > shared->last_seq &&
+         shortfall_reached_seq(model, row) < origin->last_seq &&
          wide_signed(origin->last_seq - shared->last_seq) > shared->high)) {
         return false;
     }
@@ -362,8 +366,8 @@ static void estimate(const struct model *model, const struct mirror_row *row,
     int64_t peak = origin->peak_per_s < 1 ? 1 : origin->peak_per_s;
     int64_t delay_ns = delay_of(model, origin);
     int64_t unseen = unseen_writes(model, origin, peak, end_ns);
-    int64_t apart =
-        origin->last_seq > mirror->last_seq ? wide_signed(origin->last_seq - mirror->last_seq) : 0;
+    uint64_t reached = shortfall_reached_seq(model, row);
+    int64_t apart = origin->last_seq > reached ? wide_signed(origin->last_seq - reached) : 0;
     out->low = wide_minus(apart, wide_add(arrived_since(model, row, peak),
                                           unacknowledged(model, origin, peak, delay_ns)));
     out->low = wide_add(out->low, out->missing.low);
@@ -378,7 +382,7 @@ static void estimate(const struct model *model, const struct mirror_row *row,
         out->low = wide_add(out->low, again);
         out->high = wide_add(out->high, wide_add(again, before_seen));
     }
-    time_loss(model, origin, mirror, end_ns, out);
+    time_loss(model, row, end_ns, out);
     if (broken < ORIGIN_THROWN_BACK) {
         narrow_by_crash(model, row, taken_ns, out);
     }

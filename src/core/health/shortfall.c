@@ -15,6 +15,7 @@
 #include "farshore/core/wide.h"
 
 #define CLOCKS_APART_NS (2 * NS_PER_S)
+#define UNCOUNTED_MOST 2 /* a mirror's lag leaves out the message that it refuses, and one more */
 
 static int64_t above(uint64_t a, uint64_t b)
 {
@@ -93,4 +94,25 @@ struct shortfall shortfall_of(const struct model *model, const struct mirror_row
     out.low = out.low < out.high ? out.low : out.high;
     out.has_head = head > 0 && out.low > 0;
     return out;
+}
+
+uint64_t shortfall_reached_seq(const struct model *model, const struct mirror_row *row)
+{
+    const struct stream_row *mirror = &model->streams[row->stream];
+    const struct stream_row *origin = &model->streams[row->origin];
+    const struct holes_side side = {origin->first_seq, origin->last_seq, origin->msgs};
+    int64_t apart = above(origin->last_seq, mirror->last_seq);
+    if (apart <= UNCOUNTED_MOST || row->lag > 0 || row->contact_mono_ns == NEVER ||
+        origin->msgs > mirror->msgs ||
+        (origin->msgs > 0 &&
+         (origin->first_seq > mirror->last_seq || holes_inner(&side) < apart))) {
+        return mirror->last_seq;
+    }
+    /* Counts also fit a bucket whose values were replaced, so the mirror must have been in contact since. */
+    int64_t contact_at_ns = wide_minus(model->at_ns, model_age(model, row->contact_mono_ns));
+    bool is_in_contact_since =
+        origin->last_ts_ns > 0 && wide_add(origin->last_ts_ns, CLOCKS_APART_NS) < contact_at_ns &&
+        (origin->history.count == 0 ||
+         history_seq_at(&origin->history, row->contact_mono_ns) >= origin->last_seq);
+    return is_in_contact_since ? origin->last_seq : mirror->last_seq;
 }

@@ -9,4 +9,11 @@
 /* Both streams must have been sampled, and the origin not recreated or rolled back. */
 struct shortfall shortfall_of(const struct model *model, const struct mirror_row *row);
 
+/*
+ * The origin's last sequence up to which the mirror is complete, apart from its shortfall. That is its own
+ * last one, unless the origin ends in sequences without messages, as after a failover that left a gap: a
+ * mirror passes those only with the next message.
+ */
+uint64_t shortfall_reached_seq(const struct model *model, const struct mirror_row *row);
+
 #endif

@@ -459,6 +459,16 @@ void estimate_streams_free(const struct plan *plan, const struct fs_alloc *alloc
     alloc_release(alloc, rows, plan->stream_count * sizeof(*rows));
 }
 
+int64_t estimate_gap_ns(const struct plan *plan, const struct plan_stream *stream)
+{
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        if (plan->steps[i].kind == DO_FILL && plan_is_about(&plan->steps[i], stream)) {
+            return rates_price(plan, &plan->steps[i]).own_ns;
+        }
+    }
+    return 0;
+}
+
 int64_t estimate_round(int64_t ns)
 {
     static const struct {

@@ -28,6 +28,7 @@ static const struct kind_rate {
     [DO_WITHDRAW] = {1, 0, 0},
     [DO_KEEP] = {30, 0, 0},
     [DO_BRIDGE_GETS] = {10, 2, 0},
+    [DO_FILL] = {80, 8, 2},
     [DO_PROMOTE] = {30, 2, 1},
     [DO_BRIDGE] = {150, 6, 2},
     [DO_WAKE_CLIENTS] = {10, 2, 0},
@@ -67,6 +68,7 @@ static const int64_t copy_bytes_per_s[COPY_ROUTES] = {
 
 #define MESSAGE_BYTES 1000         /* storing a message costs at least as much as so many bytes */
 #define REPUBLISHED_PER_S 3000     /* messages of a reconcile */
+#define GAP_PER_S 50000            /* sequences that a FILL uses up, with three replicas */
 #define CHANGE_NS (2 * NS_PER_MS)  /* of one change by the meta group, */
 #define CHANGE_PER_STREAM_NS 3000  /* plus this for each stream, as it searches them all */
 #define REPLICA_NS (8 * NS_PER_MS) /* to start one member of a consumer's Raft group */
@@ -136,6 +138,21 @@ static void price_copy(const struct plan_rates *rates, const struct plan_step *s
     }
 }
 
+static int64_t gap_of(const struct plan_step *step)
+{
+    return step->kind == DO_FILL
+               ? wide_signed(json_u64(json_span_text(plan_step_value(step, PLAN_GAP)), ""))
+               : 0;
+}
+
+static void price_gap(const struct plan_rates *rates, int64_t gap, struct step_cost *cost)
+{
+    int64_t work_ns = wide_scale(gap, NS_PER_S, GAP_PER_S);
+    int64_t trips_ns = wide_scale(rtt_or_assumed(rates->request_rtt_ns), gap / PLAN_GAP_ROUND, 1);
+    cost->own_ns = wide_add(cost->own_ns, wide_add(work_ns, trips_ns));
+    cost->servers_ns = wide_add(cost->servers_ns, work_ns);
+}
+
 struct step_cost rates_price(const struct plan *plan, const struct plan_step *step)
 {
     const struct plan_rates *rates = &plan->rates;
@@ -169,6 +186,7 @@ struct step_cost rates_price(const struct plan *plan, const struct plan_step *st
         !coverage_is_own(step->stream)) {
         cost.own_ns += PLAN_LINGER_S * NS_PER_S;
     }
+    price_gap(rates, gap_of(step), &cost);
     if (step_kind_has(step->kind, STEP_CREATES_CONSUMER)) {
         /* A measured time is that of one step, and says little about hundreds at once. */
         int64_t members = step->copy.replicas > 1 ? step->copy.replicas : 0;
@@ -193,7 +211,7 @@ void rate_meter_add(struct rate_meter *meter, const struct plan_step *step, int6
     bool is_sized = !step_kind_has(step->kind, STEP_COPIES_DATA) ||
                     (step->copy.replicas > 0 && step->copy.bytes >= 0);
     if (!is_sized || took_ns < 0 || ended_at_ns <= took_ns ||
-        plan_step_value(step, PLAN_CONFIGURED_NS) != NULL) {
+        plan_step_value(step, PLAN_CONFIGURED_NS) != NULL || gap_of(step) > PLAN_GAP_ROUND) {
         return;
     }
     if (!rates_is_large(&step->copy)) {

@@ -1,16 +1,17 @@
 /*
- * plan_fan_in.c - steps that keep streams copying from one another through a failover that keeps
- * names.
+ * plan_fan_in.c - steps that keep an origin's other copies and readers whole through a failover.
  *
- * Why:   another mirror of an origin, or a stream that sources it, may have messages that the
- *        promoted mirror lacks. It would skip the new messages that get those sequences, and
- *        receive its own again from `reconcile`.
+ * Why:   another mirror of an origin, a stream that sources it, or a client that keeps its own
+ *        position may have messages that the promoted mirror lacks. It would skip the new messages
+ *        that get those sequences, and a copy would receive its own again from `reconcile`.
  * How:   FILL puts those messages into the mirror before it accepts writes, and leaves the sequences
- *        unused that a copy in the dead region may have. A stream with `sources` gets its name back
- *        without them, and ATTACH adds them when those have their names. RELINK keeps the
- *        surviving sourcing streams away from the new stream while that is incomplete.
- *        A source in another account is known only by its name, and cannot be read for FILL.
- * Rules: all steps are built from the move record.
+ *        unused that a copy in the dead region, or a reader (view_readers.h), may have. A stream with
+ *        `sources` gets its name back without them, and ATTACH adds them when those have their
+ *        names. RELINK keeps the surviving sourcing streams away from the new stream while that is
+ *        incomplete. A source in another account is known only by its name, and cannot be read for
+ *        FILL.
+ * Rules: all steps are built from the move record, which also fixes the end of a gap once. Whether a
+ *        stream has a FILL does not depend on its loss, because the plan's hash covers the steps.
  * See:   src/actions/steps; docs/OPERATIONS.md "Sources and other copies";
  *        tests/unit/core/plan/test_plan_reclaim.c
  */
@@ -18,8 +19,11 @@
 
 #include "core/health/sourcing_rows.h"
 #include "core/util/versions.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/view_readers.h"
 #include "farshore/core/view_streams.h"
 #include "farshore/core/wide.h"
 #include "plan_accounts.h"
@@ -210,6 +214,137 @@ static const char *find_harm(const struct search *search, bool is_bounded)
     return NULL;
 }
 
+/* ---- the gap for readers ---- */
+
+static const char *print_grouped(struct plan *plan, int64_t number)
+{
+    char text[NUMBER_TEXT_BYTES];
+    number_print_grouped(text, number);
+    return plan_keep(plan, text);
+}
+
+/* Why the stream can never get a gap in this plan, or NULL. */
+static const char *find_gap_obstacle(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    if (!stream->naming.has_name) {
+        return "it does not keep its name";
+    }
+    if (!verb_has(ctx->plan->verb, VERB_RECREATES_CONSUMERS)) {
+        return "only `failover` leaves one";
+    }
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    return json_is_true(json_span_text(stream->naming.is_copied ? raws.own : raws.copy),
+                        "deny_purge")
+               ? "its mirror has deny_purge"
+               : NULL;
+}
+
+/* Does another stream copy the mirror? It would keep FILL's markers, and cannot be paused. */
+static bool is_mirror_copied(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct model *model = ctx->model;
+    uint32_t at = plan_mirror_row(model, stream), first = 0;
+    if (at == ROW_NONE || stream->naming.is_copied) {
+        return false;
+    }
+    for (uint32_t m = model->streams[at].first_mirror; m != ROW_NONE;
+         m = model->mirrors[m].sibling) {
+        if (!model->mirrors[m].is_gone &&
+            is_reachable(ctx, &model->streams[model->mirrors[m].stream])) {
+            return true;
+        }
+    }
+    return sourcing_find(model, &model->streams[at], &first) > 0 ||
+           view_readers(model, ctx->plan->to, stream->account, stream->mirror).outside_copies > 0;
+}
+
+/* By how many sequences a reader may be ahead of the mirror; -1 if unknown. */
+static int64_t bound_lead(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    uint32_t origin = plan_origin_row(ctx->model, stream);
+    /* The loss leaves out an earlier gap at the origin's end, which no mirror has. */
+    int64_t sampled = origin == ROW_NONE
+                          ? 0
+                          : wide_minus(wide_signed(ctx->model->streams[origin].last_seq),
+                                       wide_signed(plan_replicated_seq(ctx, stream)));
+    return stream->loss.is_known && stream->loss.high >= 0 ? wide_later(sampled, stream->loss.high)
+                                                           : -1;
+}
+
+/*
+ * Set naming.gap, and return whether the stream needs a FILL for it. A bucket gets a gap even if no
+ * reader is known, because a watcher may have started since. That gap costs at most one round.
+ */
+static bool choose_gap(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_gap *gap = &stream->naming.gap;
+    int64_t limit = ctx->request->max_sequence_gap;
+    if (limit == 0 || stream->is_promoted || stream->naming.is_left) {
+        return false;
+    }
+    const struct readers_view readers =
+        view_readers(ctx->model, plan->from, stream->account, stream->origin);
+    bool has_readers = readers.ordered > 0 || readers.outside_copies > 0;
+    gap->has_unknown_readers = !readers.is_known && !has_readers && stream->naming.has_name;
+    if (!has_readers && !stream_is_bucket(stream->origin)) {
+        return false;
+    }
+    const char *lasting = find_gap_obstacle(ctx, stream);
+    const char *obstacle = lasting == NULL && is_mirror_copied(ctx, stream)
+                               ? "another stream copies its mirror"
+                               : lasting;
+    int64_t lead = bound_lead(ctx, stream);
+    int64_t wanted =
+        lead >= 0 ? wide_add(wide_add(lead, wide_scale(stream->loss.high, MARGIN_FACTOR - 1, 1)),
+                             MARGIN_MESSAGES)
+        : has_readers ? limit
+                      : MARGIN_MESSAGES;
+    gap->sequences = obstacle != NULL ? 0
+                                      : wide_least(wide_least(wanted, limit),
+                                                   has_readers ? limit : PLAN_GAP_ROUND);
+    if (has_readers && obstacle != NULL) {
+        gap->risk = JOIN(plan, stream->origin, " gets no gap in its sequences, because ", obstacle);
+    } else if (has_readers && (lead < 0 || lead > limit)) {
+        gap->risk =
+            JOIN(plan, stream->origin, " may be ahead of its mirror by ",
+                 lead < 0 ? "an unknown number of" : print_grouped(plan, lead),
+                 " sequences, and failover.max_sequence_gap is ", print_grouped(plan, limit));
+    }
+    return lasting == NULL;
+}
+
+static void put_gap(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                    struct json_out *out)
+{
+    if (stream->naming.gap.sequences > 0) {
+        json_int(
+            out, PLAN_GAP_SEQ,
+            wide_add(wide_signed(plan_replicated_seq(ctx, stream)), stream->naming.gap.sequences));
+    }
+}
+
+void plan_take_gap(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    if (choose_gap(ctx, stream)) {
+        struct strbuf text;
+        strbuf_init(&text, ctx->plan->alloc);
+        struct json_out out = json_out_object(&text);
+        put_gap(ctx, stream, &out);
+        json_close(&out, '}');
+        stream->naming.copies = plan_keep_end(ctx->plan, &text);
+    }
+}
+
+void plan_recall_gap(struct plan_stream *stream)
+{
+    if (plan_has_steps(stream, STEPS_PROMOTE | STEPS_OPEN) && stream->state != LIFE_PROMOTED) {
+        stream->naming.gap.sequences =
+            wide_minus(wide_signed(plan_recorded(stream, PLAN_COPIES "." PLAN_GAP_SEQ)),
+                       wide_signed(plan_recorded(stream, "replicated_seq")));
+    }
+}
+
 void plan_take_other_copies(struct plan_ctx *ctx, struct plan_stream *stream, int64_t unreplicated)
 {
     struct plan *plan = ctx->plan;
@@ -228,7 +363,9 @@ void plan_take_other_copies(struct plan_ctx *ctx, struct plan_stream *stream, in
     json_open(&search.out, "importers", '[');
     find_importers(&search);
     json_close(&search.out, ']');
-    has_copies = has_copies || search.has_importers || search.unreachable != NULL;
+    bool has_gap = choose_gap(ctx, stream);
+    has_copies = has_copies || search.has_importers || search.unreachable != NULL || has_gap;
+    put_gap(ctx, stream, &search.out);
     json_bool(&search.out, "has_unreachable", search.unreachable != NULL);
     if (is_bounded) {
         json_int(&search.out, "highest_seq",
@@ -253,29 +390,35 @@ static bool has_sources(const char *config)
     return plan_is_set(config, strlen(config), "sources");
 }
 
-/* Ends the mirroring, and publishes what only the origin's other copies have. */
+/* Ends the mirroring, publishes what only the origin's other copies have, and leaves the gap. */
 DEFINE_STEP_KIND(fill, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_COMMITS_PROMOTION);
 
-static void add_fill(struct plan_ctx *ctx, const struct plan_stream *stream)
+void plan_add_fill(struct plan_ctx *ctx, const struct plan_stream *stream,
+                   const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
-    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    const char *name = stream->successor;
     const char *copies =
         plan_keep_json(plan, json_get(json_span_text(stream->record), PLAN_COPIES));
     /* The second promotion of a reclaim has ctx->raws, and its mirror is complete. */
     if (copies == NULL || ctx->raws != NULL) {
         return;
     }
+    struct json_list reachable = list_copies(stream);
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_FILL, "fill",
-        JOIN(plan, "add to ", stream->mirror, " the messages that only other copies of ",
-             stream->origin, " have, and skip the sequences that they may have"));
+        json_list_object(&reachable)
+            ? JOIN(plan, "add to ", name, " the messages that only other copies of ",
+                   stream->origin, " have, and skip the sequences that they may have")
+            : JOIN(plan, "advance ", name, " past the sequences that readers of ", stream->origin,
+                   " may have"));
+    plan_send_to(plan, step, "UPDATE", name);
     step->expect = stream->origin;
-    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
-    step->body = plan_promoted_config(ctx, stream, stream->subjects, &raws);
+    step->body = plan_promoted_config(ctx, stream, stream->subjects, raws);
     plan_add_value(step, PLAN_COPIES, copies);
-    plan_add_value(step, "has_sources", has_sources(raws.own) ? "true" : "false");
+    plan_add_value(step, "has_sources", has_sources(raws->own) ? "true" : "false");
+    plan_add_number(plan, step, PLAN_GAP, (uint64_t)stream->naming.gap.sequences);
 }
 
 /* STREAM.UPDATE of a sourcing stream that changes the name of one of its sources. */
@@ -395,9 +538,6 @@ void plan_add_fan_in(struct plan_ctx *ctx, const struct plan_stream *stream,
                      enum fan_in_phase phase)
 {
     switch (phase) {
-    case FAN_IN_BEFORE_WRITES:
-        add_fill(ctx, stream);
-        break;
     case FAN_IN_BEFORE_ERASE:
     case FAN_IN_AFTER_SWAP:
         add_relinks(ctx, stream, phase == FAN_IN_BEFORE_ERASE);

@@ -416,15 +416,21 @@ void plan_add_after_emptied(struct plan_ctx *ctx); /* the others */
 /* ---- streams with sources, and the other copies of an origin ---- */
 
 enum fan_in_phase {
-    FAN_IN_BEFORE_WRITES,
     FAN_IN_BEFORE_ERASE,
     FAN_IN_AFTER_SWAP,
     FAN_IN_AFTER_NAMES, /* of all streams */
     FAN_IN_LAST,
 };
 
-/* Set naming.copies and naming.ahead. unreplicated is an upper bound, or -1 if unknown. */
+/* Set naming.copies, naming.ahead and naming.gap. unreplicated is an upper bound, or -1 if unknown. */
 void plan_take_other_copies(struct plan_ctx *ctx, struct plan_stream *stream, int64_t unreplicated);
+/* Set naming.copies and naming.gap of a stream whose origin is not deleted. */
+void plan_take_gap(struct plan_ctx *ctx, struct plan_stream *stream);
+/* Restore naming.gap from an earlier run's record, unless the stream accepts writes by now. */
+void plan_recall_gap(struct plan_stream *stream);
+/* raws->copy is the config of the mirror that is promoted. */
+void plan_add_fill(struct plan_ctx *ctx, const struct plan_stream *stream,
+                   const struct plan_raws *raws);
 void plan_add_fan_in(struct plan_ctx *ctx, const struct plan_stream *stream,
                      enum fan_in_phase phase);
 

@@ -501,6 +501,9 @@ void plan_take_name_in_domain(struct plan_ctx *ctx, struct plan_stream *stream,
     } else if (!is_same && verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)) {
         take_lost_name(ctx, stream, raws);
     }
+    if (verb_has(ctx->plan->verb, VERB_LOSES_MESSAGES)) {
+        plan_take_gap(ctx, stream);
+    }
     if (!naming->is_left && verb_has(ctx->plan->verb, VERB_RECREATES_CONSUMERS)) {
         takeover_record(ctx, stream);
     }
@@ -534,5 +537,6 @@ void plan_take_unique_name(struct plan_ctx *ctx, struct plan_stream *stream,
     stream->is_left_out = stream->lack != NULL;
     if (!stream->is_left_out) {
         take_lost_name(ctx, stream, raws);
+        plan_take_gap(ctx, stream);
     }
 }

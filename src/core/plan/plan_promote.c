@@ -178,7 +178,7 @@ static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
         plan, "{\"config\":", plan_promoted_config(ctx, stream, JOIN(plan, "[", parked, "]"), raws),
         ",\"state\":{state}}");
     step->expect = stream->mirror;
-    plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_WRITES);
+    plan_add_fill(ctx, stream, raws);
     step =
         plan_add_step_of(ctx, stream, DO_GIVE, "open",
                          JOIN(plan, "give ", stream->mirror, " the subjects of ", stream->origin));
@@ -230,7 +230,7 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan_raws raws = plan_raws_of(ctx, stream);
     switch (stream->recipe) {
     case RECIPE_IN_PLACE:
-        plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_WRITES);
+        plan_add_fill(ctx, stream, &raws);
         add_in_place(ctx, stream, plan_promoted_config(ctx, stream, stream->subjects, &raws));
         break;
     case RECIPE_RESTORE:

@@ -157,6 +157,7 @@ void plan_recall_naming(struct plan_stream *stream)
         .replicas = wide_clamp(wide_signed(plan_recorded(stream, "replicas")), 1, 5)};
     (void)json_get_i64(record, "recoverable", &naming->recoverable);
     (void)json_get_i64(record, "unrecoverable", &naming->unrecoverable);
+    plan_recall_gap(stream);
     /* later, the space is already in use */
     if (plan_has_steps(stream, STEPS_COPY)) {
         naming->bytes = wide_signed(plan_recorded(stream, "bytes"));

@@ -57,6 +57,9 @@ void takeover_record(struct plan_ctx *ctx, struct plan_stream *stream)
         json_bool(&out, "has_readers",
                   mirror != ROW_NONE && model->streams[mirror].consumers > copies);
     }
+    if (stream->naming.copies != NULL) {
+        json_raw(&out, PLAN_COPIES, stream->naming.copies);
+    }
     plan_put_consumers(ctx, stream, &out);
     plan_end_record(ctx->plan, stream, &out);
     /* No run has recorded a promotion that an application made, so the rest of it is still to do. */
@@ -74,6 +77,7 @@ void takeover_recall(struct plan_stream *stream)
                                                                                : EMPTY_NOT_CHOSEN;
     naming->replicas = wide_clamp(wide_signed(plan_recorded(stream, "replicas")), 1, 5);
     naming->is_unopened = true;
+    plan_recall_gap(stream);
     stream->successor = naming->has_name ? stream->origin : stream->mirror;
 }
 
@@ -337,6 +341,9 @@ static void add_takeover(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
     if (promotes && !stream->is_promoted && has_consumers) {
         takeover_add_unmirror(ctx, stream, raws.copy);
+    }
+    if (opens && !is_open) {
+        plan_add_fill(ctx, stream, &raws);
     }
     if (has_consumers) {
         add_consumers(ctx, stream, &raws);

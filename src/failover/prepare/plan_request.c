@@ -123,6 +123,7 @@ enum fs_status plan_query_config(const struct options *options, const struct con
         .limit = options->max_erase.value};
     asked->request.accept = config_accept_list(config);
     asked->request.self_fence_ns = config->gate.self_fence_ns;
+    asked->request.max_sequence_gap = config->failover.max_sequence_gap;
     asked->request.kube = plan_kube_settings_of(config);
     asked->request.custom = custom_steps_check(config, asked->request.verb, &asked->problems);
     if (asked->request.backup != NULL && asked->request.verb != VERB_RESTORE &&

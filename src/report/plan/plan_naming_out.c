@@ -3,7 +3,9 @@
  *
  * See: include/farshore/core/plan_naming.h; docs/FORMATS.md "Plan"
  */
+#include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/core/estimate.h"
 #include "farshore/core/plan_phase.h"
 #include "farshore/core/wide.h"
 #include "plan_out.h"
@@ -104,10 +106,37 @@ void plan_moves_json(const struct plan *plan, struct json_out *out)
     }
 }
 
+static void print_gaps(const struct plan *plan, struct strbuf *out)
+{
+    const struct plan_stream *largest = NULL;
+    char size[NUMBER_TEXT_BYTES], time[DURATION_TEXT_BYTES];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (stream->lack == NULL && stream->naming.gap.sequences > 0) {
+            count++;
+            bool is_larger =
+                largest == NULL || stream->naming.gap.sequences > largest->naming.gap.sequences;
+            largest = is_larger ? stream : largest;
+        }
+    }
+    if (largest == NULL) {
+        return;
+    }
+    number_print_grouped(size, largest->naming.gap.sequences);
+    (void)duration_print_lag(time, estimate_gap_ns(plan, largest));
+    strbuf_put(out,
+               "\nGAPS\n  So that readers that were ahead skip nothing, sequences stay unused in ");
+    phase_put_count(count, "stream", out);
+    strbuf_printf(out, ".\n  %s: %s%s sequences, which delay its writes by about %s.\n",
+                  largest->name, count > 1 ? "the most, " : "", size, time);
+}
+
 void plan_naming_text(const struct plan *plan, bool is_verbose, struct strbuf *out)
 {
     uint32_t shown = 0, hidden = 0;
     print_moves(plan, out);
+    print_gaps(plan, out);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct strbuf words;
         strbuf_init(&words, out->alloc);
@@ -136,6 +165,9 @@ void plan_naming_json(const struct plan_stream *stream, struct json_out *out)
     json_bool(out, "left_alone", naming->is_left);
     json_text(out, "stays_down", naming->stays_down);
     json_text(out, "differences", naming->differences);
+    if (naming->gap.sequences > 0) {
+        json_int(out, "sequence_gap", naming->gap.sequences);
+    }
     bool is_deleted = naming->is_reclaimed;
     json_text(out, "tail_mirror",
               is_deleted ? name_of(&names_plan_tail_state, naming->tail) : NULL);

@@ -101,7 +101,7 @@ def wait_until_all_work(all_apps, when):
 
 
 def finish(site, all_apps, verb, began):
-    """Runs the verb, and prints how the clients recover. Returns the time of DONE."""
+    """Runs the verb, and prints how the clients recover."""
     site.finish(verb, retry_on=AFTER_LOSS if verb == "failover" else AFTER_RESTART)
     done = time.time()
     wait_until_all_work(all_apps, f"after the {verb}")
@@ -112,13 +112,12 @@ def finish(site, all_apps, verb, began):
             pause = max(end - start for start, end in itertools.pairwise(times.values()) if end > began)
             cells.append(f"{client.partition(':')[0]} {max(0, find_recovery(successes, client, done) - done):.0f} ({pause:.0f})")
         print(f"    {tag:8}", ", ".join(cells), flush=True)
-    return done
 
 
-def audit(all_apps, failed_over):
-    """Only a durable consumer must get every message: an ordered one that read unreplicated messages skips as many new ones."""
+def audit(all_apps, lost):
+    """A durable consumer must get every message, and an ordered one each that was acknowledged after the region was lost."""
     published = {name: at for apps in all_apps.values() for name, at in read_successes(apps)[PUBLISHER].items()}
-    later = {name for name, at in published.items() if at > failed_over + 5}
+    later = {name for name, at in published.items() if at > lost}
 
     def has_all():
         for tag, apps in all_apps.items():
@@ -146,13 +145,14 @@ def main(farshore, outage_s=0):
                                    if ":ORDERS:" in client))
         lost = time.time()
         site.lose("east")
+        dead = time.time()
         time.sleep(float(outage_s))
-        failed_over = finish(site, all_apps, "failover", lost)
+        finish(site, all_apps, "failover", lost)
         start_after_gates(site, site.regions["east"])
         site.wait_for_meta_leader()
         retry("east's verdict", lambda: all(region["verdict"] == "OK" for region in site.json("status")["regions"]))
         finish(site, all_apps, "failback", time.time())
-        audit(all_apps, failed_over)
+        audit(all_apps, dead)
 
 
 if __name__ == "__main__":

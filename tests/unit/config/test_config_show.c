@@ -67,6 +67,7 @@ static const char shown[] = "version: 1\n"
                             "  lag_warn: 3m\n"
                             "failover:\n"
                             "  keep_names: false\n"
+                            "  max_sequence_gap: 100000\n"
                             "recording:\n"
                             "  keep: 30d\n"
                             "  size: 4GiB\n"
@@ -160,12 +161,14 @@ static void keep_names_is_read_in_any_case_and_always_shown(void **state)
         struct strbuf out;
         strbuf_init(&out, alloc_heap());
         (void)snprintf(text, sizeof(text),
-                       "version: 1\nfailover: {keep_names: %s}\nregions: [{name: a, role: primary, "
+                       "version: 1\nfailover: {keep_names: %s, max_sequence_gap: 0}\nregions: "
+                       "[{name: a, role: primary, "
                        "nats: {urls: [nats://a]}}]\n",
                        values[i][0]);
         assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
         config_show(&config, &out);
-        (void)snprintf(text, sizeof(text), "failover:\n  keep_names: %s\n", values[i][1]);
+        (void)snprintf(text, sizeof(text), "failover:\n  keep_names: %s\n  max_sequence_gap: 0\n",
+                       values[i][1]);
         assert_non_null(strstr(out.text, text));
         config_destroy(&config);
         strbuf_destroy(&out);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
+#include "farshore/core/estimate.h"
 #include "farshore/core/guard_accepted.h"
 #include "support/core/plan_world.h"
 #include "support/core/stores.h"
@@ -24,6 +25,7 @@ static struct plan *plan;
 static struct plan_facts facts;
 static struct guard_report report;
 static struct strbuf phrase;
+static int64_t max_gap;
 
 static void put_stream(const char *name, unsigned server, uint64_t first_seq, uint64_t last_seq)
 {
@@ -89,7 +91,8 @@ static void kill_primary(void)
 
 static void make(enum plan_verb verb, bool keeps_names)
 {
-    const struct plan_request request = {.verb = verb, .keeps_names = keeps_names};
+    const struct plan_request request = {
+        .verb = verb, .keeps_names = keeps_names, .max_sequence_gap = max_gap};
     plan_destroy(plan);
     guard_report_end(&report);
     plan = plan_make(world.model, &facts, &request, alloc_heap());
@@ -142,6 +145,7 @@ static int begin(void **state)
     world.version = "2.12.15";
     world.leader = 6;
     world_seconds(&world, 5);
+    max_gap = 0;
     facts = (struct plan_facts){.is_dry = true};
     strbuf_init(&phrase, alloc_heap());
     return 0;
@@ -706,6 +710,106 @@ static void sequences_are_reserved_for_a_copy_in_the_dead_region(void **state)
     expect("G35:X", GUARD_STOP, "will receive all of X a second time");
 }
 
+/* An observer has counted so many ordered consumers of X. */
+static void put_readers(int64_t count)
+{
+    world_post(&world, &(struct event){.type = EVT_APPLICATIONS});
+    world_post(&world, &(struct event){.type = EVT_APPLICATION_LIST,
+                                       .u.application_list = {.cluster = "rg1",
+                                                              .is_consumers = true,
+                                                              .listed_at_ns = 2,
+                                                              .first_at_ns = 1}});
+    world_post(&world, &(struct event){.type = EVT_READERS,
+                                       .u.readers = {.server = "rg1-n1",
+                                                     .account = "APP",
+                                                     .stream = "X",
+                                                     .count = count,
+                                                     .settled = count}});
+}
+
+static void fail_over_with_readers(const char *mirror_config, int64_t count)
+{
+    put_pair("X", ORIGIN("X", LIMITS), "X_M", mirror_config, 1);
+    put_readers(count);
+    kill_primary();
+    max_gap = 100000;
+    make(VERB_FAILOVER, true);
+}
+
+static uint64_t gap_seq_of(const char *id)
+{
+    return json_u64(json_span_text(value_of(id, PLAN_COPIES)), PLAN_GAP_SEQ);
+}
+
+static void a_stream_with_readers_gets_a_gap_above_its_loss(void **state)
+{
+    (void)state;
+    fail_over_with_readers(MIRROR("X", ""), 2);
+    expect("G35", GUARD_GO, "");
+    assert_non_null(strstr(plan_world_ids(plan), " fill.X promote.X "));
+    assert_non_null(plan_world_step(plan, "align.X_M"));
+    assert_int_equal(gap_seq_of("fill.X"), 90 + 2 * plan->streams[0].loss.high + 1000);
+    assert_int_equal(gap_seq_of("fill.X"), 90 + plan->streams[0].naming.gap.sequences);
+    max_gap = 0;
+    make(VERB_FAILOVER, true);
+    assert_null(strstr(plan_world_ids(plan), "fill.X"));
+}
+
+static void a_gap_that_may_not_suffice_warns_and_keeps_the_hash(void **state)
+{
+    (void)state;
+    struct strbuf before, after;
+    strbuf_init(&before, alloc_heap());
+    strbuf_init(&after, alloc_heap());
+    fail_over_with_readers(MIRROR("X", ""), 1);
+    plan_canonical(plan, &before);
+    int64_t usual_ns = estimate_gap_ns(plan, &plan->streams[0]);
+    max_gap = 5;
+    make(VERB_FAILOVER, true);
+    expect("G35:X", GUARD_WARN, "failover.max_sequence_gap is 5: its watchers");
+    assert_int_equal(gap_seq_of("fill.X"), 95);
+    assert_true(estimate_gap_ns(plan, &plan->streams[0]) < usual_ns);
+    plan_canonical(plan, &after);
+    assert_string_equal(before.text, after.text);
+    strbuf_destroy(&before);
+    strbuf_destroy(&after);
+}
+
+static void without_known_readers_only_a_bucket_gets_a_gap(void **state)
+{
+    put_pair("KV_B", ORIGIN("KV_B", LIMITS), "KV_B_M", MIRROR("KV_B", ""), 1);
+    put_x(ORIGIN("X", LIMITS), 1);
+    kill_primary();
+    max_gap = 100000;
+    make(VERB_FAILOVER, true);
+    expect("G35", GUARD_GO, "no observer has counted the readers of 1 stream");
+    assert_null(strstr(plan_world_ids(plan), "fill.X"));
+    assert_in_range(gap_seq_of("fill.KV_B"), 1100, 90 + PLAN_GAP_ROUND);
+    end(state);
+    begin(state);
+    fail_over_with_readers(MIRROR("X", ""), 0);
+    expect("G35", GUARD_GO, "skip no new message");
+    assert_null(strstr(plan_world_ids(plan), "fill.X"));
+}
+
+static void the_plan_notes_where_readers_get_no_gap(void **state)
+{
+    fail_over_with_readers("{\"name\":\"X_M\",\"deny_purge\":true,\"mirror\":{\"name\":\"X\"}}", 1);
+    expect("G35", GUARD_GO, "its mirror has deny_purge");
+    assert_true(required_finding("G35")->is_note);
+    assert_null(strstr(plan_world_ids(plan), "fill.X"));
+    make(VERB_FAILOVER, false);
+    expect("G35", GUARD_GO, "it does not keep its name");
+    end(state);
+    begin(state);
+    struct event chained = world_mirror("APP", "X_FAR", "X_M", WORLD_MS);
+    put_stream("X_FAR", 6, 1, 90);
+    world_post(&world, &chained);
+    fail_over_with_readers(MIRROR("X", ""), 1);
+    expect("G35", GUARD_GO, "another stream copies its mirror");
+    assert_int_equal(gap_seq_of("fill.X"), 0);
+}
+
 static void a_mirror_that_is_half_filled_is_still_to_be_promoted(void **state)
 {
     (void)state;
@@ -946,6 +1050,10 @@ int main(void)
         TEST(a_fan_in_gets_its_sources_after_they_have_their_names),
         TEST(a_surviving_sourcing_stream_is_paused_while_its_source_is_copied),
         TEST(sequences_are_reserved_for_a_copy_in_the_dead_region),
+        TEST(a_stream_with_readers_gets_a_gap_above_its_loss),
+        TEST(a_gap_that_may_not_suffice_warns_and_keeps_the_hash),
+        TEST(without_known_readers_only_a_bucket_gets_a_gap),
+        TEST(the_plan_notes_where_readers_get_no_gap),
         TEST(a_mirror_that_is_half_filled_is_still_to_be_promoted),
         TEST(reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again),
         TEST(the_swap_goes_on_when_the_region_returns),

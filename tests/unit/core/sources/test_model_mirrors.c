@@ -74,6 +74,41 @@ static void lag_is_true_and_not_the_servers_own(void **state)
     world_end(&world);
 }
 
+/* The mirror has 20 messages. Its origin has `msgs`, and ends at 1020. */
+static void pass_with_gap(int64_t msgs, int64_t server_lag, int64_t active_ns)
+{
+    for (unsigned i = 0; i < 5; i++) {
+        struct event event = world_stream("APP", "AGENTESE", 0, 1020);
+        event.u.stream.first_seq = 1;
+        event.u.stream.msgs = msgs;
+        event.u.stream.last_ts_ns = 1;
+        world_second(&world);
+        world_post(&world, &event);
+        event = world_stream("APP", "AGENTESE_MIRROR", 3, 20);
+        world_post(&world, &event);
+        event = world_mirror("APP", "AGENTESE_MIRROR", "AGENTESE", active_ns);
+        event.u.mirror.lag = server_lag;
+        world_post(&world, &event);
+    }
+}
+
+static void a_gap_at_the_end_of_the_origin_is_neither_lag_nor_loss(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    pass_with_gap(20, 0, -1); /* no contact yet */
+    assert_int_equal(mirror().lag_msgs.number, 1000);
+    pass_with_gap(20, 0, 100 * WORLD_MS);
+    assert_int_equal(mirror().state, MIRROR_CAUGHT_UP);
+    assert_int_equal(mirror().lag_msgs.number, 0);
+    assert_in_range(mirror().loss.high, 0, 10);
+    pass_with_gap(20, 7, 100 * WORLD_MS);
+    assert_int_equal(mirror().state, MIRROR_BEHIND);
+    pass_with_gap(21, 0, 100 * WORLD_MS);
+    assert_int_equal(mirror().state, MIRROR_BEHIND);
+    world_end(&world);
+}
+
 static void behind_begins_beyond_one_second_of_time_lag(void **state)
 {
     (void)state;
@@ -287,6 +322,7 @@ int main(void)
         cmocka_unit_test(a_mirror_whose_origin_was_never_sampled_is_unknown),
         cmocka_unit_test(a_mirror_known_by_config_alone_is_unknown),
         cmocka_unit_test(lag_is_true_and_not_the_servers_own),
+        cmocka_unit_test(a_gap_at_the_end_of_the_origin_is_neither_lag_nor_loss),
         cmocka_unit_test(behind_begins_beyond_one_second_of_time_lag),
         cmocka_unit_test(a_fast_stream_is_not_behind_by_the_time_between_two_answers),
         cmocka_unit_test(a_slow_stream_is_not_behind_by_one_message),

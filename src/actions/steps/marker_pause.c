@@ -1,0 +1,97 @@
+/*
+ * marker_pause.c - see marker_pause.h.
+ *
+ * Facts: a paused consumer keeps its position and its heartbeats, so its client notices nothing. The
+ *        consumers of mirrors and sources are not listed, and cannot be paused.
+ * See:   step_fill.c; step_align.c; tests/integration/keep_names/sequence_gap.py
+ */
+#include "marker_pause.h"
+
+#include <stdio.h>
+
+#include "farshore/core/permission.h"
+#include "step_each.h"
+
+#define NO_CONSUMER 10014
+
+struct change {
+    const struct marker_pause *pause;
+    bool is_end;
+};
+
+static bool covers(struct json_span filter, const char *subject)
+{
+    char text[STEP_SUBJECT_BYTES];
+    return !json_get_text(filter, "", text, sizeof(text)) || text[0] == '\0' ||
+           permission_covers(text, subject);
+}
+
+static bool would_deliver(const struct marker_pause *pause, struct json_span info)
+{
+    if (json_is_true(info, "paused") ||
+        (pause->skips_durables && json_has(info, "config.durable_name"))) {
+        return false;
+    }
+    bool has_filters = false;
+    for (struct json_list list = json_list(info, "config.filter_subjects"); json_list_string(&list);
+         has_filters = true) {
+        if (covers(list.item, pause->subject)) {
+            return true;
+        }
+    }
+    return !has_filters && covers(json_get(info, "config.filter_subject"), pause->subject);
+}
+
+static enum fs_status change_one(struct step_ctx *ctx, struct json_span info, void *context,
+                                 struct err *err)
+{
+    const struct change *change = context;
+    const struct marker_pause *pause = change->pause;
+    char name[STREAM_NAME_BYTES], subject[STEP_SUBJECT_BYTES], body[64];
+    struct api_reply reply = {0};
+    char until[DURATION_TEXT_BYTES];
+    int64_t until_ns = 0;
+    (void)json_get_time(info, "config.pause_until", &until_ns);
+    if (!json_get_text(info, "name", name, sizeof(name)) ||
+        !(change->is_end ? until_ns == pause->until_ms * NS_PER_MS : would_deliver(pause, info))) {
+        return ST_OK;
+    }
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.PAUSE.%s.%s", pause->stream, name);
+    (void)time_print_iso(until, pause->until_ms * NS_PER_MS);
+    (void)snprintf(body, sizeof(body), "{\"pause_until\":\"%s\"}", until);
+    const struct api_request request = {
+        .region = pause->region, .subject = subject, .body = change->is_end ? "{}" : body};
+    enum fs_status status = api_change(ctx->api, &ctx->right, &request, &reply, err);
+    if (status == ST_OK && reply.outcome != OUTCOME_OK && reply.code != NO_CONSUMER) {
+        status = err_set(err, reply.outcome == OUTCOME_REFUSED ? ST_REFUSED : ST_TIMEOUT,
+                         "cannot %s the consumer %.100s of %.100s: %.200s",
+                         change->is_end ? "resume" : "pause", name, pause->stream, reply.text);
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+static enum fs_status change_all(struct step_ctx *ctx, struct change change, struct err *err)
+{
+    struct strbuf list;
+    bool has_silent = false; /* a consumer without a leader delivers nothing */
+    strbuf_init(&list, alloc_heap());
+    enum fs_status status = api_list_consumers(ctx->api, change.pause->region, change.pause->stream,
+                                               &list, &has_silent, err);
+    const struct step_rows rows = {json_span_buf(&list), change_one, &change, change.is_end};
+    status = status == ST_OK ? step_each_row(ctx, &rows, err) : status;
+    strbuf_destroy(&list);
+    return status;
+}
+
+enum fs_status marker_pause_begin(struct step_ctx *ctx, const struct marker_pause *pause,
+                                  struct err *err)
+{
+    return change_all(ctx, (struct change){pause, false}, err);
+}
+
+enum fs_status marker_pause_end(struct step_ctx *ctx, const struct marker_pause *pause,
+                                struct err *err)
+{
+    return change_all(ctx, (struct change){pause, true}, err);
+}

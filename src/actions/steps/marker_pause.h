@@ -1,0 +1,23 @@
+/*
+ * marker_pause.h - pause the consumers that would deliver a marker, while a stream holds one.
+ */
+#ifndef FARSHORE_ACTIONS_MARKER_PAUSE_H
+#define FARSHORE_ACTIONS_MARKER_PAUSE_H
+
+#include "step.h"
+
+struct marker_pause {
+    const char *region, *stream;
+    const char *subject; /* under which the stream stores the markers */
+    int64_t until_ms;    /* UTC; it tells this pause from an owner's */
+    bool skips_durables;
+};
+
+/* Returns  ST_OK; ST_REFUSED if a consumer cannot be paused, as before 2.11; ST_TIMEOUT. */
+enum fs_status marker_pause_begin(struct step_ctx *ctx, const struct marker_pause *pause,
+                                  struct err *err);
+/* Resume the consumers that are paused until that time, by whichever process. Returns the same. */
+enum fs_status marker_pause_end(struct step_ctx *ctx, const struct marker_pause *pause,
+                                struct err *err);
+
+#endif

@@ -1,0 +1,189 @@
+#!/usr/bin/env python3
+"""Readers that were ahead of the mirror skip nothing after a failover, because it leaves a gap in the sequences.
+
+Usage: sequence_gap.py FARSHORE STOP_AT
+
+A nats.go KV watcher and an ordered consumer get 5 messages that the standby lacks, and then 8 new ones. The controls turn the gap off.
+"""
+import json
+import os
+import pathlib
+import signal
+import sys
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "domains"))
+
+import parts  # noqa: E402
+from deployment import BUCKET, Apps, Deployment, build_apps, check, server_version  # noqa: E402
+from gate import start_after_gates  # noqa: E402
+from guards import AFTER_LOSS, AFTER_RESTART  # noqa: E402
+from leaf_deployment import Domains, require_domains  # noqa: E402
+from operator_mode import retry, write_private  # noqa: E402
+from servers import TERM  # noqa: E402
+
+ORIGINS = {
+    "KV_LIVE": {"subjects": ["$KV.LIVE.>"], "max_msgs_per_subject": 64, **BUCKET},
+    "FEED": {"subjects": ["feed.>"]},
+    # No reader and no later write, so its gap stays at its end. It is full, so a marker has no space.
+    "KV_IDLE": {"subjects": ["$KV.IDLE.>"], "max_msgs_per_subject": 1, "max_msgs": 3, **BUCKET},
+    "PLAIN": {"subjects": ["plain.>"]},
+}
+READERS = {"watch:LIVE": "$KV.LIVE.a", "ordered:FEED": "feed.a"}
+IDLE = ["$KV.IDLE.a", "$KV.IDLE.b", "$KV.IDLE.c"]
+OLD, TAIL, NEW = ([f"{word}{number}" for number in range(count)] for word, count in (("old", 20), ("tail", 5), ("new", 8)))
+WAIVE = ["G4", "G13", "G60"]
+REPLICAS = int(os.environ.get("REPLICAS", "1"))
+
+
+def write(site, bodies, region):
+    for subject in READERS.values():
+        site.publish(subject, bodies, region)
+
+
+def received(apps, client):
+    return [json.loads(text) if text else "a marker" for text in apps.ids(client)]
+
+
+def wait_for(apps, body):
+    retry(f"{body} at each reader", lambda: all(body in received(apps, client) for client in READERS))
+
+
+def last_seq(site, name, region="west"):
+    return site.info(name, region)["state"]["last_seq"]
+
+
+def start_readers(site, limit):
+    settings = json.loads(pathlib.Path(site.config).read_text(encoding="utf-8"))
+    settings["failover"].update({} if limit is None else {"max_sequence_gap": limit})
+    write_private(site.config, json.dumps(settings))
+    write(site, OLD, "east")
+    for subject in (*IDLE, "plain.a"):
+        site.publish(subject, ["old"], "east")
+    build_apps(site.apps_path)
+    apps = Apps(site, "a", list(READERS), [site.apps_path, "-in-order"])
+    site.children.append(apps.process)
+    wait_for(apps, OLD[-1])
+    site.wait_until_mirrored()
+    site.wait_until_observed()
+    retry("the observer's count of the readers", lambda: {"KV_LIVE", "FEED"} <= {
+        line.get("stream") for line in site.stored_lines("applications") if line.get("name") == "ordered consumers"})
+    return apps
+
+
+def lose_super_cluster(site, apps):
+    """The readers sit out the run, because a watcher that meets the missing name starts over."""
+    site.kill("west", TERM)
+    site.wait_for_meta_leader()
+    write(site, TAIL, "east")
+    wait_for(apps, TAIL[-1])
+    apps.process.send_signal(signal.SIGSTOP)
+    site.kill("east")
+    site.start("west")
+    site.wait_for_meta_leader()
+
+
+def lose_domain(site, apps):
+    """The readers reconnect at once, and wait on the mirror while it gets its markers."""
+    site.stall_link()
+    write(site, TAIL, "east")
+    wait_for(apps, TAIL[-1])
+    site.lose("east")
+    retry("the readers on the mirrors", lambda: all(site.info(name)["state"]["consumer_count"] for name in ("KV_LIVE", "FEED")))
+
+
+def fail_over_after_kill(site, stop_at):
+    """The first run dies before it purges its markers. Another machine finishes. Returns the planned gaps."""
+    plan = site.plan("failover", retry_on=AFTER_LOSS + AFTER_RESTART)
+    gaps = {row["stream"]: row["sequence_gap"] for row in plan["streams"] if "sequence_gap" in row}
+    check("the streams with readers and the buckets get a gap, without a waiver",
+          set(gaps) == {"KV_LIVE", "FEED", "KV_IDLE"} and "G35" not in plan["confirm"], plan)
+    check("the plan shows the gap", "sequences, which delay its writes by about" in site.farshore("plan", "failover").stdout)
+    killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f"STREAM.PURGE.FEED{site.suffix}", "FS_STOP_WHERE": "before", "FS_STOP_SKIP": "1",
+              "XDG_STATE_HOME": os.path.join(site.dir, "killed")}
+    result = site.act("failover", env=killer, waive=WAIVE, retry_on=AFTER_LOSS + AFTER_RESTART)
+    state = site.info("FEED" + site.suffix)["state"]
+    check("a run is killed with markers in the stream", result["returncode"] == -9 and state["messages"] > 1000, (result, state))
+    site.expire_lock()
+    site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS + AFTER_RESTART)
+    check("the second run does not enlarge the gap", last_seq(site, "FEED") - state["last_seq"] in (0, 1), site.info("FEED"))
+    return gaps
+
+
+def check_streams(site, when, region, idle_end):
+    state, config = (site.info("KV_IDLE", region)[key] for key in ("state", "config"))
+    check(f"the idle bucket has its values, its limit and its gap {when}",
+          (state["messages"], config["max_msgs"]) == (3, 3) and state["last_seq"] >= idle_end, (state, config))
+    check(f"a stream without readers has no gap {when}", last_seq(site, "PLAIN", region) == 1)
+
+
+def check_mirrors(site):
+    def list_states():
+        return {row["stream"]: row["state"] for row in site.json("status")["mirrors"]}
+
+    retry("mirrors that are caught up", lambda: set(list_states().values()) == {"CAUGHT UP"}, 60)
+    text = site.farshore("check", "--verbose").stdout
+    check("no mirror seems to lack the sequences of a gap", "lacks the last" not in text and "had removed" not in text, text)
+
+
+def play(site, stop_at, lose, limit):
+    apps = start_readers(site, limit)
+    lose(site, apps)
+    if limit == 0:
+        site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS + AFTER_RESTART)
+    else:
+        idle_end = len(IDLE) + fail_over_after_kill(site, stop_at)["KV_IDLE"]
+        check_streams(site, "after the failover", "west", idle_end)
+    write(site, NEW, "west")
+    apps.process.send_signal(signal.SIGCONT)
+    wait_for(apps, NEW[-1])
+    for client in READERS:
+        got = received(apps, client)
+        check(f"{client} skips 5 messages without a gap" if limit == 0 else f"{client} gets each new message, and nothing else",
+              got[got.index(TAIL[-1]) + 1:] == (NEW[len(TAIL):] if limit == 0 else NEW), got)
+    apps.stop()
+    if limit == 0:
+        return
+    site.kill("west")
+    site.start("west")
+    site.wait_for_meta_leader()
+    check_streams(site, "after a restart", "west", idle_end)
+    if isinstance(site, Domains):
+        site.heal_link()
+        site.bring_back("east")
+    else:
+        start_after_gates(site, site.regions["east"])
+        site.wait_for_meta_leader()
+    retry("east's verdict", lambda: all(region["verdict"] == "OK" for region in site.json("status")["regions"]))
+    site.finish("failback", waive=["G13", "G37:*", "G63"], retry_on=AFTER_RESTART + ("G27",))
+    check("the unreplicated messages follow the new ones", [json.loads(text) for text in site.payloads("FEED", "east")] == OLD + NEW + TAIL,
+          site.payloads("FEED", "east"))
+    # Across domains the failback promotes a new mirror, which ends at the last message. No reader of the idle bucket was ahead.
+    check_streams(site, "after the failback", "east", len(IDLE) if isinstance(site, Domains) else idle_end)
+    check_mirrors(site)
+
+
+def super_cluster(farshore, stop_at, limit=None):
+    if server_version() < (2, 10):
+        print("keeping names needs nats-server 2.10: skipped")
+        sys.exit(77)
+    with Deployment(farshore, servers=REPLICAS, origins=ORIGINS) as site:
+        play(site, stop_at, lose_super_cluster, limit)
+
+
+def domains(farshore, stop_at, limit=None):
+    require_domains()
+    with Domains(farshore, servers=REPLICAS, origins=ORIGINS) as site:
+        play(site, stop_at, lose_domain, limit)
+
+
+def super_cluster_control(farshore, stop_at):
+    super_cluster(farshore, stop_at, 0)
+
+
+def domains_control(farshore, stop_at):
+    domains(farshore, stop_at, 0)
+
+
+if __name__ == "__main__":
+    for part in parts.select([super_cluster, super_cluster_control, domains, domains_control]):
+        part(*sys.argv[1:3])
