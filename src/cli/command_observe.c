@@ -44,6 +44,16 @@ static void warn_of_login(const struct config *config)
     }
 }
 
+static bool has_operator_login(const struct config *config)
+{
+    const struct config_region *regions = config->regions.rows;
+    bool has_login = false;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        has_login = has_login || regions[i].nats.operator_login.app.count > 0;
+    }
+    return has_login;
+}
+
 static int observe(const struct options *options, struct config *config)
 {
     const struct observe_args *args = options->own;
@@ -52,6 +62,11 @@ static int observe(const struct options *options, struct config *config)
                                       .mode = "observe",
                                       .is_observer = true,
                                       .listen = args->listen != NULL ? &args->address : NULL};
+    if (config->copies.auto_mirror.count > 0 && !has_operator_login(config)) {
+        return command_fail(EXIT_CONFIG,
+                            "observe: copies.auto_mirror needs a login in nats.operator.app for "
+                            "each account; add them, or remove the key");
+    }
     warn_of_login(config);
     return plain_run(&console);
 }
@@ -82,7 +97,8 @@ const struct command cmd_observe = {
         "SIGINT, SIGTERM\n"
         "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n"
         "It posts verdict changes and runs to the webhooks of notifications.webhooks.\n"
-        "With copies.repair_interval, it also starts `farshore run repair` as a child process.\n",
+        "With copies.auto_mirror and copies.repair_interval, it also starts `farshore setup` and\n"
+        "`farshore run repair` as child processes, which use the operator's logins.\n",
     .options = {&record_options, &own_options},
     .needs_config_file = true,
     .run = run_observe,

@@ -7,10 +7,12 @@
  */
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "commands.h"
+#include "config/config_schema.h"
 #include "connect/operator.h"
 #include "failover/prepare/plan_request.h"
 #include "failover/run/repair_job.h"
@@ -37,7 +39,8 @@
 #define SMALLEST_TAIL_BYTES (INT64_C(1) << 20) /* the default max_payload */
 
 struct setup_args {
-    bool yes, repair, mirrors, tail_mirrors;
+    bool yes, repair, mirrors, tail_mirrors, unattended;
+    struct option_list streams;
     const char *tail_mirror_size, *region, *store;
     struct option_number max_erase;
 };
@@ -55,6 +58,10 @@ static const struct option_spec own_table[] = {
     {"--tail-mirror-size", "SIZE",
      "max_bytes of each new tail mirror (default: by its origin's rate and the free space)",
      OWN(tail_mirror_size)},
+    {"--streams", "A,B",
+     "create mirrors only for these, as ACCOUNT/STREAM; a final * matches any ending", OWN(streams)},
+    /* The observer's child: console/observer_mirror.h. */
+    {"--unattended", NULL, NULL, OWN(unattended)},
     {"--repair", NULL, "then show `plan repair`; with --yes, run it", OWN(repair)},
     {"--max-erase", "N", "with --repair: erase at most N messages from mirrors (with --yes: 0)",
      OPTION_IN(struct setup_args, max_erase), .range = &max_erase_range},
@@ -247,7 +254,6 @@ static int print_users(struct setup_ctx *ctx)
         return fail(ctx, ctx->err.status);
     }
     if (ctx->state.far != NULL && text_equal(ctx->args->region, facts->primary)) {
-        setup_facts_join(&ctx->far.facts, facts);
         facts = &ctx->far.facts;
     }
     setup_advise_users(facts, &ctx->out);
@@ -306,30 +312,36 @@ static enum fs_status spread_own(struct setup_ctx *ctx, const struct permit *per
     return own_spread(regions, &locking, &ctx->err);
 }
 
+static enum fs_status create_mirrors(struct setup_ctx *ctx, const struct permit *permit)
+{
+    struct setup_state *state = &ctx->state;
+    const struct setup_creation creation = {
+        .api = ctx->api,
+        .permit = permit,
+        .state = state,
+        .hold_ns = state->is_unattended ? LOCK_BRIEF_NS : 0,
+        .head = {.run = ctx->run,
+                 .verb = "setup",
+                 .from = state->facts.primary,
+                 .to = state->facts.standby,
+                 .sentence = CONFIRMATION,
+                 .reason = state->is_unattended ? "the observer's copies.auto_mirror" : REASON,
+                 .operator_ = ctx->user,
+                 .host = ctx->host}};
+    return setup_missing_mirrors(state) + setup_missing_mirrors(&ctx->far) > 0
+               ? setup_create_mirrors(&creation, &ctx->err)
+               : ST_OK;
+}
+
 static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
 {
     struct setup_state *state = &ctx->state;
-    const struct setup_creation creation = {.api = ctx->api,
-                                            .permit = permit,
-                                            .facts = &state->facts,
-                                            .reservations = &state->reservations,
-                                            .head = {.run = ctx->run,
-                                                     .verb = "setup",
-                                                     .from = state->facts.primary,
-                                                     .to = state->facts.standby,
-                                                     .sentence = CONFIRMATION,
-                                                     .reason = REASON,
-                                                     .operator_ = ctx->user,
-                                                     .host = ctx->host}};
     enum fs_status status = create_own(ctx, state->far, permit);
     if (status == ST_OK && setup_missing_own(state) > 0 && setup_is_spread(&state->facts)) {
         status = spread_own(ctx, permit); /* which restores them from their copies */
     }
     status = status == ST_OK ? create_own(ctx, state, permit) : status;
-    if (status == ST_OK && setup_missing_mirrors(state) > 0) {
-        status = setup_create_mirrors(&creation, state->wants_mirrors ? &state->mirrors : NULL,
-                                      state->wants_tails ? &state->tails : NULL, &ctx->err);
-    }
+    status = status == ST_OK ? create_mirrors(ctx, permit) : status;
     if (status == ST_OK && setup_is_spread_missing(state)) {
         status = spread_own(ctx, permit);
         state->spread.state = status == ST_OK ? SETUP_MIRROR_CREATED : SETUP_MIRROR_FAILED;
@@ -337,31 +349,49 @@ static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
     return status;
 }
 
+/* False without memory. */
+static bool find_copies(const struct setup_ctx *ctx, struct setup_state *state)
+{
+    const struct setup_facts *facts = &state->facts;
+    if (!setup_mirrors_find(facts, &ctx->config->objectives.accept_loss, &state->mirrors)) {
+        return false;
+    }
+    setup_mirrors_limit(&state->mirrors, &state->patterns);
+    if (facts->region == NULL &&
+        !setup_tails_find(facts, state->wants_mirrors ? &state->mirrors : NULL, &state->tails)) {
+        return false;
+    }
+    setup_mirrors_limit(&state->tails, &state->patterns);
+    if (state->is_unattended) {
+        setup_tails_drop_optional(&state->tails);
+    }
+    return true;
+}
+
 static enum fs_status find_missing(struct setup_ctx *ctx, struct setup_state *state)
 {
-    if (state == NULL || state->query_error[0] != '\0') {
+    if (state == NULL) {
+        return ST_OK;
+    }
+    if (!find_copies(ctx, state)) {
+        return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
+    }
+    if (state->query_error[0] != '\0') {
         return ST_OK;
     }
     const struct setup_facts *facts = &state->facts;
-    if (facts->lock_servers == 0 || (state->wants_mirrors && facts->standby_servers == 0)) {
+    if (facts->lock_servers == 0) {
         return err_set(
             &ctx->err, ST_TIMEOUT,
             "no JetStream server of %s responded; a region must have its NATS cluster's name",
-            facts->lock_servers == 0 ? facts->lock_region : facts->standby);
+            facts->lock_region);
     }
     if (state->wants_mirrors && strcmp(facts->primary_domain, facts->standby_domain) != 0 &&
-        facts->primary_servers > 0 && facts->region == NULL) {
+        facts->primary_servers > 0 && facts->standby_servers > 0 && facts->region == NULL) {
         return err_set(&ctx->err, ST_REFUSED,
                        "--mirrors needs one JetStream domain, but %s and %s are in different ones; "
                        "if leaf nodes join them, give each its `domain` in the configuration",
                        facts->primary, facts->standby);
-    }
-    bool has_origins = facts->region == NULL || facts->far != NULL;
-    if ((has_origins &&
-         !setup_mirrors_find(facts, &ctx->config->objectives.accept_loss, &state->mirrors)) ||
-        (facts->region == NULL &&
-         !setup_tails_find(facts, state->wants_mirrors ? &state->mirrors : NULL, &state->tails))) {
-        return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
     }
     const struct setup_account *other = setup_other_lock(facts);
     if (other != NULL && facts->login_error[0] == '\0') {
@@ -379,25 +409,59 @@ static enum fs_status find_missing(struct setup_ctx *ctx, struct setup_state *st
     return status == ST_OK ? setup_fit(state, &ctx->err) : status;
 }
 
-/* After a switchover the mirrors are in the primary. */
-static enum fs_status find_reservations(struct setup_ctx *ctx)
+static enum fs_status find_all(struct setup_ctx *ctx)
 {
-    struct setup_state *state = &ctx->state;
-    const struct setup_facts *far = state->facts.far;
-    return far == NULL || (setup_reservations_find(&state->facts, far,
-                                                   state->wants_mirrors ? &state->mirrors : NULL,
-                                                   &state->reservations) &&
-                           setup_reservations_find(far, &state->facts, NULL, &state->reservations))
-               ? ST_OK
-               : err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
+    enum fs_status status = find_missing(ctx, ctx->state.far);
+    status = status == ST_OK ? find_missing(ctx, &ctx->state) : status;
+    for (struct setup_state *one = &ctx->state;
+         status == ST_OK && one != NULL && one->facts.far != NULL; one = one->far) {
+        if (!setup_reservations_find(&one->facts, one->facts.far,
+                                     one->wants_mirrors ? &one->mirrors : NULL,
+                                     &one->reservations)) {
+            return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
+        }
+        setup_mirrors_limit(&one->reservations, &one->patterns);
+    }
+    return status;
+}
+
+/* Without an operator, nothing is created on the basis of incomplete facts. */
+static enum fs_status check_unattended(struct setup_ctx *ctx)
+{
+    for (const struct setup_state *one = &ctx->state; one != NULL; one = one->far) {
+        const struct setup_facts *facts = &one->facts;
+        if (one->query_error[0] != '\0' || facts->servers < facts->expected_servers) {
+            return err_set(&ctx->err, ST_TIMEOUT, "not every JetStream server responded");
+        }
+        if (one->own[OWN_LOCK].state == OWN_MISSING) {
+            return err_set(&ctx->err, ST_REFUSED,
+                           "the lock bucket does not exist; run \"farshore setup\" once");
+        }
+    }
+    return ST_OK;
+}
+
+/* Create only mirrors, and print one line for each stream. */
+static int set_up_unattended(struct setup_ctx *ctx)
+{
+    enum fs_status status = find_all(ctx);
+    status = status == ST_OK ? check_unattended(ctx) : status;
+    struct permit *permit = status == ST_OK ? confirm(ctx) : NULL;
+    if (permit != NULL) {
+        status = create_mirrors(ctx, permit);
+        permit_free(permit);
+        setup_report_streams(&ctx->state, &ctx->out);
+    }
+    if (!flush_text(&ctx->out)) {
+        return SETUP_EXIT_UNKNOWN;
+    }
+    return status == ST_OK ? (int)setup_exit_code(&ctx->state) : fail(ctx, status);
 }
 
 static int set_up(struct setup_ctx *ctx)
 {
     struct setup_state *state = &ctx->state;
-    enum fs_status status = find_missing(ctx, state->far);
-    status = status == ST_OK ? find_missing(ctx, state) : status;
-    status = status == ST_OK ? find_reservations(ctx) : status;
+    enum fs_status status = find_all(ctx);
     if (status != ST_OK) {
         return fail(ctx, status);
     }
@@ -433,7 +497,7 @@ static void name_run(struct setup_ctx *ctx)
     user_name_read(ctx->user, sizeof(ctx->user));
     (void)text_clean(ctx->host, sizeof(ctx->host), host, strlen(host));
     (void)!getentropy(&random, sizeof(random));
-    journal_make_run(ctx->run, clock_wall_ns(), "setup", random);
+    journal_make_run(ctx->run, clock_wall_ns(), ctx->state.is_unattended ? LOCK_BRIEF_VERB : "setup", random);
 }
 
 /* Each domain gets a state of its own. */
@@ -441,8 +505,9 @@ static void split_by_domain(struct setup_ctx *ctx, const struct config *config)
 {
     const struct config_region *regions = config->regions.rows;
 
+    ctx->far = ctx->state;
+    ctx->far.wants_tails = false;
     ctx->state.far = &ctx->far;
-    ctx->far.facts = ctx->state.facts;
     for (size_t i = 0; i < config->regions.count; i++) {
         bool is_primary = text_equal(regions[i].name, ctx->state.facts.primary);
         struct setup_facts *facts = is_primary ? &ctx->far.facts : &ctx->state.facts;
@@ -453,9 +518,12 @@ static void split_by_domain(struct setup_ctx *ctx, const struct config *config)
     }
 }
 
-static const char *find_missing_region(const struct setup_ctx *ctx, const struct config *config)
+static const char *find_missing_setting(const struct setup_ctx *ctx, const struct config *config)
 {
     const struct setup_facts *facts = &ctx->state.facts;
+    if (ctx->state.is_unattended && ctx->state.patterns.count == 0) {
+        return "a pattern in copies.auto_mirror";
+    }
     if (facts->lock_region == NULL) {
         return "a region with the role standby, or lock.region";
     }
@@ -491,9 +559,13 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
     }
     facts->has_no_system_account = config->has_no_system_account;
     ctx->state.erases_origins = strategy_erases_origins(config_strategy(config));
+    if (ctx->state.is_unattended) {
+        ctx->state.patterns = config->copies.auto_mirror;
+        ctx->state.wants_tails = ctx->state.erases_origins;
+    }
     ctx->state.accept = config_accept_list(config);
     facts->lock_region = lock != NULL ? lock->name : NULL;
-    const char *lack = has_login ? find_missing_region(ctx, config)
+    const char *lack = has_login ? find_missing_setting(ctx, config)
                                  : "a login in nats.operator.app for each account";
     if (lack != NULL) {
         fprintf(stderr, "farshore: setup: the configuration needs %s\n", lack);
@@ -518,9 +590,8 @@ static enum fs_status query_domains(struct setup_ctx *ctx)
                   status == ST_OK ? "" : err.text);
         known += status == ST_OK ? 1 : 0;
     }
-    if (known == ARRAY_COUNT(states)) {
-        setup_facts_join(&ctx->state.facts, &ctx->far.facts);
-    }
+    setup_facts_join(&ctx->state.facts, &ctx->far.facts);
+    setup_facts_join(&ctx->far.facts, &ctx->state.facts);
     return known > 0 ? ST_OK : err_set(&ctx->err, ST_TIMEOUT, "%s", ctx->state.query_error);
 }
 
@@ -542,7 +613,7 @@ static int check_region_of_users(const struct setup_ctx *ctx)
                              facts->primary, facts->standby);
 }
 
-static int connect_and_run(struct setup_ctx *ctx, bool is_users)
+static int connect_and_run(struct setup_ctx *ctx, int (*work)(struct setup_ctx *ctx))
 {
     struct operator_link *link = NULL;
     name_run(ctx);
@@ -560,8 +631,7 @@ static int connect_and_run(struct setup_ctx *ctx, bool is_users)
     }
     int code = status != ST_OK
                    ? fail(ctx, link != NULL && status == ST_REFUSED ? status : ST_TIMEOUT)
-               : is_users ? print_users(ctx)
-                          : set_up(ctx);
+               : work(ctx);
     operator_close(link);
     return code;
 }
@@ -615,10 +685,59 @@ static int check_usage(const struct options *options, const char *word)
     if (word != NULL && (args->yes || args->mirrors)) {
         return usage_error("setup %s only prints: it takes neither --yes nor --mirrors", word);
     }
+    if (args->streams.count > 0 && (args->repair || !(args->mirrors || args->tail_mirrors))) {
+        return usage_error("setup: --streams needs --mirrors or --tail-mirrors, and excludes --repair");
+    }
     if (word != NULL && args->tail_mirrors) {
         return usage_error("setup %s only prints: it does not take --tail-mirrors", word);
     }
     return 0;
+}
+
+/* Split the values of --streams at their commas, into texts that the caller frees. Returns 0 or EXIT_USAGE. */
+static int take_patterns(const struct option_list *values, char *rows[OPTIONS_LIST], size_t *count)
+{
+    for (size_t i = 0; i < values->count; i++) {
+        for (const char *at = values->rows[i]; at != NULL;) {
+            size_t length = strcspn(at, ",");
+            char *pattern = *count < OPTIONS_LIST ? strndup(at, length) : NULL;
+            if (pattern == NULL) {
+                return usage_error("setup: --streams takes at most %d patterns", OPTIONS_LIST);
+            }
+            rows[(*count)++] = pattern;
+            const char *problem = config_value_problem(KIND_STREAM, pattern, length);
+            if (problem != NULL) {
+                return usage_error("setup: --streams '%s': %s", pattern, problem);
+            }
+            at = at[length] == ',' ? at + length + 1 : NULL;
+        }
+    }
+    return 0;
+}
+
+static void end_state(struct setup_state *state)
+{
+    setup_mirrors_end(&state->reservations);
+    setup_mirrors_end(&state->tails);
+    setup_mirrors_end(&state->mirrors);
+    setup_facts_end(&state->facts);
+}
+
+static int run_with_config(struct setup_ctx *ctx, struct config *config, const char *word)
+{
+    if (text_equal(word, "gate")) {
+        return print_gate(ctx->options, config);
+    }
+    if (is_for_domains(word)) {
+        return print_for_domains(ctx->options, config);
+    }
+    int code = take_config(ctx, config);
+    if (code == 0 && word != NULL) {
+        code = check_region_of_users(ctx);
+        return code == 0 ? connect_and_run(ctx, print_users) : code;
+    }
+    code = code == 0 ? connect_and_run(ctx, ctx->args->unattended ? set_up_unattended : set_up) : code;
+    return code == 0 && ctx->args->repair ? repair(ctx->options, config) : code;
 }
 
 static int run_setup(const struct options *options)
@@ -643,29 +762,25 @@ static int run_setup(const struct options *options)
         return print_unit(options->operand_count > 1 ? options->operands[1] : NULL);
     }
     struct config config = {0};
+    char *patterns[OPTIONS_LIST];
+    size_t pattern_count = 0;
     struct setup_ctx ctx = {.options = options,
                             .args = args,
                             .config = &config,
                             .state = {.wants_mirrors = args->mirrors,
+.is_unattended = args->unattended,
                                       .wants_tails = args->tail_mirrors,
                                       .tail_bytes = tail_bytes}};
     strbuf_init(&ctx.out, alloc_heap());
-    code = load_config(options, &config);
-    if (code == 0 && text_equal(word, "gate")) {
-        code = print_gate(options, &config);
-    } else if (code == 0 && is_for_domains(word)) {
-        code = print_for_domains(options, &config);
-    } else {
-        code = code == 0 ? take_config(&ctx, &config) : code;
-        code = code == 0 && word != NULL ? check_region_of_users(&ctx) : code;
-        code = code == 0 ? connect_and_run(&ctx, word != NULL) : code;
-        code = code == 0 && args->repair ? repair(options, &config) : code;
+    code = take_patterns(&args->streams, patterns, &pattern_count);
+    ctx.state.patterns = (struct config_list){patterns, pattern_count};
+    code = code == 0 ? load_config(options, &config) : code;
+    code = code == 0 ? run_with_config(&ctx, &config, word) : code;
+    end_state(&ctx.state);
+    end_state(&ctx.far);
+    while (pattern_count > 0) {
+        free(patterns[--pattern_count]);
     }
-    setup_mirrors_end(&ctx.state.reservations);
-    setup_mirrors_end(&ctx.state.tails);
-    setup_mirrors_end(&ctx.state.mirrors);
-    setup_facts_end(&ctx.state.facts);
-    setup_facts_end(&ctx.far.facts);
     strbuf_destroy(&ctx.out);
     config_destroy(&config);
     return code;
@@ -678,7 +793,7 @@ const struct command cmd_setup = {
     .details =
         "Shows what is missing: the KV buckets FARSHORE_LOCK and FARSHORE_STATE, the stream\n"
         "FARSHORE_JOURNAL, a lock and copies of those in each region,\n"
-        "and, with --mirrors, a mirror in the standby "
+        "and, with --mirrors, a mirror in the other region "
         "for each stream, KV bucket and\n"
         "object store; with --tail-mirrors, a small copy of each mirrored origin in its own "
         "region.\n"

@@ -683,6 +683,11 @@ static void check_copies(const struct config *config, struct config_problems *pr
             problems, CONFIG_WARNING, copies->place,
             "copies.repair_interval has no effect without a login in nats.operator.app");
     }
+    if (copies->auto_mirror.count > 0 && !has_login) {
+        config_problem_add(problems, CONFIG_WARNING, copies->place,
+                           "copies.auto_mirror needs a login in nats.operator.app; without one, "
+                           "the observer does not start");
+    }
     if (copies->repair_max_erase > 0 && copies->repair_interval_ns == 0) {
         config_problem_add(problems, CONFIG_WARNING, copies->place,
                            "copies.repair_max_erase has no effect without copies.repair_interval");

@@ -382,6 +382,12 @@ static const struct config_key copies_keys[] = {
      .offset = AT(config_copies, archives),
      .help = "account/mirror names that are meant to keep more than their origins, and are never "
              "repaired; a trailing * matches any suffix"},
+    {.name = "auto_mirror",
+     .kind = KIND_LIST,
+     .item = KIND_STREAM,
+     .offset = AT(config_copies, auto_mirror),
+     .help = "account/stream names whose missing mirrors the observer creates, with the logins of "
+             "nats.operator.app; a trailing * matches any suffix"},
     {.name = "repair_interval",
      .kind = KIND_DURATION,
      .offset = AT(config_copies, repair_interval_ns),

@@ -20,7 +20,7 @@
 #include "farshore/core/view.h"
 #include "metrics_server.h"
 #include "notify.h"
-#include "observer_repair.h"
+#include "observer_jobs.h"
 #include "observer_webhooks.h"
 #include "report/format/plain_out.h"
 #include "report/status/plain_lines.h"
@@ -40,7 +40,7 @@ struct plain {
     struct plain_out out;
     struct metrics_server metrics;
     struct observer_webhooks webhooks;
-    struct observer_repair repair;
+    struct observer_jobs jobs;
 };
 
 /* Exit if the output is closed. An observer continues, as its main job is to save state. */
@@ -171,7 +171,7 @@ int plain_run(const struct console_options *options)
         status = session_open(&session, &plain.session, &err);
     }
     if (status == ST_OK && options->is_observer) {
-        observer_repair_open(&plain.repair, plain.loop, plain.session, options->config);
+        observer_jobs_open(&plain.jobs, plain.loop, plain.session, options->config);
         status = observer_webhooks_open(&plain.webhooks, plain.loop, plain.session, options->config,
                                         &err);
     }
@@ -190,7 +190,7 @@ int plain_run(const struct console_options *options)
         fprintf(stderr, "farshore: %s\n", err.text);
     }
     metrics_server_close(&plain.metrics);
-    observer_repair_close(&plain.repair);
+    observer_jobs_close(&plain.jobs);
     close_webhooks(&plain);
     session_close(plain.session);
     plain_out_end(&plain.out, false);

@@ -11,6 +11,7 @@
 
 #include <limits.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +25,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/feeds/survey.h"
@@ -36,12 +38,14 @@
 #define SKIP_NS (2 * NS_PER_S)
 #define PAUSE_NS (100 * NS_PER_MS)
 #define SUBJECT_MOST_BYTES (SETUP_NAME_BYTES + 64)
+#define WORKERS 8 /* most of a mirror's time is the election of its leader */
 #define RESERVE_STEP "reserve"
 #define ORIGIN_CHANGED "the origin has changed or does not respond; run setup again"
 #define CODE_NO_PEERS 10005
 #define CODE_SERVER_FULL 10023
 #define CODE_TOO_MANY_STREAMS 10027
 #define CODE_ACCOUNT_FULL 10047
+#define CODE_NO_STREAM 10059
 #define CODE_STREAM_TOO_LARGE 10122
 #define CODE_NEEDS_MAX_BYTES 10113 /* the account allows no stream without that limit */
 #define CODE_NO_TIER 10120         /* the account has no limits for this number of replicas */
@@ -95,11 +99,15 @@ static struct ready_stream read_stream(struct mirror_ctx *ctx, const char *name)
     return read_in(ctx, ctx->api, ctx->mirror->region, name);
 }
 
+static const char *origin_route(const struct mirror_ctx *ctx)
+{
+    return ctx->facts->far != NULL ? ctx->facts->far->region : ctx->mirror->region;
+}
+
 /* Is the origin still what was confirmed? */
 static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped, bool *is_empty)
 {
-    const char *region = ctx->facts->far != NULL ? ctx->facts->primary : ctx->mirror->region;
-    struct ready_stream origin = read_in(ctx, ctx->origin_api, region, ctx->mirror->origin->name);
+    struct ready_stream origin = read_in(ctx, ctx->origin_api, origin_route(ctx), ctx->mirror->origin->name);
     struct strbuf config;
     strbuf_init(&config, alloc_heap());
     setup_query_consumers(ctx->origin_api, &ctx->reads, &origin);
@@ -281,6 +289,28 @@ static void set_not_created(const struct mirror_ctx *ctx)
                                                : ctx->reply.text);
 }
 
+/* An origin that was deleted in the meantime would leave a mirror that no stream needs. */
+static enum fs_status drop_if_orphaned(struct mirror_ctx *ctx, struct err *err)
+{
+    char subject[SUBJECT_MOST_BYTES];
+    struct api_reply reply = {0};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", ctx->mirror->origin->name);
+    const struct api_request request = {.region = origin_route(ctx), .subject = subject};
+    bool is_gone =
+        api_read(ctx->origin_api, &request, &reply, NULL) == ST_OK && reply.code == CODE_NO_STREAM;
+    api_reply_end(&reply);
+    const struct ready_stream found =
+        is_gone ? read_stream(ctx, ctx->mirror->name) : (struct ready_stream){0};
+    if (found.leader == NULL || found.msgs != 0) {
+        return ST_OK;
+    }
+    enum fs_status status = change(ctx, "DELETE", NULL, err);
+    if (status == ST_OK && ctx->reply.outcome == OUTCOME_OK) {
+        set_state(ctx->mirror, SETUP_MIRROR_SKIPPED, "deleted");
+    }
+    return status;
+}
+
 static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
 {
     struct setup_mirror *mirror = ctx->mirror;
@@ -299,7 +329,10 @@ static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
     bool is_refused = ctx->reply.outcome == OUTCOME_REFUSED;
     if (read_back(ctx, replicas, 0)) {
         mirror->state = SETUP_MIRROR_CREATED;
-        return is_refused ? ST_OK : prove_link(ctx, err);
+        status = is_refused ? ST_OK : drop_if_orphaned(ctx, err);
+        return status != ST_OK || is_refused || mirror->state != SETUP_MIRROR_CREATED
+                   ? status
+                   : prove_link(ctx, err);
     } else if (is_refused && read_back(ctx, 1, 0)) {
         mirror->state = SETUP_MIRROR_FAILED;
         (void)snprintf(
@@ -389,56 +422,127 @@ static void fail_account(const struct step_texts *texts, size_t count,
     }
 }
 
-/* Returns how many were created through *created. */
-static enum fs_status create_all(const struct setup_creation *creation, struct api_right right,
-                                 const struct step_texts *texts, size_t count, size_t *created,
+/* Steps that may run at once: those of one kind, in one account and region. */
+struct batch {
+    const struct setup_creation *creation;
+    struct api_right right;
+    const struct step_texts *texts;
+    size_t count;
+    int64_t until_ns; /* monotonic */
+    bool is_link_proven;
+    atomic_size_t next;
+    atomic_bool has_failed;
+    struct err err; /* written by the step that sets has_failed */
+};
+
+static enum fs_status create_one(const struct batch *batch, const struct step_texts *step,
                                  struct err *err)
 {
+    struct setup_mirror *mirror = step->mirror;
+    struct api *api = batch->creation->api;
+    struct mirror_ctx ctx = {.facts = mirror->facts,
+                             .mirror = mirror,
+                             .api = api_in_account(api, mirror->account->key),
+                             .origin_api = api_in_account(api, mirror->origin->account),
+                             .is_link_proven = batch->is_link_proven,
+                             .right = batch->right};
     enum fs_status status = ST_OK;
-    const struct setup_account *proven = NULL;
-    for (size_t i = 0; i < count && status == ST_OK; i++) {
-        if (is_interrupted()) {
-            return err_set(err, ST_REFUSED, "interrupted");
-        }
-        struct setup_mirror *mirror = texts[i].mirror;
-        struct mirror_ctx ctx = {.facts = creation->facts,
-                                 .mirror = mirror,
-                                 .api = api_in_account(creation->api, mirror->account->key),
-                                 .origin_api =
-                                     api_in_account(creation->api, mirror->origin->account),
-                                 .right = right};
-        ctx.right.step = texts[i].id;
-        ctx.is_link_proven = mirror->account == proven;
-        ready_facts_begin(&ctx.reads, alloc_heap());
-        if (mirror->state == SETUP_MIRROR_MISSING) {
-            status = mirror->tail_of != NULL ? create_tail(&ctx, err) : create_mirror(&ctx, err);
-        }
-        if (ctx.is_link_at_fault) {
-            fail_account(texts, count, mirror);
-        }
-        proven = mirror->state == SETUP_MIRROR_CREATED ? mirror->account : proven;
-        const struct journal_answer outcome = {
-            .outcome = mirror->state == SETUP_MIRROR_CREATED   ? OUTCOME_OK
-                       : mirror->state == SETUP_MIRROR_UNKNOWN ? OUTCOME_UNKNOWN
-                                                               : OUTCOME_REFUSED,
-            .code = ctx.reply.code,
-            .text = mirror->why};
-        status =
-            status == ST_OK ? journal_outcome(right.journal, texts[i].id, &outcome, err) : status;
-        *created += mirror->state == SETUP_MIRROR_CREATED ? 1 : 0;
-        ready_facts_end(&ctx.reads);
-        api_reply_end(&ctx.reply);
+    ctx.right.step = step->id;
+    ready_facts_begin(&ctx.reads, alloc_heap());
+    if (mirror->state == SETUP_MIRROR_MISSING) {
+        status = mirror->tail_of != NULL ? create_tail(&ctx, err) : create_mirror(&ctx, err);
     }
+    if (ctx.is_link_at_fault) {
+        fail_account(batch->texts, batch->count, mirror);
+    }
+    const struct journal_answer outcome = {
+        .outcome = mirror->state == SETUP_MIRROR_CREATED   ? OUTCOME_OK
+                   : mirror->state == SETUP_MIRROR_UNKNOWN ? OUTCOME_UNKNOWN
+                                                           : OUTCOME_REFUSED,
+        .code = ctx.reply.code,
+        .text = mirror->why};
+    status = status == ST_OK ? journal_outcome(ctx.right.journal, step->id, &outcome, err) : status;
+    ready_facts_end(&ctx.reads);
+    api_reply_end(&ctx.reply);
     return status;
 }
 
-/* The rows of one account and region are adjacent, and share a request. */
-static enum fs_status reserve_all(const struct setup_creation *creation, struct api_right right,
-                                  struct err *err)
+/* Run the next step. NULL if there is none, or none may begin. */
+static const struct step_texts *run_next(struct batch *batch)
 {
-    struct setup_mirror *rows = creation->reservations->rows;
-    size_t count = creation->reservations->count;
-    struct pair_change *changes = calloc(count, sizeof(*changes));
+    struct err err = {0};
+    size_t at = atomic_fetch_add(&batch->next, 1);
+    if (at >= batch->count || atomic_load(&batch->has_failed) ||
+        clock_mono_ns() >= batch->until_ns) {
+        return NULL;
+    }
+    enum fs_status status = is_interrupted() ? err_set(&err, ST_REFUSED, "interrupted")
+                                             : create_one(batch, &batch->texts[at], &err);
+    if (status != ST_OK && !atomic_exchange(&batch->has_failed, true)) {
+        (void)err_set(&batch->err, status, "%s", err.text);
+    }
+    return &batch->texts[at];
+}
+
+static void *run_rest(void *context)
+{
+    while (run_next(context) != NULL) {
+    }
+    return NULL;
+}
+
+/* The steps run one at a time until one has succeeded, because all would wait for a broken link. */
+static void run_batch(struct batch *batch)
+{
+    pthread_t threads[WORKERS - 1];
+    size_t started = 0;
+    for (const struct step_texts *step; !batch->is_link_proven && (step = run_next(batch)) != NULL;) {
+        batch->is_link_proven = step->mirror->state == SETUP_MIRROR_CREATED;
+    }
+    size_t left = batch->is_link_proven ? batch->count - atomic_load(&batch->next) : 0;
+    while (started < WORKERS - 1 && started + 1 < left &&
+           thread_start(&threads[started], run_rest, batch, NULL) == ST_OK) {
+        started++;
+    }
+    (void)run_rest(batch);
+    while (started > 0) {
+        pthread_join(threads[--started], NULL);
+    }
+}
+
+static bool is_same_batch(const struct setup_mirror *a, const struct setup_mirror *b)
+{
+    return a->account == b->account && text_equal(a->region, b->region) &&
+           (a->tail_of == NULL) == (b->tail_of == NULL);
+}
+
+static enum fs_status create_all(const struct setup_creation *creation, struct api_right right,
+                                 const struct step_texts *texts, size_t count, struct err *err)
+{
+    int64_t until_ns = creation->hold_ns > 0 ? clock_mono_ns() + creation->hold_ns : INT64_MAX;
+    for (size_t first = 0; first < count;) {
+        struct batch batch = {
+            .creation = creation, .right = right, .texts = &texts[first], .until_ns = until_ns};
+        while (first + batch.count < count &&
+               is_same_batch(texts[first].mirror, texts[first + batch.count].mirror)) {
+            batch.count++;
+        }
+        run_batch(&batch);
+        if (atomic_load(&batch.has_failed)) {
+            return err_set(err, batch.err.status, "%s", batch.err.text);
+        }
+        first += batch.count;
+    }
+    return ST_OK;
+}
+
+/* The rows of one account and region are adjacent, and share a request. */
+static enum fs_status reserve_in(const struct setup_creation *creation, struct api_right right,
+                                 struct setup_mirrors *reservations, struct err *err)
+{
+    struct setup_mirror *rows = reservations->rows;
+    size_t count = reservations->count;
+    struct pair_change *changes = calloc(count + 1, sizeof(*changes));
     if (changes == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
@@ -463,20 +567,34 @@ static enum fs_status reserve_all(const struct setup_creation *creation, struct 
                   changes[i].why);
     }
     free(changes);
-    return journal_outcome(right.journal, RESERVE_STEP,
-                           &(struct journal_answer){.outcome = OUTCOME_OK, .text = ""}, err);
+    return ST_OK;
+}
+
+static enum fs_status reserve_all(const struct setup_creation *creation, struct api_right right,
+                                  struct err *err)
+{
+    enum fs_status status = ST_OK;
+    for (struct setup_state *one = creation->state; one != NULL && status == ST_OK; one = one->far) {
+        status = reserve_in(creation, right, &one->reservations, err);
+    }
+    return status == ST_OK
+               ? journal_outcome(right.journal, RESERVE_STEP,
+                                 &(struct journal_answer){.outcome = OUTCOME_OK, .text = ""}, err)
+               : status;
 }
 
 static bool has_reservations(const struct setup_creation *creation)
 {
-    return creation->reservations != NULL && creation->reservations->count > 0;
+    const struct setup_state *state = creation->state;
+    return state->reservations.count > 0 ||
+           (state->far != NULL && state->far->reservations.count > 0);
 }
 
 static enum fs_status create_locked(const struct setup_creation *creation, struct journal *journal,
                                     const struct step_texts *texts, size_t count, struct err *err)
 {
     const struct lock_options locking = {.api = creation->api,
-                                         .region = creation->facts->lock_region,
+                                         .region = creation->state->facts.lock_region,
                                          .operator_ = creation->head.operator_,
                                          .host = creation->head.host,
                                          .run = creation->head.run,
@@ -494,9 +612,12 @@ static enum fs_status create_locked(const struct setup_creation *creation, struc
     enum fs_status status = lock_take(&right.lock, &locking, &why);
     if (status == ST_OK) {
         (void)run_copy_begin(&copy, &copying, NULL); /* the local journal file is authoritative */
-        status = create_all(creation, right, texts, count, &created, &why);
+        status = create_all(creation, right, texts, count, &why);
         status = status == ST_OK && has_reservations(creation) ? reserve_all(creation, right, &why)
                                                                : status;
+    }
+    for (size_t i = 0; i < count; i++) {
+        created += texts[i].mirror->state == SETUP_MIRROR_CREATED ? 1 : 0;
     }
     (void)snprintf(summary, sizeof(summary), "%zu of %zu mirrors created", created, count);
     (void)journal_end(journal, created == count, status == ST_OK ? summary : why.text, NULL);
@@ -509,7 +630,7 @@ static enum fs_status create_locked(const struct setup_creation *creation, struc
 static size_t add_steps(struct setup_mirrors *mirrors, struct plan_step *steps,
                         struct step_texts *texts, size_t count)
 {
-    for (size_t i = 0; mirrors != NULL && i < mirrors->count; i++) {
+    for (size_t i = 0; i < mirrors->count; i++) {
         struct setup_mirror *mirror = &mirrors->rows[i];
         if (mirror->state != SETUP_MIRROR_MISSING) {
             continue;
@@ -523,7 +644,7 @@ static size_t add_steps(struct setup_mirrors *mirrors, struct plan_step *steps,
             .kind = DO_MIRROR,
             .id = own->id,
             .title = mirror->tail_of != NULL ? "create a tail mirror beside the origin"
-                                             : "create a mirror in the standby",
+                                             : "create a mirror in the other region",
             .account = mirror->account->name,
             .account_key = mirror->account->key,
             .stream = mirror->name,
@@ -537,11 +658,11 @@ static size_t add_steps(struct setup_mirrors *mirrors, struct plan_step *steps,
     return count;
 }
 
-enum fs_status setup_create_mirrors(const struct setup_creation *creation,
-                                    struct setup_mirrors *mirrors, struct setup_mirrors *tails,
-                                    struct err *err)
+enum fs_status setup_create_mirrors(const struct setup_creation *creation, struct err *err)
 {
-    size_t most = (mirrors != NULL ? mirrors->count : 0) + (tails != NULL ? tails->count : 0) + 1;
+    struct setup_state *state = creation->state;
+    size_t count = 0, most = setup_missing_mirrors(state) + 1 +
+                             (state->far != NULL ? setup_missing_mirrors(state->far) : 0);
     char folder[PATH_MAX];
     struct journal *journal = NULL;
     sigset_t stopping, before;
@@ -556,11 +677,14 @@ enum fs_status setup_create_mirrors(const struct setup_creation *creation,
         status = err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
         goto out;
     }
-    size_t count = add_steps(tails, steps, texts, add_steps(mirrors, steps, texts, 0));
+    for (struct setup_state *one = state; one != NULL && one->wants_mirrors; one = one->far) {
+        count = add_steps(&one->mirrors, steps, texts, count);
+    }
+    count = state->wants_tails ? add_steps(&state->tails, steps, texts, count) : count;
     steps[count] = (struct plan_step){.kind = DO_SETUP,
                                       .id = RESERVE_STEP,
                                       .title = "reserve the origins' subjects beside their mirrors",
-                                      .region = creation->facts->lock_region,
+                                      .region = creation->state->facts.lock_region,
                                       .undo = "remove the subjects from the stream " PAIR_NOTES};
     sigemptyset(&stopping);
     sigaddset(&stopping, SIGINT);

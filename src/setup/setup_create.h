@@ -5,26 +5,24 @@
 #define FARSHORE_SETUP_SETUP_CREATE_H
 
 #include "farshore/actions/api.h"
-#include "setup_mirror.h"
+#include "setup_report.h"
 
 struct setup_creation {
     struct api *api; /* the root handle */
     const struct permit *permit;
-    const struct setup_facts *facts;
-    struct setup_mirrors *reservations; /* made after the mirrors; may be NULL */
+    struct setup_state *state;
+    int64_t hold_ns; /* after the lock was held this long, no further mirror is begun; 0 no limit */
     struct journal_head head;           /* run, verb, operator_ and host are required */
 };
 
 /*
- * Create each mirror that is MISSING, then each such tail mirror, and set its state. One that fails
- * does not stop the others. It does not wait until a mirror has caught up. INT, TERM and HUP take
- * effect between two mirrors. Either list may be NULL.
+ * Create each wanted mirror that is MISSING, in both regions, then each such tail mirror and
+ * reservation, and set its state. One that fails does not stop the others. It does not wait until a
+ * mirror has caught up. INT, TERM and HUP take effect once the mirrors that were begun are complete.
  *
- * Returns  ST_OK: each was attempted. Else the journal or the lock is unavailable, and the rest stay
+ * Returns  ST_OK: each was attempted, or hold_ns has passed. Else the journal or the lock is unavailable, and the rest stay
  *          MISSING.
  */
-enum fs_status setup_create_mirrors(const struct setup_creation *creation,
-                                    struct setup_mirrors *mirrors, struct setup_mirrors *tails,
-                                    struct err *err);
+enum fs_status setup_create_mirrors(const struct setup_creation *creation, struct err *err);
 
 #endif

@@ -115,8 +115,17 @@ static void count_version(struct setup_facts *facts, const char *version)
 void setup_facts_join(struct setup_facts *facts, const struct setup_facts *far)
 {
     facts->far = far;
-    count_version(facts, far->highest_version);
-    count_version(facts, far->lowest_version);
+    if (far->servers > 0 || far->highest_version[0] != '\0') {
+        count_version(facts, far->highest_version);
+        count_version(facts, far->lowest_version);
+    }
+}
+
+bool setup_responds(const struct setup_facts *facts, const char *region)
+{
+    const struct setup_facts *own =
+        facts->far != NULL && text_equal(region, facts->far->region) ? facts->far : facts;
+    return (text_equal(region, own->primary) ? own->primary_servers : own->standby_servers) > 0;
 }
 
 static void count_server(struct setup_facts *facts, const struct ready_server *server)

@@ -47,6 +47,7 @@ struct setup_facts {
         *domain; /* across domains, set with the names: of this JetStream; else NULL */
     const struct setup_facts *far; /* after setup_facts_join(): the other domain's */
     struct ready_facts inventory;  /* the streams of the accounts that have a login */
+    const char *moves; /* the unfinished ones, as move_store_read() has them; NULL none */
     struct setup_account *accounts;
     size_t account_count;
     struct setup_store *stores;
@@ -79,6 +80,9 @@ void setup_facts_settle(struct setup_facts *facts);
 
 /* Across domains: let the facts refer to the other region's, whose versions then count too. */
 void setup_facts_join(struct setup_facts *facts, const struct setup_facts *far);
+
+/* Has a JetStream server of the primary, or of the standby, responded? */
+bool setup_responds(const struct setup_facts *facts, const char *region);
 
 /* The account with a login that has the key, or else the name, of another domain's; NULL none. */
 const struct setup_account *setup_find_twin(const struct setup_facts *facts,

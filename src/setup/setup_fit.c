@@ -267,28 +267,24 @@ static struct setup_claim claim_of(const struct setup_mirror *row)
     return claim;
 }
 
-static void keep_second_copy(const struct setup_state *state, struct setup_room *room,
-                             const struct setup_account *account, const struct ready_stream *origin,
-                             const char *region, int64_t bytes)
+static struct setup_claim second_copy_of(const struct setup_facts *facts,
+                                         const struct setup_account *account,
+                                         const struct ready_stream *origin, const char *region,
+                                         int64_t bytes)
 {
-    const struct setup_facts *facts = &state->facts;
     unsigned servers =
         text_equal(region, facts->primary) ? facts->primary_servers : facts->standby_servers;
-    const struct setup_claim copy = {.account = account,
-                                     .region = region,
-                                     .replicas =
-                                         wide_clamp(origin->replicas, 1, wide_later(servers, 1)),
-                                     .is_in_memory = text_equal(origin->storage, "memory"),
-                                     .bytes = wide_count(bytes),
-                                     .max_bytes = origin->limits.bytes};
-    if (state->erases_origins) {
-        setup_room_keep(room, &copy);
-    }
+    return (struct setup_claim){.account = account,
+                                .region = region,
+                                .replicas = wide_clamp(origin->replicas, 1, wide_later(servers, 1)),
+                                .is_in_memory = text_equal(origin->storage, "memory"),
+                                .bytes = wide_count(bytes),
+                                .max_bytes = origin->limits.bytes};
 }
 
 static void keep_for_existing(const struct setup_state *state, struct setup_room *room)
 {
-    for (size_t i = 0; i < state->facts.account_count; i++) {
+    for (size_t i = 0; state->erases_origins && i < state->facts.account_count; i++) {
         const struct setup_account *account = &state->facts.accounts[i];
         for (size_t k = 0; k < account->stream_count; k++) {
             const struct ready_stream *origin = &account->streams[k];
@@ -296,8 +292,10 @@ static void keep_for_existing(const struct setup_state *state, struct setup_room
                                                     ? setup_find_mirror(account, origin)
                                                     : NULL;
             if (mirror != NULL && !text_equal(mirror->region, origin->region)) {
-                keep_second_copy(state, room, account, origin, mirror->region,
-                                 wide_later(mirror->bytes, origin->bytes));
+                const struct setup_claim copy =
+                    second_copy_of(&state->facts, account, origin, mirror->region,
+                                   wide_later(mirror->bytes, origin->bytes));
+                setup_room_keep(room, &copy);
             }
         }
     }
@@ -312,6 +310,9 @@ static void book(const struct setup_state *state, struct setup_room *room, struc
     const struct setup_account *feeder = row->far_account != NULL ? row->far_account : row->account;
     bool can_follow =
         setup_is_queue(row->origin) || !account_tier_of(json_span_text(feeder->info), 1).is_missing;
+    bool needs_copy = state->erases_origins && !is_tail;
+    const struct setup_claim copy =
+        second_copy_of(&state->facts, row->account, row->origin, row->region, claim->bytes);
     if (!can_follow) {
         (void)snprintf(why, sizeof(why),
                        "account %.100s has no tier R1, which the consumer of every mirror needs; "
@@ -321,10 +322,11 @@ static void book(const struct setup_state *state, struct setup_room *room, struc
         row->state = SETUP_MIRROR_FAILED;
         text_copy(row->why, sizeof(row->why), "out of memory");
         return;
-    } else if (setup_room_fits(room, claim, why)) {
+    } else if (needs_copy && state->is_unattended ? setup_room_fits_beside(room, claim, &copy, why)
+                                                  : setup_room_fits(room, claim, why)) {
         setup_room_take(room, claim);
-        if (!is_tail) {
-            keep_second_copy(state, room, row->account, row->origin, row->region, claim->bytes);
+        if (needs_copy) {
+            setup_room_keep(room, &copy);
         }
         return;
     }

@@ -12,15 +12,16 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/canary.h"
 #include "farshore/core/edit.h"
-#include "farshore/core/home_marker.h"
 #include "farshore/core/listed.h"
+#include "farshore/core/move_copy.h"
 #include "farshore/core/mqtt.h"
 #include "farshore/core/pair_notes.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/rehearsal.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_coverage.h"
-#include "setup_tail.h"
 
 const char *setup_mirror_obstacle(const struct setup_facts *facts,
                                   const struct ready_stream *origin)
@@ -35,6 +36,11 @@ const char *setup_mirror_obstacle(const struct setup_facts *facts,
     if (json_type(config, "mirror") == JSON_OBJECT) {
         return "itself a mirror";
     }
+    if (json_member(json_get(config, "metadata"), PLAN_PROVISIONAL).text != NULL ||
+        (origin->subjects != NULL &&
+         strncmp(origin->subjects, PLAN_RESTORED, strlen(PLAN_RESTORED)) == 0)) {
+        return "not open yet: a run has begun to restore it";
+    }
     return queue_mirror_hazard(config, json_span_text(origin->consumer_list), facts->lowest_version,
                                facts->highest_version)
         .why;
@@ -42,11 +48,10 @@ const char *setup_mirror_obstacle(const struct setup_facts *facts,
 
 static const char *suffix_in(const struct setup_facts *facts)
 {
-    return facts->far != NULL ? "" : SETUP_MIRROR_SUFFIX;
+    return facts->far != NULL ? "" : MIRROR_SUFFIX;
 }
 
-/* After a switchover the origin is in the standby, and its mirror belongs in the primary. */
-static bool is_switched(const struct setup_facts *facts, const struct ready_stream *origin)
+static bool is_in_standby(const struct setup_facts *facts, const struct ready_stream *origin)
 {
     return text_equal(origin->region, facts->standby);
 }
@@ -54,7 +59,7 @@ static bool is_switched(const struct setup_facts *facts, const struct ready_stre
 static const char *mirror_region_of(const struct setup_facts *facts,
                                     const struct ready_stream *origin)
 {
-    return is_switched(facts, origin) ? facts->primary : facts->standby;
+    return is_in_standby(facts, origin) ? facts->primary : facts->standby;
 }
 
 enum fs_status setup_mirror_config(const struct setup_facts *facts,
@@ -65,7 +70,7 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
     struct mirror_spec spec = {.origin = origin->name,
                                .config = origin->config,
                                .cluster = mirror_region_of(facts, origin),
-                               .servers = is_switched(facts, origin) ? facts->primary_servers
+                               .servers = is_in_standby(facts, origin) ? facts->primary_servers
                                                                      : facts->standby_servers};
     if (facts->far != NULL) {
         (void)snprintf(api, sizeof(api), "$JS.%s.API", facts->far->domain);
@@ -100,28 +105,26 @@ bool setup_is_named(const char *entry, const struct setup_account *account, cons
            coverage_accepts(entry, strlen(entry), by_key);
 }
 
-static bool is_loss_accepted(const struct config_list *accept_loss,
-                             const struct setup_account *account, const char *stream)
+bool setup_is_listed(const struct config_list *entries, const struct setup_account *account,
+                     const char *stream)
 {
-    const char *const *entries = accept_loss->rows;
-    for (size_t i = 0; i < accept_loss->count; i++) {
-        if (setup_is_named(entries[i], account, stream)) {
+    const char *const *rows = entries->rows;
+    for (size_t i = 0; i < entries->count; i++) {
+        if (setup_is_named(rows[i], account, stream)) {
             return true;
         }
     }
     return false;
 }
 
-/* After a switchover the origin is in the standby and its mirror in the primary. */
-static bool is_paired(const struct setup_facts *facts, const struct setup_account *account,
-                      const struct ready_stream *stream)
+/* Does the region `to` have a mirror of the stream, or the origin that it mirrors? */
+static bool is_paired(const struct setup_direction *direction, const struct ready_stream *stream)
 {
-    const char *far_domain = facts->far != NULL ? facts->far->domain : NULL;
-    for (size_t i = 0; i < account->stream_count; i++) {
-        const struct ready_stream *other = &account->streams[i];
-        if ((setup_is_mirror_in(other, stream->name, far_domain) ||
-             setup_is_mirror_in(stream, other->name, facts->domain)) &&
-            text_equal(other->region, facts->standby)) {
+    for (size_t i = 0; direction->twin != NULL && i < direction->twin->stream_count; i++) {
+        const struct ready_stream *other = &direction->twin->streams[i];
+        if ((setup_is_mirror_in(other, stream->name, direction->from_facts->domain) ||
+             setup_is_mirror_in(stream, other->name, direction->to_facts->domain)) &&
+            text_equal(other->region, direction->to)) {
             return true;
         }
     }
@@ -136,7 +139,7 @@ static void explain_taken_name(const struct setup_facts *facts, const struct rea
                        "%.64s has a stream of this name that is not a mirror; if it is a promoted "
                        "mirror, \"farshore plan fence\" and \"plan demote\" with --from and "
                        "--streams make one of the two a mirror again",
-                       facts->standby);
+                       row->region);
     } else {
         (void)snprintf(
             row->why, sizeof(row->why),
@@ -163,7 +166,7 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
         text_copy(row->why, sizeof(row->why), "the name has unprintable characters");
     } else if (strlen(row->name) >= SETUP_NAME_BYTES) {
         text_copy(row->why, sizeof(row->why),
-                  "the name is too long for the suffix " SETUP_MIRROR_SUFFIX);
+                  "the name is too long for the suffix " MIRROR_SUFFIX);
     } else if (taken != NULL) {
         explain_taken_name(facts, taken, row);
     } else if (setup_mirror_config(facts, origin, &row->config, &err) != ST_OK) {
@@ -181,83 +184,112 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
     }
 }
 
-/*
- * Has a switchover reversed the roles? The mirrors show that. If there is none, the primary has no
- * stream either. After a failover the mirrors are still in the standby, and a failback moves them.
- */
-static bool are_roles_reversed(const struct setup_facts *facts)
+static bool is_own(const char *stream)
 {
-    const struct ready_facts *inventory = &facts->inventory;
-    size_t mirrors_in_primary = 0, in_primary = 0;
-    for (uint32_t i = 0; i < inventory->stream_count; i++) {
-        const struct ready_stream *stream = &inventory->streams[i];
-        bool is_mirror = stream->origin != NULL && !coverage_is_own(stream->name);
-        if (text_equal(stream->region, facts->standby) &&
-            (is_mirror || home_marker_origin(stream->name) != NULL)) {
-            return false;
-        }
-        if (text_equal(stream->region, facts->primary) && !coverage_is_own(stream->name)) {
-            in_primary++;
-            mirrors_in_primary += is_mirror ? 1 : 0;
-        }
-    }
-    return facts->far == NULL && facts->primary_servers > 0 &&
-           (mirrors_in_primary > 0 || in_primary == 0);
+    return coverage_is_own(stream) || move_copy_origin(stream) != NULL ||
+           rehearsal_is_stream(stream) || strncmp(stream, CANARY_PREFIX, strlen(CANARY_PREFIX)) == 0;
 }
 
-/* account has the origins. twin gets their mirrors: the same account, or the standby's, or NULL. */
-static void find_in(const struct setup_facts *facts, const struct setup_account *account,
-                    const struct setup_account *twin, const struct config_list *accept_loss,
-                    bool is_reversed, struct setup_mirrors *out)
+static void add_row(const struct setup_direction *direction, const struct ready_stream *origin,
+                    struct setup_mirrors *out)
 {
-    for (size_t i = 0; i < account->stream_count; i++) {
-        const struct ready_stream *stream = &account->streams[i];
-        bool is_candidate = is_switched(facts, stream)
-                                ? is_reversed && setup_find_mirror(account, stream) == NULL
-                                : text_equal(stream->region, facts->primary);
-        if (!is_candidate || coverage_is_own(stream->name)) {
+    const struct setup_facts *facts = direction->to_facts;
+    struct setup_mirror *row = &out->rows[out->count++];
+    *row = (struct setup_mirror){
+        .facts = facts,
+        .account = direction->twin != NULL ? direction->twin : direction->account,
+        .far_account = facts->far != NULL ? direction->account : NULL,
+        .origin = origin,
+        .region = direction->to};
+    (void)snprintf(row->name, sizeof(row->name), "%s%s", origin->name, suffix_in(facts));
+    strbuf_init(&row->config, alloc_heap());
+    bool can_have_one = setup_mirror_obstacle(facts, origin) == NULL;
+    if (can_have_one && direction->twin != NULL &&
+        setup_is_in_failover(direction, origin, row->why)) {
+        row->state = SETUP_MIRROR_SKIPPED;
+    } else if (can_have_one && !setup_responds(facts, direction->to)) {
+        row->state = SETUP_MIRROR_UNKNOWN;
+        (void)snprintf(row->why, sizeof(row->why),
+                       "the stream is unprotected while no JetStream server of %.64s responds",
+                       direction->to);
+    } else if (direction->twin != NULL || !can_have_one) {
+        judge(facts, row);
+    } else {
+        row->state = SETUP_MIRROR_FAILED;
+        (void)snprintf(row->why, sizeof(row->why),
+                       "no login in nats.operator.app of %.64s is in an account with this name or "
+                       "key",
+                       direction->to);
+    }
+}
+
+static void find_in(const struct setup_direction *direction, const struct config_list *accept_loss,
+                    struct setup_mirrors *out)
+{
+    const struct setup_facts *facts = direction->to_facts;
+    for (size_t i = 0; i < direction->account->stream_count; i++) {
+        const struct ready_stream *stream = &direction->account->streams[i];
+        if (!text_equal(stream->region, direction->from) || is_own(stream->name)) {
             continue;
         }
-        if (twin != NULL && is_paired(facts, twin, stream)) {
-            out->existing++;
-        } else if (!is_loss_accepted(accept_loss, account, stream->name)) {
-            struct setup_mirror *row = &out->rows[out->count++];
-            *row = (struct setup_mirror){.account = twin != NULL ? twin : account,
-                                         .far_account = facts->far != NULL ? account : NULL,
-                                         .origin = stream,
-                                         .region = mirror_region_of(facts, stream)};
-            (void)snprintf(row->name, sizeof(row->name), "%s%s", stream->name, suffix_in(facts));
-            strbuf_init(&row->config, alloc_heap());
-            if (twin != NULL) {
-                judge(facts, row);
-            } else {
-                row->state = SETUP_MIRROR_FAILED;
-                (void)snprintf(row->why, sizeof(row->why),
-                               "no login in nats.operator.app of %.64s is in an account with this "
-                               "name or key",
-                               facts->standby);
-            }
+        if (is_paired(direction, stream)) {
+            out->existing += stream->origin == NULL ? 1 : 0;
+        } else if ((stream->origin == NULL ||
+                    (!is_in_standby(facts, stream) && setup_responds(facts, direction->to))) &&
+                   !setup_is_listed(accept_loss, direction->account, stream->name)) {
+            add_row(direction, stream, out);
         }
     }
+}
+
+/* A stream that did not respond may be the mirror that seems to be missing, unless none can be created. */
+static bool is_known(const struct setup_direction *direction)
+{
+    return !setup_responds(direction->to_facts, direction->to) ||
+           (direction->account->list_error[0] == '\0' &&
+            (direction->twin == NULL || direction->twin->list_error[0] == '\0'));
 }
 
 bool setup_mirrors_find(const struct setup_facts *facts, const struct config_list *accept_loss,
                         struct setup_mirrors *out)
 {
     const struct setup_facts *origins = facts->far != NULL ? facts->far : facts;
-    bool is_reversed = are_roles_reversed(facts);
+    const char *const regions[] = {facts->primary, facts->standby};
     *out = (struct setup_mirrors){
         .rows = calloc(origins->inventory.stream_count + 1, sizeof(*out->rows))};
-    for (size_t i = 0; out->rows != NULL && i < origins->account_count; i++) {
-        const struct setup_account *account = &origins->accounts[i];
-        const struct setup_account *twin =
-            facts->far != NULL ? setup_find_twin(facts, account) : account;
-        /* A stream that did not respond may be the mirror that seems to be missing. */
-        if (account->list_error[0] == '\0' && (twin == NULL || twin->list_error[0] == '\0')) {
-            find_in(facts, account, twin, accept_loss, is_reversed, out);
+    for (size_t from = 0; out->rows != NULL && from < ARRAY_COUNT(regions); from++) {
+        for (size_t i = 0; regions[1 - from] != NULL && i < origins->account_count; i++) {
+            const struct setup_account *account = &origins->accounts[i];
+            struct setup_direction direction = {
+                .from_facts = origins,
+                .to_facts = facts,
+                .account = account,
+                .twin = facts->far != NULL ? setup_find_twin(facts, account) : account,
+                .from = regions[from],
+                .to = regions[1 - from]};
+            if (is_known(&direction)) {
+                setup_direction_settle(&direction);
+                find_in(&direction, accept_loss, out);
+            }
         }
     }
     return out->rows != NULL;
+}
+
+void setup_mirrors_limit(struct setup_mirrors *mirrors, const struct config_list *patterns)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < mirrors->count; i++) {
+        struct setup_mirror *row = &mirrors->rows[i];
+        if (patterns->count == 0 || setup_is_listed(patterns, row->account, row->origin->name) ||
+            (row->far_account != NULL &&
+             setup_is_listed(patterns, row->far_account, row->origin->name))) {
+            memmove(&mirrors->rows[count++], row, sizeof(*row));
+        } else {
+            strbuf_destroy(&row->config);
+        }
+    }
+    mirrors->count = count;
 }
 
 void setup_mirrors_end(struct setup_mirrors *mirrors)
@@ -314,7 +346,7 @@ bool setup_reservations_find(const struct setup_facts *facts, const struct setup
             account->has_login ? setup_find_twin(far, account) : NULL;
         for (size_t i = 0; twin != NULL && i < twin->stream_count; i++) {
             struct setup_mirror row = {
-                .account = account, .origin = &twin->streams[i], .region = facts->region};
+                .facts = facts, .far_account = twin, .account = account, .origin = &twin->streams[i], .region = facts->region};
             if (!find_reserved_for(far, planned, &row) || !needs_reservation(account, row.origin)) {
                 continue;
             }

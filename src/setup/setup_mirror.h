@@ -10,9 +10,7 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/core/mirror_config.h"
 #include "farshore/core/tail_mirror.h"
-#include "setup_facts.h"
-
-#define SETUP_MIRROR_SUFFIX MIRROR_SUFFIX
+#include "setup_origin.h"
 
 enum setup_mirror_state {
     SETUP_MIRROR_MISSING,
@@ -24,6 +22,7 @@ enum setup_mirror_state {
 
 /* A mirror, a tail mirror or a reservation of its subjects that an origin lacks. */
 struct setup_mirror {
+    const struct setup_facts *facts; /* of the JetStream that gets it */
     const struct setup_account *account;
     const struct setup_account
         *far_account; /* the origin's, if that is in another domain; else NULL */
@@ -46,14 +45,18 @@ struct setup_mirrors {
 };
 
 /*
- * List the streams without a mirror, in every account whose streams are all known.
+ * List the origins of the primary and of the standby that have no mirror in the other region, in every
+ * account whose streams are all known. If that region does not respond, none is MISSING.
  *
- * facts        across domains, the standby's.
+ * facts        across domains, those of the region that gets the mirrors, joined with the other's.
  * accept_loss  objectives.accept_loss: these streams are left out.
  * Returns      false without memory. Give out to setup_mirrors_end() in any case; it borrows facts.
  */
 bool setup_mirrors_find(const struct setup_facts *facts, const struct config_list *accept_loss,
                         struct setup_mirrors *out);
+
+/* Drop the rows whose origins no pattern names. No patterns drop nothing. Pointers to rows become invalid. */
+void setup_mirrors_limit(struct setup_mirrors *mirrors, const struct config_list *patterns);
 void setup_mirrors_end(struct setup_mirrors *mirrors);
 
 /*
@@ -69,11 +72,14 @@ const char *setup_mirror_obstacle(const struct setup_facts *facts,
 
 /* Does an entry, as in objectives.accept_loss, name this stream of the account? */
 bool setup_is_named(const char *entry, const struct setup_account *account, const char *stream);
+bool setup_is_listed(const struct config_list *entries, const struct setup_account *account,
+                     const char *stream);
 
 /* Set max_bytes in a config; 0 changes nothing. False without memory. */
 bool setup_put_limit(struct strbuf *config, int64_t max_bytes);
 
-/* Append the config of the origin's mirror in the other region. Returns as edit_object(). */
+/* Append the config of the origin's mirror in the other region. facts and the result are as for
+ * setup_mirrors_find() and edit_object(). */
 enum fs_status setup_mirror_config(const struct setup_facts *facts,
                                    const struct ready_stream *origin, struct strbuf *out,
                                    struct err *err);

@@ -11,6 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/actions/move_store.h"
+#include "farshore/actions/own_streams.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/jsz.h"
@@ -147,6 +149,29 @@ static void list_consumers(struct api *api, struct ready_facts *inventory)
     }
 }
 
+/* farshore's own stream, in the account of the first login; NULL if it was not listed. */
+static const struct ready_stream *find_own(const struct setup_facts *facts, enum own_stream which)
+{
+    for (size_t i = 0; i < facts->account_count; i++) {
+        if (facts->accounts[i].is_first) {
+            return ready_find_stream(&facts->inventory, facts->accounts[i].key,
+                                     own_stream_table[which].stream);
+        }
+    }
+    return NULL;
+}
+
+static void query_moves(struct api *api, struct setup_facts *facts)
+{
+    struct strbuf moves;
+    strbuf_init(&moves, alloc_heap());
+    if (find_own(facts, OWN_JOURNAL) != NULL &&
+        move_store_read(api, facts->lock_region, &moves, NULL) == ST_OK) {
+        facts->moves = ready_text(&facts->inventory, moves.text);
+    }
+    strbuf_destroy(&moves);
+}
+
 /* A login that may not ask learns of no watcher, and setup then advises tail mirrors. */
 static void query_watchers(struct api *api, struct setup_facts *facts)
 {
@@ -216,7 +241,10 @@ static enum fs_status estimate_servers(struct api *api, struct setup_facts *fact
     return ST_OK;
 }
 
-/* After a switchover the standby has the origins, and the lock belongs in the other region. */
+/*
+ * After a switchover the standby has the origins, and the lock belongs in the other region. It is also
+ * there after a failover from the standby.
+ */
 static void keep_lock_from_origins(struct setup_facts *facts)
 {
     const struct ready_facts *inventory = &facts->inventory;
@@ -231,7 +259,10 @@ static void keep_lock_from_origins(struct setup_facts *facts)
             in_primary += text_equal(origin->region, facts->primary) ? 1 : 0;
         }
     }
-    if (in_standby > in_primary && facts->primary != NULL &&
+    const struct ready_stream *lock = find_own(facts, OWN_LOCK);
+    bool is_in_primary = lock != NULL && text_equal(lock->region, facts->primary);
+    bool is_switched = in_standby > 0 && (in_primary == 0 || is_in_primary);
+    if ((is_switched || (facts->lock_servers == 0 && is_in_primary)) && facts->primary != NULL &&
         text_equal(facts->lock_region, facts->standby)) {
         facts->lock_region = facts->primary;
         facts->lock_servers = facts->primary_servers;
@@ -269,6 +300,7 @@ enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct er
     status = facts->has_no_system_account ? estimate_servers(api, facts, err) : ST_OK;
     status = status == ST_OK ? check_domain(facts, err) : status;
     keep_lock_from_origins(facts);
+    query_moves(api, facts);
     return facts->is_out_of_memory || facts->inventory.has_failed
                ? err_set(err, ST_NO_MEMORY, "out of memory")
                : status;

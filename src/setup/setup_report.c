@@ -65,7 +65,8 @@ bool setup_is_missing(const struct setup_state *state)
 {
     return setup_is_spread_missing(state) ||
            setup_missing_own(state) + setup_missing_mirrors(state) > 0 ||
-           (state->far != NULL && setup_missing_own(state->far) > 0);
+           (state->far != NULL &&
+            setup_missing_own(state->far) + setup_missing_mirrors(state->far) > 0);
 }
 
 static void report_own(const struct setup_state *state, enum own_stream which, struct strbuf *out)
@@ -241,7 +242,7 @@ static void report_shortages(const struct setup_state *state, struct strbuf *out
     }
 }
 
-void setup_report_misfits(const struct setup_state *state, struct strbuf *out)
+static void report_misfits(const struct setup_state *state, struct strbuf *out)
 {
     for (size_t i = 0; i < state->mirrors.count; i++) {
         if (state->mirrors.rows[i].is_too_large) {
@@ -256,26 +257,34 @@ void setup_report_misfits(const struct setup_state *state, struct strbuf *out)
     report_shortages(state, out);
 }
 
-static void report_region(const struct setup_state *state, struct strbuf *out)
+void setup_report_misfits(const struct setup_state *state, struct strbuf *out)
+{
+    if (state->far != NULL) {
+        report_misfits(state->far, out);
+    }
+    report_misfits(state, out);
+}
+
+/* Can one of the patterns name a stream of the account? Any can if there is none. */
+static bool is_concerned(const struct config_list *patterns, const struct setup_account *account)
+{
+    const char *const *rows = patterns->rows;
+    bool is_named = patterns->count == 0;
+    for (size_t i = 0; i < patterns->count && !is_named; i++) {
+        const char *slash = strrchr(rows[i], '/');
+        is_named = slash != NULL && setup_is_named(rows[i], account, slash + 1);
+    }
+    return is_named;
+}
+
+static void report_accounts(const struct setup_state *state, struct strbuf *out)
 {
     const struct setup_facts *facts = &state->facts;
-    if (facts->region != NULL) {
-        strbuf_printf(out, "%s, JetStream domain %s:\n", facts->region, facts->domain);
-    }
-    if (state->query_error[0] != '\0') {
-        strbuf_printf(out, LINE "%s\n", "unknown", state->query_error);
-        return;
-    }
-    for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
-        report_own(state, which, out);
-    }
-    report_spread(state, out);
-    report_mirrors(state, out);
-    report_reservations(&state->reservations, out);
-    report_tails(state, out);
-    report_shortages(state, out);
     for (size_t i = 0; i < facts->account_count; i++) {
         const struct setup_account *account = &facts->accounts[i];
+        if (account->list_error[0] == '\0' && !is_concerned(&state->patterns, account)) {
+            continue;
+        }
         if (account->list_error[0] != '\0') {
             strbuf_printf(out, LINE "mirrors of account %s: %s\n", "unknown", account->name,
                           account->list_error);
@@ -289,6 +298,42 @@ static void report_region(const struct setup_state *state, struct strbuf *out)
     if (facts->login_error[0] != '\0') {
         strbuf_printf(out, LINE "%s\n", "unknown", facts->login_error);
     }
+}
+
+void setup_report_streams(const struct setup_state *state, struct strbuf *out)
+{
+    for (; state != NULL; state = state->far) {
+        for (size_t i = 0; i < state->mirrors.count; i++) {
+            report_mirror(&state->mirrors.rows[i], out);
+        }
+        report_reservations(&state->reservations, out);
+        for (size_t i = 0; state->wants_tails && i < state->tails.count; i++) {
+            report_tail(&state->tails.rows[i], out);
+        }
+        report_accounts(state, out);
+    }
+}
+
+static void report_region(const struct setup_state *state, struct strbuf *out)
+{
+    const struct setup_facts *facts = &state->facts;
+    if (facts->region != NULL) {
+        strbuf_printf(out, "%s, JetStream domain %s:\n", facts->region, facts->domain);
+    }
+    if (state->query_error[0] != '\0') {
+        strbuf_printf(out, LINE "%s\n", "unknown", state->query_error);
+        report_mirrors(state, out);
+        return;
+    }
+    for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
+        report_own(state, which, out);
+    }
+    report_spread(state, out);
+    report_mirrors(state, out);
+    report_reservations(&state->reservations, out);
+    report_tails(state, out);
+    report_shortages(state, out);
+    report_accounts(state, out);
     if (facts->servers < facts->expected_servers) {
         strbuf_printf(out, LINE "only %u of %u JetStream servers responded\n", "warning",
                       facts->servers, facts->expected_servers);
@@ -306,7 +351,8 @@ void setup_report(const struct setup_state *state, struct strbuf *out)
 
 static bool has_unknown(const struct setup_state *state, bool needs_lists)
 {
-    bool is_unknown = state->facts.login_error[0] != '\0';
+    bool is_unknown =
+        state->facts.login_error[0] != '\0' || count_mirrors(state, SETUP_MIRROR_UNKNOWN) > 0;
     for (size_t i = 0; i < OWN_STREAM_COUNT; i++) {
         is_unknown = is_unknown || state->own[i].state == OWN_UNKNOWN;
     }
@@ -318,16 +364,16 @@ static bool has_unknown(const struct setup_state *state, bool needs_lists)
 
 enum setup_exit setup_exit_code(const struct setup_state *state)
 {
-    bool needs_lists = state->wants_mirrors || state->wants_tails;
-    if (has_unknown(state, needs_lists) ||
-        (state->far != NULL && has_unknown(state->far, needs_lists)) ||
-        count_mirrors(state, SETUP_MIRROR_UNKNOWN) > 0) {
-        return SETUP_EXIT_UNKNOWN;
+    bool needs_lists = state->wants_mirrors || state->wants_tails, has_failed = false;
+    for (const struct setup_state *one = state; one != NULL; one = one->far) {
+        if (has_unknown(one, needs_lists)) {
+            return SETUP_EXIT_UNKNOWN;
+        }
+        has_failed = has_failed || count_mirrors(one, SETUP_MIRROR_FAILED) > 0;
     }
-    if (count_mirrors(state, SETUP_MIRROR_FAILED) > 0) {
-        return SETUP_EXIT_FAILED;
-    }
-    return setup_is_missing(state) ? SETUP_EXIT_MISSING : SETUP_EXIT_DONE;
+    return has_failed                ? SETUP_EXIT_FAILED
+           : setup_is_missing(state) ? SETUP_EXIT_MISSING
+                                     : SETUP_EXIT_DONE;
 }
 
 static void put_command(struct strbuf *out, const char *config, const char *command,
@@ -361,9 +407,12 @@ static void put_way_out(const struct setup_state *state, struct strbuf *out)
     const char *head = "\nA failover can create the skipped queues empty, with their consumers. To "
                        "accept the loss of\nup to `limit` waiting messages, add this to the "
                        "configuration, in its one `failover` section:\nfailover:\n  accept:\n";
-    for (size_t i = 0; state->wants_mirrors && i < state->mirrors.count; i++) {
-        const struct setup_mirror *row = &state->mirrors.rows[i];
+    size_t own = state->mirrors.count, far = state->far != NULL ? state->far->mirrors.count : 0;
+    for (size_t i = 0; state->wants_mirrors && i < own + far; i++) {
+        const struct setup_mirror *row =
+            i < own ? &state->mirrors.rows[i] : &state->far->mirrors.rows[i - own];
         if (row->state != SETUP_MIRROR_SKIPPED ||
+            setup_mirror_obstacle(row->facts, row->origin) == NULL ||
             !(setup_is_queue(row->origin) || mqtt_is_handshake(row->origin->name)) ||
             !setup_is_origin(row->origin) || may_be_empty(state, row)) {
             continue;
@@ -392,7 +441,15 @@ void setup_report_next(const struct setup_state *state, const char *config, stru
                        state->wants_mirrors ? " --mirrors" : "",
                        state->wants_tails ? " --tail-mirrors" : "", size);
         strbuf_put(out, "\nNothing was changed. Next:\n");
-        put_command(out, config, command, "create what is missing");
+        struct strbuf words;
+        strbuf_init(&words, out->alloc);
+        strbuf_put(&words, command);
+        for (size_t i = 0; i < state->patterns.count; i++) {
+            strbuf_put(&words, " --streams ");
+            strbuf_put_shell(&words, ((const char *const *)state->patterns.rows)[i]);
+        }
+        put_command(out, config, words.text, "create what is missing");
+        strbuf_destroy(&words);
     } else {
         strbuf_put(out, "\nNext:\n");
         put_command(out, config, "observe", "keep it running outside the primary");

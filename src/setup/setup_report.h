@@ -25,18 +25,20 @@ struct setup_spread {
 
 struct setup_state {
     struct setup_facts facts;
-    /* Across domains this is the standby's state, and `far` the primary's, which gets only buckets. */
+    /* Across domains this is the standby's state, and `far` the primary's. */
     struct setup_state *far;
     char query_error
         [ERR_TEXT_BYTES]; /* across domains: why this region is unknown; "" it is known */
     struct own_stream_report own[OWN_STREAM_COUNT];
     struct setup_spread spread;
     struct setup_mirrors mirrors, tails;
-    struct setup_mirrors reservations; /* across domains, of both regions */
+    struct setup_mirrors reservations; /* across domains */
     bool wants_mirrors;                /* --mirrors */
     bool wants_tails;                  /* --tail-mirrors */
+    bool is_unattended;                /* no mirror may take the space that a failover needs */
     bool erases_origins;               /* strategy_erases_origins() */
     int64_t tail_bytes;                /* --tail-mirror-size; 0 not given */
+    struct config_list patterns;       /* --streams; none: every stream */
     struct accept_list accept;         /* failover.accept */
     /* From setup_fit(). */
     unsigned own_servers;  /* the replicas of farshore's own new streams */
@@ -55,6 +57,9 @@ void setup_report(const struct setup_state *state, struct strbuf *out);
 
 /* Append only the lines of what does not fit. */
 void setup_report_misfits(const struct setup_state *state, struct strbuf *out);
+
+/* Append only the lines about single streams, and about what hides streams that a pattern may name. */
+void setup_report_streams(const struct setup_state *state, struct strbuf *out);
 
 /* The worst of all lines. */
 enum setup_exit setup_exit_code(const struct setup_state *state);

@@ -130,11 +130,16 @@ static void open_account(struct setup_room *room, const struct setup_account *ac
     }
 }
 
+static size_t room_bytes(const struct setup_facts *facts)
+{
+    return sizeof(struct setup_room) + facts->account_count * TIERS * sizeof(struct pool) +
+           facts->store_count * sizeof(struct server_share);
+}
+
 struct setup_room *setup_room_open(const struct setup_facts *facts)
 {
     size_t pools = facts->account_count * TIERS;
-    struct setup_room *room = calloc(1, sizeof(*room) + pools * sizeof(struct pool) +
-                                            facts->store_count * sizeof(struct server_share));
+    struct setup_room *room = calloc(1, room_bytes(facts));
     if (room != NULL) {
         room->facts = facts;
         room->shares = (void *)&room->pools[pools];
@@ -152,7 +157,7 @@ static bool fits_account(const struct setup_room *room, const struct setup_claim
     const struct account_tier *tier = &pool->tier;
     bool kind = claim->is_in_memory;
     int64_t reserves = wide_scale(claim->max_bytes, weight_in(pool, claim), 1);
-    int64_t stores = claim->spares_failover
+    int64_t stores = claim->spares_failover && claim->fills_up
                          ? reserves
                          : wide_scale(wide_later(claim->bytes, 1), weight_in(pool, claim), 1);
     int64_t kept = claim->spares_failover ? pool->kept[kind] : 0;
@@ -307,6 +312,24 @@ bool setup_room_fits(const struct setup_room *room, const struct setup_claim *cl
             claim->is_in_memory ? "max_memory_store" : "max_file_store");
     }
     return bytes <= left;
+}
+
+bool setup_room_fits_beside(const struct setup_room *room, const struct setup_claim *claim,
+                            const struct setup_claim *copy, char why[ERR_TEXT_BYTES])
+{
+    struct setup_room *trial = malloc(room_bytes(room->facts));
+    struct setup_claim sparing = *claim;
+    if (trial == NULL) {
+        text_copy(why, ERR_TEXT_BYTES, "out of memory");
+        return false;
+    }
+    memcpy(trial, room, room_bytes(room->facts));
+    trial->shares = (void *)&trial->pools[room->facts->account_count * TIERS];
+    setup_room_keep(trial, copy);
+    sparing.spares_failover = true;
+    bool fits = setup_room_fits(trial, &sparing, why);
+    free(trial);
+    return fits;
 }
 
 static void book_servers(struct setup_room *room, const struct setup_claim *claim, bool is_kept)

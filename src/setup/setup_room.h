@@ -38,6 +38,10 @@ struct setup_room *setup_room_open(const struct setup_facts *facts);
 /* Would the servers create the stream and let it fill? Else why has the numbers and the remedy. */
 bool setup_room_fits(const struct setup_room *room, const struct setup_claim *claim,
                      char why[ERR_TEXT_BYTES]);
+
+/* The same, if it must also leave the space that is kept, and that of its own second copy. */
+bool setup_room_fits_beside(const struct setup_room *room, const struct setup_claim *claim,
+                            const struct setup_claim *copy, char why[ERR_TEXT_BYTES]);
 void setup_room_take(struct setup_room *room, const struct setup_claim *claim);
 
 /* Keep space for the second copy that a failover makes of a stream. */

@@ -154,7 +154,7 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
         }
         struct setup_mirror *row = &out->rows[out->count];
         *row = (struct setup_mirror){
-            .account = account, .origin = origin, .region = origin->region, .tail_of = mirror_name};
+            .facts = facts, .account = account, .origin = origin, .region = origin->region, .tail_of = mirror_name};
         (void)snprintf(row->name, sizeof(row->name), TAIL_MIRROR_PREFIX "%s", origin->name);
         const struct ready_stream *tail =
             ready_find_stream(&facts->inventory, account->key, row->name);
@@ -182,4 +182,18 @@ bool setup_tails_find(const struct setup_facts *facts, const struct setup_mirror
         }
     }
     return out->rows != NULL;
+}
+
+void setup_tails_drop_optional(struct setup_mirrors *tails)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < tails->count; i++) {
+        struct setup_mirror *row = &tails->rows[i];
+        if (setup_is_gated(row->facts, row->origin)) {
+            strbuf_destroy(&row->config);
+        } else {
+            memmove(&tails->rows[count++], row, sizeof(*row));
+        }
+    }
+    tails->count = count;
 }

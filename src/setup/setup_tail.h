@@ -17,6 +17,9 @@
 bool setup_tails_find(const struct setup_facts *facts, const struct setup_mirrors *planned,
                       struct setup_mirrors *out);
 
+/* Drop the rows of origins that gates and watchers protect. */
+void setup_tails_drop_optional(struct setup_mirrors *tails);
+
 /* The mirror that lags most, since any of them may be promoted; one in another region first. */
 const struct ready_stream *setup_find_mirror(const struct setup_account *account,
                                              const struct ready_stream *origin);

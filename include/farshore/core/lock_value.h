@@ -35,6 +35,16 @@ struct lock_value {
 /* Unreadable members stay empty. A deleted key has no text, and reads as not held. */
 void lock_value_read(const char *text, size_t length, struct lock_value *out);
 
+/*
+ * The observer's setup begins nothing new after LOCK_BRIEF_NS, so other runs wait for its lock instead of
+ * refusing. Its run id has this verb.
+ */
+#define LOCK_BRIEF_VERB "setup-auto"
+#define LOCK_BRIEF_NS (5 * INT64_C(1000000000))
+
+/* run may be NULL. */
+bool lock_run_is_brief(const char *run);
+
 /* Add a run, unless it is the last one already. */
 void lock_mark_add(struct lock_mark *mark, const char *run, const char *operator_,
                    const char *host);

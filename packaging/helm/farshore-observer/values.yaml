@@ -4,6 +4,7 @@ imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
 # A Secret with farshore.yaml and the files that it names. It is mounted at /etc/farshore.
+# With copies.auto_mirror or copies.repair_interval, it also needs the files of nats.operator.app.
 existingSecret: farshore
 # A Secret with nats CLI contexts (NAME.json), if the configuration names any.
 contextsSecret: ""

@@ -226,9 +226,13 @@ enum fs_status lock_watch(struct lock *lock, struct lock_view *view, struct err 
         return status;
     }
     bool is_first = lock->seen_ns == 0;
-    if (is_first) {
+    bool is_brief = lock_run_is_brief(view->run) && !lock_run_is_brief(lock->run);
+    if (is_first || (is_brief && view->revision != lock->seen_revision)) {
         lock->seen_ns = clock_boot_ns();
         lock->seen_revision = view->revision;
+    }
+    if (is_brief) {
+        return ST_AGAIN;
     }
     bool is_alive = view->revision != lock->seen_revision ||
                     (view->age_ns >= 0 && view->age_ns < 2 * LOCK_BEAT_NS);

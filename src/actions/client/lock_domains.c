@@ -131,6 +131,11 @@ static enum fs_status refresh(struct side *side, int64_t fresh_ns, struct err *e
         return lock_put(lock, true, err);
     }
     enum fs_status status = lock_watch(lock, &view, err);
+    /* A brief run may have begun since await_holders(). It never waits, so this cannot deadlock. */
+    while (status == ST_AGAIN && !side->set->has_begun && lock_run_is_brief(view.run)) {
+        clock_sleep_ns(LOCK_POLL_NS);
+        status = lock_watch(lock, &view, err);
+    }
     if (status == ST_AGAIN) {
         return err_set(err, ST_TIMEOUT, "the heartbeat of run %s has not expired yet", view.run);
     }

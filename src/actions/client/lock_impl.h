@@ -73,7 +73,7 @@ void lock_decode(struct lock_view *out, const char *text, size_t length, const c
 void lock_init_sync(pthread_mutex_t *mutex, pthread_cond_t *cond);
 struct lock *lock_create(const struct lock_options *options);
 
-/* Read it once. ST_OK: it may be taken; ST_AGAIN: its holder may be dead. Otherwise as lock_take(). */
+/* Read it once. ST_OK: it may be taken; ST_AGAIN: its holder may be dead, or is brief. Otherwise as lock_take(). */
 enum fs_status lock_watch(struct lock *lock, struct lock_view *view, struct err *err);
 
 /* As lock_take(), but without heartbeats. seen: what lock_watch() has just accepted, or NULL. */

@@ -75,3 +75,9 @@ bool lock_marks_split(const struct lock_mark *marks, const char *const *regions,
     }
     return false;
 }
+
+bool lock_run_is_brief(const char *run)
+{
+    const char *verb = run != NULL ? strchr(run, '-') : NULL;
+    return verb != NULL && strncmp(verb + 1, LOCK_BRIEF_VERB "-", sizeof(LOCK_BRIEF_VERB)) == 0;
+}

@@ -9,6 +9,7 @@
 
 #include "core/plan/plan_select.h"
 #include "farshore/base/text.h"
+#include "farshore/core/lock_value.h"
 #include "farshore/core/own_names.h"
 #include "farshore/core/view_account.h"
 #include "guard_impl.h"
@@ -42,6 +43,11 @@ static void check_lock_holder(struct guard_ctx *ctx)
         FIND(ctx, GUARD_STOP, 0, "the lock bucket does not respond: ", or_unknown(lock->why));
         return;
     case LOCK_OTHERS:
+        if (ctx->step == GUARD_ALL && lock_run_is_brief(lock->run)) {
+            FIND(ctx, GUARD_GO, lock->age_ns,
+                 "the observer holds the lock to create mirrors; the run waits a few seconds");
+            return;
+        }
         FIND(ctx, GUARD_STOP, lock->age_ns, or_unknown(lock->holder), "@", or_unknown(lock->host),
              " holds the lock for run ", or_unknown(lock->run), ", last seen ",
              lock->age_ns >= 0 ? ready_print_time(&age, lock->age_ns) : "?", " ago");
@@ -152,7 +158,7 @@ const struct guard guard_lock = {
               "the lock does not respond, restore the quorum of its streams and of the "
               "meta group. `farshore setup` creates a missing bucket.",
     .go = "The lock is free, or this run holds it with an unchanged epoch; or its bucket does not "
-          "exist and the run creates it first.",
+          "exist and the run creates it first. A run waits for an observer that creates mirrors.",
     .note =
         "farshore's state and journal have died with the region, and the run restores them first.",
     .warn = "The lock was not queried yet. A run acquires it first.",

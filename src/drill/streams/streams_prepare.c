@@ -63,7 +63,7 @@ bool streams_find_run(const struct streams_drill *own, char run[LOCK_WORD_BYTES]
 {
     struct lock_view view;
     if (lock_read(own->api, own->lock_region, NULL, &view, NULL) != ST_OK ||
-        view.state != LOCK_OTHERS) {
+        view.state != LOCK_OTHERS || lock_run_is_brief(view.run)) {
         return false;
     }
     text_copy(run, LOCK_WORD_BYTES, view.run);

@@ -678,22 +678,136 @@ static void after_a_switchover_the_mirrors_belong_in_the_primary(void **state)
     assert_non_null(strstr(setup.mirrors.rows[0].config.text, json("`num_replicas`:1")));
 }
 
-static void after_a_failover_the_standby_gets_no_new_mirrors(void **state)
+static void each_origin_gets_its_mirror_in_the_other_region(void **state)
 {
     (void)state;
     setup.facts.primary_servers = 1;
     add_stream("west", "`name`:`A`");
-    add_stream("west", "`name`:`B`");
-    add_stream("west", "`name`:`B_MIRROR`,`mirror`:{`name`:`B`}");
+    add_stream("east", "`name`:`B`");
+    add_stream("east", "`name`:`C`");
+    add_stream("west", "`name`:`C_MIRROR`,`mirror`:{`name`:`C`}");
+    add_stream("west", "`name`:`GONE_MIRROR`,`mirror`:{`name`:`GONE`}");
+    add_stream("west", "`name`:`FARSHORE_CANARY`");
+    add_stream("west", "`name`:`FARSHORE_COPY_west_C`");
+    add_stream("arbiter", "`name`:`D`");
     find_mirrors();
-    assert_int_equal(setup.mirrors.count, 0);
+    assert_int_equal(setup.mirrors.count, 2);
+    expect_text("ok       1 stream has a mirror\nmissing  mirror R&D's/B_MIRROR of B (west)\n"
+                "missing  mirror R&D's/A_MIRROR of A (east)\n");
+}
+
+static void what_a_failover_has_left_gets_no_second_mirror(void **state)
+{
+    (void)state;
+    setup.facts.primary_servers = 1;
+    setup.facts.moves = "[{\"move\":{\"account_key\":\"KEY\",\"stream\":\"M\",\"mirror\":\"DR\"}}]";
+    add_stream("west", "`name`:`NEW`");
+    add_stream("west", "`name`:`B`");
+    add_stream("west", "`name`:`B_DR`,`mirror`:{`name`:`B`},`metadata`:{`farshore.home`:`{}`}");
+    add_stream("west", "`name`:`EMPTIED`");
+    add_stream("west", "`name`:`FARSHORE_HOME_EMPTIED`");
+    add_stream("east", "`name`:`C`,`subjects`:[`_FENCED.C.>`]");
+    add_stream("west", "`name`:`C_MIRROR`,`subjects`:[`c`]");
+    add_stream("west", "`name`:`DR`,`subjects`:[`m`]");
+    add_stream("west", "`name`:`R`,`subjects`:[`_RESTORED.R`]");
+    find_mirrors();
+    assert_int_equal(setup_missing_mirrors(&setup), 1);
+    expect_text("missing  mirror R&D's/NEW_MIRROR of NEW (east)");
+    expect_text("/B gets no mirror: it is failed over, and has no copy in east");
+    expect_text("/EMPTIED gets no mirror: it is failed over");
+    expect_text("/C gets no mirror: it is fenced");
+    expect_text("/C_MIRROR gets no mirror: it is the promoted mirror of C in east");
+    expect_text("/DR gets no mirror: it is in an unfinished move");
+    expect_text("/R gets no mirror: it is not open yet");
+}
+
+static void a_fenced_origin_without_a_named_successor_holds_back_every_candidate(void **state)
+{
+    (void)state;
+    setup.facts.primary_servers = 1;
+    add_stream("east", "`name`:`C`,`subjects`:[`_FENCED.C.>`]");
+    add_stream("west", "`name`:`DR`,`subjects`:[`c`]");
+    find_mirrors();
+    assert_int_equal(setup_missing_mirrors(&setup), 0);
+    expect_text("/DR gets no mirror: it is possibly the promoted mirror of C");
+}
+
+static void a_dead_region_gets_nothing_and_the_unprotected_streams_are_named(void **state)
+{
+    (void)state;
+    add_stream("west", "`name`:`A`");
+    take_page("{`missing`:[`OLD`]}");
+    find_mirrors();
+    assert_int_equal(setup_missing_mirrors(&setup), 0);
+    expect_text("unknown  mirror R&D's/A_MIRROR of A (east): the stream is unprotected while no "
+                "JetStream server of east responds");
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_UNKNOWN);
+}
+
+static void patterns_limit_the_mirrors_and_the_command_to_run_next(void **state)
+{
+    (void)state;
+    const char *patterns[] = {"KEY/T_*", "R&D's/B"};
+    setup.patterns = (struct config_list){patterns, 2};
+    add_stream("east", "`name`:`A`");
+    add_stream("east", "`name`:`B`");
+    add_stream("east", "`name`:`T_1`");
+    assert_true(setup_mirrors_find(&setup.facts, &(struct config_list){0}, &setup.mirrors));
+    setup_mirrors_limit(&setup.mirrors, &setup.patterns);
+    setup_report_streams(&setup, &out);
+    assert_string_equal(out.text, "missing  mirror R&D's/B_MIRROR of B (west)\n"
+                                  "missing  mirror R&D's/T_1_MIRROR of T_1 (west)\n");
+    setup_report_next(&setup, NULL, &out);
+    expect_text("--mirrors --tail-mirror-size 2MiB --streams 'KEY/T_*' --streams 'R&D'\\''s/B'");
+}
+
+/* A stream of 40 MiB. */
+static void add_large(const char *region, const char *name)
+{
+    char page[256];
+    (void)snprintf(page, sizeof(page),
+                   "{`streams`:[{`config`:{`name`:`%s`},`cluster`:{`name`:`%s`},"
+                   "`state`:{`messages`:1,`bytes`:41943040}}]}",
+                   name, region);
+    take_page(page);
+}
+
+static void each_destination_has_its_own_space(void **state)
+{
+    (void)state;
+    take_servers("2.15.0", 30, 100);
+    add_large("east", "A");
+    add_large("west", "B");
+    find_mirrors();
+    expect_text("missing  mirror R&D's/A_MIRROR of A (west)");
+    expect_text("failed   mirror R&D's/B_MIRROR of B (east): it does not fit");
+}
+
+static void an_unattended_mirror_leaves_the_space_of_every_second_copy(void **state)
+{
+    (void)state;
+    setup.erases_origins = setup.is_unattended = true;
+    take_limits(0, "{`limits`:{`max_storage`:157286400},`storage`:0}");
+    add_large("east", "A");
+    add_large("east", "B");
+    find_mirrors();
+    assert_int_equal(setup_missing_mirrors(&setup), 1);
+    expect_text("/B_MIRROR of B (west): it does not fit: it needs 40");
+    expect_text("beside what a failover needs");
+    assert_string_equal(setup.shortages != NULL ? setup.shortages : "", "");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(after_a_switchover_the_mirrors_belong_in_the_primary),
-        TEST(after_a_failover_the_standby_gets_no_new_mirrors),
+        TEST(each_origin_gets_its_mirror_in_the_other_region),
+        TEST(what_a_failover_has_left_gets_no_second_mirror),
+        TEST(a_fenced_origin_without_a_named_successor_holds_back_every_candidate),
+        TEST(a_dead_region_gets_nothing_and_the_unprotected_streams_are_named),
+        TEST(patterns_limit_the_mirrors_and_the_command_to_run_next),
+        TEST(each_destination_has_its_own_space),
+        TEST(an_unattended_mirror_leaves_the_space_of_every_second_copy),
         TEST(a_mirror_keeps_limits_and_unknown_members_byte_for_byte),
         TEST(the_mirror_of_a_sealed_object_store_takes_rollups),
         TEST(some_streams_need_or_get_no_mirror),

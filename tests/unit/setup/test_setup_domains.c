@@ -56,7 +56,8 @@ static int begin(void **state)
     begin_region(&east, "east", "E");
     begin_region(&west, "west", "W");
     west.far = &east;
-    west.wants_mirrors = true;
+    west.wants_mirrors = east.wants_mirrors = true;
+    setup_facts_join(&east.facts, &west.facts);
     setup_facts_join(&west.facts, &east.facts);
     strbuf_init(&out, alloc_heap());
     return 0;
@@ -65,6 +66,8 @@ static int begin(void **state)
 static int end(void **state)
 {
     (void)state;
+    setup_mirrors_end(&east.reservations);
+    setup_mirrors_end(&east.mirrors);
     setup_mirrors_end(&west.mirrors);
     setup_facts_end(&west.facts);
     setup_facts_end(&east.facts);
@@ -90,6 +93,14 @@ static const struct setup_mirror *find_mirrors(size_t count)
     assert_int_equal(setup_fit(&west, NULL), ST_OK);
     assert_int_equal(west.mirrors.count, count);
     return west.mirrors.rows;
+}
+
+static const struct setup_mirror *find_in_east(size_t count)
+{
+    setup_mirrors_end(&east.mirrors);
+    assert_true(setup_mirrors_find(&east.facts, &(struct config_list){0}, &east.mirrors));
+    assert_int_equal(east.mirrors.count, count);
+    return east.mirrors.rows;
 }
 
 static void a_mirror_has_the_name_and_config_of_its_origin_but_no_place_or_promotion(void **state)
@@ -135,7 +146,39 @@ static void after_a_switchover_the_pair_counts_in_reverse(void **state)
     add_stream(&east, "`name`:`A`," MIRROR_IN("W"));
     add_stream(&west, "`name`:`A`,`subjects`:[`a`]");
     find_mirrors(0);
-    assert_int_equal(west.mirrors.existing, 1);
+    find_in_east(0);
+    assert_int_equal(east.mirrors.existing, 1);
+}
+
+static void an_origin_of_the_standby_gets_a_mirror_and_a_reservation_in_the_primary(void **state)
+{
+    (void)state;
+    add_stream(&west, "`name`:`A`,`subjects`:[`a`]");
+    const struct setup_mirror *row = find_in_east(1);
+    assert_string_equal(row->account->key, "KEY_E");
+    assert_string_equal(row->region, "east");
+    assert_non_null(strstr(row->config.text, json(MIRROR_IN("W"))));
+    assert_true(
+        setup_reservations_find(&east.facts, &west.facts, &east.mirrors, &east.reservations));
+    assert_int_equal(east.reservations.count, 1);
+    assert_int_equal(setup_exit_code(&west), SETUP_EXIT_MISSING);
+    east.facts.primary_servers = 0;
+    assert_non_null(strstr(find_in_east(1)->why, "no JetStream server of east responds"));
+}
+
+static void neither_side_of_a_promotion_is_mirrored(void **state)
+{
+    (void)state;
+    add_stream(&east, "`name`:`A`,`subjects`:[`_FENCED.A.>`]");
+    add_stream(&west, "`name`:`A`,`subjects`:[`a`]");
+    add_stream(&east, "`name`:`B`,`subjects`:[`b`]");
+    add_stream(&west, "`name`:`DR`,`subjects`:[`b`]");
+    add_stream(&west, "`name`:`FARSHORE_PAIRS`,`metadata`:{`promoted.DR`:`{\\`from\\`:\\`east\\`,"
+                      "\\`origin\\`:\\`B\\`,\\`seq\\`:1,\\`at\\`:5}`}");
+    assert_non_null(strstr(find_mirrors(2)[1].why, "the old origin of DR in west"));
+    assert_non_null(strstr(find_in_east(2)[0].why, "the promoted mirror of A in east"));
+    assert_non_null(strstr(east.mirrors.rows[1].why, "the promoted mirror of B in east"));
+    assert_int_equal(setup_exit_code(&west), SETUP_EXIT_DONE);
 }
 
 static void a_second_writer_or_a_missing_account_fails(void **state)
@@ -188,6 +231,8 @@ int main(void)
         TEST(only_a_work_queue_keeps_its_retention_and_needs_its_consumer_first),
         TEST(only_a_mirror_of_the_primary_s_domain_counts),
         TEST(after_a_switchover_the_pair_counts_in_reverse),
+        TEST(an_origin_of_the_standby_gets_a_mirror_and_a_reservation_in_the_primary),
+        TEST(neither_side_of_a_promotion_is_mirrored),
         TEST(a_second_writer_or_a_missing_account_fails),
         TEST(the_primary_s_buckets_and_lists_count_for_the_exit_code),
         TEST(the_standby_s_users_get_the_subjects_of_the_primary_s_streams),

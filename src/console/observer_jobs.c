@@ -1,0 +1,197 @@
+/*
+ * observer_jobs.c - let an observer mirror new streams and repair the copies, one job at a time.
+ *
+ * Rules: a job is a child process, whose own rules decide what is safe. The observer adds what only
+ *        its long view knows: every region is OK, and no other run is open.
+ * See:   observer_mirror.h; failover/run/repair_job.h; docs/CONFIG.md "Copies"
+ */
+#include "observer_jobs.h"
+
+#include <string.h>
+
+#include "config/config_types.h"
+#include "farshore/base/array.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/text.h"
+#include "farshore/base/thread.h"
+#include "farshore/core/view.h"
+#include "farshore/core/view_alarms.h"
+#include "farshore/core/view_run.h"
+#include "farshore/feeds/state_store.h"
+#include "session/session_state.h"
+
+#define TICK_S 1.
+
+struct observer_job {
+    const char *name;
+    /* Called at each tick while this job is not running. True starts it, and requires may_start. */
+    bool (*is_due)(struct observer_jobs *self, bool is_calm, bool may_start);
+    void (*run)(struct observer_jobs *self); /* on the thread */
+    void (*finish)(struct observer_jobs *self);
+};
+
+/* ---- mirrors ---- */
+
+static void note_mirror(void *context, enum severity severity, const char *text)
+{
+    session_note(context, severity, "auto_mirror", text);
+}
+
+static bool is_mirror_due(struct observer_jobs *self, bool is_calm, bool may_start)
+{
+    const struct model *model = session_model(self->session);
+    struct alarms_view alarms;
+    struct holder_view holder;
+    if (self->config->copies.auto_mirror.count == 0) {
+        return false;
+    }
+    view_alarms(model, &alarms);
+    view_holder(model, &holder);
+    if (!is_calm || alarms.counts[ALARM_UNFINISHED] > 0) {
+        observer_mirror_forget(&self->mirror);
+        return false;
+    }
+    return observer_mirror_is_due(&self->mirror, model, clock_mono_ns(),
+                                  may_start && holder.state != LOCK_OTHERS);
+}
+
+static void run_mirror(struct observer_jobs *self)
+{
+    observer_mirror_run(&self->mirror, self->config->path);
+}
+
+static void finish_mirror(struct observer_jobs *self)
+{
+    observer_mirror_finish(&self->mirror, clock_mono_ns());
+}
+
+/* ---- repairs ---- */
+
+static void postpone_repair(struct observer_jobs *self)
+{
+    self->repair_due_mono_ns = clock_mono_ns() + self->config->copies.repair_interval_ns;
+}
+
+static bool is_repair_due(struct observer_jobs *self, bool is_calm, bool may_start)
+{
+    if (!is_calm) { /* a whole interval must be calm */
+        postpone_repair(self);
+    }
+    return may_start && self->config->copies.repair_interval_ns > 0 &&
+           clock_mono_ns() >= self->repair_due_mono_ns;
+}
+
+static void run_repair(struct observer_jobs *self)
+{
+    self->repair = (struct repair_job){.config_path = self->config->path,
+                                       .reason = "the observer's copies.repair_interval",
+                                       .max_erase = self->config->copies.repair_max_erase,
+                                       .is_stopping = &self->is_stopping};
+    repair_job_run(&self->repair);
+}
+
+static void finish_repair(struct observer_jobs *self)
+{
+    const struct repair_job *job = &self->repair;
+    bool is_problem = job->result == REPAIR_INCOMPLETE;
+    if (job->result == REPAIR_DONE || (is_problem && strcmp(job->text, self->repair_logged) != 0)) {
+        session_note(self->session, is_problem ? SEV_WARN : SEV_INFO, "repair", job->text);
+    }
+    text_copy(self->repair_logged, sizeof(self->repair_logged), is_problem ? job->text : "");
+    postpone_repair(self);
+}
+
+/* ---- the schedule ---- */
+
+/* The most urgent first. */
+static const struct observer_job jobs[] = {
+    {.name = "auto_mirror", .is_due = is_mirror_due, .run = run_mirror, .finish = finish_mirror},
+    {.name = "repair", .is_due = is_repair_due, .run = run_repair, .finish = finish_repair},
+};
+
+static bool is_calm(const struct observer_jobs *self)
+{
+    const struct model *model = session_model(self->session);
+    const struct state_store *store = session_store(self->session);
+    struct run_view runs[RUN_PLACES];
+    for (size_t i = 0; i < view_regions(model); i++) {
+        struct region_view region;
+        view_region(model, i, &region);
+        if (region.is_configured && region.verdict != VERDICT_OK) {
+            return false;
+        }
+    }
+    view_runs(model, runs);
+    const struct run_view *run = &runs[RUN_ELSEWHERE];
+    bool is_open = run->run != NULL && (run->state == ACT_RUNNING || run->state == ACT_STOPPED);
+    return !is_open && (store == NULL || !state_store_role(store).is_standing_by);
+}
+
+static void *job_entry(void *context)
+{
+    struct observer_jobs *self = context;
+    self->running->run(self);
+    atomic_store(&self->has_ended, true);
+    return NULL;
+}
+
+static void start(struct observer_jobs *self, const struct observer_job *job)
+{
+    struct err err = {0};
+    atomic_store(&self->has_ended, false);
+    self->running = job;
+    if (thread_start(&self->thread, job_entry, self, &err) != ST_OK) {
+        self->running = NULL;
+        session_note(self->session, SEV_WARN, job->name, err.text);
+        postpone_repair(self);
+    }
+}
+
+static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    struct observer_jobs *self = timer->data;
+    (void)loop;
+    (void)events;
+    if (self->running != NULL && atomic_load(&self->has_ended)) {
+        pthread_join(self->thread, NULL);
+        self->running->finish(self);
+        self->running = NULL;
+    }
+    bool is_quiet = is_calm(self);
+    for (const struct observer_job *job = jobs; job < jobs + ARRAY_COUNT(jobs); job++) {
+        if (job != self->running && job->is_due(self, is_quiet, is_quiet && self->running == NULL)) {
+            start(self, job);
+        }
+    }
+}
+
+void observer_jobs_open(struct observer_jobs *self, struct ev_loop *loop, struct session *session,
+                        const struct config *config)
+{
+    const struct config_copies *copies = &config->copies;
+    if (copies->repair_interval_ns <= 0 && copies->auto_mirror.count == 0) {
+        return;
+    }
+    self->loop = loop;
+    self->session = session;
+    self->config = config;
+    observer_mirror_begin(&self->mirror, &copies->auto_mirror, note_mirror, session);
+    postpone_repair(self);
+    ev_timer_init(&self->timer, on_timer, TICK_S, TICK_S);
+    self->timer.data = self;
+    ev_timer_start(loop, &self->timer);
+}
+
+void observer_jobs_close(struct observer_jobs *self)
+{
+    if (self->loop == NULL) {
+        return;
+    }
+    ev_timer_stop(self->loop, &self->timer);
+    if (self->running != NULL) {
+        atomic_store(&self->is_stopping, true);
+        pthread_join(self->thread, NULL);
+        self->running = NULL;
+    }
+    observer_mirror_end(&self->mirror);
+}

@@ -1,0 +1,221 @@
+/*
+ * observer_mirror.c - decide when an observer runs `farshore setup` for copies.auto_mirror.
+ *
+ * How:   the model shows what lacks a mirror, and a digest says whether a child has seen it in that
+ *        state. What setup skips is left until it changes. What fails is tried again with a back-off,
+ *        because the model does not show when there is space again.
+ * Rules: the observer deletes no mirror. The child is not killed when the observer stops, because it
+ *        would leave the lock held.
+ * See:   observer_mirror.h; tests/unit/console/test_observer_mirror.c
+ */
+#include "observer_mirror.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/file.h"
+#include "farshore/base/hash.h"
+#include "farshore/base/subprocess.h"
+#include "farshore/base/system.h"
+#include "farshore/core/view_unmirrored.h"
+
+#define TIMEOUT_NS (2 * NS_PER_MINUTE)
+#define OUTPUT_BYTES ((size_t)16 << 20)
+#define LINE_BYTES 1024
+/* Between two children. A run that waits for the lock gets it in this time. */
+#define PAUSE_NS NS_PER_S
+#define IDLE_PAUSE_NS (5 * NS_PER_S) /* after one that created nothing */
+#define FIRST_BACKOFF_NS (10 * NS_PER_S)
+#define LAST_BACKOFF_NS (5 * NS_PER_MINUTE)
+
+/* ---- sets; without memory, a digest is missing, and its work or warning is repeated ---- */
+
+static int compare_digests(const void *a, const void *b)
+{
+    uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
+    return (left > right) - (left < right);
+}
+
+static bool set_has(const struct digest_set *set, uint64_t digest)
+{
+    return set->count > 0 &&
+           bsearch(&digest, set->rows, set->count, sizeof(digest), compare_digests) != NULL;
+}
+
+static void set_add(struct digest_set *set, uint64_t digest)
+{
+    if (set->count == set->capacity) {
+        uint64_t *rows = reallocarray(set->rows, 2 * set->capacity + 16, sizeof(*rows));
+        if (rows == NULL) {
+            return;
+        }
+        set->rows = rows;
+        set->capacity = 2 * set->capacity + 16;
+    }
+    set->rows[set->count++] = digest;
+}
+
+/* Takes over `with`, which need not be sorted. */
+static void set_replace(struct digest_set *set, struct digest_set with)
+{
+    if (with.count > 0) {
+        qsort(with.rows, with.count, sizeof(*with.rows), compare_digests);
+    }
+    free(set->rows);
+    *set = with;
+}
+
+/* ---- deciding ---- */
+
+void observer_mirror_begin(struct observer_mirror *self, const struct config_list *patterns,
+                           void (*note)(void *context, enum severity severity, const char *text),
+                           void *context)
+{
+    *self = (struct observer_mirror){.patterns = patterns,
+                                     .note = note,
+                                     .context = context,
+                                     .retry_ns = INT64_MAX,
+                                     .backoff_ns = FIRST_BACKOFF_NS};
+    strbuf_init(&self->output, alloc_heap());
+}
+
+void observer_mirror_end(struct observer_mirror *self)
+{
+    free(self->tried.rows);
+    free(self->replaced.rows);
+    free(self->warned.rows);
+    strbuf_destroy(&self->output);
+}
+
+void observer_mirror_forget(struct observer_mirror *self)
+{
+    self->tried.count = 0;
+    self->backoff_ns = FIRST_BACKOFF_NS;
+}
+
+static void warn_of_replaced(const struct observer_mirror *self, const struct unmirrored_view *view)
+{
+    char text[LINE_BYTES];
+    (void)snprintf(text, sizeof(text),
+                   "%s/%s is unprotected: it was deleted and created again, and %s in %s is the old "
+                   "stream's mirror. Back up that mirror if you need its messages, then delete it "
+                   "and any tail mirror of the stream; the observer creates new ones",
+                   view->account, view->stream, view->mirror, view->mirror_region);
+    self->note(self->context, SEV_WARN, text);
+}
+
+bool observer_mirror_is_due(struct observer_mirror *self, const struct model *model, int64_t now_ns,
+                            bool may_start)
+{
+    struct digest_set all = {0}, seen = {0}, replaced = {0};
+    struct unmirrored_view view;
+    for (size_t at = 0;
+         view_unmirrored(model, self->patterns->rows, self->patterns->count, &at, &view);) {
+        if (view.need == UNMIRRORED_REPLACED) {
+            if (!set_has(&self->replaced, view.digest)) {
+                warn_of_replaced(self, &view);
+            }
+            set_add(&replaced, view.digest);
+            continue;
+        }
+        set_add(&all, view.digest);
+        if (set_has(&self->tried, view.digest)) {
+            set_add(&seen, view.digest);
+        }
+    }
+    if (all.count == 0) {
+        self->warned.count = 0;
+        self->backoff_ns = FIRST_BACKOFF_NS;
+    }
+    bool is_due = may_start && all.count > 0 && now_ns >= self->earliest_ns &&
+                  (seen.count < all.count || now_ns >= self->retry_ns);
+    set_replace(&self->replaced, replaced);
+    set_replace(&self->tried, is_due ? all : seen);
+    free(is_due ? seen.rows : all.rows);
+    return is_due;
+}
+
+/* ---- the child ---- */
+
+void observer_mirror_run(struct observer_mirror *self, const char *config_path)
+{
+    char program[FILE_PATH_BYTES];
+    struct subprocess_result result;
+    struct err err = {0};
+    (void)system_program_to_run(program);
+    const char *const argv[] = {program,    "setup",     "--unattended", "--mirrors",
+                                "--config", config_path, "--yes",        NULL};
+    const struct subprocess child = {.name = "farshore setup",
+                                     .argv = argv,
+                                     .timeout_ns = TIMEOUT_NS,
+                                     .max_output_bytes = OUTPUT_BYTES,
+                                     .is_job = true};
+    (void)subprocess_run(&child, &result, &err);
+    strbuf_reset(&self->output);
+    strbuf_put_bytes(&self->output, result.output.text, result.output.length);
+    strbuf_put(&self->output, result.exit_status < 0 ? err.text : "");
+    self->exit_status = result.exit_status;
+    subprocess_result_end(&result);
+}
+
+static bool starts_with(const char *line, const char *word)
+{
+    return strncmp(line, word, strlen(word)) == 0;
+}
+
+/* The numbers in a warning change, such as the free space or a run's id; those in its subject do not. */
+static uint64_t digest_of_warning(const char *line)
+{
+    size_t subject = strcspn(line, "(:");
+    uint64_t hash = hash_bytes(HASH_SEED, line, subject);
+    for (const char *at = line + subject; *at != '\0';) {
+        size_t length = strcspn(at, " ");
+        bool is_word = strspn(at, "abcdefghijklmnopqrstuvwxyz") == length;
+        hash = is_word ? hash_bytes(hash, at, length) : hash;
+        at += length + strspn(at + length, " ");
+    }
+    return hash;
+}
+
+/* Returns whether the child has created anything. */
+static bool log_output(struct observer_mirror *self)
+{
+    struct digest_set warned = {0};
+    bool has_created = false;
+    for (const char *at = self->output.text; *at != '\0';) {
+        char line[LINE_BYTES];
+        size_t length = strcspn(at, "\n");
+        (void)text_clean(line, sizeof(line), at, length);
+        at += length + strspn(at + length, "\n");
+        if (starts_with(line, "created ")) {
+            has_created = true;
+            self->note(self->context, SEV_INFO, line);
+        } else if (length > 0 && !starts_with(line, "missing ")) {
+            uint64_t digest = digest_of_warning(line);
+            if (!set_has(&self->warned, digest)) {
+                self->note(self->context, SEV_WARN, line);
+            }
+            set_add(&warned, digest);
+        }
+    }
+    set_replace(&self->warned, warned);
+    return has_created;
+}
+
+void observer_mirror_finish(struct observer_mirror *self, int64_t now_ns)
+{
+    bool has_created = log_output(self);
+    self->earliest_ns = now_ns + (has_created ? PAUSE_NS : IDLE_PAUSE_NS);
+    if (has_created) { /* the model may never show a mirror that is deleted at once */
+        self->backoff_ns = FIRST_BACKOFF_NS;
+        self->retry_ns = self->exit_status == 0 ? now_ns + FIRST_BACKOFF_NS : now_ns;
+    } else if (self->exit_status == 0) {
+        self->retry_ns = INT64_MAX;
+    } else {
+        self->retry_ns = now_ns + self->backoff_ns;
+        self->backoff_ns =
+            2 * self->backoff_ns < LAST_BACKOFF_NS ? 2 * self->backoff_ns : LAST_BACKOFF_NS;
+    }
+}

@@ -1,0 +1,53 @@
+/*
+ * observer_mirror.h - decide when an observer runs `farshore setup` for copies.auto_mirror, and log the result.
+ *
+ * The child alone loads the operator's credentials. It takes the lock only if it has something to create.
+ * Thread: one at a time. Times are monotonic.
+ */
+#ifndef FARSHORE_CONSOLE_OBSERVER_MIRROR_H
+#define FARSHORE_CONSOLE_OBSERVER_MIRROR_H
+
+#include "config/config_login.h"
+#include "farshore/base/strbuf.h"
+#include "farshore/core/model.h"
+#include "farshore/core/names.h"
+
+struct digest_set {
+    uint64_t *rows; /* sorted */
+    size_t count, capacity;
+};
+
+struct observer_mirror {
+    const struct config_list *patterns;
+    void (*note)(void *context, enum severity severity, const char *text);
+    void *context;
+    struct digest_set tried;    /* the work that a child has seen, and that the model still shows */
+    struct digest_set replaced; /* the recreated streams that were logged */
+    struct digest_set warned;   /* the last child's warnings */
+    int64_t earliest_ns;        /* of the next child */
+    int64_t retry_ns;           /* when to try the same work again; INT64_MAX never */
+    int64_t backoff_ns;
+    struct strbuf output; /* of the child */
+    int exit_status;      /* -1: it did not exit by itself */
+};
+
+/* patterns is borrowed. note() gets each line for the log. */
+void observer_mirror_begin(struct observer_mirror *self, const struct config_list *patterns,
+                           void (*note)(void *context, enum severity severity, const char *text),
+                           void *context);
+void observer_mirror_end(struct observer_mirror *self);
+
+/* Call it every second. After true, which needs may_start, call run() and then finish(). */
+bool observer_mirror_is_due(struct observer_mirror *self, const struct model *model, int64_t now_ns,
+                            bool may_start);
+
+/* Treat all work as new: after a run, an outage or an upgrade, setup may decide otherwise. */
+void observer_mirror_forget(struct observer_mirror *self);
+
+/* Run the child, and set output and exit_status. It blocks, so it must not be called on an event loop. */
+void observer_mirror_run(struct observer_mirror *self, const char *config_path);
+
+/* Log the output, without the warnings of the child before, and schedule the next one. */
+void observer_mirror_finish(struct observer_mirror *self, int64_t now_ns);
+
+#endif

@@ -1,0 +1,72 @@
+#!/usr/bin/env python3
+"""Across JetStream domains, `setup` and copies.auto_mirror protect the origins of both regions, also after a failover.
+
+Usage: follow.py FARSHORE
+"""
+import sys
+import time
+
+import guards
+import parts
+from leaf_deployment import ACCOUNT, ORIGINS, PAIRS, Domains, check, other_of, require_domains
+from operator_mode import retry
+from servers import failed
+
+FARSHORE = sys.argv[1]
+ORDERS = {"ORDERS": ORIGINS["ORDERS"]}
+
+
+def names_in(site, region):
+    return set(site.ask("STREAM.NAMES", region=region)["streams"] or ())
+
+
+def add(site, name, region):
+    site.add_stream(ACCOUNT, region, name, subjects=[name.lower() + ".>"])
+    site.publish(name.lower() + ".a", [1, 2], region)
+
+
+def check_protected(site, name, region):
+    other = other_of(region)
+    retry(f"the messages of {name} in {other}", lambda: name in names_in(site, other) and site.payloads(name, other) == ["1", "2"])
+    retry(f"the reservation of {name}", lambda: any(subject.startswith(name.lower() + ".") for subject in site.info(PAIRS, other)["config"]["subjects"]))
+    check(f"{name} has a mirror in {other}", "mirror" in site.info(name, other)["config"])
+
+
+def both_regions():
+    with Domains(FARSHORE, origins=ORDERS, settings={"copies": {"auto_mirror": [f"{ACCOUNT}/T_*"]}}) as site:
+        for name, region in (("T_EAST", "east"), ("T_WEST", "west")):
+            add(site, name, region)
+            since = time.monotonic()
+            check_protected(site, name, region)
+            print(f"MEASURED {name}: {time.monotonic() - since:.1f} s until it has a mirror and a reservation")
+        add(site, "LOCAL", "west")
+        retry("setup", lambda: site.farshore("setup", "--mirrors", "--yes").returncode == 0)
+        check_protected(site, "LOCAL", "west")
+
+
+def after_a_failover():
+    with Domains(FARSHORE, origins=ORDERS) as site:
+        site.publish("orders.a", [1], "east")
+        site.wait_until_mirrored()
+        site.wait_until_observed()
+        site.kill("east")
+        site.finish("failover", waive=["G60"], retry_on=guards.AFTER_LOSS)
+        add(site, "TENANT", "west")
+        done = site.farshore("setup", "--mirrors", "--yes")
+        check("setup names what is unprotected", done.returncode == 3 and "TENANT (east): the stream is unprotected" in done.stdout, done.stdout)
+        site.bring_back("east")
+        retry("the old origin's fence", lambda: site.info("ORDERS", "east")["config"]["subjects"][0].startswith("_FENCED"))
+        done = site.farshore("setup", "--mirrors", "--yes")
+        check("the promoted stream is left to the failback", done.returncode == 0 and "it is the promoted mirror of ORDERS" in done.stdout, done.stdout)
+        check_protected(site, "TENANT", "west")
+        print(site.farshore("status").stdout, site.farshore("plan", "failback").stdout)
+        site.finish("failback", retry_on=guards.AFTER_RESTART)
+        check("the failback works beside the new pair", "mirror" in site.info("ORDERS", "west")["config"])
+
+
+if __name__ == "__main__":
+    chosen = parts.select([both_regions, after_a_failover])
+    require_domains()
+    for test in chosen:
+        test()
+    sys.exit(1 if failed else 0)

@@ -1,0 +1,1 @@
+fs_test(observer_mirror SUPPORT core/mirror_world core/world)
