@@ -29,6 +29,7 @@
 #include "setup/setup_differences.h"
 #include "setup/setup_fit.h"
 #include "setup/setup_gate.h"
+#include "setup/setup_nack.h"
 #include "setup/setup_query.h"
 #include "setup/setup_report.h"
 #include "setup/setup_spread.h"
@@ -58,15 +59,15 @@ static const struct option_spec own_table[] = {
     {"--tail-mirror-size", "SIZE",
      "max_bytes of each new tail mirror (default: by its origin's rate and the free space)",
      OWN(tail_mirror_size)},
-    {"--streams", "A,B",
-     "create mirrors only for these, as ACCOUNT/STREAM; a final * matches any ending", OWN(streams)},
-    /* The observer's child: console/observer_mirror.h. */
-    {"--unattended", NULL, NULL, OWN(unattended)},
+    {"--streams", "A,B", "mirror only these, as ACCOUNT/STREAM; a final * matches any ending",
+     OWN(streams)},
+    {"--unattended", NULL, "with --mirrors --yes: one turn of the observer's copies.auto_mirror",
+     OWN(unattended)},
     {"--repair", NULL, "then show `plan repair`; with --yes, run it", OWN(repair)},
     {"--max-erase", "N", "with --repair: erase at most N messages from mirrors (with --yes: 0)",
      OPTION_IN(struct setup_args, max_erase), .range = &max_erase_range},
-    {"--region", "REGION", "gate, and users across domains: the region whose servers get the file",
-     OWN(region)},
+    {"--region", "REGION",
+     "gate, nack, and users across domains: the region whose servers get the file", OWN(region)},
     {"--store", "DIR", "gate: the servers' store_dir, for systemd (" SETUP_GATE_STORE ")",
      OWN(store)},
     {0},
@@ -458,6 +459,33 @@ static int set_up_unattended(struct setup_ctx *ctx)
     return status == ST_OK ? (int)setup_exit_code(&ctx->state) : fail(ctx, status);
 }
 
+/* A list that lacks a stream would be applied as if it were complete, so nothing is printed then. */
+static int print_nack(struct setup_ctx *ctx)
+{
+    const struct options *options = ctx->options;
+    const struct setup_nack nack = {.state = &ctx->state,
+                                    .region = ctx->args->region,
+                                    .has_existing = options->operand_count > 1 &&
+                                                    text_equal(options->operands[1], "all"),
+                                    .is_stopped_by_runs = ctx->config->kubernetes.nack != NULL};
+    enum fs_status status = find_all(ctx);
+    if (status != ST_OK) {
+        return fail(ctx, status);
+    }
+    enum setup_exit code = setup_exit_code(&ctx->state);
+    if (code == SETUP_EXIT_UNKNOWN) {
+        return command_fail(code, "setup nack: not every stream is known; \"farshore setup "
+                                  "--mirrors\" shows what did not respond");
+    }
+    setup_nack_put(&nack, &ctx->out);
+    if (!flush_text(&ctx->out)) {
+        return SETUP_EXIT_UNKNOWN;
+    }
+    return code == SETUP_EXIT_FAILED
+               ? command_fail(code, "setup nack: a mirror cannot be created; see the comments")
+               : SETUP_EXIT_DONE;
+}
+
 static int set_up(struct setup_ctx *ctx)
 {
     struct setup_state *state = &ctx->state;
@@ -497,7 +525,8 @@ static void name_run(struct setup_ctx *ctx)
     user_name_read(ctx->user, sizeof(ctx->user));
     (void)text_clean(ctx->host, sizeof(ctx->host), host, strlen(host));
     (void)!getentropy(&random, sizeof(random));
-    journal_make_run(ctx->run, clock_wall_ns(), ctx->state.is_unattended ? LOCK_BRIEF_VERB : "setup", random);
+    journal_make_run(ctx->run, clock_wall_ns(),
+                     ctx->state.is_unattended ? LOCK_BRIEF_VERB : "setup", random);
 }
 
 /* Each domain gets a state of its own. */
@@ -595,21 +624,24 @@ static enum fs_status query_domains(struct setup_ctx *ctx)
     return known > 0 ? ST_OK : err_set(&ctx->err, ST_TIMEOUT, "%s", ctx->state.query_error);
 }
 
-/* Across domains each region has its own accounts, and so its own users. Returns 0 or EXIT_USAGE. */
-static int check_region_of_users(const struct setup_ctx *ctx)
+/* Across domains each region has its own accounts, and so its own users and objects. Returns 0 or EXIT_USAGE. */
+static int check_region(const struct setup_ctx *ctx, const char *word)
 {
     const struct setup_facts *facts = &ctx->state.facts;
     const char *region = ctx->args->region;
-    if (ctx->state.far == NULL) {
-        return region == NULL
-                   ? 0
-                   : usage_error(
-                         "setup users takes --region only where the regions have a `domain`");
+    bool is_users = text_equal(word, "users");
+    if (ctx->state.far == NULL && region == NULL) {
+        return 0;
+    }
+    if (ctx->state.far == NULL && is_users) {
+        return usage_error("setup users takes --region only where the regions have a `domain`");
     }
     return text_equal(region, facts->primary) || text_equal(region, facts->standby)
                ? 0
-               : usage_error("setup users: each JetStream domain has its own users; give --region "
-                             "%s or --region %s",
+               : usage_error("setup %s: %sgive --region %s or --region %s", word,
+                             ctx->state.far == NULL ? ""
+                             : is_users             ? "each JetStream domain has its own users; "
+                                                    : "each JetStream domain has its own NACK; ",
                              facts->primary, facts->standby);
 }
 
@@ -631,7 +663,7 @@ static int connect_and_run(struct setup_ctx *ctx, int (*work)(struct setup_ctx *
     }
     int code = status != ST_OK
                    ? fail(ctx, link != NULL && status == ST_REFUSED ? status : ST_TIMEOUT)
-               : work(ctx);
+                   : work(ctx);
     operator_close(link);
     return code;
 }
@@ -665,19 +697,27 @@ static bool is_for_domains(const char *word)
 /* Returns 0 or EXIT_USAGE. */
 static int check_usage(const struct options *options, const char *word)
 {
-    static const char *const words[] = {"users", "unit", "gate", "link", "mapping"};
+    static const char *const words[] = {"users", "unit", "gate", "link", "mapping", "nack"};
+    static const char *const nack_parts[] = {"missing", "all"};
     const struct setup_args *args = options->own;
-    bool is_gate = text_equal(word, "gate");
-    bool has_part = is_gate || is_for_domains(word) || text_equal(word, "unit");
+    bool is_gate = text_equal(word, "gate"), is_nack = text_equal(word, "nack");
+    bool has_part = is_gate || is_nack || is_for_domains(word) || text_equal(word, "unit");
     if (options->operand_count > (has_part ? 2 : 1)) {
         return usage_error("setup: unexpected argument '%s'", options->operands[has_part ? 2 : 1]);
     }
     if (word != NULL && find_word(word, words, ARRAY_COUNT(words)) == ARRAY_COUNT(words)) {
         return unknown_word("setup subcommand", word, words, ARRAY_COUNT(words));
     }
-    if (!is_gate && ((args->region != NULL && !text_equal(word, "users")) || args->store != NULL)) {
-        return usage_error(
-            "setup: only `setup gate` takes --region and --store, and `setup users` --region");
+    if (is_nack && options->operand_count > 1 &&
+        find_word(options->operands[1], nack_parts, ARRAY_COUNT(nack_parts)) ==
+            ARRAY_COUNT(nack_parts)) {
+        return unknown_word("part of setup nack", options->operands[1], nack_parts,
+                            ARRAY_COUNT(nack_parts));
+    }
+    if (!is_gate &&
+        ((args->region != NULL && !is_nack && !text_equal(word, "users")) || args->store != NULL)) {
+        return usage_error("setup: only `setup gate` takes --region and --store, and `setup users` "
+                           "and `setup nack` --region");
     }
     if (args->repair ? word != NULL : args->max_erase.is_given) {
         return usage_error("setup: --repair takes no subcommand, and --max-erase needs --repair");
@@ -685,8 +725,15 @@ static int check_usage(const struct options *options, const char *word)
     if (word != NULL && (args->yes || args->mirrors)) {
         return usage_error("setup %s only prints: it takes neither --yes nor --mirrors", word);
     }
-    if (args->streams.count > 0 && (args->repair || !(args->mirrors || args->tail_mirrors))) {
-        return usage_error("setup: --streams needs --mirrors or --tail-mirrors, and excludes --repair");
+    if (args->streams.count > 0 &&
+        (args->repair || !(is_nack || args->mirrors || args->tail_mirrors))) {
+        return usage_error(
+            "setup: --streams needs --mirrors or --tail-mirrors, and excludes --repair");
+    }
+    if (args->unattended &&
+        (!args->mirrors || !args->yes || args->repair || args->streams.count > 0)) {
+        return usage_error(
+            "setup: --unattended needs --mirrors and --yes, and excludes --streams and --repair");
     }
     if (word != NULL && args->tail_mirrors) {
         return usage_error("setup %s only prints: it does not take --tail-mirrors", word);
@@ -733,10 +780,12 @@ static int run_with_config(struct setup_ctx *ctx, struct config *config, const c
     }
     int code = take_config(ctx, config);
     if (code == 0 && word != NULL) {
-        code = check_region_of_users(ctx);
-        return code == 0 ? connect_and_run(ctx, print_users) : code;
+        code = check_region(ctx, word);
+        return code == 0 ? connect_and_run(ctx, text_equal(word, "nack") ? print_nack : print_users)
+                         : code;
     }
-    code = code == 0 ? connect_and_run(ctx, ctx->args->unattended ? set_up_unattended : set_up) : code;
+    code =
+        code == 0 ? connect_and_run(ctx, ctx->args->unattended ? set_up_unattended : set_up) : code;
     return code == 0 && ctx->args->repair ? repair(ctx->options, config) : code;
 }
 
@@ -767,8 +816,8 @@ static int run_setup(const struct options *options)
     struct setup_ctx ctx = {.options = options,
                             .args = args,
                             .config = &config,
-                            .state = {.wants_mirrors = args->mirrors,
-.is_unattended = args->unattended,
+                            .state = {.wants_mirrors = args->mirrors || text_equal(word, "nack"),
+                                      .is_unattended = args->unattended,
                                       .wants_tails = args->tail_mirrors,
                                       .tail_bytes = tail_bytes}};
     strbuf_init(&ctx.out, alloc_heap());
@@ -788,7 +837,7 @@ static int run_setup(const struct options *options)
 
 const struct command cmd_setup = {
     .name = "setup",
-    .arguments = "[users|unit|link|mapping|gate [PART]]",
+    .arguments = "[users|unit|link|mapping|gate|nack [PART]]",
     .summary = "create the buckets, the journal and mirrors",
     .details =
         "Shows what is missing: the KV buckets FARSHORE_LOCK and FARSHORE_STATE, the stream\n"
@@ -809,6 +858,8 @@ const struct command cmd_setup = {
         "  gate     the configuration of `farshore gate` (config), and for each region the "
         "server's\n"
         "           drop-in (systemd), the watcher's unit (watcher), and values for both (helm)\n"
+        "  nack     mirrors as NACK objects: those that do not exist (missing, the default), or "
+        "all\n"
         "Name a PART, as in the parentheses, to get that file alone.\n"
         "docs/SETUP.md has the details. Exit codes:\n"
         "  0  nothing is missing, apart from the mirrors that are listed as skipped\n"

@@ -50,32 +50,17 @@ static void put_differences(const struct ready_stream *origin, const struct read
     }
 }
 
-/* The stream that it mirrors in another region; NULL none. `far` is the other domain, or NULL. */
-static const struct ready_stream *find_origin(const struct setup_facts *facts,
-                                              const struct setup_facts *far,
-                                              const struct setup_account *account,
-                                              const struct ready_stream *mirror)
+static void put_mirrors(const struct setup_facts *facts, const struct config_list *archives,
+                        struct strbuf *out)
 {
-    const struct setup_account *twin = far != NULL ? setup_find_twin(far, account) : account;
-    if (twin == NULL || mirror->origin == NULL ||
-        !setup_is_mirror_in(mirror, mirror->origin, far != NULL ? far->domain : NULL)) {
-        return NULL;
-    }
-    const struct ready_stream *origin =
-        ready_find_stream(&(far != NULL ? far : facts)->inventory, twin->key, mirror->origin);
-    return origin != NULL && !text_equal(origin->region, mirror->region) ? origin : NULL;
-}
-
-static void put_mirrors(const struct setup_facts *facts, const struct setup_facts *far,
-                        const struct config_list *archives, struct strbuf *out)
-{
+    const struct setup_facts *far = facts->far;
     struct strbuf text;
     strbuf_init(&text, out->alloc);
     for (size_t i = 0; i < facts->account_count; i++) {
         const struct setup_account *account = &facts->accounts[i];
         for (size_t k = 0; k < account->stream_count; k++) {
             const struct ready_stream *mirror = &account->streams[k];
-            const struct ready_stream *origin = find_origin(facts, far, account, mirror);
+            const struct ready_stream *origin = setup_find_origin(facts, account, mirror);
             strbuf_reset(&text);
             if (origin != NULL && !is_archive(archives, account->name, mirror->name) &&
                 !is_archive(archives, account->key, mirror->name)) {
@@ -96,9 +81,9 @@ void setup_report_differences(const struct setup_facts *facts, const struct conf
 {
     struct strbuf lines;
     strbuf_init(&lines, out->alloc);
-    put_mirrors(facts, facts->far, archives, &lines);
-    if (facts->far != NULL) { /* after a switchover, the mirrors are in the primary */
-        put_mirrors(facts->far, facts, archives, &lines);
+    put_mirrors(facts, archives, &lines);
+    if (facts->far != NULL) {
+        put_mirrors(facts->far, archives, &lines);
     }
     if (lines.length > 0) {
         STRBUF_PUT(out, "\n", lines.text, "`farshore setup --repair` shows how to repair that.\n");

@@ -89,6 +89,21 @@ const struct setup_account *setup_find_twin(const struct setup_facts *facts,
     return namesake;
 }
 
+const struct ready_stream *setup_find_origin(const struct setup_facts *facts,
+                                             const struct setup_account *account,
+                                             const struct ready_stream *mirror)
+{
+    const struct setup_facts *far = facts->far;
+    const struct setup_account *twin = far != NULL ? setup_find_twin(far, account) : account;
+    if (twin == NULL || mirror->origin == NULL ||
+        !setup_is_mirror_in(mirror, mirror->origin, far != NULL ? far->domain : NULL)) {
+        return NULL;
+    }
+    const struct ready_stream *origin =
+        ready_find_stream(&(far != NULL ? far : facts)->inventory, twin->key, mirror->origin);
+    return origin != NULL && !text_equal(origin->region, mirror->region) ? origin : NULL;
+}
+
 const struct setup_account *setup_other_lock(const struct setup_facts *facts)
 {
     const struct setup_account *other = NULL;

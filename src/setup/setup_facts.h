@@ -105,6 +105,11 @@ bool setup_is_mirror_of(const struct ready_stream *stream, const char *name);
 /* Does the stream mirror the stream that has this name in that JetStream domain? NULL: in its own. */
 bool setup_is_mirror_in(const struct ready_stream *stream, const char *name, const char *domain);
 
+/* The stream that it mirrors in another region; NULL none. */
+const struct ready_stream *setup_find_origin(const struct setup_facts *facts,
+                                             const struct setup_account *account,
+                                             const struct ready_stream *mirror);
+
 /* An account that has a lock bucket while the first login's has none; else NULL. */
 const struct setup_account *setup_other_lock(const struct setup_facts *facts);
 

@@ -71,7 +71,7 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
                                .config = origin->config,
                                .cluster = mirror_region_of(facts, origin),
                                .servers = is_in_standby(facts, origin) ? facts->primary_servers
-                                                                     : facts->standby_servers};
+                                                                       : facts->standby_servers};
     if (facts->far != NULL) {
         (void)snprintf(api, sizeof(api), "$JS.%s.API", facts->far->domain);
         spec.api = api;
@@ -165,8 +165,7 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
     } else if (strchr(origin->name, '\\') != NULL) {
         text_copy(row->why, sizeof(row->why), "the name has unprintable characters");
     } else if (strlen(row->name) >= SETUP_NAME_BYTES) {
-        text_copy(row->why, sizeof(row->why),
-                  "the name is too long for the suffix " MIRROR_SUFFIX);
+        text_copy(row->why, sizeof(row->why), "the name is too long for the suffix " MIRROR_SUFFIX);
     } else if (taken != NULL) {
         explain_taken_name(facts, taken, row);
     } else if (setup_mirror_config(facts, origin, &row->config, &err) != ST_OK) {
@@ -184,10 +183,11 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
     }
 }
 
-static bool is_own(const char *stream)
+bool setup_is_own(const char *stream)
 {
     return coverage_is_own(stream) || move_copy_origin(stream) != NULL ||
-           rehearsal_is_stream(stream) || strncmp(stream, CANARY_PREFIX, strlen(CANARY_PREFIX)) == 0;
+           rehearsal_is_stream(stream) ||
+           strncmp(stream, CANARY_PREFIX, strlen(CANARY_PREFIX)) == 0;
 }
 
 static void add_row(const struct setup_direction *direction, const struct ready_stream *origin,
@@ -195,12 +195,12 @@ static void add_row(const struct setup_direction *direction, const struct ready_
 {
     const struct setup_facts *facts = direction->to_facts;
     struct setup_mirror *row = &out->rows[out->count++];
-    *row = (struct setup_mirror){
-        .facts = facts,
-        .account = direction->twin != NULL ? direction->twin : direction->account,
-        .far_account = facts->far != NULL ? direction->account : NULL,
-        .origin = origin,
-        .region = direction->to};
+    *row = (struct setup_mirror){.facts = facts,
+                                 .account =
+                                     direction->twin != NULL ? direction->twin : direction->account,
+                                 .far_account = facts->far != NULL ? direction->account : NULL,
+                                 .origin = origin,
+                                 .region = direction->to};
     (void)snprintf(row->name, sizeof(row->name), "%s%s", origin->name, suffix_in(facts));
     strbuf_init(&row->config, alloc_heap());
     bool can_have_one = setup_mirror_obstacle(facts, origin) == NULL;
@@ -229,7 +229,7 @@ static void find_in(const struct setup_direction *direction, const struct config
     const struct setup_facts *facts = direction->to_facts;
     for (size_t i = 0; i < direction->account->stream_count; i++) {
         const struct ready_stream *stream = &direction->account->streams[i];
-        if (!text_equal(stream->region, direction->from) || is_own(stream->name)) {
+        if (!text_equal(stream->region, direction->from) || setup_is_own(stream->name)) {
             continue;
         }
         if (is_paired(direction, stream)) {
@@ -345,8 +345,11 @@ bool setup_reservations_find(const struct setup_facts *facts, const struct setup
         const struct setup_account *twin =
             account->has_login ? setup_find_twin(far, account) : NULL;
         for (size_t i = 0; twin != NULL && i < twin->stream_count; i++) {
-            struct setup_mirror row = {
-                .facts = facts, .far_account = twin, .account = account, .origin = &twin->streams[i], .region = facts->region};
+            struct setup_mirror row = {.facts = facts,
+                                       .far_account = twin,
+                                       .account = account,
+                                       .origin = &twin->streams[i],
+                                       .region = facts->region};
             if (!find_reserved_for(far, planned, &row) || !needs_reservation(account, row.origin)) {
                 continue;
             }

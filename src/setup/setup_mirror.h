@@ -66,6 +66,9 @@ void setup_mirrors_end(struct setup_mirrors *mirrors);
 bool setup_reservations_find(const struct setup_facts *facts, const struct setup_facts *far,
                              const struct setup_mirrors *planned, struct setup_mirrors *out);
 
+/* Is it a stream of farshore's own, also a temporary one of a move or a drill? */
+bool setup_is_own(const char *stream);
+
 /* Why a stream must not be mirrored; NULL when it can be. A work queue needs its consumer_list. */
 const char *setup_mirror_obstacle(const struct setup_facts *facts,
                                   const struct ready_stream *origin);

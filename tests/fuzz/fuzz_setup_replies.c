@@ -11,6 +11,7 @@
 #include "farshore/feeds/survey.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_fit.h"
+#include "setup/setup_nack.h"
 #include "setup/setup_tail.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -48,6 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     setup_report(&state, &out);
     setup_report_next(&state, NULL, &out);
     setup_advise_users(&state.facts, &out);
+    setup_nack_put(&(struct setup_nack){.state = &state, .has_existing = true}, &out);
     for (size_t i = 0; i < out.length; i++) {
         FS_ASSERT((unsigned char)out.text[i] >= ' ' || out.text[i] == '\n');
     }

@@ -7,6 +7,7 @@ Both clusters have NACK's Deployment, and one of them has its objects.
 """
 import os
 import pathlib
+import re
 
 import kube_operators
 from kube_operators import PERIOD_S, PRIMARY, REGIONS, STANDBY, Operator, Site, is_ready, pod_spec
@@ -42,15 +43,18 @@ def follow_pods(site: Site, region: str, nack: Operator) -> None:
         cluster.patch("Pod", NAMESPACE, name, {"metadata": {"finalizers": None}})
 
 
+def urls_of(site: Site, region: str) -> str:
+    return ",".join(f"nats://app:app@127.0.0.1:{site.lab.nodes[name]['client_port']}" for name in site.lab.names(region))  # the lab's login
+
+
 def deploy_nack(site: Site, region: str) -> None:
     site.install_crds(region, nack_folder() / "crds.yaml")
     spec = pod_spec(DEPLOYMENT, 1)
     spec["template"]["metadata"]["finalizers"] = [FINALIZER]
     spec["template"]["spec"]["containers"][0]["image"] = "natsio/jetstream-controller:0.22.4"
     site.clusters[region].put("Deployment", NAMESPACE, DEPLOYMENT, spec=spec)
-    urls = ",".join(f"nats://app:app@127.0.0.1:{site.lab.nodes[name]['client_port']}" for name in site.lab.names(region))  # the lab's login
     nack = Operator(site, region, nack_folder() / "nack", "--control-loop", f"--sync-interval={PERIOD_S}s",
-                    "--health-probe-bind-address=0", "-s", urls)
+                    "--health-probe-bind-address=0", "-s", urls_of(site, region))
     site.repeat(lambda: follow_pods(site, region, nack))
 
 
@@ -143,5 +147,42 @@ def in_primary(site: Site) -> None:
     publish(site, STANDBY, 2)
 
 
+def check_printed(site: Site, nack: Operator, name: str) -> None:
+    """NACK creates the mirror that `setup nack` prints, and then neither undoes its promotion nor deletes it."""
+    cluster, mirror = site.clusters[STANDBY], f"{name}_MIRROR"
+    settings = {"description": 'a "b": #c\n---\n\x85\U0001f600', "max_bytes": 1 << 24, "max_msgs_per_subject": 5, "storage": "file",
+                "allow_rollup_hdrs": True, "deny_delete": True, "compression": "s2", "max_age": 0, "num_replicas": 3}
+    site.ask(f"STREAM.CREATE.{name}", {"name": name, "subjects": [name.lower()], "placement": {"cluster": PRIMARY}, **settings}, wait_s=20)
+    objects = site.output("setup", "nack")
+    site.kubectl(STANDBY, "apply", "--validate=strict", f"--namespace={NAMESPACE}", "--filename=-", text=objects)
+    (label,) = re.findall(r'metadata:\n  name: "(.*)"', objects)
+    nack.start()
+    site.say.wait("NACK has created the mirror", lambda: is_ready(cluster.get("Stream", NAMESPACE, label)), 90)
+    config = site.ask(f"STREAM.INFO.{mirror}")["config"]
+    site.say.check({key: config[key] for key in settings} == settings and config["placement"]["cluster"] == STANDBY,
+                   f"the mirror has its origin's settings: {config}")
+    reply = site.ask(f"STREAM.UPDATE.{mirror}", {**config, "mirror": None, "subjects": ["promoted." + name]})
+    site.say.check("config" in reply, f"the mirror is promoted {reply.get('error', '')}")
+    cluster.patch("Stream", NAMESPACE, label, {"spec": {"maxMsgs": 1}})
+    site.say.wait("NACK has seen the changed object", lambda: cluster.get("Stream", NAMESPACE, label)["status"]["observedGeneration"] == 2, 60)
+    site.kubectl(STANDBY, "delete", f"--namespace={NAMESPACE}", "stream", label)
+    site.check_stays("the promoted stream", lambda: site.ask(f"STREAM.INFO.{mirror}").get("config"), reply["config"])
+    nack.stop()
+    for stream in (mirror, name):
+        site.ask(f"STREAM.DELETE.{stream}")
+
+
+def printed_mirrors(site: Site) -> None:
+    site.install_crds(STANDBY, nack_folder() / "crds.yaml")
+    site.clusters[STANDBY].put("Namespace", None, NAMESPACE)
+    site.kubectl(STANDBY, "apply", "--validate=strict", "--dry-run=server", "--filename=-", text=site.output("setup", "nack", "all"))
+    nack = Operator(site, STANDBY, nack_folder() / "nack")
+    program = (*nack.argv, "-s", urls_of(site, STANDBY))
+    for name, options in (("LOOP", ("--control-loop", f"--sync-interval={PERIOD_S}s", "--health-probe-bind-address=0")),
+                          ("LEGACY", (f"--kubeconfig={site.kubeconfigs[STANDBY]}",))):
+        nack.argv = (*program, *options)
+        check_printed(site, nack, name)
+
+
 if __name__ == "__main__":
-    kube_operators.main([in_standby, returns_with_primary, in_primary], nack_folder)
+    kube_operators.main([in_standby, returns_with_primary, in_primary, printed_mirrors], nack_folder)

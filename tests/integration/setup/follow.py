@@ -86,7 +86,7 @@ def run(site, verb, waive):
 
 
 def both_regions(site):
-    east, west = begin(site)
+    east, _ = begin(site)
     for name, region in (("A", "east"), ("B", "west"), ("C", "west")):
         add(east, name, region, num_replicas=2)
     done = site.farshore("setup", "--mirrors", "--tail-mirrors", "--streams", "APP/A,APP/B*", "--yes")
@@ -122,7 +122,7 @@ def new_streams(site):
     retry("the warning", lambda: "T_EAST_MIRROR in west is the old stream's mirror" in log_of(observer))
     check("the old mirror keeps its messages", west.info("T_EAST_MIRROR")["state"]["messages"] == 5)
     found = site.checks()
-    check("check stops at the recreated origin", found["complete"]["state"] == "STOP", found["complete"])
+    check("check stops at the recreated origin", found["complete"]["result"] == "STOP", found["complete"])
     print(site.farshore("status").stdout, json.dumps(found["complete"]))
     for name in (TAIL + "T_EAST", "T_EAST_MIRROR"):
         west.must("$JS.API.STREAM.DELETE." + name)
@@ -158,27 +158,25 @@ def many_streams(site):
 
 def waits_for_the_lock(site):
     """The observer's setup is paused while it holds the lock."""
-    east, west = begin(site)
+    east, _ = begin(site)
+    add(east, "OTHER", "east")
     for number in range(40):
         add(east, f"T_{number}", "east")
     child = site.spawn("setup", "--unattended", "--mirrors", "--yes")
     while not any(name.startswith("T_") and name.endswith("_MIRROR") for name in names(east)):
         time.sleep(0.01)
     child.send_signal(signal.SIGSTOP)
-    plan = site.json("plan", "nudge", "--streams", "ORDERS")
-    (lock,) = (one for one in plan["guards"] if "holds the lock" in one["text"])
-    check("the plan is not stopped by the observer's lock", lock["state"] == "GO", lock)
-    add(east, "OTHER", "east")
     operator = site.spawn("setup", "--mirrors", "--streams", "APP/OTHER", "--yes")
-    retry("the operator's journal", lambda: len(glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "runs", "*-setup-*"))) == 3)
-    time.sleep(1)
+    plan = site.json("plan", "switchover", "--streams", "ORDERS", "--for", "2s")
+    check("the observer's lock stops no plan", [one["state"] for one in scenario.findings(plan, "G6") if "observer" in one["text"]] == ["GO"], plan)
+    retry("the operator's journal", lambda: len(glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "runs", "*-setup-*"))) >= 3)
     child.send_signal(signal.SIGCONT)
     check("the operator's run waits for the lock", operator.wait(120) == 0 and "OTHER_MIRROR" in names(east), log_of(operator))
 
 
 def without_space(site):
     limited = scenario.ACCOUNTS.replace("APP {jetstream: enabled", "APP {jetstream: {max_file: 1GB, max_mem: 10MB}")
-    east, west = begin(site, {"east": 1, "west": 1, "arbiter": 1}, accounts=limited)
+    east, _ = begin(site, {"east": 1, "west": 1, "arbiter": 1}, accounts=limited)
     for name in ("T_BIG", "HOG"):
         add(east, name, "east", storage="memory")
         east.publish(name.lower() + ".a", 6, "x" * (MIB // 2))
@@ -192,7 +190,7 @@ def without_space(site):
 
 
 def through_an_outage(site):
-    east, west = begin(site)
+    _, west = begin(site)
     observer = site.observe()
     site.move_meta_leader("west")
     site.kill("east")
@@ -208,7 +206,6 @@ def through_an_outage(site):
     wait_for(west, "T_NEW_MIRROR")
     west.wait_for_sequence("T_NEW_MIRROR", 8)
     check("the observer catches up after the return", west.info("T_NEW_MIRROR")["cluster"]["name"] == "east")
-    print(site.farshore("status").stdout, site.farshore("plan", "failback").stdout)
     run(site, "failback", ["G13", "G37:*"])
     check("the failback works beside the new pair", west.info("ORDERS")["cluster"]["name"] == "east")
 

@@ -9,6 +9,7 @@
 #include "farshore/feeds/survey.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_fit.h"
+#include "setup/setup_nack.h"
 #include "setup/setup_tail.h"
 
 #define SYSTEM_KEY "ABJ7EGGVAPTNLWDVZPTJO2BR25CWDQ5EPUSAZRQZJXCJCO7GRLTYEWXJ"
@@ -797,6 +798,56 @@ static void an_unattended_mirror_leaves_the_space_of_every_second_copy(void **st
     assert_string_equal(setup.shortages != NULL ? setup.shortages : "", "");
 }
 
+static void print_nack(bool has_existing)
+{
+    find_mirrors();
+    strbuf_reset(&out);
+    setup_nack_put(&(struct setup_nack){.state = &setup, .has_existing = has_existing}, &out);
+}
+
+static void a_nack_object_has_the_mirrors_settings_and_cannot_change_it(void **state)
+{
+    (void)state;
+    add_stream("east", "`name`:`A`,`subjects`:[`a`],`storage`:`file`,`max_age`:0,`max_msgs`:-1,"
+                       "`max_bytes`:9007199254740993,`future`:1,`other_future`:false,"
+                       "`consumer_limits`:{`inactive_threshold`:1500},`metadata`:{`team`:`x`}");
+    add_stream("east", "`name`:`JOBS`,`retention`:`workqueue`");
+    give_consumers("JOBS", "[]");
+    add_stream("east", "`name`:`B`");
+    add_stream("west", "`name`:`B_DR`,`mirror`:{`name`:`B`}");
+    print_nack(false);
+    expect_text("set kubernetes.nack");
+    expect_text("# R&D's/JOBS gets no object: a work queue");
+    expect_text(
+        json("spec:\n  preventUpdate: true\n  preventDelete: true\n  account: `r-d-s`\n"
+             "  storage: file\n  maxAge: 0s\n  name: `A_MIRROR`\n  mirror:\n    name: `A`\n"
+             "  placement:\n    cluster: `west`\n  replicas: 1\n  maxMsgs: -1\n"
+             "  maxBytes: 9007199254740993\n  consumerLimits:\n    inactiveThreshold: 1500ns\n"
+             "  metadata: {`team`: `x`}\n# NACK has no field for these settings, so a mirror "
+             "that it creates lacks them: future\n"));
+    assert_null(strstr(out.text, "B_DR"));
+}
+
+static void nack_objects_have_distinct_names_and_their_text_stays_text(void **state)
+{
+    (void)state;
+    add_stream("east", "`name`:`A_B`,`description`:`x\\n---\\n\\`y\\`: \xc2\x85\\ud83d\\ude00`");
+    add_stream("east", "`name`:`a-b`");
+    add_stream("west", "`name`:`DR`,`mirror`:{`name`:`a-b`,`subject_transforms`:[{`src`:`a`}]},"
+                       "`metadata`:{`_nats.ver`:`2`,`farshore.tail`:`{}`,`a: b`:`#`}");
+    add_stream("east", "`name`:`a_b`");
+    print_nack(true);
+    expect_text(json("description: `x\\u000a---\\u000a\\`y\\`: \\u0085\\U0001f600`\n"));
+    expect_text(
+        json("    subjectTransforms:\n      -\n        source: `a`\n  metadata: {`a: b`: `#`}"));
+    const char *start = "  name: \"r-d-s-a-b-mirror-";
+    const char *first = strstr(out.text, start);
+    assert_non_null(first);
+    const char *second = strstr(first + 1, start);
+    assert_non_null(second);
+    assert_memory_not_equal(first, second, strcspn(first, "\n"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -806,6 +857,8 @@ int main(void)
         TEST(a_fenced_origin_without_a_named_successor_holds_back_every_candidate),
         TEST(a_dead_region_gets_nothing_and_the_unprotected_streams_are_named),
         TEST(patterns_limit_the_mirrors_and_the_command_to_run_next),
+        TEST(a_nack_object_has_the_mirrors_settings_and_cannot_change_it),
+        TEST(nack_objects_have_distinct_names_and_their_text_stays_text),
         TEST(each_destination_has_its_own_space),
         TEST(an_unattended_mirror_leaves_the_space_of_every_second_copy),
         TEST(a_mirror_keeps_limits_and_unknown_members_byte_for_byte),
