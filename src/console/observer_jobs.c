@@ -7,6 +7,7 @@
  */
 #include "observer_jobs.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "config/config_types.h"
@@ -21,6 +22,7 @@
 #include "session/session_state.h"
 
 #define TICK_S 1.
+#define NOTE_BYTES 120 /* with its source, this fits a line of the model's log */
 
 struct observer_job {
     const char *name;
@@ -30,11 +32,29 @@ struct observer_job {
     void (*finish)(struct observer_jobs *self);
 };
 
+/* A remedy comes last, so a long text continues on further lines instead of being cut. */
+static void note(struct session *session, enum severity severity, const char *source,
+                 const char *text)
+{
+    for (const char *start = ""; *text != '\0'; start = "... ") {
+        char part[NOTE_BYTES], line[NOTE_BYTES + 4];
+        text_copy(part, sizeof(part), text);
+        char *blank = strrchr(part, ' ');
+        if (text[strlen(part)] != '\0' && blank != NULL && blank != part) {
+            *blank = '\0';
+        }
+        (void)snprintf(line, sizeof(line), "%s%s", start, part);
+        session_note(session, severity, source, line);
+        text += part[0] != '\0' ? strlen(part) : 1;
+        text += strspn(text, " ");
+    }
+}
+
 /* ---- mirrors ---- */
 
 static void note_mirror(void *context, enum severity severity, const char *text)
 {
-    session_note(context, severity, "auto_mirror", text);
+    note(context, severity, "auto_mirror", text);
 }
 
 static bool is_mirror_due(struct observer_jobs *self, bool is_calm, bool may_start)
@@ -159,7 +179,8 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     }
     bool is_quiet = is_calm(self);
     for (const struct observer_job *job = jobs; job < jobs + ARRAY_COUNT(jobs); job++) {
-        if (job != self->running && job->is_due(self, is_quiet, is_quiet && self->running == NULL)) {
+        if (job != self->running &&
+            job->is_due(self, is_quiet, is_quiet && self->running == NULL)) {
             start(self, job);
         }
     }

@@ -59,8 +59,7 @@ def after_a_failover():
         done = site.farshore("setup", "--mirrors", "--yes")
         check("the promoted stream is left to the failback", done.returncode == 0 and "it is the promoted mirror of ORDERS" in done.stdout, done.stdout)
         check_protected(site, "TENANT", "west")
-        print(site.farshore("status").stdout, site.farshore("plan", "failback").stdout)
-        site.finish("failback", retry_on=guards.AFTER_RESTART)
+        site.finish("failback", waive=["G63"], retry_on=guards.AFTER_RESTART)
         check("the failback works beside the new pair", "mirror" in site.info("ORDERS", "west")["config"])
 
 

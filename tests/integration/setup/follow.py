@@ -39,7 +39,7 @@ def print_delay(client, what, origins):
 
 def log_of(observer):
     with open(observer.log, encoding="utf-8") as file:
-        return file.read()
+        return re.sub(r"\n.* auto_mirror: \.\.\. ", " ", file.read())  # joins continued lines
 
 
 def journals(site):
@@ -181,10 +181,11 @@ def without_space(site):
         add(east, name, "east", storage="memory")
         east.publish(name.lower() + ".a", 6, "x" * (MIB // 2))
     observer = site.observe()
-    retry("the warning", lambda: "beside what a failover needs" in log_of(observer))
+    retry("the warning", lambda: "APP/T_BIG" in log_of(observer))
+    check("the mirror would take the space of the second copy", "beside what a failover needs" in log_of(observer), log_of(observer))
     retry("a second try", lambda: not is_idle(observer, 5), 90)
     retry("its end", lambda: is_idle(observer, 3), 90)
-    check("the observer warns once, and takes no lock", log_of(observer).count("does not fit") == 1 and not journals(site), log_of(observer))
+    check("the observer warns once, and takes no lock", log_of(observer).count("it does not fit") == 1 and not journals(site), log_of(observer))
     east.must("$JS.API.STREAM.DELETE.HOG")
     wait_for(east, "T_BIG_MIRROR")
 
