@@ -16,6 +16,8 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
+#include "farshore/core/mqtt.h"
+#include "farshore/core/view.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_subjects.h"
 #include "farshore/feeds/write_probe.h"
@@ -30,6 +32,7 @@ enum reason {
     REASON_UNFIT,
     REASON_BUCKET,
     REASON_NO_LOGIN,
+    REASON_MQTT, /* not reported: the servers write to these streams themselves */
     REASONS
 };
 
@@ -39,6 +42,8 @@ struct session_writes {
     struct logins *logins;
     struct logins *views; /* NULL until an account must be looked up with CONNZ */
     bool has_looked;
+    bool has_unlisted;        /* as of the last update, like `revision` */
+    size_t mqtt_streams;      /* likewise */
     uint64_t revision;        /* of the subjects that are probed, and of the logins' accounts */
     uint64_t logged[REASONS]; /* hash of the last line logged */
     size_t logged_rest;
@@ -121,6 +126,9 @@ struct selection {
 
 static enum reason reason_of(const struct session_writes *writes, const struct subject_view *row)
 {
+    if (mqtt_is_stream(row->stream)) {
+        return REASON_MQTT;
+    }
     if (row->subject == NULL) {
         bool is_bucket =
             strncmp(row->stream, "KV_", 3) == 0 || strncmp(row->stream, "OBJ_", 4) == 0;
@@ -186,6 +194,19 @@ static void log_over_limit(struct session_writes *writes, size_t rest)
     writes->logged_rest = rest;
 }
 
+/* A server that has not listed its streams yet may have those of MQTT. */
+static bool has_unlisted_server(const struct model *model)
+{
+    for (size_t i = 0; i < view_servers(model); i++) {
+        struct server_view server;
+        view_server(model, i, &server);
+        if (server.state == SERVER_UP && server.has_jetstream && !server.has_listed_streams) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Update the probed subjects if the model's subjects or the logins have changed. */
 static void tick_writes(void *context, const struct feed_env *env)
 {
@@ -197,19 +218,25 @@ static void tick_writes(void *context, const struct feed_env *env)
     }
     const struct model *model = env->model;
     uint64_t revision = view_subjects_revision(model) + write_probe_logins_revision(writes->probe);
-    if (writes->has_looked && writes->revision == revision) {
+    bool has_unlisted = has_unlisted_server(model);
+    size_t mqtt_streams = mqtt_count_streams(model, NULL);
+    if (writes->has_looked && writes->revision == revision &&
+        writes->has_unlisted == has_unlisted && writes->mqtt_streams == mqtt_streams) {
         return;
     }
+    writes->has_unlisted = has_unlisted;
+    writes->mqtt_streams = mqtt_streams;
     writes->has_looked = true;
     writes->revision = revision;
     size_t all = select_rows(writes, REASON_NONE, rows, WRITE_PROBE_SUBJECTS);
     size_t count = all < WRITE_PROBE_SUBJECTS ? all : WRITE_PROBE_SUBJECTS;
     for (size_t i = 0; i < count; i++) {
-        subjects[i] =
-            (struct write_probe_subject){.account = rows[i].account,
-                                         .account_key = view_account_key(model, rows[i].account),
-                                         .stream = rows[i].stream,
-                                         .subject = rows[i].subject};
+        subjects[i] = (struct write_probe_subject){
+            .account = rows[i].account,
+            .account_key = view_account_key(model, rows[i].account),
+            .stream = rows[i].stream,
+            .subject = rows[i].subject,
+            .may_have_mqtt = has_unlisted || mqtt_count_streams(model, rows[i].account) > 0};
     }
     write_probe_set(writes->probe, subjects, count);
     log_unprobed(writes, REASON_PARKED);

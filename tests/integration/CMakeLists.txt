@@ -164,6 +164,7 @@ fs_lab_test(keep_names_repair keep_names/repair.py 240 RUNS farshore PARTS TIMEO
 fs_lab_test(keep_names_next keep_names/next.py 150 RUNS farshore stop_at PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_alarms keep_names/alarms.py 180 RUNS farshore PARTS)
 fs_lab_test(keep_names_empty keep_names/empty.py 180 RUNS farshore stop_at PARTS TIMEOUT 1800)
+fs_lab_test(keep_names_devices keep_names/devices.py 90 RUNS farshore PARTS)
 fs_lab_test(keep_names_restored keep_names/restored.py 150 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_unrecovered keep_names/unrecovered.py 150 RUNS farshore PARTS TIMEOUT 1800)
 fs_lab_test(keep_names_reconcile_far keep_names/reconcile_far.py 80 RUNS farshore)

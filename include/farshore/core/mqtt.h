@@ -31,6 +31,11 @@ static inline bool mqtt_is_handshake(const char *stream)
     return strcmp(stream, MQTT_RELEASES) == 0 || strcmp(stream, MQTT_INBOUND) == 0;
 }
 
+struct model;
+
+/* The known MQTT streams of an account, with their mirrors; of all accounts if that is NULL. */
+size_t mqtt_count_streams(const struct model *model, const char *account);
+
 /* Returns false to end the iteration. The name is safe to use as one token of a subject. */
 typedef bool mqtt_consumer_fn(void *context, const char *stream, const char *name,
                               struct json_span config);

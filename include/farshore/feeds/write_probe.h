@@ -48,6 +48,7 @@ struct write_probe_subject {
     const char *account, *stream; /* the subject's owner, as far as known */
     const char *subject;
     const char *account_key;
+    bool may_have_mqtt; /* its account may; `auto` then publishes no probe */
 };
 
 /* Start without connections or subjects, after nats_lib_open(). The options are copied. Returns

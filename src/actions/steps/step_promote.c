@@ -531,7 +531,7 @@ enum fs_status step_keep_config(struct step_ctx *ctx, struct json_span config, s
     return status;
 }
 
-/* If no write probe is possible (guard G16 was waived), rely on the leader's STREAM.INFO. */
+/* If the plan has no write probe for the stream, rely on the leader's STREAM.INFO. */
 static enum step_check check_unprobed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
@@ -542,9 +542,8 @@ static enum step_check check_unprobed(struct step_ctx *ctx)
             json_has(info, "config") && !json_has(info, "config.mirror") && has_leader(info);
         checked = is_writable ? STEP_CHECK_YES : STEP_CHECK_NO;
         text_copy(ctx->text, sizeof(ctx->text),
-                  is_writable
-                      ? "the stream has its subjects and a leader; a write probe is not possible"
-                      : "the stream is a mirror, or has no leader");
+                  is_writable ? "the stream has its subjects and a leader; it gets no write probe"
+                              : "the stream is a mirror, or has no leader");
     }
     api_reply_end(&reply);
     return checked;

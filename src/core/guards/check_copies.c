@@ -6,6 +6,7 @@
  * See:   core/copy_compare.h; tests/unit/core/copies/test_check_copies.c
  */
 #include "farshore/base/text.h"
+#include "farshore/core/mqtt.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "readiness_impl.h"
@@ -96,6 +97,14 @@ static bool is_pruned_by_failover(const struct ready_ctx *ctx, const struct samp
            !stream_is_kv(name) && origin->last->state.msgs > 0;
 }
 
+/* MQTT deletes a record whenever a clean session ends, or a retained message is cleared. The record
+ * that stays in the mirror says so itself, but before nats-server 2.12 only that of a session. */
+static bool keeps_only_void_records(const struct ready_ctx *ctx, const char *stream)
+{
+    return text_equal(stream, MQTT_SESSIONS) ||
+           (text_equal(stream, MQTT_RETAINED) && !ready_is_before(ctx, 2, 12));
+}
+
 static void compare(struct ready_ctx *ctx, const struct samples *origin,
                     const struct samples *mirror, const char *name)
 {
@@ -110,6 +119,13 @@ static void compare(struct ready_ctx *ctx, const struct samples *origin,
         ITEM(ctx, READY_GO, name,
              "has its origin's limits; it keeps the chunks of replaced or deleted objects until a "
              "repair or a failover purges them");
+        strbuf_destroy(&text);
+        return;
+    }
+    if (text.length == 0 && keeps_only_void_records(ctx, origin->first->stream)) {
+        ITEM(ctx, READY_GO, name,
+             "has its origin's limits; it keeps the records of clean sessions and cleared "
+             "messages, which the servers ignore, until a repair");
         strbuf_destroy(&text);
         return;
     }

@@ -217,8 +217,12 @@ void ready_run_in_topology(struct ready_ctx *ctx, const struct ready_check_def *
         ready_raise_for(
             ctx, READY_STOP,
             (struct ready_cause){
-                .consequence =
-                    "No failover is possible, because of how the servers are connected."});
+                .consequence = "No failover is possible, because of how the servers are connected.",
+                .list = refusal,
+                .fix = view_has_mixed_domains(ctx->model)
+                           ? NULL
+                           : "join the clusters by gateways, or by leaf nodes with a `domain` for "
+                             "each region in the configuration"});
         EVIDENCE(ctx, "; no failover is possible: ", refusal);
         ADD_REMEDY(ctx, view_has_mixed_domains(ctx->model) ? MIXED_DOMAINS_FIX
                                                            : ctx->strategy->words->topology_remedy);

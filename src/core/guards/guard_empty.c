@@ -82,10 +82,21 @@ static void check_mqtt(struct guard_ctx *ctx)
                                                ? plan_find_stream(plan, fate->account, fate->stream)
                                                : NULL;
         bool is_down = stream == NULL || (!stream->naming.has_name && stream->lack == NULL);
-        if (mqtt_is_stream(fate->stream) && fate->level == FATE_NOTE && is_down) {
+        if (!mqtt_is_stream(fate->stream) || !is_down) {
+            continue;
+        }
+        /* Such an entry accepts the loss of messages, and silences G4. */
+        bool has_entry =
+            fate->level == FATE_LOSS &&
+            accept_find(ctx->model, &plan->accept, RISK_LOSS, fate->account, fate->stream) != NULL;
+        if (fate->level == FATE_NOTE || has_entry) {
             FIND_REASON(ctx, "mqtt-down", fate->account, fate->stream, GUARD_WARN, 0,
                         "no MQTT client of account ", fate->account, " can connect in ", plan->to,
                         ": ", fate->stream, " does not get its name there");
+            if (has_entry) {
+                guard_day(ctx)->remedy = "remove the entries for MQTT's streams from "
+                                         "failover.accept, and run `farshore check` again";
+            }
         }
     }
 }

@@ -619,8 +619,8 @@ const struct guard guard_verify = {
     .waiver = WAIVE_WARN,
     .accepts = "that writes to some streams are not verified",
     .remedy = "Accept it with --waive G16, and publish a test message after the run.",
-    .go = "Each promoted stream gets a write probe, which stores nothing. Of a stream with "
-          "`no_ack`, or a bucket that keeps its name, the config is read instead.",
+    .go = "Each promoted stream gets a write probe, which stores nothing. With `no_ack` or "
+          "MQTT, or for a bucket that keeps its name, the config is read instead.",
     .warn = "A stream has no subject that can be probed.",
 };
 

@@ -53,8 +53,8 @@ static void explain_queue(struct ready_ctx *ctx, const struct stream_fate *fate)
 {
     char name[READY_NAME_BYTES];
     ctx->cause = (struct ready_cause){
-        .consequence = "If {primary} fails, {queues} will stop working, because a mirror is not "
-                       "safe on these servers.",
+        .consequence =
+            "If {primary} fails, {queues} will stop working, because no safe mirror is possible.",
         .fix = "let a failover create each queue empty, and lose up to `limit` waiting messages:",
         .section = ctx->failover.creates_empty ? READY_ACCEPT_SECTION : KEEP_NAMES "  accept:\n"};
     strbuf_put(&ctx->entry, "{stream: ");

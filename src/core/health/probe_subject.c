@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/mqtt.h"
 #include "judge.h"
 
 /* ---- in the model ---- */
@@ -137,4 +138,17 @@ size_t view_subjects(const struct model *model, const struct subject_filter *fil
 uint64_t view_subjects_revision(const struct model *model)
 {
     return model->subjects_revision + model->accounts.count; /* a new key may belong to a subject */
+}
+
+size_t mqtt_count_streams(const struct model *model, const char *account)
+{
+    size_t count = 0;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->stream != NULL && mqtt_is_stream(row->stream) &&
+            (account == NULL || text_equal(row->account, account))) {
+            count++;
+        }
+    }
+    return count;
 }

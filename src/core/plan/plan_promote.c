@@ -15,6 +15,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/core/canary.h"
+#include "farshore/core/mqtt.h"
 #include "farshore/core/plan_pending.h"
 #include "plan_bridge.h"
 #include "plan_impl.h"
@@ -316,9 +317,11 @@ void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
                    " (the probe stores nothing)"));
     step->stream = target;
     /* A no_ack stream would not reply to a probe, and the service on its subjects would get it. A
-     * stream with counters refuses the probe for its missing increment. */
+     * stream with counters refuses the probe for its missing increment. An MQTT client would get
+     * the probe as an empty message, without the header that identifies it. */
     struct json_span own = json_span_text(plan_raws_of(ctx, stream).own);
     bool is_silent = json_is_true(own, "no_ack") || plan_has_lent_subject(stream) ||
+                     mqtt_count_streams(ctx->model, stream->account) > 0 ||
                      (target == stream->origin && json_is_true(own, "allow_msg_counter"));
     step->subject = is_silent ? NULL : probe_subject(plan, stream->subjects);
     if (is_silent) {

@@ -52,6 +52,7 @@ struct write_slot {
     char account_key[ACCOUNT_BYTES];
     char account[WRITE_NAME_BYTES], stream[WRITE_NAME_BYTES], subject[SUBJECT_BYTES];
     char owner[WRITE_NAME_BYTES]; /* of the subject, by STREAM.NAMES; "" is `stream` */
+    bool may_have_mqtt;
     enum write_subscribers subscribers;
     int64_t asked_ns;               /* for them; 0 never */
     bool has_reply, has_subscriber; /* since then */

@@ -91,6 +91,7 @@ void write_probe_set(struct write_probe *probe, const struct write_probe_subject
         }
         struct write_slot *slot = &probe->slots[s];
         slot->hash = hash;
+        slot->may_have_mqtt = subjects[i].may_have_mqtt;
         text_copy(slot->account_key, sizeof(slot->account_key), subjects[i].account_key);
         text_copy(slot->account, sizeof(slot->account), subjects[i].account);
         text_copy(slot->stream, sizeof(slot->stream), subjects[i].stream);

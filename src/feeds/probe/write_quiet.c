@@ -6,6 +6,7 @@
  *        only while the servers list none. Otherwise STREAM.INFO asks the stream's leader instead,
  *        and STREAM.NAMES finds the stream that has the subject now.
  * Rules: clients leave for a moment in every failover, so a subscriber counts for 10 minutes.
+ *        MQTT clients come and go between two searches, so their accounts are never probed.
  * See:   docs/CONFIG.md "Write probes"; tests/integration/keep_names/causes.py
  */
 #include <stdio.h>
@@ -140,7 +141,8 @@ bool write_take_query_denial(struct write_conn *conn, const struct nats_error *e
                    write_may_probe(conn, s)) {
             conn->states[s].open_id = 0;
             conn->states[s].info_denied_until_ns = clock_mono_ns() + WRITE_DENIED_AGAIN_NS;
-            if (row->subscribers == WRITE_SUBSCRIBERS_SOME) {
+            if (row->subscribers == WRITE_SUBSCRIBERS_SOME ||
+                (row->may_have_mqtt && conn->probe->mode == WRITE_UNLESS_SUBSCRIBED)) {
                 write_emit(conn, s,
                            (struct evt_write){
                                .result = WRITE_DENIED, .rtt_ns = -1, .detail = error->text});

@@ -89,7 +89,9 @@ static void send_slot(struct write_probe *probe, int slot, int64_t now_ns)
 {
     enum write_subscribers subscribers = probe->slots[slot].subscribers;
     bool is_checked = probe->mode == WRITE_UNLESS_SUBSCRIBED;
-    bool is_quiet = is_checked ? subscribers != WRITE_SUBSCRIBERS_NONE : probe->mode == WRITE_NEVER;
+    bool is_quiet = is_checked
+                        ? subscribers != WRITE_SUBSCRIBERS_NONE || probe->slots[slot].may_have_mqtt
+                        : probe->mode == WRITE_NEVER;
     if (is_checked && subscribers == WRITE_SUBSCRIBERS_UNASKED) {
         return;
     }
@@ -130,7 +132,7 @@ static bool can_get_result(const struct write_conn *conn, int slot)
     if (conn->states[slot].info_denied_until_ns == 0) {
         return true;
     }
-    return conn->probe->mode == WRITE_UNLESS_SUBSCRIBED &&
+    return conn->probe->mode == WRITE_UNLESS_SUBSCRIBED && !row->may_have_mqtt &&
            row->subscribers != WRITE_SUBSCRIBERS_SOME &&
            (!conn->is_connz_denied || write_find_view(conn) != NULL);
 }

@@ -398,8 +398,25 @@ static void accepting_the_loss_of_mqtt_messages_empties_the_three_streams(void *
     assert_int_equal(fate_of("X").action, FATE_LOSE);
     make();
     assert_null(finding("G55"));
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        assert_true(plan->steps[i].kind != DO_VERIFY || plan->steps[i].subject == NULL);
+    }
+    expect("G16", GUARD_GO, "0 streams");
     assert_int_equal(plan->steps[plan->step_count - 1].kind, DO_SESSIONS);
     request.keeps_names = false;
+    make();
+    expect("G55", GUARD_WARN, "no MQTT client of account APP can connect in rg2");
+}
+
+static void an_accepted_loss_does_not_hide_that_mqtt_is_down(void **state)
+{
+    struct accept_entry entry = {"APP/*", RISK_LOSS, 1000000, "nothing matters"};
+    (void)state;
+    request.accept = (struct accept_list){&entry, 1, sizeof(entry)};
+    put_stream("$MQTT_out", 0, QUEUE);
+    put_stream("X", 0, CONFIG("\"retention\":\"limits\""));
+    put_mirror("X");
+    kill_primary();
     make();
     expect("G55", GUARD_WARN, "no MQTT client of account APP can connect in rg2");
 }
@@ -446,6 +463,7 @@ int main(void)
         TEST(a_fenced_stream_without_a_mirror_can_be_unfenced),
         TEST(the_marker_takes_the_stream_home_and_is_deleted),
         TEST(accepting_the_loss_of_mqtt_messages_empties_the_three_streams),
+        TEST(an_accepted_loss_does_not_hide_that_mqtt_is_down),
         TEST(a_servers_consumer_of_retained_messages_is_recreated),
         TEST(an_observer_hands_over_the_config_and_the_consumers),
     };

@@ -19,9 +19,9 @@
 #define BILLS "bills.farshore-probe"
 
 static const struct write_probe_subject subjects[] = {
-    {"SHOP", "ORDERS", SAME, "ASHOP"},
-    {"BILLING", "ORDERS", SAME, "ABILLING"},
-    {"BILLING", "BILLS", BILLS, "ABILLING"},
+    {"SHOP", "ORDERS", SAME, "ASHOP", false},
+    {"BILLING", "ORDERS", SAME, "ABILLING", false},
+    {"BILLING", "BILLS", BILLS, "ABILLING", false},
 };
 
 static struct {

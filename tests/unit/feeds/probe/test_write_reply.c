@@ -48,9 +48,9 @@ static void put(void *context, const struct event *event)
 }
 
 static const struct write_probe_subject subjects[] = {
-    {"APP", "AGENTESE", "agentese.farshore-probe", "APP"},
-    {"APP", "EVENTS", "events.farshore-probe", "APP"},
-    {"BILLING", "BILLS", "bills.farshore-probe", "BILLING"},
+    {"APP", "AGENTESE", "agentese.farshore-probe", "APP", false},
+    {"APP", "EVENTS", "events.farshore-probe", "APP", false},
+    {"BILLING", "BILLS", "bills.farshore-probe", "BILLING", false},
 };
 
 /* Let the bridge deliver; the tests play the timers themselves. */
