@@ -40,6 +40,8 @@ enum life_fact {
     FACT_MOVING = 1 << 1,     /* the servers were asked to move the origin */
     FACT_EMPTIED = 1 << 2,    /* a run creates it empty; a home marker stands in for the mirror */
     FACT_ONE_REGION = 1 << 3, /* the origin and all its mirrors are in one region */
+    FACT_REPLACED =
+        1 << 4, /* the mirror was promoted, and the origin has not had the writes since */
 };
 
 struct life_evidence {
@@ -105,6 +107,7 @@ enum life_steps {
     STEPS_MIRROR = 1 << 9,
     STEPS_MOVE = 1 << 10,
     STEPS_CANCEL = 1 << 11,
+    STEPS_PROTECT = 1 << 12,
 };
 
 /* The sets of rows that a strategy can have. */

@@ -129,7 +129,9 @@ struct plan_stream {
     bool has_copy[2];  /* the relocation creates a move copy (move_copy.h) in `from`, and in `to` */
     const char *uncopied; /* why it cannot create the copies that it needs; or NULL */
     bool is_reversed; /* only while steps are added: the writes move back, from `to` to `from` */
-    uint32_t rank;    /* index of the first match in failover.priority, else that list's length */
+    bool is_unpaired; /* it had no mirror, or a failback takes it although it was not failed over */
+    bool is_uncounted; /* in the confirmation phrase */
+    uint32_t rank;     /* index of the first match in failover.priority, else that list's length */
     enum life_state state; /* on the verb's premise, such as a dead region, which guards check */
     unsigned steps; /* enum life_steps: those that the table has for the verb from that state on */
     struct plan_unseen unseen;
@@ -139,6 +141,20 @@ struct plan_stream {
     /* The consumers of a large stream that are not bridged, as PLAN_WAITING; NULL for a small one. */
     const char *waiting;
     struct plan_earlier earlier;
+};
+
+/* An origin that a switchover or failback does not move, or that a demote gives no mirror. */
+struct plan_stay {
+    const char *account, *stream, *why;
+    bool is_stranded; /* its clients move, and will not reach it */
+};
+
+/* An old origin whose promoted stream another client has deleted. */
+struct plan_drop {
+    const char *account, *account_key, *stream, *successor, *config;
+    const char *subjects; /* its owner's, as a JSON array; NULL if unknown */
+    int64_t messages, promoted_ns;
+    bool is_in_memory;
 };
 
 struct plan {
@@ -157,6 +173,9 @@ struct plan {
     /* all or the requested streams of a dead region */
     struct stream_fate *fates;
     uint32_t stream_count, step_count, lead_count, fate_count;
+    struct plan_stay *stays;
+    struct plan_drop *drops;
+    uint32_t stay_count, stay_capacity, drop_count, drop_capacity;
     int64_t standby_servers;       /* number of JetStream servers in `to` */
     int64_t responding_servers;    /* JetStream servers of `from` and `to` that are up */
     struct total_loss_view loss;   /* summed over `fates`, or over `streams` if there are none */
@@ -221,6 +240,11 @@ bool plan_is_returned(const struct plan *plan, const struct model *model, uint32
 
 /* The number of streams that the servers move, as an origin, a mirror or both. */
 uint32_t plan_count_relocated(const struct plan *plan);
+
+/* After a run of the plan: append a sentence about the origins that it has left behind unintentionally,
+ * with the command that moves them. Appends nothing if there is none. */
+void plan_describe_left_behind(const struct plan *plan, const struct model *model,
+                               struct strbuf *out);
 
 /* Returns NULL if the plan has no such origin. */
 const struct plan_stream *plan_find_stream(const struct plan *plan, const char *account,

@@ -114,7 +114,8 @@
     STEP_KIND(DO_BRIDGE, bridge, "BRIDGE")                                                         \
     STEP_KIND(DO_UNBRIDGE, unbridge, "UNBRIDGE")                                                   \
     STEP_KIND(DO_BRIDGE_GETS, bridge_gets, "BRIDGE_GETS")                                          \
-    STEP_KIND(DO_UNBRIDGE_GETS, unbridge_gets, "UNBRIDGE_GETS")
+    STEP_KIND(DO_UNBRIDGE_GETS, unbridge_gets, "UNBRIDGE_GETS")                                    \
+    STEP_KIND(DO_DROP_ORIGIN, drop_origin, "DROP_ORIGIN")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

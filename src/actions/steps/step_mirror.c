@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "farshore/actions/mirror_link.h"
+#include "farshore/actions/pair_store.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -305,6 +306,20 @@ static bool is_missing(struct step_ctx *ctx)
     return step_query_state(ctx, ctx->step->stream, &copy) == STEP_CHECK_NO;
 }
 
+/* Across domains, keep applications from promoting a new mirror. Like a run, it works without that. */
+static void reserve_subjects(struct step_ctx *ctx)
+{
+    const char *subjects = plan_step_value(ctx->step, PROMOTED_SUBJECTS);
+    struct pair_change change = {.stream = ctx->step->stream,
+                                 .subjects = json_span_text(subjects),
+                                 .is_in_memory =
+                                     json_is_text(json_span_text(ctx->body), "storage", "memory"),
+                                 .reservation = PAIR_RESERVE};
+    if (subjects != NULL) {
+        pair_store_change(ctx->api, &ctx->right, ctx->step->region, &change, 1);
+    }
+}
+
 static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -330,6 +345,7 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
             (reply->outcome == OUTCOME_REFUSED && reply->code != API_NO_STREAM)) {
             break;
         }
+        reserve_subjects(ctx);
         is_there = has_gap(ctx);
         if (!is_there && !is_missing(ctx)) {
             break;

@@ -3,7 +3,7 @@
  *
  * How:   one STREAM.NAMES for each account lists the fenced streams. Any other origin is read, and so
  *        is its successor; only these fresh replies decide.
- * Rules: an origin is fenced only while its successor accepts writes, and never while a run that may
+ * Rules: an origin is fenced only if its successor accepts writes or was deleted, and never while a run that may
  *        move the writes holds the lock. A pair is forgotten once its roles have changed.
  *        Every promotion needs its region's lock, so the pairs can change only when that lock does.
  * See:   include/farshore/actions/domain_keeper.h; tests/integration/domains/failover.py and watcher.py
@@ -286,6 +286,21 @@ static void fence(const struct watch *watch, struct pair *pair, struct json_span
     strbuf_destroy(&body);
 }
 
+/* The note of a promotion outlasts the promoted stream. */
+static bool was_promoted(const struct watch *watch, const struct pair *pair)
+{
+    struct api_reply reply = {0};
+    struct json_span notes = {0};
+    struct promoted record;
+    bool is_so =
+        pair_store_read(api_in_account(watch->options->api, pair->account_key), watch->options->to,
+                        &reply, &notes, NULL) == ST_OK &&
+        promoted_read_note(pair_note_find(notes, NOTE_PROMOTED, pair->successor), 0, &record) &&
+        record.at_ns > pair->replaced_ns - SKEW_NS;
+    api_reply_end(&reply);
+    return is_so;
+}
+
 /* The lock is read first: a run that ends later makes the fence's own check of the lock fail. */
 static void fence_if_replaced(const struct watch *watch, struct pair *pair, struct json_span config)
 {
@@ -299,8 +314,10 @@ static void fence_if_replaced(const struct watch *watch, struct pair *pair, stru
     struct json_span other = json_get(json_span_buf(&reply.body), "config");
     enum stream_role role =
         is_read && other.length > 0 ? stream_role_of(&strategy_domains, other) : STREAM_IS_UNKNOWN;
-    const struct life_evidence evidence = {
-        STREAM_IS_WRITER, reply.code == API_NO_STREAM ? STREAM_IS_ABSENT : role, 0};
+    bool is_absent = reply.code == API_NO_STREAM;
+    const struct life_evidence evidence = {STREAM_IS_WRITER, is_absent ? STREAM_IS_ABSENT : role,
+                                           is_absent && was_promoted(watch, pair) ? FACT_REPLACED
+                                                                                  : 0};
     enum life_state state = life_state_of(&evidence);
     if (life_next(&strategy_domains, VERB_FENCE, state) != NULL) {
         fence(watch, pair, config);

@@ -39,6 +39,7 @@ void step_text_promote(const struct step_region *region, struct step_view *out);
 void step_text_keeper(const struct step_region *region, struct step_view *out);
 void step_text_link(const struct step_region *region, struct step_view *out);
 void step_text_asleep(const struct step_region *region, struct step_view *out);
+void step_text_stranded(const struct step_region *region, struct step_view *out);
 void step_text_orphaned(const struct step_region *region, struct step_view *out);
 void step_text_sick(const struct step_region *region, struct step_view *out);
 void step_text_stalled(const struct step_region *region, struct step_view *out);

@@ -54,6 +54,20 @@ void step_text_broken(const struct step_region *region, struct step_view *out)
 }
 
 /* The deletion may have been meant, so the step has no command to paste. */
+void step_text_stranded(const struct step_region *region, struct step_view *out)
+{
+    const struct stranded *stranded = &region->now->stranded;
+    step_say(out, "move ");
+    step_say_names(out, stranded->stream, stranded->count);
+    LINE_ADD(out->text, ADVICE_BYTES, " out of ", region->name,
+             ": the clients that left with the other streams cannot reach ",
+             stranded->count > 1 ? "them" : "it");
+    LINE_ADD(out->cost, ADVICE_BYTES, "run `farshore plan switchover --from ",
+             shell_word_is_plain(region->name) ? region->name : "REGION", " --streams ",
+             shell_word_is_plain(stranded->stream) ? stranded->stream : "STREAM",
+             "`, or list local streams under objectives.accept_loss");
+}
+
 void step_text_orphaned(const struct step_region *region, struct step_view *out)
 {
     const struct strategy *strategy = region->now->strategy;

@@ -445,6 +445,11 @@ static bool fits_orphaned(const struct step_region *region)
     return region->now->orphaned != NULL;
 }
 
+static bool fits_stranded(const struct step_region *region)
+{
+    return text_equal(region->now->stranded.region, region->name) && step_region_is_up(region);
+}
+
 static bool fits_sick(const struct step_region *region)
 {
     return region->now->sick != NULL;
@@ -623,6 +628,7 @@ static const struct rule rules[] = {
     {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_text_waiting},
     {STEP_FAILBACK, SEV_WARN, fits_waiting, step_text_waiting},
     {STEP_WATCH, SEV_WARN, fits_missing_server, step_text_trouble},
+    {STEP_WATCH, SEV_WARN, fits_stranded, step_text_stranded},
     {STEP_WATCH, SEV_WARN, fits_orphaned, step_text_orphaned},
     {STEP_NUDGE, SEV_WARN, fits_asleep, step_text_asleep},
     {STEP_WATCH, SEV_WARN, fits_sick, step_text_sick},
@@ -700,7 +706,7 @@ static bool is_for_run(const struct rule *rule)
            rule->fits == fits_diverted || rule->fits == fits_paused ||
            rule->fits == fits_leaderless || rule->fits == fits_empty_broken ||
            rule->fits == fits_orphaned || rule->fits == fits_misplaced ||
-           rule->fits == fits_tailless || rule->fits == fits_bare;
+           rule->fits == fits_tailless || rule->fits == fits_stranded || rule->fits == fits_bare;
 }
 
 /* The default verb for a step of this kind. The rule's text function may override it. */

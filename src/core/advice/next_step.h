@@ -6,6 +6,7 @@
 #ifndef FARSHORE_CORE_NEXT_STEP_H
 #define FARSHORE_CORE_NEXT_STEP_H
 
+#include "core/health/domain_pairs.h"
 #include "farshore/core/advice.h"
 #include "farshore/core/strategy.h"
 #include "farshore/core/view_alarms.h"
@@ -155,6 +156,7 @@ struct situation {
     const char *overdue_verb; /* of that run, if it has stopped reporting; else NULL */
     int64_t overdue_left_ns;  /* until it counts as lost */
     struct coverage_view coverage;
+    struct stranded stranded;
     struct alarms_view alarms;
     uint32_t region_count;
     struct step_region regions[SITUATION_REGIONS];

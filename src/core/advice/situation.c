@@ -870,6 +870,7 @@ void situation_read(const struct model *model, struct situation *out)
     }
     read_successors(model, out);
     view_coverage(model, &out->coverage);
+    out->stranded = pairs_find_stranded(model);
     read_mirrors(model, roles.standby, out);
     read_displaced(model, out);
     if (strategy_erases_origins(out->strategy)) {

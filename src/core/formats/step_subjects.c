@@ -123,6 +123,8 @@ DECLARE(follow, LIST(UPDATES));
 DECLARE(discard,
         LIST(STREAM(REQUIRED, "DELETE.{stream}"), STREAM(REQUIRED, "NAMES"), JSZ(REQUIRED)),
         .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);
+DECLARE(drop_origin, LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"), PROVES(REQUIRED)),
+        .deletes_stream = true);
 DECLARE(remove_peer, LIST(SYS(REQUIRED, "$JS.API.SERVER.REMOVE"), JSZ(REQUIRED)),
         .is_never_urgent = true);
 DECLARE(repair,

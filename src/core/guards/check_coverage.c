@@ -1,5 +1,5 @@
 /*
- * check_coverage.c - would a failover take every stream of the primary along?
+ * check_coverage.c - would a failover take every origin along, in whichever region it is?
  *
  * The answers are those of stream_fate(), which the plan uses too; a reason that its guards do not
  * object to is GO. The inventory scan only shows whether the model knows every stream.
@@ -7,7 +7,10 @@
  * See: check_complete.c for the messages that a mirror lacks
  */
 #include "core/health/judge.h"
+#include "core/health/stream_life.h"
+#include "core/plan/plan_relocate.h"
 #include "farshore/base/text.h"
+#include "farshore/core/mqtt.h"
 #include "readiness_impl.h"
 
 struct coverage {
@@ -140,48 +143,52 @@ static uint32_t judge_local_mirrors(struct ready_ctx *ctx)
     return ctx->check->item_count - before;
 }
 
-/* judge_outside_primary() reports a stream whose mirror is beside it. */
-static bool is_bare_in_standby(const struct ready_ctx *ctx, const struct stream_fate *fate)
+/* judge_outside_primary() reports a stream whose mirror is beside it, and judge_fate() the origin of a
+ * promoted one. Each domain has MQTT's streams for its own clients, and a stream with sources is a copy. */
+static bool is_judged_in_standby(const struct ready_ctx *ctx, const struct stream_fate *fate)
 {
-    return fate->action == FATE_LOSE && fate->level == FATE_LOSS &&
-           !text_equal(fate->other_region, ctx->standby);
+    const struct model *model = ctx->model;
+    uint32_t at = plan_find_row(model, ctx->standby, fate->account, fate->stream);
+    return fate->region != NULL && fate->level != FATE_NOTE && fate->sources == NULL &&
+           at != ROW_NONE && !text_equal(fate->other_region, ctx->standby) &&
+           stream_last_role(model, &model->streams[at]) == STREAM_IS_WRITER &&
+           (strategy_shares_names(ctx->strategy, ctx->primary, ctx->standby) ||
+            !mqtt_is_stream(fate->stream)) &&
+           !plan_is_successor(model, &model->streams[at]);
 }
 
-/* A standby with a mirrored origin may be failed over too, so its other origins need mirrors as well.
- * Without one, its streams are taken for local. */
+/* The standby can die too, so its origins get the fates of a failover to the primary. */
 static void judge_standby(struct ready_ctx *ctx)
 {
     struct fate_options back = ctx->failover;
     struct stream_fate fate;
     struct ready_number number;
-    uint32_t mirrored = 0, bare = 0;
+    uint32_t bare = 0, changed = 0;
     back.from = ctx->standby;
     back.to = ctx->primary;
     for (size_t at = 0; fate_next(ctx->model, &back, &at, &fate);) {
-        mirrored += fate.region != NULL && fate.mirror != NULL && fate.action != FATE_PROMOTED;
-        bare += is_bare_in_standby(ctx, &fate);
-    }
-    if (bare == 0) {
-        return;
-    }
-    if (mirrored == 0) {
-        EVIDENCE(ctx, "; ", ctx->standby, " has ", ready_print(&number, bare),
-                 bare == 1 ? " local stream" : " local streams", " without a mirror");
-        return;
-    }
-    for (size_t at = 0; fate_next(ctx->model, &back, &at, &fate);) {
         char name[READY_NAME_BYTES], text[FATE_TEXT_BYTES];
-        if (is_bare_in_standby(ctx, &fate)) {
-            fate_explain(&fate, FATE_NO_MIRROR, text);
-            ITEM(ctx, READY_WARN,
-                 ready_name_item(ctx, name, ready_account_key(ctx, fate.account), fate.stream),
-                 text);
+        enum fate_reason reason = fate_main_reason(&fate);
+        if (!is_judged_in_standby(ctx, &fate) || fate_is_about_content(reason)) {
+            continue;
         }
+        fate_explain(&fate, reason, text);
+        ready_add_effect(ctx, name_of(&names_fate_reason, reason), -1);
+        ITEM(ctx, READY_WARN,
+             ready_name_item(ctx, name, ready_account_key(ctx, fate.account), fate.stream), text);
+        *(reason == FATE_NO_MIRROR ? &bare : &changed) += 1;
+        ready_add_remedy_once(ctx, reason != FATE_NO_MIRROR ? fate_remedy(reason) : NULL);
     }
-    EVIDENCE(ctx, "; ", ctx->standby, " has mirrored origins too, and ", ready_print(&number, bare),
-             " without a mirror and not in accept_loss");
-    ADD_REMEDY(ctx, "mirror the streams of ", ctx->standby, " in ", ctx->primary,
-               " with `nats stream add`, or list them under objectives.accept_loss");
+    if (bare > 0) {
+        EVIDENCE(ctx, "; ", ready_print(&number, bare), " in ", ctx->standby,
+                 " without a mirror and not in accept_loss");
+        ADD_REMEDY(ctx, "mirror the origins of ", ctx->standby, " with `farshore setup --mirrors`",
+                   ", or list them under objectives.accept_loss");
+    }
+    if (changed > 0) {
+        EVIDENCE(ctx, "; ", ready_print(&number, changed), " in ", ctx->standby,
+                 " would not fail over unchanged");
+    }
 }
 
 static void report_primary(struct ready_ctx *ctx, const struct coverage *all)

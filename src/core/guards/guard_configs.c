@@ -59,9 +59,27 @@ static bool has_broken_mirror(const struct plan *plan, const struct plan_stream 
     return false;
 }
 
+/* Its owner's decision is no risk of the run. */
+static bool is_deleted(const struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    uint32_t at = plan_origin_row(ctx->model, stream);
+    return (at != ROW_NONE && ctx->model->streams[at].gone_mono_ns != NEVER &&
+            stream->is_left_out) ||
+           (stream->unseen.is_unseen && stream->unseen.is_assigned == TRI_NO);
+}
+
 static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, bool has_others)
 {
     bool may_continue = may_leave_out(ctx->plan, stream, has_others);
+    if (may_continue && is_deleted(ctx, stream)) {
+        FIND_REASON(ctx, "cannot-move", stream->account, stream->origin, GUARD_GO, 0,
+                    stream->origin, " is left out: it was deleted, and only its mirror ",
+                    stream->mirror, " remains");
+        guard_set_note(ctx);
+        guard_day(ctx)->check = NULL; /* `coverage` reports its fate */
+        SET_REMEDY(ctx, "Delete the mirror once its messages are no longer needed.");
+        return;
+    }
     FIND_REASON(ctx, stream->is_left_out ? "cannot-move" : "no-steps", stream->account,
                 stream->origin, may_continue ? GUARD_WARN : GUARD_STOP, stream->config_age_ns,
                 stream->is_left_out ? "" : stream->origin,
@@ -107,6 +125,49 @@ static void find_outdated(struct guard_ctx *ctx, const struct plan_stream *strea
                "--waive G7, and have the stream's owner update it after the run.");
 }
 
+static void find_stay(struct guard_ctx *ctx, const struct plan_stay *stay)
+{
+    const struct plan *plan = ctx->plan;
+    const char *here = verb_has(plan->verb, VERB_AFTER_FAILOVER) ? plan->to : plan->from;
+    bool moves = verb_has(plan->verb, VERB_MOVES_LIVE);
+    bool is_cut_off = moves && !strategy_shares_names(plan->strategy, plan->from, plan->to);
+    FIND_REASON(ctx, "stays", stay->account, stay->stream,
+                stay->is_stranded ? GUARD_WARN : GUARD_GO, 0, stay->stream, " stays in ", here,
+                is_cut_off ? ", and the clients that move will lose it"
+                : moves    ? ""
+                           : " without a mirror",
+                ": ", stay->why);
+    if (stay->is_stranded) {
+        SET_REMEDY(ctx, "Remove the cause, and plan again. Or accept it with --waive G7, and keep ",
+                   "its clients in ", here, ".");
+        return;
+    }
+    guard_set_note(ctx);
+    SET_REMEDY(ctx, "`farshore setup --mirrors` protects it where it is",
+               moves ? ", and `farshore plan switchover` with --from and --streams moves it."
+                     : ".");
+}
+
+static void find_drop(struct guard_ctx *ctx, const struct plan_drop *drop)
+{
+    const struct plan *plan = ctx->plan;
+    struct ready_number count;
+    bool deletes = verb_has(plan->verb, VERB_DEMOTES);
+    bool is_loss = deletes && drop->messages > 0;
+    FIND_REASON(ctx, "deleted", drop->account, drop->stream, is_loss ? GUARD_WARN : GUARD_GO, 0,
+                drop->successor, " was deleted in ", plan->to, " after its failover, so ",
+                deletes ? "the run deletes" : "no run reconciles", " the old ", drop->stream,
+                " in ", plan->from, ", with its ", ready_print(&count, drop->messages),
+                drop->messages == 1 ? " message" : " messages");
+    if (!is_loss) {
+        guard_set_note(ctx);
+    }
+    SET_REMEDY(ctx, is_loss ? "Accept it with --waive G7. " : "",
+               drop->is_in_memory
+                   ? "The stream is in memory, so no snapshot can save its messages."
+                   : "A failback or demote first saves a snapshot, for `nats stream restore`.");
+}
+
 static void check_configs(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -134,6 +195,12 @@ static void check_configs(struct guard_ctx *ctx)
              from_files > 0 ? " from --stream-config" : "",
              from_files > 0 ? plan->strategy->words->config_use : "");
     }
+    for (uint32_t i = 0; i < plan->stay_count; i++) {
+        find_stay(ctx, &plan->stays[i]);
+    }
+    for (uint32_t i = 0; i < plan->drop_count; i++) {
+        find_drop(ctx, &plan->drops[i]);
+    }
 }
 
 const struct guard guard_configs = {
@@ -144,14 +211,16 @@ const struct guard guard_configs = {
     .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS | VERB_ONLY_KUBERNETES |
               VERB_REPAIRS | VERB_ONLY_FLAGS,
     .waiver = WAIVE_WARN,
-    .accepts = "that streams are left out or get an outdated config",
+    .accepts = "that streams are left out, deleted or outdated",
     .remedy = "Correct what the plan lists for the stream, or name only the other streams with "
               "--streams.",
     .go = "Each origin's config was observed until the outage, is listed by the meta leader, or is "
           "in a `--stream-config` file. A mirror's config is read again when it is promoted.",
-    .warn = "A stream is left out, and the others can move: it is sealed, deleted or only has "
+    .warn = "A stream is left out, and the others can move: it is sealed or only has "
             "sources, its config was never seen, or no step can be planned for it. Or an outdated "
-            "config is used, because no meta leader can be asked.",
+            "config is used, because no meta leader can be asked. Or an origin cannot follow its "
+            "clients to another domain, or its successor was deleted.",
+    .note = "An origin was deleted, or stays where it is.",
     .stop = "Every stream is left out, or one that `--streams` names, or any in a failback; the "
             "meta leader has not yet replaced an outdated config; or a `--stream-config` file is "
             "out of date.",

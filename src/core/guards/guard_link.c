@@ -21,7 +21,7 @@ static const char *find_untested(const struct plan *plan, const struct leaf_resu
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         struct json_list list = json_list(json_span_text(stream->subjects), "");
-        while (stream->mirror != NULL && json_list_string(&list)) {
+        while (stream->mirror != NULL && !stream->is_left_out && json_list_string(&list)) {
             (void)json_get_text(list.item, "", subject, sizeof(subject));
             if (!leaf_result_covers(result, stream->account_key, subject)) {
                 return stream->name;

@@ -450,8 +450,8 @@ static void check_retention(struct guard_ctx *ctx)
     int64_t unknown = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->is_promoted || stream->naming.emptied != EMPTY_NOT_CHOSEN ||
-            !guard_is_about(ctx, stream)) {
+        if (stream->is_promoted || stream->is_relocated ||
+            stream->naming.emptied != EMPTY_NOT_CHOSEN || !guard_is_about(ctx, stream)) {
             continue;
         }
         if (stream->retention == NULL || strcmp(stream->retention, "limits") == 0) {

@@ -343,6 +343,121 @@ static void link_pair(struct model *model, uint32_t stream)
     row->pair.was_fenced = row->successor != NULL && (row->pair.was_fenced || row->pair.is_fenced);
 }
 
+/* ---- deleted successors ---- */
+
+/* Servers before 2.15 may report a restart as the creation time, so a namesake must also lack copied
+ * messages. */
+bool pairs_find_deleted_successor(const struct model *model, const struct stream_row *row,
+                                  struct replacement *out)
+{
+    const char *name = row->successor != NULL ? row->successor : row->stream;
+    uint32_t notes = is_plain(row) ? model_find_across(model, row, PAIR_NOTES) : ROW_NONE;
+    uint32_t at = model_find_across(model, row, name);
+    const struct stream_row *other = at != ROW_NONE ? &model->streams[at] : NULL;
+    bool is_gone = other == NULL || other->region == ROW_NONE || other->gone_mono_ns != NEVER;
+    struct promoted record;
+    if (notes == ROW_NONE || (!is_gone && (!is_plain(other) || has_copied(other, row))) ||
+        !promoted_read_note(
+            pair_note_find(json_span_text(model->streams[notes].raw_config), NOTE_PROMOTED, name),
+            0, &record)) {
+        return false;
+    }
+    *out = (struct replacement){name, record.at_ns};
+    return text_equal(record.origin, row->stream) && row->created_ns < record.at_ns &&
+           model_find_region(model, record.from) == row->region &&
+           (is_gone || wide_add(other->created_ns, -record.at_ns) > CREATED_BLUR_NS);
+}
+
+/* ---- origins that a move has left behind ---- */
+
+static void take_time(void *latest_ns, const char *stream, struct json_span note)
+{
+    struct promoted record;
+    (void)stream;
+    if (promoted_read_note(note, 0, &record)) {
+        *(int64_t *)latest_ns = wide_later(*(int64_t *)latest_ns, record.at_ns);
+    }
+}
+
+/* A note outlasts its stream. */
+int64_t pairs_promoted_at(const struct model *model, uint32_t region)
+{
+    int64_t latest_ns = 0;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->account == NULL || row->region != region) {
+            continue;
+        }
+        latest_ns = wide_later(latest_ns, row->pair.promoted_at_ns);
+        if (text_equal(row->stream, PAIR_NOTES)) {
+            pair_notes_each(json_span_text(row->raw_config), NOTE_PROMOTED, take_time, &latest_ns);
+        }
+    }
+    return latest_ns;
+}
+
+bool pairs_needs_clients(const struct model *model, const struct stream_row *row)
+{
+    return is_plain(row) && row->successor == NULL && !row->pair.is_fenced && !row->is_restored &&
+           !coverage_is_own(row->stream) && !mqtt_is_stream(row->stream) &&
+           !judge_is_loss_accepted(model, row->account, row->stream);
+}
+
+/* The last move that has ended with mirrors in the region that it left. */
+struct handover {
+    uint32_t left;
+    int64_t promoted_ns, ended_ns;
+};
+
+static struct handover find_handover(const struct model *model)
+{
+    struct handover last = {.left = ROW_NONE};
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (is_plain(row) && row->pair.mirrored_at_ns > row->pair.promoted_at_ns &&
+            row->pair.mirrored_at_ns > last.ended_ns) {
+            last = (struct handover){wiring_partner(model, row->region), row->pair.promoted_at_ns,
+                                     row->pair.mirrored_at_ns};
+        }
+    }
+    return last;
+}
+
+/* An origin that had a mirror before the move was left on purpose. */
+static bool is_left_by(const struct model *model, const struct stream_row *row,
+                       const struct handover *move)
+{
+    bool is_left = row->region == move->left && row->created_ns < move->ended_ns &&
+                   pairs_needs_clients(model, row);
+    for (uint32_t m = row->first_mirror; is_left && m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
+        is_left = mirror->domain == row->domain || mirror->created_ns > move->promoted_ns;
+    }
+    return is_left;
+}
+
+struct stranded pairs_find_stranded(const struct model *model)
+{
+    struct stranded found = {0};
+    const struct handover move = model_may_have_two_writers(model)
+                                     ? find_handover(model)
+                                     : (struct handover){.left = ROW_NONE};
+    if (move.left == ROW_NONE) {
+        return found;
+    }
+    /* The standby's origins from before it took over the writes are its own. */
+    int64_t since_ns =
+        model->regions[move.left].role != ROLE_PRIMARY ? pairs_promoted_at(model, move.left) : 0;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->created_ns > since_ns && is_left_by(model, row, &move) && found.count++ == 0) {
+            found.stream = row->stream;
+            found.region = model->regions[move.left].name;
+        }
+    }
+    return found;
+}
+
 /* ---- the alarm ---- */
 
 bool pairs_may_have_two_writers(const struct model *model, const struct stream_row *row)

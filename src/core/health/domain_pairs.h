@@ -32,6 +32,29 @@ void pairs_set_winner(struct model *model, uint32_t loser, uint32_t winner, uint
 /* Do both streams of the row's pair have subjects, as far as is known? The alarm needs more reports. */
 bool pairs_may_have_two_writers(const struct model *model, const struct stream_row *row);
 
+/* UTC of the last promotion that is recorded in the region; 0 if none. */
+int64_t pairs_promoted_at(const struct model *model, uint32_t region);
+
+/* True for an application's origin that is not known to serve only the clients of its own region. */
+bool pairs_needs_clients(const struct model *model, const struct stream_row *row);
+
+struct replacement {
+    const char *successor;
+    int64_t at_ns; /* UTC of its promotion */
+};
+
+/* True for an origin that a promoted stream has replaced, if that was deleted since. The other region
+ * must have listed its streams. */
+bool pairs_find_deleted_successor(const struct model *model, const struct stream_row *row,
+                                  struct replacement *out);
+
+/* Origins that have stayed in a region whose other streams and clients were moved away. */
+struct stranded {
+    uint32_t count;
+    const char *stream, *region; /* of the first */
+};
+struct stranded pairs_find_stranded(const struct model *model);
+
 /* Once an interval: find each pair's winner, and raise and clear the alarm. */
 void pairs_evaluate(struct model *model);
 

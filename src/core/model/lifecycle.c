@@ -56,6 +56,7 @@ static const struct {
     {FACT_EMPTIED | FACT_AT_GOAL, ANY,           ANY,                       LIFE_SWAPPED},
     {FACT_EMPTIED,                ANY,           ANY,                       LIFE_UNMIRRORED},
     {0,                           ANY,           IS(UNKNOWN),               LIFE_UNKNOWN},
+    {FACT_REPLACED,               ANY,           IS(ABSENT),                LIFE_DELETED},
     {FACT_MOVING,                 RESPONDS,      ANY,                       LIFE_MOVING},
     {FACT_MOVING,                 IS(DEAD),      ANY,                       LIFE_MISPLACED},
     {FACT_MOVING,                 IS(FENCED),    ANY,                       LIFE_FENCED},
@@ -117,12 +118,20 @@ static const struct life_transition transitions[] = {
     /* The servers move a stream that has its name. */
     {LIFE_UNPROTECTED, LIFE_UNPROTECTED, STEPS_RECONCILE, BY(RECONCILE),              SUPER_CLUSTER},
     {LIFE_UNPROTECTED, LIFE_MOVING,      STEPS_MOVE,      DEMOTES,                    SUPER_CLUSTER},
-    {LIFE_PROTECTED,   LIFE_MOVING,      STEPS_MOVE,      BY(SWITCHOVER),             ROWS_NAMES_KEPT},
+    {LIFE_PROTECTED,   LIFE_MOVING,      STEPS_MOVE,      SWAPS,                      ROWS_NAMES_KEPT},
     {LIFE_MOVING,      LIFE_PROTECTED,   STEPS_MOVE,      DEMOTES | BY(SWITCHOVER),   SUPER_CLUSTER},
     {LIFE_MISPLACED,   LIFE_UNPROTECTED, STEPS_CANCEL,    BY(FAILOVER),               SUPER_CLUSTER},
 
-        /* The two streams swap roles. */
-    {LIFE_PROTECTED,   LIFE_SWAPPED,     STEPS_SWAP,      BY(SWITCHOVER),             ROWS_NAMES_NOT_KEPT | ROWS_DOMAINS},
+    /* A deletion during the outage has not reached the old origin. */
+    {LIFE_DELETED,     LIFE_DELETED,     STEPS_FENCE,     BY(FENCE),                  ROWS_DOMAINS},
+    {LIFE_DELETED,     LIFE_DELETED,     STEPS_ERASE,     DEMOTES,                    ROWS_DOMAINS},
+
+    /* An origin gets its first mirror on the way. */
+    {LIFE_UNMIRRORED,  LIFE_PROTECTED,   STEPS_PROTECT,   SWAPS | DEMOTES,            ROWS_NAMES_KEPT | ROWS_DOMAINS},
+
+    /* The two streams swap roles. */
+    {LIFE_PROTECTED,   LIFE_SWAPPED,     STEPS_SWAP,      BY(SWITCHOVER),             ROWS_NAMES_NOT_KEPT},
+    {LIFE_PROTECTED,   LIFE_SWAPPED,     STEPS_SWAP,      SWAPS,                      ROWS_DOMAINS},
     {LIFE_PROMOTED,    LIFE_PROMOTED,    STEPS_RECONCILE, BY(RECONCILE),              ALL},
     {LIFE_PROMOTED,    LIFE_ERASED,      STEPS_ERASE,     DEMOTES,                    ALL},
     {LIFE_ERASED,      LIFE_COPYING,     STEPS_COPY,      DEMOTES | BY(SWITCHOVER),   ALL},
@@ -210,7 +219,8 @@ const struct life_transition *life_next(const struct strategy *strategy, enum pl
     return NULL;
 }
 
-/* A verb ends where it has no row, at a row that keeps the state, or with a protected stream. */
+/* A verb ends where it has no row, at a row that keeps the state, or once the stream is protected
+ * again. */
 struct life_path life_path(const struct strategy *strategy, enum plan_verb verb,
                            enum life_state state)
 {
@@ -218,7 +228,8 @@ struct life_path life_path(const struct strategy *strategy, enum plan_verb verb,
     const struct life_transition *row = life_next(strategy, verb, state);
     while (row != NULL) {
         path = (struct life_path){row->goal, path.steps | row->steps};
-        bool is_last = row->goal == row->state || row->goal == LIFE_PROTECTED;
+        bool is_last =
+            row->goal == row->state || (row->goal == LIFE_PROTECTED && row->steps != STEPS_PROTECT);
         row = is_last ? NULL : life_next(strategy, verb, row->goal);
     }
     return path;

@@ -260,3 +260,23 @@ int64_t series_delta(const struct series *series)
 {
     return series->count == SERIES ? series->values[SERIES - 1] - series->values[0] : 0;
 }
+
+void versions_range(const struct model *model, const char **lowest, const char **highest)
+{
+    struct version low = {0}, high = {0}, version;
+    *lowest = *highest = NULL;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->name == NULL || !row->has_jetstream || !version_parse(row->version, &version)) {
+            continue;
+        }
+        if (*lowest == NULL || version_compare(&version, &low) < 0) {
+            low = version;
+            *lowest = row->version;
+        }
+        if (*highest == NULL || version_compare(&version, &high) > 0) {
+            high = version;
+            *highest = row->version;
+        }
+    }
+}

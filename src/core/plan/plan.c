@@ -340,6 +340,8 @@ void plan_destroy(struct plan *plan)
     alloc_release(plan->alloc, plan->fates, plan->capacities[3] * sizeof(*plan->fates));
     alloc_release(plan->alloc, plan->retirement.leftovers,
                   plan->retirement.leftover_capacity * sizeof(*plan->retirement.leftovers));
+    alloc_release(plan->alloc, plan->stays, plan->stay_capacity * sizeof(*plan->stays));
+    alloc_release(plan->alloc, plan->drops, plan->drop_capacity * sizeof(*plan->drops));
     destroy_kube(plan);
     texts_drop(plan->alloc, &plan->chunks);
     alloc_release(plan->alloc, plan, sizeof(*plan));

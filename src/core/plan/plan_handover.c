@@ -15,7 +15,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/promoted.h"
-#include "plan_impl.h"
+#include "plan_unpaired.h"
 
 #define ADDRESS_TTL_S 60 /* assumed where farshore knows no TTL */
 
@@ -83,8 +83,7 @@ static const char *find_obstacle(const struct plan_ctx *ctx, const struct plan_s
                     " set max_ack_pending, so the servers would leave its mirror empty: ",
                     "first remove that limit");
     }
-    return (verb_has(verb, VERB_DEMOTES) ? obstacle_of_return : obstacle_of_switchover)(ctx, stream,
-                                                                                        raws);
+    return (stream->is_promoted ? obstacle_of_return : obstacle_of_switchover)(ctx, stream, raws);
 }
 
 /* ---- the mirror ---- */
@@ -237,6 +236,7 @@ static void add_client_move(struct plan_ctx *ctx)
 
 static void add_switchover(struct plan_ctx *ctx)
 {
+    plan_add_first_mirrors(ctx);
     plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     plan_add_unfinished_swaps(ctx, SWAP_WRITES);
@@ -259,12 +259,16 @@ static void add_fenced_demotions(struct plan_ctx *ctx)
 
 static void add_demote(struct plan_ctx *ctx)
 {
+    plan_add_drops(ctx);
+    plan_add_first_mirrors(ctx);
     add_fenced_demotions(ctx);
     plan_add_unfinished_swaps(ctx, SWAP_ALL);
 }
 
 static void add_failback(struct plan_ctx *ctx)
 {
+    plan_add_drops(ctx);
+    plan_add_first_mirrors(ctx);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     add_fenced_demotions(ctx);
     plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);

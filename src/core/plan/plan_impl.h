@@ -164,6 +164,8 @@ const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct pla
                                     const struct plan_raws *raws);
 /* Why a live stream cannot swap roles with its mirror, or NULL if it can. */
 const char *plan_obstacle_of_move(const struct plan_stream *stream, const struct plan_raws *raws);
+/* Why a mirror of the stream with this config would stall, or NULL. */
+const char *plan_obstacle_of_schedules(const struct plan_ctx *ctx, const char *config);
 /* Why a fenced origin cannot be recreated as a mirror of its successor, or NULL if it can. */
 const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                     const struct plan_raws *raws);
@@ -183,6 +185,8 @@ bool plan_knows_consumers(const struct plan_ctx *ctx, const struct plan_stream *
                           bool is_mirror);
 const char *plan_obstacle_of_consumers(const struct plan_ctx *ctx,
                                        const struct plan_stream *stream);
+/* The origin's consumers, as a JSON array of objects with the member "config". */
+const char *plan_list_consumers(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Add PLAN_READERS to a promoted mirror's config, so that its readers can be identified later. */
 const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *stream,
                               const char *config);
@@ -377,6 +381,9 @@ enum swap_part {
 
 /* True if the stream gets a full swap: it is plannable, not relocated and not half-moved. */
 bool plan_swaps(const struct plan_stream *stream);
+void plan_write_swap_record(struct plan_ctx *ctx, struct plan_stream *stream);
+/* Create the mirrors of the origins that have none, and wait for them, before anything else changes. */
+void plan_add_first_mirrors(struct plan_ctx *ctx);
 void plan_add_unfinished_swaps(struct plan_ctx *ctx, enum swap_part parts);
 void plan_add_switches(struct plan_ctx *ctx, enum swap_part part); /* from `from` to `to` */
 void plan_add_demotions(struct plan_ctx *ctx); /* reconcile, and turn the origins into mirrors */

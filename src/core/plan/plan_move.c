@@ -17,8 +17,10 @@
 #include "core/util/store.h"
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
+#include "farshore/core/promoted.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
+#include "plan_unpaired.h"
 
 const char *const plan_primary_members[PLAN_PRIMARY_MEMBERS] = {
     "allow_atomic", "allow_batched",     "allow_msg_schedules", "subject_delete_marker_ttl",
@@ -91,6 +93,15 @@ static bool exceeds_limits(const struct stream_row *promoted, const struct strea
             promoted->first_seq < origin->first_seq);
 }
 
+const char *plan_obstacle_of_schedules(const struct plan_ctx *ctx, const char *config)
+{
+    return plan_is_set(config, strlen(config), "allow_msg_schedules") &&
+                   versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) != TRI_YES
+               ? "it allows message schedules, at which its new mirror would stall before "
+                 "nats-server 2.15: upgrade the servers, or leave it out with --streams"
+               : NULL;
+}
+
 const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                     const struct plan_raws *raws)
 {
@@ -102,10 +113,9 @@ const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct pla
         return "it is stored in memory, and a server before 2.12 cannot promote such a mirror: "
                "leave it out with --streams, or use demote";
     }
-    if (plan_is_set(raws->now, strlen(raws->now), "allow_msg_schedules") &&
-        versions_all_from(model, ROW_NONE, 2, 15, 0) != TRI_YES) {
-        return "it allows message schedules, at which its new mirror would stall before "
-               "nats-server 2.15: upgrade the servers, or leave it out with --streams";
+    const char *stalls = plan_obstacle_of_schedules(ctx, raws->now);
+    if (stalls != NULL) {
+        return stalls;
     }
     bool is_queue = stream->retention != NULL &&
                     !text_equal(stream->retention, "limits"); /* its first sequence says nothing */
@@ -137,10 +147,18 @@ bool plan_swaps(const struct plan_stream *stream)
     return stream->lack == NULL && !stream->is_relocated && !plan_continues(stream);
 }
 
+void plan_write_swap_record(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    struct strbuf text;
+    struct json_out out = plan_begin_record(ctx, stream, MOVE_SWAP, &text);
+    plan_put_readers(ctx, stream, false, "consumers", &out);
+    plan_put_readers(ctx, stream, true, "mirror_consumers", &out);
+    plan_end_record(ctx->plan, stream, &out);
+}
+
 void plan_record_swap(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     const struct plan_raws raws = plan_raws_of(ctx, stream);
-    struct strbuf text;
     if (!verb_has(ctx->plan->verb, VERB_MOVES_LIVE | VERB_DEMOTES) || !plan_swaps(stream) ||
         raws.copy == NULL) {
         return;
@@ -149,10 +167,7 @@ void plan_record_swap(struct plan_ctx *ctx, struct plan_stream *stream)
         stream->lack = ctx->plan->strategy->planner->obstacle_of_swap(ctx, stream, &raws);
     }
     if (stream->lack == NULL) {
-        struct json_out out = plan_begin_record(ctx, stream, MOVE_SWAP, &text);
-        plan_put_readers(ctx, stream, false, "consumers", &out);
-        plan_put_readers(ctx, stream, true, "mirror_consumers", &out);
-        plan_end_record(ctx->plan, stream, &out);
+        plan_write_swap_record(ctx, stream);
     }
 }
 
@@ -287,7 +302,8 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
     }
 }
 
-static void add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream, const char *raw)
+static struct plan_step *add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                    const char *raw)
 {
     struct plan *plan = ctx->plan;
     struct plan_step *step = add_step(ctx, stream, DO_MIRROR, "mirror",
@@ -297,6 +313,28 @@ static void add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream, c
     step->body = ctx->plan->strategy->planner->mirror_config(ctx, stream, raw);
     step->undo = "delete the mirror; it is only a copy";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
+    return step;
+}
+
+void plan_add_first_mirrors(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (!stream->is_unpaired || stream->lack != NULL) {
+            continue;
+        }
+        bool is_home = plan->verb != VERB_SWITCHOVER;
+        const struct plan_raws raws = plan_raws_of(ctx, stream);
+        const struct plan_stream pair = is_home ? *stream : plan_reverse_pair(plan, stream);
+        struct plan_step *step = add_mirror(ctx, &pair, is_home ? raws.now : raws.copy);
+        step->id = plan_step_id(plan, "new-mirror", stream);
+        step->title =
+            JOIN(plan, plan_gives_first_mirror(stream) ? "create " : "wait for ",
+                 ORIGIN_LABEL(plan, &pair), ", the mirror of ", SUCCESSOR_LABEL(plan, &pair));
+        plan_add_value(step, PROMOTED_SUBJECTS, stream->subjects != NULL ? stream->subjects : "[]");
+        plan_add_value(step, PLAN_BEFORE, "true");
+    }
 }
 
 const struct plan_value plan_compares = {PLAN_COMPARES, "true"};
@@ -490,8 +528,8 @@ static void add_rest(struct plan_ctx *ctx, const struct plan_stream *stream, enu
     bool is_home = plan->verb != VERB_SWITCHOVER;
     struct plan_raws raws = plan_raws_of(ctx, stream), turned_raws;
     const struct plan_stream turned = reverse_roles(ctx, stream, &turned_raws);
-    bool needs_mirror =
-        (parts & SWAP_WRITES) != 0 && plan_has_steps(stream, STEPS_COPY | STEPS_SWAP);
+    bool needs_mirror = (parts & SWAP_WRITES) != 0 &&
+                        plan_has_steps(stream, STEPS_COPY | STEPS_SWAP) && !stream->is_unpaired;
     if (needs_mirror) { /* create the mirror that will be promoted */
         add_mirror(ctx, is_home ? stream : &turned, is_home ? raws.now : raws.copy);
     }

@@ -29,6 +29,7 @@
 #include "farshore/core/wide.h"
 #include "plan_relocate.h"
 #include "plan_unfinished.h"
+#include "plan_unpaired.h"
 
 #define SUPERSEDED "superseded"     /* in a move record: [{"name":...}] */
 #define FINAL_MIRROR "final_mirror" /* in a move record whose `mirror` is a move copy */
@@ -82,10 +83,12 @@ static struct copy_need need_of(const struct plan_ctx *ctx, const struct plan_st
     int64_t reserved = plan_read_number(request->mirror_config, "max_bytes");
     int64_t own = wide_later(held, plan_read_number(request->config, "max_bytes"));
     int64_t mirrored = wide_later(mirror != NULL ? mirror->bytes : 0, reserved);
+    bool moves = stream->is_relocated && verb_has(ctx->plan->verb, VERB_MOVES_LIVE);
     return (struct copy_need){
         .bytes = wide_later(held, reserved),
-        .moved_bytes = wide_later(own, mirrored),
-        .grown_bytes = stream->is_detached ? 0 : wide_count(mirrored - own),
+        .moved_bytes = moves ? wide_later(own, mirrored) : 0,
+        .grown_bytes =
+            stream->is_detached || plan_gives_first_mirror(stream) ? 0 : wide_count(mirrored - own),
         .replicas = wide_clamp(plan_read_number(request->mirror_config, "num_replicas"), 1, 5),
         .is_in_memory = json_is_text(json_span_text(request->mirror_config), "storage", "memory"),
         .is_reserved = reserved > 0};
@@ -135,6 +138,17 @@ static bool fits_account(const struct plan_ctx *ctx, const char *account,
     int64_t bytes = wide_add(taken->account_bytes[need->is_in_memory],
                              wide_scale(need->moved_bytes, need->replicas, 1));
     return account_tier_has_place(&tier, taken->account_streams) && (left < 0 || bytes <= left);
+}
+
+static struct copy_budget budget_for(const struct copy_budget *budget,
+                                     const struct plan_stream *stream)
+{
+    struct copy_budget taken = *budget;
+    if (!text_equal(taken.account, stream->account)) {
+        taken.account = stream->account;
+        taken.account_bytes[0] = taken.account_bytes[1] = taken.account_streams = 0;
+    }
+    return taken;
 }
 
 /* Add the stream's copies to the budget, as all streams may move at once. Returns why they do not
@@ -198,21 +212,12 @@ static void take_denied(void *context, const struct step_need *need)
     }
 }
 
-static const char *find_name_obstacle(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                      const char *region)
+/* Why the operator may not create this mirror, or take the later step on it; or NULL. */
+static const char *find_denied(struct plan_ctx *ctx, const struct plan_stream *stream,
+                               const char *name, enum plan_kind later)
 {
     struct plan *plan = ctx->plan;
-    const char *name = name_in(plan, stream, region);
-    const struct stream_row *row = find_row(ctx, stream, name);
-    const struct stream_row *origin = find_row(ctx, stream, stream->origin);
-    if (name == NULL) {
-        return "its name is too long";
-    }
-    if (row != NULL && row->region != ROW_NONE &&
-        (!stream_is_move_copy(row) || (origin != NULL && row->created_ns < origin->created_ns))) {
-        return JOIN(plan, "an older stream has the name ", name);
-    }
-    struct plan_step steps[2] = {{.kind = DO_CLONE}, {.kind = DO_END_COPY}};
+    struct plan_step steps[2] = {{.kind = DO_CLONE}, {.kind = later}};
     for (size_t i = 0; i < ARRAY_COUNT(steps); i++) {
         steps[i].id = plan_step_id(plan, "move-copy", stream);
         steps[i].account = stream->account;
@@ -229,6 +234,37 @@ static const char *find_name_obstacle(struct plan_ctx *ctx, const struct plan_st
     plan_search_needs(&search, steps, ARRAY_COUNT(steps));
     return denial.subject != NULL ? JOIN(plan, "operator.app may not publish to ", denial.subject)
                                   : NULL;
+}
+
+static const char *find_name_obstacle(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                      const char *region)
+{
+    struct plan *plan = ctx->plan;
+    const char *name = name_in(plan, stream, region);
+    const struct stream_row *row = find_row(ctx, stream, name);
+    const struct stream_row *origin = find_row(ctx, stream, stream->origin);
+    if (name == NULL) {
+        return "its name is too long";
+    }
+    if (row != NULL && row->region != ROW_NONE &&
+        (!stream_is_move_copy(row) || (origin != NULL && row->created_ns < origin->created_ns))) {
+        return JOIN(plan, "an older stream has the name ", name);
+    }
+    return find_denied(ctx, stream, name, DO_END_COPY);
+}
+
+const char *plan_obstacle_of_new_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                        const struct plan_raws *raws, const char *region,
+                                        struct copy_budget *budget)
+{
+    struct copy_request request = {raws->own, raws->copy, {NULL, NULL}};
+    struct copy_budget taken = budget_for(budget, stream);
+    request.placements[text_equal(region, ctx->plan->from) ? 0 : 1] = "{}";
+    const char *denied =
+        stream->is_relocated ? find_denied(ctx, stream, stream->mirror, DO_MOVE) : NULL;
+    const char *obstacle = denied != NULL ? denied : take_space(ctx, stream, &request, &taken);
+    *budget = obstacle == NULL ? taken : *budget;
+    return obstacle != NULL ? JOIN(ctx->plan, "its mirror cannot be created: ", obstacle) : NULL;
 }
 
 /* ---- the steps of a planned move ---- */
@@ -277,11 +313,7 @@ void plan_add_move_copies(struct plan_ctx *ctx, struct plan_stream *stream,
     if (request->placements[0] == NULL && request->placements[1] == NULL) {
         return;
     }
-    struct copy_budget taken = *budget;
-    if (!text_equal(taken.account, stream->account)) {
-        taken.account = stream->account;
-        taken.account_bytes[0] = taken.account_bytes[1] = taken.account_streams = 0;
-    }
+    struct copy_budget taken = budget_for(budget, stream);
     const char *obstacle = find_config_obstacle(ctx, request);
     for (size_t side = 0; side < 2 && obstacle == NULL; side++) {
         obstacle = request->placements[side] != NULL

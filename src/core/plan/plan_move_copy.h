@@ -25,6 +25,12 @@ struct copy_budget {
 void plan_add_move_copies(struct plan_ctx *ctx, struct plan_stream *stream,
                           const struct copy_request *request, struct copy_budget *budget);
 
+/* Why the origin's first mirror does not fit in the region or may not be created; else NULL, and the
+ * budget includes it. */
+const char *plan_obstacle_of_new_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                        const struct plan_raws *raws, const char *region,
+                                        struct copy_budget *budget);
+
 /* The name of the stream's copy in the region, if it exists or is planned; else NULL. */
 const char *plan_move_copy_in(struct plan_ctx *ctx, const struct plan_stream *stream,
                               const char *region);

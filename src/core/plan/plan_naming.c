@@ -52,7 +52,8 @@ uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_strea
 bool plan_takes_over(const struct plan_stream *stream)
 {
     return stream->lack == NULL && !stream->naming.is_left &&
-           (!life_is(stream->state, LIFE_UNEXPECTED) || plan_promotes_orphan(stream));
+           (!life_is(stream->state, LIFE_UNEXPECTED) || plan_promotes_orphan(stream) ||
+            stream->is_unpaired);
 }
 
 bool plan_reclaims(const struct plan_stream *stream)

@@ -204,7 +204,7 @@ const char *plan_obstacle_of_consumers(const struct plan_ctx *ctx, const struct 
     const struct plan_facts *facts = ctx->facts;
     int64_t mark_ns = read_mark(ctx, stream);
     if (find_marker_row(facts, stream, false) == NULL ||
-        find_marker_row(facts, stream, true) == NULL) {
+        (!stream->is_unpaired && find_marker_row(facts, stream, true) == NULL)) {
         return "its consumers were not reported yet";
     }
     const struct plan_consumer *reader = first_reader(ctx, stream);
@@ -244,6 +244,22 @@ bool plan_knows_consumers(const struct plan_ctx *ctx, const struct plan_stream *
                           bool is_mirror)
 {
     return find_marker_row(ctx->facts, stream, is_mirror) != NULL;
+}
+
+const char *plan_list_consumers(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct strbuf list;
+    strbuf_init(&list, ctx->plan->alloc);
+    struct json_out out = json_out(&list);
+    json_open(&out, NULL, '[');
+    for (const struct plan_consumer *row = first_consumer(ctx, stream); row != NULL;
+         row = next_of(ctx->facts, row)) {
+        json_open(&out, NULL, '{');
+        json_raw(&out, "config", row->raw);
+        json_close(&out, '}');
+    }
+    json_close(&out, ']');
+    return plan_keep_end(ctx->plan, &list);
 }
 
 const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *stream,

@@ -25,6 +25,7 @@
 #include "farshore/core/home_marker.h"
 #include "farshore/core/move.h"
 #include "farshore/core/move_copy.h"
+#include "farshore/core/rehearsal.h"
 #include "farshore/core/relocate.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/tail_record.h"
@@ -32,6 +33,7 @@
 #include "plan_accounts.h"
 #include "plan_move_copy.h"
 #include "plan_unfinished.h"
+#include "plan_unpaired.h"
 
 /* ---- finding pairs ---- */
 
@@ -71,9 +73,7 @@ static bool is_held(const struct stream_row *tail)
     return tail != NULL && tail_mirror_is_held(json_span_text(tail->raw_config), NULL);
 }
 
-/* True if the stream replaced a fenced origin that still exists. plan_move.c fails such a pair
- * back. */
-static bool is_successor(const struct model *model, const struct stream_row *row)
+bool plan_is_successor(const struct model *model, const struct stream_row *row)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *other = &model->streams[i];
@@ -156,7 +156,7 @@ uint32_t plan_find_displaced(const struct plan_ctx *ctx, uint32_t origin, uint32
     uint32_t mirror = may_be_displaced ? find_local_mirror(model, row) : ROW_NONE;
     bool is_meant = mirror != ROW_NONE && (model_roles(model).standby == to || !is_after_failover ||
                                            model->streams[mirror].is_home_retired);
-    return is_meant && !is_successor(model, row) ? mirror : ROW_NONE;
+    return is_meant && !plan_is_successor(model, row) ? mirror : ROW_NONE;
 }
 
 bool plan_has_displaced(const struct plan_ctx *ctx, uint32_t from, uint32_t to)
@@ -516,6 +516,20 @@ void plan_continue_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     }
 }
 
+void plan_prepare_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    stream->lack = lack_of_relocation(ctx, stream);
+    if (stream->lack == NULL && must_detach(ctx, stream)) {
+        bool is_new = plan_gives_first_mirror(stream);
+        stream->lack = lack_of_detaching(ctx, stream);
+        stream->is_detached = stream->lack == NULL && !has_marker(stream) && !is_new;
+        stream->uncopied = is_new ? DETACH_REASON : NULL;
+    }
+    if (stream->lack == NULL && ctx->plan->verb != VERB_RECONCILE) {
+        record_relocation(ctx, stream);
+    }
+}
+
 bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
@@ -529,14 +543,7 @@ bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     stream->subjects = plan_read_subjects(plan, raws.now);
     stream->config_age_ns = raws.age_ns;
     stream->is_unread = raws.copy == NULL;
-    stream->lack = lack_of_relocation(ctx, stream);
-    if (stream->lack == NULL && must_detach(ctx, stream)) {
-        stream->lack = lack_of_detaching(ctx, stream);
-        stream->is_detached = stream->lack == NULL && !has_marker(stream);
-    }
-    if (stream->lack == NULL && plan->verb != VERB_RECONCILE) {
-        record_relocation(ctx, stream);
-    }
+    plan_prepare_relocation(ctx, stream);
     return true;
 }
 
@@ -773,23 +780,14 @@ static void add_retention(struct plan_ctx *ctx, const struct plan_stream *stream
     step->undo = "set the other retention again";
 }
 
-/* Delete the mirrors, move the origin, and recreate its mirror in the standby. */
-static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *stream,
-                              const struct pair *pair, const char *primary, const char *standby)
+static struct plan_step *add_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                    const struct pair *pair, const char *standby)
 {
     struct plan *plan = ctx->plan;
-    const char *tail = tail_in_record(plan, stream);
-    if (stream->is_detached && tail != NULL) {
-        add_detach(ctx, stream, "delete-tail", tail);
-    }
-    if (stream->is_detached) {
-        add_detach(ctx, stream, "delete-mirror", stream->mirror);
-    }
-    add_move(ctx, stream, pair, false, primary);
-    add_retention(ctx, stream);
-    struct plan_step *step =
-        plan_add_step_of(ctx, stream, DO_CLONE, "mirror",
-                         JOIN(plan, "create ", stream->mirror, " again in ", standby));
+    bool is_first = plan_gives_first_mirror(stream);
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_CLONE, is_first ? "new-mirror" : "mirror",
+        JOIN(plan, "create ", stream->mirror, is_first ? " in " : " again in ", standby));
     const struct edit edit = {"placement", goal_in_record(plan, stream, true)};
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->mirror);
     step->body = plan_edit(plan, pair->mirror.config, &edit, 1);
@@ -798,6 +796,23 @@ static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *st
     }
     step->expect = stream->origin;
     step->undo = "delete the mirror; it is only a copy";
+    return step;
+}
+
+/* Delete the mirrors, move the origin, and recreate its mirror in the standby. */
+static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const struct pair *pair, const char *primary, const char *standby)
+{
+    const char *tail = tail_in_record(ctx->plan, stream);
+    if (stream->is_detached && tail != NULL) {
+        add_detach(ctx, stream, "delete-tail", tail);
+    }
+    if (stream->is_detached) {
+        add_detach(ctx, stream, "delete-mirror", stream->mirror);
+    }
+    add_move(ctx, stream, pair, false, primary);
+    add_retention(ctx, stream);
+    add_mirror(ctx, stream, pair, standby);
 }
 
 /* The stream had no mirror before its failover, and gets none now. */
@@ -874,7 +889,12 @@ static void add_relocation(struct plan_ctx *ctx, struct plan_stream *stream,
         add_marked_move(ctx, stream, &pair, primary);
         return;
     }
-    if (lacks_mirror(stream)) {
+    if (plan_gives_first_mirror(stream) && !must_detach(ctx, stream)) {
+        struct plan_step *step = add_mirror(ctx, stream, &pair, standby);
+        plan_add_value(step, PLAN_CATCH_UP, "true");
+        plan_add_value(step, REHEARSAL_UNCOUNTED, "true"); /* as for a move copy */
+        has_tail = add_mirrored_move(ctx, stream, &pair, budget);
+    } else if (lacks_mirror(stream)) {
         add_copies(ctx, stream, &pair, budget);
         add_detached_move(ctx, stream, &pair, primary, standby);
     } else {

@@ -25,6 +25,7 @@
 #include "plan_relocate.h"
 #include "plan_select.h"
 #include "plan_unfinished.h"
+#include "plan_unpaired.h"
 #include "plan_unseen.h"
 
 #define NAMES_MOST 256 /* the most candidates for a "did you mean" suggestion */
@@ -485,23 +486,60 @@ static bool verb_applies(const struct plan_ctx *ctx, const struct stream_row *ro
                                                : !verb_has(verb, VERB_MOVES_LIVE) || !is_promoted;
 }
 
+/* Why the plan has no stream; NULL if it needs none. foreign is an account without a login, or NULL. */
+static const char *explain_empty(struct plan_ctx *ctx, const char *foreign)
+{
+    struct plan *plan = ctx->plan;
+    const char *lack = plan_lack_of_news(ctx);
+    lack = lack == NULL && foreign != NULL ? plan_obstacle_of_login(ctx, foreign) : lack;
+    if (lack == NULL && verb_has(plan->verb, VERB_RECLAIMS)) {
+        return JOIN(plan, "nothing to reclaim: no stream of ", plan->from,
+                    " runs under its mirror's name in ", plan->to);
+    }
+    if (lack != NULL || plan_has_cancels(ctx)) {
+        return lack;
+    }
+    return verb_has(plan->verb, VERB_AFTER_FAILOVER)
+               ? JOIN(plan, "no stream of ", plan->from, " was failed over to ", plan->to,
+                      ": there is nothing to ",
+                      plan->verb == VERB_RECONCILE ? "reconcile" : "fail back")
+               : JOIN(plan, "no stream of ", plan->from, " has a mirror in ", plan->to);
+}
+
+static bool names_drop(const struct plan *plan, const char *ref)
+{
+    bool is_named = false;
+    for (uint32_t i = 0; i < plan->drop_count; i++) {
+        const struct plan_drop *drop = &plan->drops[i];
+        is_named =
+            is_named || stream_ref_matches(ref, drop->account, drop->account_key, drop->stream);
+    }
+    return is_named;
+}
+
+static void sort_streams(struct plan *plan)
+{
+    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), plan_is_origin_before);
+}
+
 void plan_take_streams(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     const struct plan_request *request = ctx->request;
     enum tri filter = promoted_filter(ctx);
     const char *foreign = NULL; /* an account without a login */
+    plan_take_deleted(ctx);
     plan_take_unfinished(ctx);
-    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), plan_is_origin_before);
+    sort_streams(plan);
     empty_take_streams(ctx, plan->stream_count);
-    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), plan_is_origin_before);
+    sort_streams(plan);
     uint32_t taken = plan->stream_count;
     for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
         const struct stream_row *row = &ctx->model->streams[i];
         uint32_t displaced = plan_find_displaced(ctx, i, ctx->from, ctx->to);
         displaced = displaced != ROW_NONE ? displaced : plan_find_unrecovered(ctx, row);
         if ((displaced != ROW_NONE || is_of_region(ctx, row)) && plan_is_asked(ctx, row) &&
-            plan_find_sorted(plan, taken, row) == NULL) {
+            plan_find_sorted(plan, taken, row) == NULL && !plan_drops(plan, row)) {
             uint32_t copy = displaced != ROW_NONE ? displaced : copy_of(ctx, row);
             if (copy == ROW_NONE) {
                 add_lone_stream(ctx, row);
@@ -516,30 +554,19 @@ void plan_take_streams(struct plan_ctx *ctx)
             }
         }
     }
-    table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), plan_is_origin_before);
+    sort_streams(plan);
+    plan_take_unpaired(ctx);
+    sort_streams(plan);
     plan_name_streams(plan);
     empty_check_options(ctx);
     for (size_t i = 0; i < request->stream_count && plan->lack == NULL; i++) {
-        if (!plan_resolve(plan, request->streams[i]) && !plan_has_cancels(ctx)) {
+        if (!plan_resolve(plan, request->streams[i]) && !plan_has_cancels(ctx) &&
+            !names_drop(plan, request->streams[i])) {
             report_missing(ctx, request->streams[i]);
         }
     }
-    if (plan->stream_count == 0 && plan->lack == NULL) {
-        plan->lack = plan_lack_of_news(ctx);
-    }
-    if (plan->stream_count == 0 && plan->lack == NULL && foreign != NULL) {
-        plan->lack = plan_obstacle_of_login(ctx, foreign);
-    }
-    if (plan->stream_count == 0 && plan->lack == NULL && verb_has(plan->verb, VERB_RECLAIMS)) {
-        plan->lack = JOIN(plan, "nothing to reclaim: no stream of ", plan->from,
-                          " runs under its mirror's name in ", plan->to);
-    }
-    if (plan->stream_count == 0 && plan->lack == NULL && !plan_has_cancels(ctx)) {
-        plan->lack = verb_has(plan->verb, VERB_AFTER_FAILOVER)
-                         ? JOIN(plan, "no stream of ", plan->from, " was failed over to ", plan->to,
-                                ": there is nothing to ",
-                                plan->verb == VERB_RECONCILE ? "reconcile" : "fail back")
-                         : JOIN(plan, "no stream of ", plan->from, " has a mirror in ", plan->to);
+    if (plan->stream_count + plan->drop_count == 0 && plan->lack == NULL) {
+        plan->lack = explain_empty(ctx, foreign);
     }
     plan_check_mirrors(ctx);
     plan_take_inventory(ctx);

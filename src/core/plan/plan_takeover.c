@@ -15,6 +15,7 @@
 #include "farshore/core/promoted.h"
 #include "farshore/core/wide.h"
 #include "plan_unfinished.h"
+#include "plan_unpaired.h"
 
 static struct plan_step *add_request(struct plan_ctx *ctx, const struct plan_stream *stream,
                                      enum plan_kind kind, const char *id, const char *verb,
@@ -400,6 +401,7 @@ void takeover_add_fences(struct plan_ctx *ctx)
     if (plan->step_count > before) {
         takeover_add_watchdog(ctx);
     }
+    plan_add_drops(ctx);
 }
 
 /* The watchdog starts before the cutover, which may wait for an approval or fail. */

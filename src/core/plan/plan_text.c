@@ -99,7 +99,11 @@ static uint64_t count_of(const struct plan *plan)
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         moving += plan->leads[i].is_there ? 0 : 1;
     }
-    return plan_is_only_dns(plan) ? moving : plan->stream_count;
+    uint64_t streams = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        streams += plan->streams[i].is_uncounted ? 0 : 1;
+    }
+    return plan_is_only_dns(plan) ? moving : streams;
 }
 
 static bool deletes_origins(const struct plan *plan)

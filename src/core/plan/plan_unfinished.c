@@ -107,7 +107,8 @@ bool plan_promotes_only_orphans(const struct plan *plan)
 
 bool plan_is_past_origin(const struct plan_stream *stream)
 {
-    return life_is(stream->state, LIFE_HALFWAY | LIFE_UNEXPECTED) && !plan_promotes_orphan(stream);
+    return life_is(stream->state, LIFE_HALFWAY | LIFE_UNEXPECTED) &&
+           !plan_promotes_orphan(stream) && !stream->is_unpaired;
 }
 
 bool plan_is_past_origins(const struct plan *plan)

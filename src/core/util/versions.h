@@ -37,4 +37,7 @@ enum tri versions_all_from(const struct model *model, uint32_t skip, int64_t maj
 enum tri versions_any_from(const struct model *model, uint32_t skip, int64_t major, int64_t minor,
                            int64_t patch);
 
+/* The texts of their lowest and highest version; NULL if none is known. */
+void versions_range(const struct model *model, const char **lowest, const char **highest);
+
 #endif

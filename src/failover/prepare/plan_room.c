@@ -120,6 +120,11 @@ void plan_fetch_capacity(struct api *api, const struct plan *plan, struct plan_l
     const char *account = NULL;
     bool is_reclaim = plan->keeps_names && verb_has(plan->verb, VERB_LOSES_MESSAGES);
     bool is_move = verb_has(plan->verb, VERB_MOVES_LIVE) && plan_count_relocated(plan) > 0;
+    const char *region =
+        plan_route_to(plan, verb_has(plan->verb, VERB_DEMOTES) ? plan->from : plan->to);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        is_move = is_move || plan->streams[i].is_unpaired;
+    }
     if ((!is_reclaim && !is_move) || plan->lack != NULL) {
         return;
     }
@@ -129,11 +134,11 @@ void plan_fetch_capacity(struct api *api, const struct plan *plan, struct plan_l
         const struct plan_stream *stream = &plan->streams[i];
         if (!text_equal(account, stream->account) && !has_usage(received, stream->account) &&
             plan_live_facts_has_login(received, stream)) {
-            query_account_usage(api, plan->to, stream, received);
+            query_account_usage(api, region, stream, received);
         }
         account = stream->account;
     }
     /* A planned move may put its copies into both regions. */
-    query_server_capacity(api, plan->to, is_move ? NULL : api_strategy(api)->cluster(plan->to),
+    query_server_capacity(api, region, is_move ? NULL : api_strategy(api)->cluster(plan->to),
                           plan->standby_servers, received);
 }

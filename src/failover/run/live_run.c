@@ -68,6 +68,18 @@ static void *run_thread_main(void *context)
     return NULL;
 }
 
+static void advise_on_left_behind(struct live_run *live)
+{
+    struct strbuf text;
+    if (live->plan == NULL || live->report.result != RESULT_DONE || live->remedy[0] != '\0') {
+        return;
+    }
+    strbuf_init(&text, alloc_heap());
+    plan_describe_left_behind(live->plan, session_model(live->order.session), &text);
+    text_copy(live->remedy, sizeof(live->remedy), text.text);
+    strbuf_destroy(&text);
+}
+
 static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
 {
     struct live_run *live = mail->data;
@@ -77,6 +89,7 @@ static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
     bool has_ended = live->has_ended;
     pthread_mutex_unlock(&live->mutex);
     if (has_ended) {
+        advise_on_left_behind(live);
         const struct live_run_hooks hooks = live->order.hooks;
         const struct live_run_end end = {live->report.result,
                                          live->run,

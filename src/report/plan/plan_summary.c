@@ -13,9 +13,12 @@
 #include "farshore/base/text.h"
 #include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/plan_phase.h"
+#include "farshore/core/wide.h"
 #include "guard_groups.h"
 #include "plan_estimate.h"
 #include "plan_out.h"
+
+#define UNPAIRED_NAMES_MOST 8
 
 struct summary {
     const struct plan *plan;
@@ -225,6 +228,15 @@ static struct deleted count_deleted(const struct plan *plan)
     return all;
 }
 
+static int64_t count_dropped(const struct plan *plan)
+{
+    int64_t messages = 0;
+    for (uint32_t i = 0; i < plan->drop_count && verb_has(plan->verb, VERB_DEMOTES); i++) {
+        messages = wide_add(messages, plan->drops[i].messages);
+    }
+    return messages;
+}
+
 /* Follows a number of messages. */
 static void put_duration(const struct plan *plan, struct strbuf *out)
 {
@@ -319,6 +331,10 @@ static void add_loss(struct summary *summary)
         put_duration(plan, out);
     } else if (put_unrecovered(plan, out)) {
         has_loss = true;
+    } else if (count_dropped(plan) > 0) {
+        has_loss = true;
+        phase_put_count(count_dropped(plan), "message", out);
+        strbuf_put(out, " of streams that their owners have deleted");
     } else {
         strbuf_put(out, "no messages");
     }
@@ -609,12 +625,34 @@ static void add_estimate(struct summary *summary)
     }
 }
 
+static void add_unpaired(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    struct strbuf *out = &summary->text;
+    int64_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan->streams[i].is_unpaired && count++ < UNPAIRED_NAMES_MOST) {
+            put_separator(", ", out);
+            strbuf_put(out, plan->streams[i].name);
+        }
+    }
+    if (count > UNPAIRED_NAMES_MOST) {
+        strbuf_printf(out, " and %d more", (int)(count - UNPAIRED_NAMES_MOST));
+    }
+    if (count > 0) {
+        strbuf_printf(out, ", which %s %s", count == 1 ? "has" : "have",
+                      verb_has(plan->verb, VERB_RETURNS_HOME) ? "not been failed over"
+                                                              : "no mirror yet");
+        end_row(summary, SUMMARY_FACT, SEV_INFO, "Includes");
+    }
+}
+
 static void add_continued(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
     int64_t count = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        count += plan_continues(&plan->streams[i]) ? 1 : 0;
+        count += plan_continues(&plan->streams[i]) && !plan->streams[i].is_unpaired ? 1 : 0;
     }
     if (count > 0) {
         strbuf_put(&summary->text, "an earlier run left ");
@@ -634,6 +672,7 @@ void plan_summarize(const struct plan *plan, const struct guard_report *report, 
     plan_estimate(plan, &summary.estimate);
     summary.phases = &summary.estimate.phases;
     add_effects(&summary);
+    add_unpaired(&summary);
     add_continued(&summary);
     if (!verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
         add_loss(&summary);

@@ -177,6 +177,176 @@ static void a_failback_fences_the_old_origin_first_and_demotes_the_standby_last(
     assert_null(strstr(step_of("mirror.ORDERS.back")->body, "farshore.promoted"));
 }
 
+/* ---- streams that were created or deleted at any time ---- */
+
+#define PROMOTED_NS (INT64_C(1789999000) * NS_PER_S)
+#define NOTE_OF(name)                                                                              \
+    "\"promoted." name "\":\"{\\\"from\\\":\\\"harbor\\\",\\\"origin\\\":\\\"" name                \
+    "\\\",\\\"seq\\\":97,\\\"at\\\":1789999000000000000}\""
+
+static struct wired_stream *const tenant = &wired.streams[2];
+static struct plan_consumer more_consumers[6];
+
+/* Adds TENANT, with the consumer `worker`, to the region of this server. */
+static void add_tenant(int server, int64_t created_ns)
+{
+    const char *region = server == 0 ? "harbor" : "inland";
+    *tenant = (struct wired_stream){
+        "APP", "TENANT", server, .subjects = "tenant.>", .last_seq = 8, .created_ns = created_ns};
+    memcpy(more_consumers, consumers, sizeof(consumers));
+    more_consumers[3] = (struct plan_consumer){"APP", "TENANT", .region = region};
+    more_consumers[4] = (struct plan_consumer){"APP", "TENANT", "worker", WORKER, 1, region};
+    facts = (struct plan_facts){.consumers = more_consumers, .consumer_count = 5};
+    wired_seconds(&wired, 4);
+}
+
+static void begin_noted(const char *notes)
+{
+    begin_returned(FENCED);
+    wired.streams[2] = wired.streams[3] = (struct wired_stream){
+        "APP", "FARSHORE_PAIRS", 2, .subjects = "_FARSHORE.pairs.unused", .metadata = notes};
+    wired.streams[2].name = "KV_FARSHORE_STATE"; /* a test may replace it */
+    wired.streams[2].metadata = NULL;
+    wired_seconds(&wired, 4);
+}
+
+static const char *phrase(void)
+{
+    static char text[128];
+    struct strbuf out;
+    strbuf_init(&out, alloc_heap());
+    plan_phrase(plan, NULL, 0, &out);
+    (void)snprintf(text, sizeof(text), "%s", out.text);
+    strbuf_destroy(&out);
+    return text;
+}
+
+static void assert_g7(enum guard_state state, const char *text)
+{
+    struct guard_report report;
+    uint32_t at = 0;
+    guard_evaluate(wired.world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    while (at < report.count &&
+           (strcmp(report.rows[at].id, "G7") != 0 || strstr(report.rows[at].text, text) == NULL)) {
+        at++;
+    }
+    assert_true(at < report.count);
+    assert_int_equal(report.rows[at].state, state);
+    guard_report_end(&report);
+}
+
+static void a_switchover_mirrors_a_new_stream_before_it_fences_any(void **state)
+{
+    (void)state;
+    begin("ORDERS");
+    add_tenant(0, 0);
+    const char *ids = make((struct plan_request){.verb = VERB_SWITCHOVER});
+    assert_ptr_equal(strstr(ids, "new-mirror.TENANT@i fence.TENANT@h drain.TENANT@h "
+                                 "unmirror.TENANT@i handover.TENANT@i promote.TENANT@i"),
+                     ids);
+    ASSERT_HAS(ids, "disconnect@h prove.TENANT@h remove.TENANT@h mirror.TENANT@h");
+    ASSERT_HAS(step_of("new-mirror.TENANT")->body, "\"external\":{\"api\":\"$JS.hub.API\"}");
+    assert_non_null(plan_step_value(step_of("new-mirror.TENANT"), PLAN_BEFORE));
+    assert_string_equal(phrase(), "switchover inland 2");
+}
+
+static void a_failback_takes_a_stream_that_was_created_during_the_outage(void **state)
+{
+    (void)state;
+    begin_noted("{" NOTE_OF("ORDERS") "}");
+    add_tenant(2, PROMOTED_NS - 60 * NS_PER_S);
+    ASSERT_HAS(make((struct plan_request){.verb = VERB_FAILBACK}), "promote.TENANT.back@h");
+    assert_string_equal(step_of("new-mirror.TENANT")->region, "harbor");
+    assert_string_equal(phrase(), "failback harbor 2");
+    assert_null(strstr(make((struct plan_request){.verb = VERB_DEMOTE}), "fence.TENANT"));
+    assert_string_equal(step_of("new-mirror.TENANT")->region, "harbor");
+    assert_string_equal(phrase(), "demote harbor 1");
+
+    /* `setup` has mirrored it since. */
+    wired.streams[4] = (struct wired_stream){"APP",
+                                             "TENANT",
+                                             0,
+                                             "TENANT",
+                                             "$JS.edge.API",
+                                             .last_seq = 8,
+                                             .created_ns = PROMOTED_NS + NS_PER_S};
+    wired_seconds(&wired, 4);
+    ASSERT_HAS(make((struct plan_request){.verb = VERB_FAILBACK}), "promote.TENANT.back@h");
+}
+
+static void a_failback_leaves_the_standby_its_own_streams(void **state)
+{
+    (void)state;
+    begin_noted("{" NOTE_OF("ORDERS") "}");
+    add_tenant(2, PROMOTED_NS - 86400 * NS_PER_S);
+    assert_null(strstr(make((struct plan_request){.verb = VERB_FAILBACK}), "TENANT"));
+    assert_g7(GUARD_GO, "TENANT stays in inland");
+    assert_string_equal(phrase(), "failback harbor 1");
+}
+
+static void a_stream_that_cannot_follow_its_clients_needs_a_waiver(void **state)
+{
+    static const char *const members[] = {"{},\"allow_msg_counter\":true", "{},\"sealed\":true",
+                                          "{},\"retention\":\"workqueue\""};
+    for (size_t i = 0; i < ARRAY_COUNT(members); i++) {
+        struct strbuf text;
+        begin("ORDERS");
+        add_tenant(0, 0);
+        tenant->metadata = members[i];
+        facts.consumer_count--; /* a mirror would drain a work queue without a consumer */
+        wired_seconds(&wired, 4);
+        assert_null(strstr(make((struct plan_request){.verb = VERB_SWITCHOVER}), "TENANT"));
+        assert_g7(GUARD_WARN, "TENANT stays in harbor, and the clients that move will lose it");
+        strbuf_init(&text, alloc_heap());
+        plan_describe_left_behind(plan, wired.world.model, &text);
+        ASSERT_HAS(text.text, "switchover --from harbor --streams APP/TENANT");
+        strbuf_destroy(&text);
+        (void)end(state);
+    }
+}
+
+static void a_stream_whose_mirror_does_not_fit_needs_a_waiver(void **state)
+{
+    static const struct plan_usage full = {"APP", "{\"streams\":2,\"limits\":{\"max_streams\":2}}"};
+    (void)state;
+    begin("ORDERS");
+    add_tenant(0, 0);
+    facts.room = (struct plan_room){.usages = &full, .usage_count = 1};
+    assert_null(strstr(make((struct plan_request){.verb = VERB_SWITCHOVER}), "TENANT"));
+    assert_g7(GUARD_WARN, "the limits of account APP");
+}
+
+static void an_old_origin_follows_its_deleted_successor(void **state)
+{
+    (void)state;
+    begin_noted("{" NOTE_OF("ORDERS") "," NOTE_OF("TENANT") "}");
+    add_tenant(0, 0);
+    ASSERT_HAS(make((struct plan_request){.verb = VERB_FENCE}), "fence.TENANT@h");
+    assert_int_equal(plan_find_step(plan, "discard.TENANT"), SIZE_MAX);
+    assert_string_equal(make((struct plan_request){.verb = VERB_RECONCILE}), "copy.ORDERS@h");
+    ASSERT_HAS(make((struct plan_request){.verb = VERB_FAILBACK}),
+               "fence.TENANT@h snapshot.TENANT@h discard.TENANT@h fence.ORDERS@h");
+    assert_g7(GUARD_WARN, "the run deletes the old TENANT in harbor, with its 8 messages");
+
+    /* The owner has created it again. */
+    wired.streams[4] = *tenant;
+    wired.streams[4].leader = 2;
+    wired.streams[4].created_ns = PROMOTED_NS + 60 * NS_PER_S;
+    more_consumers[3].region = more_consumers[4].region = "inland";
+    wired_seconds(&wired, 4);
+    const char *ids = make((struct plan_request){.verb = VERB_FAILBACK});
+    ASSERT_HAS(ids, "discard.TENANT@h new-mirror.TENANT@h");
+    assert_null(strstr(ids, "copy.TENANT"));
+}
+
+static void an_origin_that_was_never_failed_over_is_not_deleted(void **state)
+{
+    (void)state;
+    begin_noted("{" NOTE_OF("ORDERS") "," NOTE_OF("TENANT") "}");
+    add_tenant(0, PROMOTED_NS + 60 * NS_PER_S);
+    assert_null(strstr(make((struct plan_request){.verb = VERB_FAILBACK}), "TENANT"));
+}
+
 static void the_two_streams_show_the_stage_of_a_swap(void **state)
 {
     static const struct move_side silent = {MOVE_SILENT, NULL, NULL},
@@ -213,6 +383,14 @@ int main(void)
         cmocka_unit_test(an_origin_whose_mirror_could_not_catch_up_is_not_deleted),
         cmocka_unit_test_teardown(
             a_failback_fences_the_old_origin_first_and_demotes_the_standby_last, end),
+        cmocka_unit_test_teardown(a_switchover_mirrors_a_new_stream_before_it_fences_any, end),
+        cmocka_unit_test_teardown(a_failback_takes_a_stream_that_was_created_during_the_outage,
+                                  end),
+        cmocka_unit_test_teardown(a_failback_leaves_the_standby_its_own_streams, end),
+        cmocka_unit_test_teardown(a_stream_whose_mirror_does_not_fit_needs_a_waiver, end),
+        cmocka_unit_test_teardown(an_old_origin_follows_its_deleted_successor, end),
+        cmocka_unit_test_teardown(an_origin_that_was_never_failed_over_is_not_deleted, end),
+        cmocka_unit_test(a_stream_that_cannot_follow_its_clients_needs_a_waiver),
         cmocka_unit_test(the_two_streams_show_the_stage_of_a_swap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

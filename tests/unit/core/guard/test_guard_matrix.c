@@ -84,6 +84,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_ADOPT] = "6 15 17 21 22",
     [DO_CONFIGURE] = "6 15 21 22",
     [DO_END_COPY] = "6 15 21 22 26",
+    [DO_DROP_ORIGIN] = "6 15 21 22 26",
     [DO_SUPERSEDE] = "6 15 21 22",
     [DO_DETACH] = "6 15 21 22 26",
     [DO_HOME] = "6 15 21 22",

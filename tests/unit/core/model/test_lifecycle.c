@@ -92,7 +92,7 @@ static void every_state_follows_from_some_evidence_and_silence_is_unknown(void *
 {
     bool is_reached[LIFE_STATES] = {0};
     (void)state;
-    for (unsigned at = 0; at < STREAM_ROLES * STREAM_ROLES * 16; at++) {
+    for (unsigned at = 0; at < STREAM_ROLES * STREAM_ROLES * 32; at++) {
         const struct life_evidence evidence = {at % STREAM_ROLES, at / STREAM_ROLES % STREAM_ROLES,
                                                at / STREAM_ROLES / STREAM_ROLES};
         bool is_silent =
@@ -159,7 +159,8 @@ static void put_edge(const struct strategy *strategy, const struct life_transiti
                                         "delete the fenced stream",
                                         "recreate the mirror",
                                         "move",
-                                        "cancel the move"};
+                                        "cancel the move",
+                                        "create a mirror"};
     const char *separator = " (";
     strbuf_printf(out, "    s%d --> s%d: %s", row->state, row->goal,
                   steps[__builtin_ctz(row->steps)]);

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/plan_permissions.h"
 #include "farshore/core/relocate.h"
@@ -665,6 +666,65 @@ static void every_step_that_copies_data_is_about_its_stream(void **state)
     }
 }
 
+#define TENANT(more) "{\"name\":\"TENANT\",\"subjects\":[\"tenant.>\"],\"num_replicas\":3" more "}"
+
+/* Only then is a mirror known to be missing, and the config of a stream without one retained. */
+static void list_no_streams(void)
+{
+    world.model->keeps_names = true;
+    for (unsigned server = 0; server < 6; server++) {
+        struct event event = {.type = EVT_STREAMS,
+                              .u.streams = {.server = world_server_name(server),
+                                            .cluster = world_region_name(server),
+                                            .is_complete = true}};
+        world_post(&world, &event);
+    }
+}
+
+static void assert_phrase(const char *wanted)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    plan_phrase(plan, NULL, 0, &text);
+    assert_string_equal(text.text, wanted);
+    strbuf_destroy(&text);
+}
+
+static void an_origin_without_a_mirror_gets_one_and_moves_under_the_same_phrase(void **state)
+{
+    (void)state;
+    list_no_streams();
+    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    put_stream("TENANT", RG1, NULL, TENANT(""));
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_non_null(strstr(plan_world_ids(plan), "new-mirror.TENANT move.TENANT"));
+    assert_non_null(strstr(body_of("new-mirror.TENANT"), "\"name\":\"TENANT_MIRROR\""));
+    assert_non_null(strstr(body_of("new-mirror.TENANT"), "\"placement\":{\"cluster\":\"rg1\"}"));
+    assert_string_equal(body_of("move.TENANT"), "{\"placement\":{\"cluster\":\"rg2\"}}");
+    assert_string_equal(declared_of("move.TENANT"), "{}");
+    assert_phrase("switchover rg2 1");
+    make(VERB_SWITCHOVER, false, NULL);
+    assert_null(strstr(plan_world_ids(plan), "TENANT"));
+}
+
+static void a_failback_leaves_an_origin_that_its_placement_binds_to_the_standby(void **state)
+{
+    (void)state;
+    list_no_streams();
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    put_stream("TENANT", RG2, NULL, TENANT(""));
+    make(VERB_FAILBACK, true, NULL);
+    assert_string_equal(body_of("move.TENANT"), "{\"placement\":{\"cluster\":\"rg1\"}}");
+    assert_phrase("failback rg1 1");
+    put_stream("TENANT", RG2, NULL, TENANT("," IN_RG2));
+    make(VERB_FAILBACK, true, NULL);
+    assert_null(strstr(plan_world_ids(plan), "TENANT"));
+    assert_string_equal(plan->stays[0].why, "its placement names that region");
+    assert_false(plan->stays[0].is_stranded);
+    make(VERB_DEMOTE, true, NULL);
+    assert_non_null(strstr(body_of("new-mirror.TENANT"), "\"cluster\":\"rg1\""));
+}
+
 static void a_failback_copies_only_a_queue(void **state)
 {
     (void)state;
@@ -817,6 +877,8 @@ int main(void)
         TEST(the_move_copies_of_a_queue_read_its_mirror),
         TEST(every_step_that_copies_data_is_about_its_stream),
         TEST(a_failback_copies_only_a_queue),
+        TEST(an_origin_without_a_mirror_gets_one_and_moves_under_the_same_phrase),
+        TEST(a_failback_leaves_an_origin_that_its_placement_binds_to_the_standby),
         TEST(a_new_plan_deletes_the_copy_of_an_interrupted_run),
         TEST(a_switchover_says_why_a_stream_gets_no_copy),
         TEST(a_failover_promotes_the_copy_and_creates_the_permanent_mirror),

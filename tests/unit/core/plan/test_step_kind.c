@@ -72,6 +72,7 @@ static void planned_steps_agree_with_their_kind(void **state)
     is_seen[DO_DISCARD] = is_seen[DO_REMOVE_PEER] = true; /* test_plan_retire.c */
     /* test_plan_empty.c */
     is_seen[DO_CREATE] = is_seen[DO_ACTIVATE] = is_seen[DO_SESSIONS] = true;
+    is_seen[DO_DROP_ORIGIN] = true;                       /* test_plan_handover.c */
     is_seen[DO_OFFLINE] = true;                           /* test_plan_unseen.c */
     is_seen[DO_LISTEN] = is_seen[DO_WAKE_CLIENTS] = true; /* test_plan_relocate.c */
     is_seen[DO_END_COPY] = is_seen[DO_SUPERSEDE] = true;  /* test_plan_relocate.c */

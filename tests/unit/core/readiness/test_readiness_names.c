@@ -215,11 +215,11 @@ static void a_stream_beside_its_only_mirror_is_unprotected(void **state)
     expect_text("coverage", READY_STOP, "no mirror in rg2 (AGENTESE_MIRROR is in rg1)");
 }
 
-static void a_standby_that_has_mirrored_origins_needs_a_mirror_of_each(void **state)
+static void each_origin_of_the_standby_needs_a_mirror(void **state)
 {
     (void)state;
     add_stream("LOCAL", "rg2", "local.>", NULL);
-    expect_text("coverage", READY_GO, "rg2 has 1 local stream without a mirror");
+    expect_text("coverage", READY_WARN, "1 in rg2 without a mirror");
     add_stream("WEST", "rg2", "west.>", NULL);
     add_stream("WEST_MIRROR", "rg1", NULL, "WEST");
     expect_text("coverage", READY_WARN, "LOCAL has no mirror in rg1");
@@ -394,7 +394,7 @@ int main(void)
         WITH(a_tail_mirror_that_does_not_follow_is_a_warning),
         WITH(a_held_tail_mirror_waits_for_reconcile_with_any_setting),
         WITH(a_stream_beside_its_only_mirror_is_unprotected),
-        WITH(a_standby_that_has_mirrored_origins_needs_a_mirror_of_each),
+        WITH(each_origin_of_the_standby_needs_a_mirror),
         WITH(the_second_copy_must_fit_each_server_and_the_account),
         WITH(one_replica_without_gates_is_a_warning_where_the_name_is_kept),
         WITH(a_tag_without_a_watcher_protects_from_no_network_outage),
