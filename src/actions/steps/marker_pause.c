@@ -63,7 +63,7 @@ static enum fs_status change_one(struct step_ctx *ctx, struct json_span info, vo
         .region = pause->region, .subject = subject, .body = change->is_end ? "{}" : body};
     enum fs_status status = api_change(ctx->api, &ctx->right, &request, &reply, err);
     if (status == ST_OK && reply.outcome != OUTCOME_OK && reply.code != NO_CONSUMER) {
-        status = err_set(err, reply.outcome == OUTCOME_REFUSED ? ST_REFUSED : ST_TIMEOUT,
+        status = err_set(err, marker_failure_of(&reply),
                          "cannot %s the consumer %.100s of %.100s: %.200s",
                          change->is_end ? "resume" : "pause", name, pause->stream, reply.text);
     }

@@ -13,6 +13,14 @@ struct marker_pause {
     bool skips_durables;
 };
 
+/* For a request that has failed: ST_TIMEOUT if another attempt may work, else ST_REFUSED. */
+static inline enum fs_status marker_failure_of(const struct api_reply *reply)
+{
+    bool may_pass = reply->outcome != OUTCOME_REFUSED || reply->code == API_LEADERLESS ||
+                    (reply->is_unsent && !reply->is_denied);
+    return may_pass ? ST_TIMEOUT : ST_REFUSED;
+}
+
 /* Returns  ST_OK; ST_REFUSED if a consumer cannot be paused, as before 2.11; ST_TIMEOUT. */
 enum fs_status marker_pause_begin(struct step_ctx *ctx, const struct marker_pause *pause,
                                   struct err *err);

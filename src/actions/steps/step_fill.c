@@ -68,9 +68,7 @@ static enum fs_status change(struct fill *fill, const char *verb, const char *bo
     enum fs_status status = api_change(ctx->api, &ctx->right, &request, fill->reply, fill->err);
     return status != ST_OK || fill->reply->outcome == OUTCOME_OK
                ? status
-               : err_set(fill->err,
-                         fill->reply->outcome == OUTCOME_REFUSED ? ST_REFUSED : ST_TIMEOUT, "%s",
-                         fill->reply->text);
+               : err_set(fill->err, marker_failure_of(fill->reply), "%s", fill->reply->text);
 }
 
 static enum fs_status purge_markers(struct fill *fill)
@@ -300,7 +298,8 @@ static enum fs_status send_markers(struct fill *fill, uint64_t goal)
         return refuse_for_space(fill);
     }
     (void)snprintf(subject, sizeof(subject), "%s" MARKER, fill->prefix);
-    const struct nats_outgoing marker = {.subject = subject, .body = ""};
+    /* With `packed`, the markers leave space in the connection's send queue for other requests. */
+    const struct nats_outgoing marker = {.subject = subject, .body = "", .packed = ""};
     enum fs_status status = api_check_right(&fill->ctx->right, fill->err);
     fill->has_markers = true;
     for (uint64_t i = 1; status == ST_OK && i < left && i < most; i++) {

@@ -349,13 +349,28 @@ const struct guard guard_second_copy = {
 
 /* ---- other copies ---- */
 
+static bool takes_all_subjects(struct json_span rule)
+{
+    return rule.length > 0 && (!json_has(rule, "src") || json_is_text(rule, "src", ">") ||
+                               json_is_text(rule, "src", ""));
+}
+
+/* ALIGN carries a gap at a stream's end into the copy, unless clients would get its marker. */
+static bool may_lose_gap(const struct plan_stream *stream)
+{
+    struct json_span config = json_get(json_span_text(stream->record), "config");
+    return stream->naming.gap.sequences > 0 && plan_reclaims(stream) &&
+           (takes_all_subjects(json_get(config, "republish")) ||
+            takes_all_subjects(json_get(config, "subject_transform")));
+}
+
 /* Where no gap is possible, a waiver would change nothing, so that is only a note. */
 static void report_gap(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     static const char harm[] = ": its watchers, ordered consumers and copies on edges may skip new "
                                "messages";
     const struct plan_gap *gap = &stream->naming.gap;
-    if (gap->sequences > 0) {
+    if (gap->risk != NULL && gap->sequences > 0) {
         FIND_BY_STREAM(ctx, "small-gap", stream, GUARD_WARN, gap->risk, harm);
         SET_REMEDY(ctx,
                    "Raise failover.max_sequence_gap. Or accept it with --waive G35:STREAM, and "
@@ -363,7 +378,12 @@ static void report_gap(struct guard_ctx *ctx, const struct plan_stream *stream)
         guard_day(ctx)->remedy = "raise failover.max_sequence_gap";
         return;
     }
-    FIND_REASON(ctx, "no-gap", stream->account, stream->origin, GUARD_GO, 0, gap->risk, harm);
+    FIND_REASON(ctx, "no-gap", stream->account, stream->origin, GUARD_GO, 0,
+                gap->risk != NULL ? gap->risk : stream->origin,
+                gap->risk != NULL ? ""
+                                  : " loses its gap if no message arrives during the run, because "
+                                    "it republishes or transforms \">\"",
+                harm);
     guard_set_note(ctx);
     SET_REMEDY(ctx, "After the run, restart those clients and create those copies again.");
     guard_day(ctx)->check = "names";
@@ -379,7 +399,7 @@ static void report_gaps(struct guard_ctx *ctx)
         const struct plan_stream *stream = &plan->streams[i];
         const struct plan_gap *gap = &stream->naming.gap;
         unknown += gap->has_unknown_readers && gap->sequences == 0 ? 1 : 0;
-        if (gap->risk != NULL && stream->lack == NULL) {
+        if (stream->lack == NULL && (gap->risk != NULL || may_lose_gap(stream))) {
             report_gap(ctx, stream);
         }
     }

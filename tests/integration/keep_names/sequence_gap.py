@@ -28,6 +28,13 @@ ORIGINS = {
     "KV_IDLE": {"subjects": ["$KV.IDLE.>"], "max_msgs_per_subject": 1, "max_msgs": 3, **BUCKET},
     "PLAIN": {"subjects": ["plain.>"]},
 }
+KINDS = {
+    "FULL": {"subjects": ["full.>"], "max_msgs": 20, "max_bytes": 1000, "max_msg_size": 128},
+    "MEMORY": {"subjects": ["memory.>"], "storage": "memory"},
+    "NEWS": {"subjects": ["news.>"], "retention": "interest"},
+    "ECHO": {"subjects": ["echo.>"], "republish": {"src": ">", "dest": "heard.>"}},
+    "OBJ_FILES": {"subjects": ["$O.FILES.C.>", "$O.FILES.M.>"], **BUCKET},
+}
 READERS = {"watch:LIVE": "$KV.LIVE.a", "ordered:FEED": "feed.a"}
 IDLE = ["$KV.IDLE.a", "$KV.IDLE.b", "$KV.IDLE.c"]
 OLD, TAIL, NEW = ([f"{word}{number}" for number in range(count)] for word, count in (("old", 20), ("tail", 5), ("new", 8)))
@@ -52,6 +59,11 @@ def last_seq(site, name, region="west"):
     return site.info(name, region)["state"]["last_seq"]
 
 
+def wait_until_counted(site, names):
+    retry("the observer's count of the readers", lambda: set(names) <= {
+        line.get("stream") for line in site.stored_lines("applications") if line.get("name") == "ordered consumers"})
+
+
 def start_readers(site, limit):
     settings = json.loads(pathlib.Path(site.config).read_text(encoding="utf-8"))
     settings["failover"].update({} if limit is None else {"max_sequence_gap": limit})
@@ -65,8 +77,7 @@ def start_readers(site, limit):
     wait_for(apps, OLD[-1])
     site.wait_until_mirrored()
     site.wait_until_observed()
-    retry("the observer's count of the readers", lambda: {"KV_LIVE", "FEED"} <= {
-        line.get("stream") for line in site.stored_lines("applications") if line.get("name") == "ordered consumers"})
+    wait_until_counted(site, ("KV_LIVE", "FEED"))
     return apps
 
 
@@ -176,6 +187,46 @@ def domains(farshore, stop_at, limit=None):
         play(site, stop_at, lose_domain, limit)
 
 
+def play_kinds(site):
+    """Each stream keeps its messages and its config, and no reader or durable consumer gets a marker."""
+    names = [name for name in site.origins if name != "OBJ_FILES"]
+    build_apps(site.apps_path)
+    apps = Apps(site, "a", [client for name in names for client in (f"ordered:{name}", f"consume:{name}:worker")])
+    site.children.append(apps.process)
+    retry("the readers", lambda: all(site.info(name, "east")["state"]["consumer_count"] >= 2 for name in names))
+    for name in names:
+        site.publish(name.lower() + ".a", OLD, "east")
+    site.wait_until_mirrored()
+    site.wait_until_observed("worker")
+    wait_until_counted(site, names)
+    configs = {name: site.info(name, "east")["config"] for name in site.origins}
+    site.lose("east")
+    check("the plan names the stream that may lose its gap", isinstance(site, Domains) or any(
+        "ECHO loses its gap" in row["text"] for row in site.plan("failover", retry_on=AFTER_LOSS)["guards"]))
+    result = site.finish("failover", waive=[*WAIVE, "G23:*"], retry_on=AFTER_LOSS)
+    for name, config in configs.items():
+        info = site.info(name)
+        check(f"{name} has its config", all(info["config"].get(key) == config[key] for key in site.origins[name]), (info, config))
+        if name != "ECHO" or isinstance(site, Domains):
+            check(f"{name} has a gap", info["state"]["last_seq"] > 1000, (info["state"], [line for line in result["lines"] if name in line.get("step", "")]))
+    check("a full stream has all its messages", [json.loads(text) for text in site.payloads("FULL")] == OLD, site.payloads("FULL"))
+    for name in names:
+        site.publish(name.lower() + ".a", NEW)
+    retry("the new messages", lambda: all(set(NEW) <= set(received(apps, client)) for client in apps.clients))
+    check("no client got a marker", not any("a marker" in received(apps, client) for client in apps.clients), apps.results())
+
+
+def kinds_in_super_cluster(farshore, _stop_at):
+    with Deployment(farshore, origins={name: KINDS[name] for name in KINDS if name != "MEMORY" or server_version() >= (2, 12)}) as site:
+        play_kinds(site)
+
+
+def kinds_in_domains(farshore, _stop_at):
+    require_domains()
+    with Domains(farshore, origins=KINDS, suffix="_MIRROR") as site:
+        play_kinds(site)
+
+
 def super_cluster_control(farshore, stop_at):
     super_cluster(farshore, stop_at, 0)
 
@@ -185,5 +236,6 @@ def domains_control(farshore, stop_at):
 
 
 if __name__ == "__main__":
-    for part in parts.select([super_cluster, super_cluster_control, domains, domains_control]):
+    for part in parts.select([super_cluster, super_cluster_control, domains, domains_control, kinds_in_super_cluster,
+                              kinds_in_domains]):
         part(*sys.argv[1:3])
