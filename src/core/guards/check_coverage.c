@@ -47,6 +47,8 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
     ready_name_item(ctx, name, key, fate->stream);
     if (fate->action != FATE_PROMOTE && scanned != NULL && subjects_are_fenced(scanned->subjects)) {
         ctx->has_fenced = true;
+        ctx->cause.consequence =
+            "Since an earlier run, {streams} in {primary} cannot accept writes.";
         ITEM(ctx, READY_WARN, name,
              "fenced: another stream has its subjects; fail back, or demote the region");
         return;
@@ -114,6 +116,8 @@ static uint32_t judge_outside_primary(struct ready_ctx *ctx)
             !text_equal(origin->region, ctx->primary) && ready_is_application(ctx, origin) &&
             !judge_is_loss_accepted(ctx->model, ready_account_name(ctx, origin->account),
                                     origin->name)) {
+            ctx->cause.consequence = "One region's failure can destroy {streams}, because the "
+                                     "mirror is in the same region.";
             ITEM(ctx, READY_WARN, ready_name_item(ctx, name, origin->account, origin->name),
                  "unprotected: the stream and its mirror ", mirror->name, " are both in ",
                  origin->region);
@@ -160,6 +164,10 @@ static bool is_judged_in_standby(const struct ready_ctx *ctx, const struct strea
 /* The standby can die too, so its origins get the fates of a failover to the primary. */
 static void judge_standby(struct ready_ctx *ctx)
 {
+    static const struct ready_cause unmirrored = {
+        .consequence =
+            "If {standby} fails, {streams} will stop working, for lack of a mirror in {primary}.",
+        .fix = "run `farshore setup --mirrors`, or list the streams under objectives.accept_loss"};
     struct fate_options back = ctx->failover;
     struct stream_fate fate;
     struct ready_number number;
@@ -174,6 +182,7 @@ static void judge_standby(struct ready_ctx *ctx)
         }
         fate_explain(&fate, reason, text);
         ready_add_effect(ctx, name_of(&names_fate_reason, reason), -1);
+        ctx->cause = reason == FATE_NO_MIRROR ? unmirrored : ctx->cause;
         ITEM(ctx, READY_WARN,
              ready_name_item(ctx, name, ready_account_key(ctx, fate.account), fate.stream), text);
         *(reason == FATE_NO_MIRROR ? &bare : &changed) += 1;

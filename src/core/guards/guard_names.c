@@ -433,7 +433,8 @@ static void check_ahead(struct guard_ctx *ctx)
 const struct guard guard_ahead = {
     .id = "G35",
     .title = "Copies ahead of the mirror",
-    .consequence = "After a failover, other copies of {streams} may skip or repeat messages.",
+    .consequence =
+        "After a failover, readers or other copies of {streams} may skip or repeat messages.",
     .judge = check_ahead,
     .day = {.remedy = "let the other copy read from the standby's mirror, or delete that copy"},
     .verbs = VERB_LOSES_MESSAGES,
