@@ -16,6 +16,7 @@
 #include "config/config_json_schema.h"
 #include "config/config_kube.h"
 #include "discovery/discovery.h"
+#include "discovery/discovery_edges.h"
 #include "discovery/discovery_kube.h"
 #include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"
@@ -168,6 +169,7 @@ static int discover(struct discovery *found)
     struct err err = {0};
     enum fs_status status = discovery_run(found, &err);
     (void)nats_lib_close(CLOSE_MS, NULL);
+    status = status == ST_OK ? discovery_refuse_lone_edge(found, &err) : status;
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\nfarshore: no configuration was written\n", err.text);
     }

@@ -161,13 +161,17 @@ void config_ask_take_varz(struct discovery *found, const char *text, size_t leng
         return;
     }
     server->has_varz = true;
+    struct discovery_region *region = &found->regions[server->region];
+    region->has_remotes = region->has_remotes || json_has(reply.data, "leaf.remotes");
+    region->accepts_leaf_nodes =
+        region->accepts_leaf_nodes || json_u64(reply.data, "leaf.port") > 0;
     if (json_u64(reply.data, "leafnodes") > 0) {
         found->has_leaf_connections = true;
     }
     if (found->has_gateway) {
         take_gateway_domain(found, reply.server.domain);
     }
-    take_urls(&found->regions[server->region], reply.data);
+    take_urls(region, reply.data);
     for (struct json_list list = json_list(reply.data, "gateway.gateways");
          !found->is_by_domain && json_list_object(&list);) {
         take_gateway(found, list.item);
@@ -247,6 +251,9 @@ static void on_stream(void *context, const struct jsz_account *listed, struct js
     if (strcmp(name, own_stream_table[OWN_LOCK].stream) == 0) {
         jsz->account->has_lock = true;
         text_copy(found->lock_region, sizeof(found->lock_region), found->regions[jsz->region].name);
+    }
+    if (strncmp(name, "KV_FARSHORE_", strlen("KV_FARSHORE_")) == 0) {
+        found->regions[jsz->region].has_own_streams = true;
     }
     if (coverage_is_own(name) || rehearsal_hides(name) ||
         move_copy_read(name, detail.config, NULL)) {

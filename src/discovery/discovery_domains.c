@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "config/config_schema.h"
+#include "discovery_edges.h"
 #include "farshore/base/text.h"
 
 struct discovery_region *discovery_find_domain(struct discovery *found, const char *domain)
@@ -60,12 +61,19 @@ void discovery_take_own_varz(struct discovery *found, const struct jsz_reply *re
     bool has_leaf_nodes = json_u64(reply->data, "leaf.port") > 0 ||
                           json_has(reply->data, "leaf.remotes") ||
                           json_u64(reply->data, "leafnodes") > 0;
+    /* A leaf node without a cluster block reports its own name as its cluster. */
+    bool has_cluster = server->cluster[0] != '\0' && strcmp(server->cluster, server->name) != 0;
+    for (size_t i = 0; i < found->login_count; i++) {
+        if (strcmp(found->logins[i].server_id, server->id) == 0) {
+            found->logins[i].is_at_leaf =
+                json_has(reply->data, "leaf.remotes") && !json_has(reply->data, "gateway.name");
+            found->logins[i].is_at_single_server = !has_cluster;
+        }
+    }
     if (json_has(reply->data, "gateway.name")) {
         found->has_gateway = true;
     } else if (server->domain[0] != '\0' && has_leaf_nodes &&
                discovery_find_domain(found, server->domain) == NULL) {
-        /* A leaf node without a cluster block reports its own name as its cluster. */
-        bool has_cluster = server->cluster[0] != '\0' && strcmp(server->cluster, server->name) != 0;
         (void)add_region(found, has_cluster ? server->cluster : server->domain, server->domain);
     }
 }
@@ -79,6 +87,7 @@ void discovery_choose_topology(struct discovery *found)
         memset(found->regions, 0, sizeof(found->regions));
         found->region_count = 0;
         found->skipped[0] = '\0';
+        discovery_mark_edge_logins(found);
     }
 }
 

@@ -5,6 +5,8 @@
  *        mirrors it would look like a standby, or even like the primary.
  * Rules: no I/O. The regions of a super-cluster are the clusters that its gateways join. Without
  *        gateways, a cluster or a JetStream domain is a region only if a login connects to it.
+ *        A standby is often a leaf node with mirrors, just like an edge. So such a domain is left out only
+ *        if it is plainly less fit than the others, and never if it has farshore's buckets.
  * See:   docs/SETUP.md "Regions and URLs"; tests/unit/discovery/test_discovery_domains.c
  */
 #include "discovery_edges.h"
@@ -81,6 +83,9 @@ static void add_edge(struct discovery *found, const char *long_name)
 bool discovery_take_edge_varz(struct discovery *found, const struct jsz_reply *reply)
 {
     const struct jsz_server *server = &reply->server;
+    if (found->is_by_domain && json_has(reply->data, "gateway.name")) {
+        found->has_gateway_elsewhere = true;
+    }
     if (!json_has(reply->data, "server_id") || !is_edge(found, reply)) {
         return false;
     }
@@ -106,6 +111,96 @@ bool discovery_take_edge_jsz(struct discovery *found, const struct jsz_reply *re
     return true;
 }
 
+/* ---- edges that a login reaches ---- */
+
+void discovery_mark_edge_logins(struct discovery *found)
+{
+    for (size_t i = 0; i < found->login_count; i++) {
+        struct discovery_login *login = &found->logins[i];
+        bool has_cluster = false;
+        for (size_t k = 0; k < found->login_count; k++) {
+            has_cluster = has_cluster ||
+                          (found->logins[k].can_monitor && !found->logins[k].is_at_single_server);
+        }
+        login->is_at_edge = login->is_at_leaf &&
+                            (found->has_gateway || (login->is_at_single_server && has_cluster));
+    }
+}
+
+static bool may_be_edge(const struct discovery *found, const struct discovery_region *region)
+{
+    const char *wanted = found->wanted_primary;
+    return region->has_remotes && !region->has_own_streams && !text_equal(wanted, region->name) &&
+           !text_equal(wanted, region->domain);
+}
+
+/* Is `other` plainly more like a region than the leaf node? */
+static bool is_fitter(const struct discovery_region *other, const struct discovery_region *leaf)
+{
+    return other->has_own_streams || (other->servers > 1 && leaf->servers == 1) ||
+           (other->accepts_leaf_nodes && !leaf->accepts_leaf_nodes &&
+            other->origins + other->mirrors > 0) ||
+           (other->origins == 0 && other->mirrors > 0 && leaf->origins > 0);
+}
+
+/* Does one of them mirror several origins of the other, and so all of them? */
+static bool are_paired(const struct discovery *found, size_t mirrored[][CONFIG_MAX_REGIONS],
+                       size_t from, size_t to)
+{
+    return mirrored[from][to] > 1 && mirrored[from][to] >= found->regions[from].origins &&
+           found->regions[to].origins == 0;
+}
+
+static bool looks_like_edge(const struct discovery *found, size_t mirrored[][CONFIG_MAX_REGIONS],
+                            size_t at)
+{
+    const struct discovery_region *leaf = &found->regions[at];
+    size_t fitter = 0;
+    bool is_outsized = false;
+    for (size_t i = 0; i < found->region_count; i++) {
+        const struct discovery_region *other = &found->regions[i];
+        if (i != at && !other->is_edge) {
+            fitter += is_fitter(other, leaf) ? 1 : 0;
+            is_outsized = is_outsized || (other->servers > 1 && leaf->servers == 1 &&
+                                          !are_paired(found, mirrored, i, at) &&
+                                          !are_paired(found, mirrored, at, i));
+        }
+    }
+    /* --primary says that the other domain is the standby. */
+    return may_be_edge(found, leaf) &&
+           (fitter >= 2 || (is_outsized && found->wanted_primary == NULL));
+}
+
+void discovery_leave_out_edges(struct discovery *found, size_t mirrored[][CONFIG_MAX_REGIONS])
+{
+    for (size_t at = 0; at < found->region_count; at++) {
+        struct discovery_region *region = &found->regions[at];
+        if (!looks_like_edge(found, mirrored, at)) {
+            continue;
+        }
+        region->is_edge = region->is_left_out = true;
+        add_edge(found, region->name);
+        for (size_t i = 0; i < found->region_count; i++) {
+            mirrored[at][i] = mirrored[i][at] = 0;
+        }
+        mirrored[DISCOVERY_MISSING][at] = 0;
+    }
+}
+
+enum fs_status discovery_refuse_lone_edge(const struct discovery *found, struct err *err)
+{
+    const struct discovery_region *region = &found->regions[0];
+    if (found->region_count != 1 || !may_be_edge(found, region) ||
+        (region->servers > 1 && !found->has_gateway_elsewhere)) {
+        return ST_OK;
+    }
+    return err_set(err, ST_INVALID,
+                   "%s is a leaf node that looks like an edge, and an edge is not a region. Give "
+                   "contexts of the hub. If %s is a region, add contexts of the other one, or name "
+                   "it with --primary",
+                   region->name, region->name);
+}
+
 void discovery_put_edges(const struct discovery *found, struct strbuf *out)
 {
     if (found->edge_count == 0) {
@@ -118,5 +213,7 @@ void discovery_put_edges(const struct discovery *found, struct strbuf *out)
     strbuf_put(out, found->has_more_edges ? ", and more\n" : "\n");
     if (!found->has_gateway && found->region_count == 1) {
         strbuf_put(out, "If one of them is your other region, add its contexts.\n");
+    } else if (found->is_by_domain && !discovery_is_across_domains(found)) {
+        strbuf_put(out, "If one of them is your standby, name the primary with --primary.\n");
     }
 }

@@ -16,4 +16,14 @@ bool discovery_take_edge_jsz(struct discovery *found, const struct jsz_reply *re
 /* Append a line that names the edges, if there are any. */
 void discovery_put_edges(const struct discovery *found, struct strbuf *out);
 
+/* Without domains, once each login's own server has replied: set is_at_edge where that shows it. */
+void discovery_mark_edge_logins(struct discovery *found);
+
+/* With domains, once the streams are counted: leave out those that look like edges.
+ * mirrored[from][to] counts the mirrors in `to` of origins in `from`. */
+void discovery_leave_out_edges(struct discovery *found, size_t mirrored[][CONFIG_MAX_REGIONS]);
+
+/* After a discovery: ST_INVALID if its only region looks like an edge, so that no file should name it. */
+enum fs_status discovery_refuse_lone_edge(const struct discovery *found, struct err *err);
+
 #endif

@@ -45,7 +45,10 @@ static void put_login(const struct discovery *found, const struct discovery_logi
         strbuf_printf(out, "in %s, ", found->regions[login->jetstream - 1].name);
     }
     if (login->use == DISCOVERY_OUTSIDE) {
-        strbuf_put(out, "left out, because it reaches neither the primary nor the standby");
+        bool is_at_edge = login->jetstream > 0 && found->regions[login->jetstream - 1].is_edge;
+        strbuf_put(out, is_at_edge
+                            ? "left out, because it reaches an edge"
+                            : "left out, because it reaches neither the primary nor the standby");
     } else if (login->use == DISCOVERY_SYSTEM) {
         strbuf_put(out, "the system account");
     } else if (login->use == DISCOVERY_SPARE) {

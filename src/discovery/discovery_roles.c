@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "discovery.h"
+#include "discovery_edges.h"
 #include "farshore/base/text.h"
 
 #define NO_REGION DISCOVERY_MISSING
@@ -76,7 +77,7 @@ static size_t best(const struct discovery *found, const size_t *scores)
 {
     size_t chosen = NO_REGION;
     for (size_t i = 0; i < found->region_count; i++) {
-        if (found->regions[i].role != ROLE_NONE || scores[i] == 0) {
+        if (found->regions[i].role != ROLE_NONE || found->regions[i].is_edge || scores[i] == 0) {
             continue;
         }
         if (chosen == NO_REGION || scores[i] > scores[chosen] ||
@@ -166,7 +167,7 @@ static void assign_without_mirrors(struct discovery *found, const struct mirrori
     for (size_t i = 0; i < found->region_count; i++) {
         const struct discovery_region *region = &found->regions[i];
         origins[i] = region->origins;
-        holders += region->origins > 0 || region->servers == 0 ? 1 : 0;
+        holders += (region->origins > 0 && !region->is_edge) || region->servers == 0 ? 1 : 0;
         /* Of two regions of one size, the streams must be in the one that does not answer. */
         fit[i] = 2 * fitness(found, i) + (region->servers == 0 ? 1 : 0);
         fit[i] = strcmp(region->name, found->lock_region) == 0 ? 1 : fit[i];
@@ -221,6 +222,9 @@ void discovery_assign_roles(struct discovery *found)
         unlisted = DISCOVERY_ELSEWHERE;
     }
     count_streams(found, unlisted, &mirroring);
+    if (found->is_by_domain) {
+        discovery_leave_out_edges(found, mirroring.counts);
+    }
     if (!assign_by_mirrors(found, &mirroring)) {
         assign_without_mirrors(found, &mirroring);
     }

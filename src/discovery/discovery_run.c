@@ -480,7 +480,7 @@ static enum fs_status check_logins(const struct discovery_ctx *ctx, struct err *
         if (found->logins[i].is_at_edge) {
             return err_set(err, ST_INVALID,
                            "%s reaches an edge leaf node, which is not a region. Give only "
-                           "contexts of the clusters that the gateways join",
+                           "contexts of the regions' own clusters",
                            found->logins[i].label);
         }
     }

@@ -36,9 +36,11 @@ struct discovery_region {
     char domain[DISCOVERY_NAME_BYTES]; /* with is_by_domain */
     uint64_t meta_size;                /* with is_by_domain: the servers in its own meta group */
     bool is_left_out;                  /* with is_by_domain: it is neither primary nor standby */
-    size_t servers;                    /* that answered; 0: the region is dead or cut off */
-    size_t gateway_urls;               /* that the other regions have for it: about one a server */
-    bool has_storage;                  /* a server of it may store streams */
+    bool is_edge;                      /* and that is because it looks like an edge */
+    bool has_remotes, accepts_leaf_nodes, has_own_streams; /* the last: farshore's */
+    size_t servers;      /* that answered; 0: the region is dead or cut off */
+    size_t gateway_urls; /* that the other regions have for it: about one a server */
+    bool has_storage;    /* a server of it may store streams */
     struct discovery_urls advertised;
     struct discovery_urls urls; /* at which the system login has reached one of its servers */
     size_t origins, mirrors;    /* farshore's own streams are not counted */
@@ -87,11 +89,12 @@ struct discovery_login {
     /* What its account lacks of ample space for farshore's streams, by their replicas less one. */
     int64_t lacking_bytes[3];
     enum discovery_use use;
-    char server_id[DISCOVERY_ID_BYTES]; /* "" when it has not connected */
-    char domain[DISCOVERY_NAME_BYTES];  /* of that server; "" none or unknown */
-    char cluster[DISCOVERY_NAME_BYTES]; /* of that server; "" none or unknown */
-    bool is_at_edge;                    /* that server is an edge leaf node */
-    char system_account[ACCOUNT_BYTES]; /* that server's, if can_monitor */
+    char server_id[DISCOVERY_ID_BYTES];   /* "" when it has not connected */
+    char domain[DISCOVERY_NAME_BYTES];    /* of that server; "" none or unknown */
+    char cluster[DISCOVERY_NAME_BYTES];   /* of that server; "" none or unknown */
+    bool is_at_leaf, is_at_single_server; /* that server dials a hub; it has no cluster */
+    bool is_at_edge;                      /* that server is an edge leaf node */
+    char system_account[ACCOUNT_BYTES];   /* that server's, if can_monitor */
     size_t jetstream; /* with is_by_domain: the index of its region plus 1, or 0 for none; else 0 */
 };
 
@@ -126,7 +129,8 @@ struct discovery {
     size_t edge_count;
     size_t edge_peers; /* servers of edges that extend the regions' meta group */
     bool has_more_edges;
-    bool has_leaf_connections; /* a server of a region has some, so edges may still answer */
+    bool has_gateway_elsewhere; /* a server that no login reaches has one */
+    bool has_leaf_connections;  /* a server of a region has some, so edges may still answer */
     char gateway_domain[DISCOVERY_NAME_BYTES]; /* the first one reported in a super-cluster */
     bool has_mixed_domains; /* another server of the super-cluster reports another one */
     bool has_standalone_server, has_failed; /* has_failed: out of memory */

@@ -10,6 +10,7 @@
 #include "config/config.h"
 #include "discovery/discovery_decode.h"
 #include "discovery/discovery_domains.h"
+#include "discovery/discovery_edges.h"
 #include "farshore/base/text.h"
 
 #define LEAF "`leaf`:{`port`:7422}"
@@ -314,6 +315,77 @@ static void an_edge_beside_a_pair_of_domains_is_named(void **state)
     assert_non_null(strstr(summary(), "left out: edge\nLogins"));
 }
 
+#define LISTENER "," LEAF
+#define DIALS "`leaf`:{`remotes`:[{}]}"
+
+/* A domain that a login reaches, with these streams. */
+static void add_domain(const char *domain, const char *varz, size_t servers, const char *streams)
+{
+    char data[128];
+    add_system(domain, domain, servers > 1 ? domain : "n1", varz + 1);
+    discovery_choose_topology(found);
+    (void)snprintf(data, sizeof(data), "`server_id`:`%s`%s", domain, varz);
+    const char *text = reply(domain, domain, data);
+    config_ask_take_varz(found, text, strlen(text));
+    add_streams(domain, "SHOP", "SHOP", streams);
+    discovery_find_domain(found, domain)->servers = servers;
+}
+
+static void a_single_leaf_node_beside_a_cluster_is_an_edge(void **state)
+{
+    (void)state;
+    add_domain("hub", LISTENER, 3, ORIGIN);
+    add_domain("shop", REMOTES, 1, MIRROR_OF("hub"));
+    assert_string_equal(finish(1)[0].name, "hub");
+    assert_non_null(strstr(summary(), "left out: shop\nIf one of them is your standby"));
+    assert_non_null(strstr(out.text, "shop: left out, because it reaches an edge"));
+}
+
+static void the_option_makes_it_the_standby(void **state)
+{
+    (void)state;
+    found->wanted_primary = "hub";
+    add_domain("hub", LISTENER, 3, ORIGIN);
+    add_domain("dr", REMOTES, 1, MIRROR_OF("hub"));
+    assert_string_equal(finish(2)[1].name, "dr");
+}
+
+static void so_do_the_buckets(void **state)
+{
+    (void)state;
+    add_domain("hub", LISTENER, 3, ORIGIN);
+    add_domain("dr", REMOTES, 1, "{`name`:`KV_FARSHORE_STATE`}");
+    assert_string_equal(finish(2)[1].name, "dr");
+}
+
+static void a_leaf_cluster_is_a_region_and_an_edge_with_mirrors_does_not_displace_it(void **state)
+{
+    (void)state;
+    add_domain("a-shop", REMOTES, 1, MIRROR_OF("hub"));
+    add_domain("hub", LISTENER, 3, ORIGIN);
+    add_domain("west", REMOTES, 3, "");
+    assert_string_equal(finish(2)[1].name, "west");
+    assert_non_null(strstr(summary(), "left out: a-shop\n"));
+}
+
+static void an_edge_alone_is_refused(void **state)
+{
+    (void)state;
+    add_domain("shop", REMOTES, 3, ORIGIN);
+    assert_int_equal(discovery_refuse_lone_edge(found, NULL), ST_OK);
+    answer("a", "rg1", "hub", GATEWAY, 0);
+    assert_int_equal(discovery_refuse_lone_edge(found, NULL), ST_INVALID);
+}
+
+static void an_edge_that_shares_no_system_account_is_known_by_its_own_reply(void **state)
+{
+    (void)state;
+    add_system("sys", "hub", "rg1", "`gateway`:{`name`:`rg1`}");
+    add_system("sys-shop", "shop", "n1", DIALS);
+    discovery_choose_topology(found);
+    assert_true(!found->logins[0].is_at_edge && found->logins[1].is_at_edge);
+}
+
 static void a_domain_for_each_cluster_behind_gateways_is_a_warning(void **state)
 {
     (void)state;
@@ -340,6 +412,12 @@ int main(void)
         TEST(an_edge_in_the_meta_group_is_no_missing_server),
         TEST(an_edge_of_a_single_cluster_is_no_standby),
         TEST(an_edge_beside_a_pair_of_domains_is_named),
+        TEST(a_single_leaf_node_beside_a_cluster_is_an_edge),
+        TEST(the_option_makes_it_the_standby),
+        TEST(so_do_the_buckets),
+        TEST(a_leaf_cluster_is_a_region_and_an_edge_with_mirrors_does_not_displace_it),
+        TEST(an_edge_alone_is_refused),
+        TEST(an_edge_that_shares_no_system_account_is_known_by_its_own_reply),
         TEST(a_domain_for_each_cluster_behind_gateways_is_a_warning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
