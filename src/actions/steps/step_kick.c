@@ -1,12 +1,13 @@
 /*
- * step_kick.c - KICK: disconnect the clients of the domain that has lost the writes.
+ * step_kick.c - KICK: disconnect the clients and edges of the domain that has lost the writes.
  *
  * Why:   the link carries no client traffic, so a client works again only after it has reconnected
  *        through the changed address.
  * How:   list the accounts' connections, and close each. A client may have cached the old address, so
  *        this is repeated until none comes back, or the DNS records have expired.
- * Rules: only clients of the planned accounts on servers of the planned domain; never a leaf node or
- *        farshore itself. Each request is journaled.
+ * Rules: only connections of the planned accounts on servers of the planned domain; never farshore itself.
+ *        A leaf node is an edge only if it connected to this domain, and the other region has listed its
+ *        servers without that name. Each request is journaled.
  * See:   docs/TOPOLOGIES.md "Switchover and failback"; tests/integration/domains/failback.py
  */
 #include <inttypes.h>
@@ -25,8 +26,16 @@
 #define NAMES_BYTES 200
 #define OWN_NAME "farshore"
 
+/* The servers of the other region, whose leaf node connections are the link. */
+struct link_servers {
+    bool was_requested;
+    char domain[STREAM_NAME_BYTES];
+    struct strbuf replies; /* to JSZ, one on each line */
+};
+
 struct round {
     struct step_ctx *ctx;
+    struct link_servers *link;
     struct err *err;
     char domain[STREAM_NAME_BYTES];
     uint64_t servers, clients;
@@ -53,6 +62,76 @@ static void note_client(struct round *round, const char *name)
     round->clients++;
 }
 
+/* A failure leaves the replies empty, as does the plan of an earlier release. */
+static void request_link_servers(const struct step_ctx *ctx, struct link_servers *link)
+{
+    struct json_span step = json_span_text(ctx->body);
+    char region[STREAM_NAME_BYTES];
+    struct api_reply reply = {0};
+    struct err ignored = {0};
+    link->was_requested = true;
+    if (!json_get_text(step, "other_region", region, sizeof(region)) ||
+        !json_get_text(step, "other_domain", link->domain, sizeof(link->domain))) {
+        return;
+    }
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "domain", link->domain);
+    json_close(&out, '}');
+    const struct api_request request = {.region = region,
+                                        .is_system = true,
+                                        .is_gathered = true,
+                                        .subject = "$SYS.REQ.SERVER.PING.JSZ",
+                                        .body = body.text,
+                                        .wait_ns = GATHER_NS};
+    if (!body.has_failed && api_read(ctx->api, &request, &reply, &ignored) == ST_OK &&
+        reply.body.text != NULL) {
+        strbuf_put(&link->replies, reply.body.text);
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+}
+
+/* The meta leader also names the servers that are slow to reply. */
+static bool names_server(struct json_span answer, const char *name)
+{
+    bool is_named = json_is_text(answer, "server.name", name) ||
+                    json_is_text(answer, "data.meta_cluster.leader", name);
+    for (struct json_list peers = json_list(answer, "data.meta_cluster.replicas");
+         !is_named && json_list_object(&peers);) {
+        is_named = json_is_text(peers.item, "name", name);
+    }
+    return is_named;
+}
+
+/* A connection that this domain's server made has no name. */
+static bool is_edge(const struct round *round, struct json_span connection)
+{
+    char name[STREAM_NAME_BYTES] = "";
+    bool has_other_region = false;
+    if (!json_is_text(connection, "kind", "Leafnode") ||
+        !json_get_text(connection, "name", name, sizeof(name)) || name[0] == '\0') {
+        return false;
+    }
+    if (!round->link->was_requested) {
+        request_link_servers(round->ctx, round->link);
+    }
+    for (const char *line = round->link->replies.text; line != NULL && *line != '\0';) {
+        size_t length = strcspn(line, "\n");
+        struct json_span answer = json_span(line, length);
+        if (json_is_text(answer, "server.domain", round->link->domain) &&
+            json_has(answer, "data")) {
+            if (names_server(answer, name)) {
+                return false;
+            }
+            has_other_region = true;
+        }
+        line += length + (line[length] == '\n' ? 1 : 0);
+    }
+    return has_other_region && !round->link->replies.has_failed;
+}
+
 static enum fs_status kick(struct round *round, const char *server, struct json_span connection)
 {
     struct step_ctx *ctx = round->ctx;
@@ -61,7 +140,7 @@ static enum fs_status kick(struct round *round, const char *server, struct json_
     if (!json_get_text(connection, "name", name, sizeof(name)) || name[0] == '\0') {
         (void)json_get_text(connection, "ip", name, sizeof(name));
     }
-    if (is_own(name) || !json_is_text(connection, "kind", "Client")) {
+    if (json_is_text(connection, "kind", "Client") ? is_own(name) : !is_edge(round, connection)) {
         return ST_OK;
     }
     (void)snprintf(subject, sizeof(subject), "$SYS.REQ.SERVER.%s.KICK", server);
@@ -135,11 +214,12 @@ static enum fs_status kick_account(struct round *round, struct json_span key)
     return status;
 }
 
-static enum fs_status kick_all(struct step_ctx *ctx, struct round *round, struct err *err)
+static enum fs_status kick_all(struct step_ctx *ctx, struct link_servers *link, struct round *round,
+                               struct err *err)
 {
     struct json_span body = json_span_text(ctx->body);
     enum fs_status status = ST_OK;
-    *round = (struct round){.ctx = ctx, .err = err};
+    *round = (struct round){.ctx = ctx, .link = link, .err = err};
     (void)json_get_text(body, "domain", round->domain, sizeof(round->domain));
     for (struct json_list keys = json_list(body, "accounts");
          status == ST_OK && json_list_string(&keys);) {
@@ -166,12 +246,13 @@ static void describe(const struct round *first, const struct round *last, struct
     }
 }
 
-static enum fs_status execute_kick(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status kick_until_gone(struct step_ctx *ctx, struct link_servers *link,
+                                      struct api_reply *reply, struct err *err)
 {
     uint64_t wait_s = json_u64(json_span_text(plan_step_value(ctx->step, PLAN_WAIT_S)), "");
     int64_t begin_ns = clock_mono_ns();
     struct round first;
-    enum fs_status status = kick_all(ctx, &first, err);
+    enum fs_status status = kick_all(ctx, link, &first, err);
     struct round last = first;
     for (bool is_over = false; status == ST_OK && last.clients > 0 && !is_over;) {
         if (ctx->is_stopping != NULL && atomic_load(ctx->is_stopping)) {
@@ -186,12 +267,21 @@ static enum fs_status execute_kick(struct step_ctx *ctx, struct api_reply *reply
         /* The round that follows the expiry only shows who came back in spite of it. */
         is_over = (uint64_t)((clock_mono_ns() - begin_ns) / NS_PER_S) > wait_s;
         clock_sleep_ns(last.has_more ? 0 : AGAIN_NS);
-        status = kick_all(ctx, &last, err);
+        status = kick_all(ctx, link, &last, err);
     }
     if (status == ST_OK) {
         reply->outcome = OUTCOME_OK;
         describe(&first, &last, reply);
     }
+    return status;
+}
+
+static enum fs_status execute_kick(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct link_servers link = {0};
+    strbuf_init(&link.replies, alloc_heap());
+    enum fs_status status = kick_until_gone(ctx, &link, reply, err);
+    strbuf_destroy(&link.replies);
     return status;
 }
 

@@ -190,7 +190,8 @@ DECLARE(handover,
              STREAM(SOMETIMES, "PURGE.{stream}")),
         .only = &strategy_domains);
 DECLARE(kick,
-        LIST(SYS(REQUIRED, "$SYS.REQ.SERVER.PING.CONNZ"), SYS(REQUIRED, "$SYS.REQ.SERVER.*.KICK")),
+        LIST(SYS(REQUIRED, "$SYS.REQ.SERVER.PING.CONNZ"), SYS(REQUIRED, "$SYS.REQ.SERVER.*.KICK"),
+             JSZ(SOMETIMES)),
         .only = &strategy_domains);
 #define READS_PULLS                                                                                \
     OWN(SOMETIMES, "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.pulls.*")

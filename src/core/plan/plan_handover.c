@@ -206,7 +206,10 @@ static void add_kick(struct plan_ctx *ctx)
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     struct json_out out = json_out_object(&text);
+    const char *other = region == plan->to ? plan->from : plan->to;
     json_text(&out, "domain", plan_domain_of(ctx, region));
+    json_text(&out, "other_region", other);
+    json_text(&out, "other_domain", plan_domain_of(ctx, other));
     const char *accounts = put_accounts(plan, &out);
     json_close(&out, '}');
     const char *body = plan_keep_end(plan, &text);
@@ -216,7 +219,7 @@ static void add_kick(struct plan_ctx *ctx)
     }
     struct plan_step *step =
         plan_add_step(ctx, DO_KICK, "disconnect",
-                      JOIN(plan, "disconnect every client of ", accounts, " from ", region,
+                      JOIN(plan, "disconnect every client and edge of ", accounts, " from ", region,
                            ", so that it reconnects to ", plan_dns_points_to(plan)));
     step->region = region;
     step->body = body;
