@@ -35,7 +35,7 @@ static inline void fuzz_reply(const uint8_t *data, size_t size, enum ask_kind ki
     struct decode_result result;
     const struct event_sink sink = {.put = check_event};
     struct decode_context context = {
-        .kind = kind, .via = "rg1", .keeps_raw = true, .lists_peers = true};
+        .kind = kind, .via = "rg1", .keeps_raw = true, .asked_copies = true, .lists_peers = true};
     decode_reply((const char *)data, size, &context, &sink, &result);
 }
 

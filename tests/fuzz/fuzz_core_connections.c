@@ -1,5 +1,5 @@
 /*
- * fuzz_core_connections.c - CONNZ replies, one on each line, merged into one table and one census.
+ * fuzz_core_connections.c - CONNZ and LEAFZ replies, one on each line, merged into one table and two censuses.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -32,7 +32,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const char *text = (const char *)data;
     int64_t mono_ns = 0;
     struct client_census *census = calloc(1, sizeof(*census));
-    FS_ASSERT(table != NULL && census != NULL);
+    struct client_census *edges = calloc(1, sizeof(*edges));
+    FS_ASSERT(table != NULL && census != NULL && edges != NULL);
     for (size_t at = 0; at < size; mono_ns += CONNECTIONS_POLL_NS) {
         const char *end = memchr(text + at, '\n', size - at);
         size_t length = end != NULL ? (size_t)(end - text) - at : size - at;
@@ -40,6 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (void)jsz_decode_reply(json_span(text + at, length), &reply);
         (void)connections_merge(table, &reply.server, reply.data, text[at] == ' ', mono_ns);
         FS_ASSERT(census_add_page(census, reply.data, "$SYS") >= -1);
+        FS_ASSERT(census_add_edges(edges, reply.data, "$SYS", NULL, NULL) >= -1);
         connections_expire(table, mono_ns);
         at += length + 1;
     }
@@ -55,6 +57,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         FS_ASSERT(text_is_clean(client->account, strlen(client->account)));
         FS_ASSERT(client->count > 0 && client->settled <= client->count);
     }
+    for (size_t i = 0; i < edges->count; i++) {
+        const struct census_client *edge = &edges->clients[i];
+        FS_ASSERT(edge->count > 0 && text_is_clean(edge->name, strlen(edge->name)));
+        FS_ASSERT(edge->name[0] != '\0' || census_is_edge_listed(edges, edge));
+    }
+    free(edges);
     free(census);
     free(table);
     return 0;

@@ -4,7 +4,9 @@
  * Connections without a name are counted by their library's language. The user is never read, because some
  * servers report a token there. farshore's own connections and leaf nodes are left out.
  *
- * Source: nats-server server/monitor.go (Connz, ConnInfo).
+ * A second census counts the edges, from LEAFZ.
+ *
+ * Source: nats-server server/monitor.go (Connz, ConnInfo, Leafz).
  * Thread: any, but one at a time for each census. Memory: none.
  */
 #ifndef FARSHORE_CORE_CLIENT_CENSUS_H
@@ -21,7 +23,7 @@
 
 struct census_client {
     char account[CONNECTION_NAME_BYTES]; /* its key */
-    char name[CONNECTION_NAME_BYTES];    /* clean, and never "" */
+    char name[CONNECTION_NAME_BYTES];    /* clean; "" only for the total of an account's edges */
     int64_t count, settled;
 };
 
@@ -40,5 +42,19 @@ struct client_census {
  */
 int64_t census_add_page(struct client_census *census, struct json_span data,
                         const char *system_account);
+
+/*
+ * Count the edges in the "data" of a LEAFZ reply by name, and in a total for each account. An account with
+ * more than EDGES_NAMED_MOST gets no further names. Left out are the system account, connections that this
+ * server made as a leaf node itself, and peers for which is_region (which may be NULL) returns true.
+ *
+ * Returns  how many leaf node connections the server has; -1 if data has no list, or breaks off.
+ */
+int64_t census_add_edges(struct client_census *census, struct json_span data,
+                         const char *system_account,
+                         bool (*is_region)(void *context, const char *name), void *context);
+
+/* Is it a total, or an edge of an account whose edges are all named? */
+bool census_is_edge_listed(const struct client_census *census, const struct census_client *edge);
 
 #endif

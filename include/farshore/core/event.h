@@ -115,6 +115,10 @@
     EVENT(EVT_READERS, readers, applications)          /* ordered consumers, or a source */     \
     EVENT(EVT_APPLICATION_LIST, application_list, applications) /* all of them were listed */   \
     EVENT(EVT_PAST_APPLICATION, past_application, applications) /* one, from another process */ \
+    EVENT(EVT_EDGE, edge, applications)                /* a region's edges of one name */       \
+    EVENT(EVT_EDGE_COPIES, edge_copies, applications)  /* what copies an origin */              \
+    EVENT(EVT_EDGE_LIST, edge_list, applications)      /* all edges were listed */              \
+    EVENT(EVT_PAST_EDGE, past_edge, applications)      /* either, from another process */       \
     EVENT(EVT_PAST_INCIDENT, past_incident, incident)  /* its stages, from another process */   \
     EVENT(EVT_OBSERVER, observer, observer)            /* the observer's heartbeat */           \
     EVENT(EVT_OUTAGE, outage, outage)                  /* a region's shared time of death */    \

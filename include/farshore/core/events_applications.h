@@ -1,5 +1,5 @@
 /*
- * events_applications.h - bodies of events about the clients and consumers that applications use.
+ * events_applications.h - bodies of events about the clients, consumers and edges that applications use.
  *
  * Times are UTC. Rules and lifetimes: event.h.
  */
@@ -17,6 +17,8 @@ struct evt_applications {
     bool is_done;
     int64_t consumers_at_ns, clients_at_ns; /* when their baseline was sampled; 0: there is none */
     bool is_partial;                        /* the clients' baseline lacks some */
+    int64_t edges_at_ns, copies_at_ns;
+    bool lacks_edges;
 };
 
 /* A region's connections of one account and name. */
@@ -60,6 +62,43 @@ struct evt_past_application {
     bool has_waited;
     const char *run; /* of the move that the next two belong to; NULL none */
     int64_t before, back_at_ns;
+};
+
+/* The events about edges have types of their own, which earlier releases skip. */
+
+#define EDGES_NAMED_MOST 200 /* of one account in one region; more are only counted */
+
+/* A region's leaf node connections from edges, of one account and server name. */
+struct evt_edge {
+    const char *cluster;
+    const char *account_key;
+    const char *name; /* NULL: all of the account */
+    int64_t count;
+};
+
+/* The mirrors and sources that read an origin now, including the deployment's own. */
+struct evt_edge_copies {
+    const char *cluster;
+    const char *account;
+    const char *account_key; /* NULL: the same as the name */
+    const char *stream;
+    int64_t count;
+    int64_t settled; /* of them, those that have read for some seconds */
+    /* The first ones that name another JetStream domain, as "DOMAIN/STREAM", joined by blanks; NULL none.
+     * Older servers do not name their copies. */
+    const char *mirrors, *sources;
+};
+
+/* Every EVT_EDGE of one round was sent. In a handover, also when copies were listed. */
+struct evt_edge_list {
+    struct evt_application_list list; /* is_consumers: it is the list of copies */
+};
+
+/* An edge or an origin's copies on edges, from another process. */
+struct evt_past_edge {
+    struct evt_past_application row;
+    int64_t first_at_ns;
+    const char *mirrors, *sources;
 };
 
 #endif

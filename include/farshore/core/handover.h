@@ -26,7 +26,7 @@ enum hand_over_part {
     HAND_OVER_CONSUMERS,    /* EVT_CONSUMER of each durable consumer that is known */
     HAND_OVER_SERVERS,      /* EVT_PAST_SERVER of each server that answered once */
     HAND_OVER_WORKLOADS,    /* EVT_KUBE_LIST and EVT_KUBE_WORKLOAD of each Kubernetes cluster */
-    HAND_OVER_APPLICATIONS, /* the events of events_applications.h, except EVT_CLIENT */
+    HAND_OVER_APPLICATIONS, /* the move, lists and past rows of events_applications.h */
     HAND_OVER_PARTS,
 };
 

@@ -124,7 +124,8 @@ struct jsz_stream {
     struct jsz_mirror mirror;
     struct json_span config;    /* the server's own bytes; never print it again from jsz_config */
     struct json_span consumers; /* array */
-    struct json_span sources;   /* array: the state of each source */
+    struct json_span direct_consumers; /* array: those of its mirrors and sourcing streams */
+    struct json_span sources;          /* array: the state of each source */
 };
 
 /* Decode the reader's next value. False if it is not a complete object, or has no name. */

@@ -107,6 +107,7 @@ struct ready_server {
     int64_t meta_size;            /* the servers in its meta group; 0 or -1 unknown */
     bool has_jetstream, has_store, has_clock, has_listed; /* has_listed: all its streams */
     bool has_gate; /* it declares that it starts through `farshore gate` */
+    bool has_varz, accepts_leaf_nodes;
     struct ready_watcher watcher;
     int64_t offset_ns;            /* its clock minus ours */
     int64_t error_ns;             /* half the round trip: the offset may be off by this much */

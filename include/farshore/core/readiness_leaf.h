@@ -30,9 +30,17 @@ struct ready_user {
     bool has_jwt;
 };
 
+/* The subject mappings of an account in one region, which include its JetStream domain's API prefix. */
+struct ready_mappings {
+    const char *account, *region;
+    const char *json; /* an object, by subject */
+};
+
 struct ready_leaf {
     struct ready_crossing *crossings;
     struct ready_user *users;
+    struct ready_mappings *mappings;
+    uint32_t mapping_count, mapping_capacity;
     uint32_t crossing_count, crossing_capacity, user_count, user_capacity;
     const char *unstored; /* a region whose state bucket did not take the result; NULL none */
 };
@@ -42,5 +50,6 @@ struct ready_facts;
 /* A zeroed row; NULL without memory. */
 struct ready_crossing *ready_add_crossing(struct ready_facts *facts);
 struct ready_user *ready_add_user(struct ready_facts *facts);
+struct ready_mappings *ready_add_mappings(struct ready_facts *facts);
 
 #endif

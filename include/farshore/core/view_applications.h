@@ -1,9 +1,9 @@
 /*
- * view_applications.h - which consumers and clients are back after the latest failover, switchover or
+ * view_applications.h - which consumers, clients and edges are back after the latest failover, switchover or
  * failback, compared with the time before it.
  *
  * A consumer is in use while a pull request waits, a subscriber is bound, or its position moves. A client
- * is all connections of one account with the same name. Times are UTC. Texts are borrowed from the model
+ * is all connections of one account with the same name. An edge is a leaf node that is no region. Times are UTC. Texts are borrowed from the model
  * until its next event.
  *
  * See: src/core/health/applications.c has the rules
@@ -17,6 +17,15 @@
 
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
+
+enum application_kind {
+    APPLICATION_CLIENT,
+    APPLICATION_CONSUMER,
+    APPLICATION_EDGE,
+    APPLICATION_EDGE_COPY, /* all mirrors and sources of one stream that are on edges */
+    APPLICATION_KINDS,
+};
+extern const struct name_table names_application_kind; /* "consumer" */
 
 /* Worst first. */
 enum application_state {
@@ -47,10 +56,11 @@ struct applications_view {
     const char *run;       /* its id */
     const char *from, *to; /* the streams are now in `to` */
     int64_t moved_at_ns;   /* when it ended */
-    struct application_counts consumers, clients;
+    struct application_counts consumers, clients, edges, copies;
+    uint32_t missing, back; /* of all kinds */
     /* The consumers have a baseline; if none was in use, the clients have one too. */
     bool is_known;
-    bool is_working;       /* is_known, and no consumer or client is missing or unknown */
+    bool is_working;       /* is_known, and no application is missing or unknown */
     int64_t working_at_ns; /* since when; 0 unless is_working */
     bool is_recent;        /* worth a line: for an hour after is_working, or a day after the move */
 };
@@ -60,15 +70,17 @@ void view_applications(const struct model *model, struct applications_view *out)
 
 struct application_view {
     enum application_state state;
-    bool is_client;
+    enum application_kind kind;
+    bool is_connection; /* a client or an edge */
     const char *account;
-    const char *stream; /* of a consumer, as it was named before the move; else NULL */
+    const char *stream; /* of a consumer or copy, as it was named before the move; else NULL */
     const char *name;   /* of the consumer or the connections */
     uint32_t before,
         now;            /* a client's connections: in the former region then, in the new one now */
     int64_t back_at_ns; /* when it was first seen back; 0 not */
     const char *reason; /* why it has this state; "" if that is plain */
     int64_t pending;    /* messages that wait for a consumer that is not back; -1 unknown */
+    const char *mirrors, *sources; /* of copies, as in struct evt_edge_copies */
 };
 
 /* False if the slot has nothing that is compared. index is below view_application_slots(). */

@@ -132,8 +132,7 @@ static void follow_applications(const struct stage_ctx *ctx)
         (!is_ours && row->stages[STAGE_APPLICATIONS].state != STAGE_PENDING)) {
         return;
     }
-    enum stage_state state =
-        view.consumers.back + view.clients.back > 0 ? STAGE_PARTIAL : STAGE_PENDING;
+    enum stage_state state = view.back > 0 ? STAGE_PARTIAL : STAGE_PENDING;
     state = view.is_working ? STAGE_DONE : state;
     set_stage(row, STAGE_APPLICATIONS, is_ours && view.is_known ? state : STAGE_UNKNOWN,
               view.working_at_ns);

@@ -316,6 +316,8 @@ static const struct {
     {EVT_APPLICATIONS, {0}},
     {EVT_APPLICATION_LIST, {0}},
     {EVT_PAST_APPLICATION, {0}},
+    {EVT_EDGE_LIST, {0}},
+    {EVT_PAST_EDGE, {0}},
 };
 
 static void add_age(struct event *event, size_t offset, int64_t passed_ns)
@@ -338,7 +340,8 @@ bool hand_over_age(struct event *event, int64_t passed_ns)
     }
     if ((event->type == EVT_KUBE_LIST && !event->u.kube_list.is_inherited) ||
         (event->type == EVT_KUBE_WORKLOAD && !event->u.kube_workload.is_inherited) ||
-        (event->type == EVT_APPLICATION_LIST && event->u.application_list.listed_at_ns <= 0)) {
+        (event->type == EVT_APPLICATION_LIST && event->u.application_list.listed_at_ns <= 0) ||
+        (event->type == EVT_EDGE_LIST && event->u.edge_list.list.listed_at_ns <= 0)) {
         return false; /* it would pass for this process's own observation */
     }
     for (size_t i = 0; i < ARRAY_COUNT(handed_on); i++) {

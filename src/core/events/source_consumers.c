@@ -119,7 +119,7 @@ void consumers_note_list(struct model *model, uint32_t server, const struct evt_
     lister->max_consumers = wide_signed(json_u64(limits, "default_max_consumers"));
     lister->consumers_mono_ns = model->mono_ns;
     applications_note_server(model, lister->name);
-    applications_note_list(model, lister->region, true, false);
+    applications_note_list(model, lister->region, APPLICATION_CONSUMER, false);
     int64_t all_listed_ns = oldest_list_ns(model, lister->region);
     for (uint32_t i = model->consumer_count; i-- > 0;) {
         struct consumer_row *row = &model->consumers[i];

@@ -1,5 +1,5 @@
 /*
- * client_census.c - count client connections by account and name.
+ * client_census.c - count clients and edges by account and name.
  *
  * See: tests/unit/feeds/monitor/test_feed_clients.c
  */
@@ -10,6 +10,7 @@
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/hash.h"
+#include "farshore/core/events_applications.h"
 #include "farshore/core/wide.h"
 
 #define OWN_NAME "farshore"
@@ -19,11 +20,14 @@
 #define POD_HASH_LEAST 6
 #define POD_HASH_MOST 10
 #define POD_RANDOM 5
+#define ID_ALPHABET "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"
+#define ID_BYTES 56
 
 struct report {
     char account[CONNECTION_NAME_BYTES], name[CONNECTION_NAME_BYTES];
     char kind[16], language[24];
     int64_t start_ns;
+    bool is_spoke;
 };
 
 static const struct json_field fields[] = {
@@ -32,6 +36,7 @@ static const struct json_field fields[] = {
     {"name", JSON_AS_NAME(struct report, name)},
     {"lang", JSON_AS_NAME(struct report, language)},
     {"account", JSON_AS_NAME(struct report, account)},
+    {"is_spoke", JSON_AS_BOOL(struct report, is_spoke)},
     {0},
 };
 
@@ -45,17 +50,27 @@ static bool is_application(const struct report *report, const char *system_accou
            strcmp(report->account, system_account) != 0;
 }
 
-/* NULL: it is new, and the census is full. */
-static struct census_client *take_client(struct client_census *census, const struct report *report)
+/* The slot that has the name, or the empty one where it belongs. */
+static size_t find_slot(const struct client_census *census, const char *account, const char *name)
 {
-    size_t at = hash_finish(hash_text(hash_text(HASH_SEED, report->account), report->name)) %
-                ARRAY_COUNT(census->slots);
+    size_t at =
+        hash_finish(hash_text(hash_text(HASH_SEED, account), name)) % ARRAY_COUNT(census->slots);
     for (; census->slots[at] != 0; at = (at + 1) % ARRAY_COUNT(census->slots)) {
-        struct census_client *client = &census->clients[census->slots[at] - 1];
-        if (strcmp(client->name, report->name) == 0 &&
-            strcmp(client->account, report->account) == 0) {
-            return client;
+        const struct census_client *client = &census->clients[census->slots[at] - 1];
+        if (strcmp(client->name, name) == 0 && strcmp(client->account, account) == 0) {
+            break;
         }
+    }
+    return at;
+}
+
+/* NULL: it is new, and the census is full. */
+static struct census_client *take_client(struct client_census *census, const char *account,
+                                         const char *name)
+{
+    size_t at = find_slot(census, account, name);
+    if (census->slots[at] != 0) {
+        return &census->clients[census->slots[at] - 1];
     }
     if (census->count == CENSUS_CLIENTS_MOST) {
         census->is_cut = true;
@@ -63,8 +78,8 @@ static struct census_client *take_client(struct client_census *census, const str
     }
     struct census_client *client = &census->clients[census->count++];
     census->slots[at] = (uint16_t)census->count;
-    line_set(client->account, sizeof(client->account), report->account);
-    line_set(client->name, sizeof(client->name), report->name);
+    line_set(client->account, sizeof(client->account), account);
+    line_set(client->name, sizeof(client->name), name);
     return client;
 }
 
@@ -90,7 +105,7 @@ static void count_report(struct client_census *census, struct report *report, in
                  report->language[0] != '\0' ? " " : "", report->language, ")");
     }
     drop_pod_suffix(report->name);
-    struct census_client *client = take_client(census, report);
+    struct census_client *client = take_client(census, report->account, report->name);
     if (client != NULL) {
         client->count++;
         client->settled += wide_add(wide_count(report->start_ns), CENSUS_SETTLED_NS) <= now_ns;
@@ -122,4 +137,51 @@ int64_t census_add_page(struct client_census *census, struct json_span data,
         }
     }
     return !list.in.has_failed ? total : -1;
+}
+
+/* ---- edges ---- */
+
+static void count_edge(struct client_census *census, struct report *report)
+{
+    struct census_client *total = take_client(census, report->account, "");
+    if (total == NULL || ++total->count > EDGES_NAMED_MOST) {
+        return;
+    }
+    /* A server without a name reports its id, which changes at each start. */
+    size_t length = strspn(report->name, ID_ALPHABET);
+    bool is_unnamed = report->name[length] == '\0' && (length == 0 || length == ID_BYTES);
+    struct census_client *edge =
+        take_client(census, report->account, is_unnamed ? "(unnamed)" : report->name);
+    if (edge != NULL) {
+        edge->count++;
+    }
+}
+
+int64_t census_add_edges(struct client_census *census, struct json_span data,
+                         const char *system_account,
+                         bool (*is_region)(void *context, const char *name), void *context)
+{
+    int64_t count = 0;
+    if (json_type(data, "leafs") == JSON_NULL) {
+        return 0;
+    }
+    struct json_list list = json_list(data, "leafs");
+    for (; json_list_object(&list); count++) {
+        struct report report = {.start_ns = 0};
+        if (!json_decode(list.item, fields, &report)) {
+            return -1;
+        }
+        if (report.account[0] != '\0' && strcmp(report.account, system_account) != 0 &&
+            !report.is_spoke && (is_region == NULL || !is_region(context, report.name))) {
+            count_edge(census, &report);
+        }
+    }
+    return !list.in.has_failed ? count : -1;
+}
+
+bool census_is_edge_listed(const struct client_census *census, const struct census_client *edge)
+{
+    uint16_t total = census->slots[find_slot(census, edge->account, "")];
+    return edge->name[0] == '\0' ||
+           (total != 0 && census->clients[total - 1].count <= EDGES_NAMED_MOST);
 }

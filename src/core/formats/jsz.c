@@ -128,6 +128,7 @@ bool jsz_read_stream(struct json_reader *in, struct jsz_stream *out)
         {"config", JSON_AS_SPAN(struct jsz_stream, config)},
         {"sources", JSON_AS_SPAN(struct jsz_stream, sources)},
         {"consumer_detail", JSON_AS_SPAN(struct jsz_stream, consumers)},
+        {"direct_consumer_detail", JSON_AS_SPAN(struct jsz_stream, direct_consumers)},
         {0},
     };
     *out = (struct jsz_stream){.mirror.active_ns = -1};

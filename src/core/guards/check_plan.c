@@ -196,7 +196,8 @@ const char *ready_item_word(const struct ready_item *item)
 
 bool ready_is_notable(const struct ready_item *item)
 {
-    return !item->is_elsewhere && (item->result != READY_GO || item->guard != NULL);
+    return !item->is_elsewhere &&
+           (item->result != READY_GO || item->guard != NULL || item->is_note);
 }
 
 bool ready_is_shown(const struct ready_check *check, uint32_t index)

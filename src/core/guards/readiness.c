@@ -42,6 +42,7 @@
     X(ready_check_retention)                                                                       \
     X(ready_check_consumers)                                                                       \
     X(ready_check_consumer_fit)                                                                    \
+    X(ready_check_edges)                                                                           \
     X(ready_check_names)                                                                           \
     X(ready_check_tail_mirrors)                                                                    \
     X(ready_check_gate)                                                                            \

@@ -50,6 +50,8 @@ void ready_facts_end(struct ready_facts *facts)
                       facts->leaf.crossing_capacity * sizeof(*facts->leaf.crossings));
         alloc_release(facts->alloc, facts->leaf.users,
                       facts->leaf.user_capacity * sizeof(*facts->leaf.users));
+        alloc_release(facts->alloc, facts->leaf.mappings,
+                      facts->leaf.mapping_capacity * sizeof(*facts->leaf.mappings));
     }
     texts_drop(facts->alloc, &facts->chunks);
     memset(facts, 0, sizeof(*facts));
@@ -160,6 +162,16 @@ struct ready_user *ready_add_user(struct ready_facts *facts)
     struct ready_leaf *leaf = &facts->leaf;
     struct ready_user *row = table_add(facts->alloc, (void **)&leaf->users, &leaf->user_count,
                                        &leaf->user_capacity, sizeof(*row));
+    facts->has_failed = facts->has_failed || row == NULL;
+    return row;
+}
+
+struct ready_mappings *ready_add_mappings(struct ready_facts *facts)
+{
+    struct ready_leaf *leaf = &facts->leaf;
+    struct ready_mappings *row =
+        table_add(facts->alloc, (void **)&leaf->mappings, &leaf->mapping_count,
+                  &leaf->mapping_capacity, sizeof(*row));
     facts->has_failed = facts->has_failed || row == NULL;
     return row;
 }

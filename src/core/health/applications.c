@@ -8,13 +8,15 @@
  *           That lasts. Nothing counts earlier, because a run itself pulls from some consumers.
  * Readers:  ordered consumers get new names, so they are counted, in one row for each stream. A source
  *           behind an API prefix is a row of the sourcing stream, in whichever region that is.
- * See:      include/farshore/core/view_applications.h; tests/unit/core/harm/test_applications.c
+ * Edges:    each is a site of its own, so it is missing until all its connections or copies are back.
+ * See:      edges.c; include/farshore/core/view_applications.h; tests/unit/core/harm/test_applications.c
  */
 #include "applications.h"
 
 #include <string.h>
 
 #include "core/util/line.h"
+#include "edges.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
@@ -25,6 +27,7 @@
 
 #define CLIENT_IDLE_NS NS_PER_MINUTE           /* gone for longer: it was stopped on purpose */
 #define CONSUMER_IDLE_NS (5 * NS_PER_MINUTE)   /* unused for longer: it is idle */
+#define EDGE_IDLE_NS (15 * NS_PER_MINUTE)      /* an edge's network may be down for a while */
 #define CONSUMER_IDLE_INTERVALS 16             /* of streams: about three samples of consumers */
 #define OUTDATED_NS (30 * NS_PER_MINUTE)       /* a list this long before the move is no baseline */
 #define UNSEEN_OUTAGE_NS (360 * NS_PER_MINUTE) /* assumed, if this process never saw the region */
@@ -68,8 +71,8 @@ static bool is_ordered(const struct application_row *row)
 
 /* ---- usage ---- */
 
-static void note_use(struct model *model, struct application_row *row, int64_t count,
-                     int64_t settled)
+void applications_note_use(struct model *model, struct application_row *row, int64_t count,
+                           int64_t settled)
 {
     row->count = (uint32_t)wide_clamp(count, 0, INT32_MAX);
     row->seen_at_ns = model->at_ns;
@@ -107,7 +110,7 @@ void applications_note_consumer(struct model *model, const struct consumer_row *
                                                          view_account_key(model, stream->account),
                                                          stream->stream, consumer->name});
     if (row != NULL) {
-        note_use(model, row, 1, 1);
+        applications_note_use(model, row, 1, 1);
         row->has_waited = row->has_waited || is_waiting;
     }
 }
@@ -117,7 +120,7 @@ void applications_note_client(struct model *model, const struct evt_client *even
     const struct application_key key = {event->cluster, event->account_key, NULL, event->name};
     struct application_row *row = is_tracking(model) ? application_take(model, key) : NULL;
     if (row != NULL) {
-        note_use(model, row, event->count, event->settled);
+        applications_note_use(model, row, event->count, event->settled);
     }
 }
 
@@ -134,7 +137,7 @@ static void note_ordered(struct model *model, uint32_t region, struct applicatio
         return;
     }
     share->usual = 0;
-    note_use(model, share, event->count, event->settled);
+    applications_note_use(model, share, event->count, event->settled);
     for (uint32_t i = 0; i < model->server_count; i++) {
         share_key.region = model->servers[i].name;
         share = model->servers[i].region == region ? application_find(model, share_key) : NULL;
@@ -146,7 +149,7 @@ static void note_ordered(struct model *model, uint32_t region, struct applicatio
     }
     struct application_row *row = application_take(model, key);
     if (row != NULL) {
-        note_use(model, row, count, settled);
+        applications_note_use(model, row, count, settled);
     }
 }
 
@@ -172,7 +175,7 @@ void applications_note_readers(struct model *model, const struct evt_readers *ev
     struct application_row *row =
         event->count > 0 ? application_take(model, key) : application_find(model, key);
     if (row != NULL) {
-        note_use(model, row, event->count, event->settled);
+        applications_note_use(model, row, event->count, event->settled);
         row->usual_at_ns = model->at_ns;
     }
 }
@@ -189,37 +192,51 @@ void applications_note_server(struct model *model, const char *server)
     }
 }
 
-void applications_note_list(struct model *model, uint32_t region, bool is_consumers,
+/* Lower the counts of the region's rows that were not seen lately. */
+static void age_rows(struct model *model, uint32_t region, enum application_kind kind)
+{
+    const struct region_row *home = &model->regions[region];
+    int64_t sampled_ns =
+        wide_later(CONSUMER_IDLE_NS,
+                   wide_scale(judge_streams_interval(model, region), CONSUMER_IDLE_INTERVALS, 1));
+    bool is_sampled = kind == APPLICATION_CONSUMER || kind == APPLICATION_EDGE_COPY;
+    int64_t idle_ns = kind == APPLICATION_CLIENT     ? CLIENT_IDLE_NS
+                      : kind == APPLICATION_CONSUMER ? sampled_ns
+                                                     : wide_later(EDGE_IDLE_NS, sampled_ns);
+    bool may_fall = home->verdict <= VERDICT_DEGRADED && home->since.mono_ns != NEVER &&
+                    model_age(model, home->since.mono_ns) > idle_ns;
+    for (uint32_t i = 0; i < model->applications.count; i++) {
+        struct application_row *row = &model->applications.rows[i];
+        if (strcmp(row->region, home->name) != 0 || application_kind_of(row) != kind) {
+            continue;
+        }
+        if (time_between(row->seen_at_ns, model->at_ns) >
+            (is_sampled ? sampled_ns : SAME_LIST_NS)) {
+            row->count = 0;
+        }
+        if (may_fall && time_between(row->usual_at_ns, model->at_ns) > idle_ns) {
+            row->usual = row->count < row->usual ? row->count : row->usual;
+        }
+    }
+}
+
+void applications_note_list(struct model *model, uint32_t region, enum application_kind kind,
                             bool is_partial)
 {
     if (!is_tracking(model) || region == ROW_NONE) {
         return;
     }
     const struct region_row *home = &model->regions[region];
-    struct application_list_row *list = application_list_take(model, home->name, is_consumers);
+    struct application_list_row *list = application_list_take(model, home->name, kind);
     /* A server that fails in the middle of a round must not spoil the baseline. */
     if (list == NULL || (is_partial && !list->is_partial && list->at_ns > 0 &&
                          time_between(list->at_ns, model->at_ns) < CLIENT_IDLE_NS)) {
         return;
     }
     bool is_healthy = home->verdict <= VERDICT_DEGRADED;
-    int64_t idle_ns = is_consumers ? wide_later(CONSUMER_IDLE_NS,
-                                                wide_scale(judge_streams_interval(model, region),
-                                                           CONSUMER_IDLE_INTERVALS, 1))
-                                   : CLIENT_IDLE_NS;
-    bool may_fall = is_healthy && home->since.mono_ns != NEVER &&
-                    model_age(model, home->since.mono_ns) > idle_ns;
-    for (uint32_t i = 0; i < model->applications.count; i++) {
-        struct application_row *row = &model->applications.rows[i];
-        if ((row->stream != NULL) != is_consumers || strcmp(row->region, home->name) != 0) {
-            continue;
-        }
-        if (time_between(row->seen_at_ns, model->at_ns) > (is_consumers ? idle_ns : SAME_LIST_NS)) {
-            row->count = 0;
-        }
-        if (may_fall && time_between(row->usual_at_ns, model->at_ns) > idle_ns) {
-            row->usual = row->count < row->usual ? row->count : row->usual;
-        }
+    age_rows(model, region, kind);
+    if (kind == APPLICATION_EDGE) {
+        age_rows(model, region, APPLICATION_EDGE_COPY);
     }
     list->at_ns = model->at_ns;
     list->first_at_ns = list->first_at_ns == 0 && is_healthy ? model->at_ns : list->first_at_ns;
@@ -257,14 +274,16 @@ bool applications_begin_move(struct model *model, const char *run, const char *f
         }
         row->move = row->before > 0 ? id : 0;
     }
-    *move = (struct application_move_row){
-        .run = move->run,
-        .from = move->from,
-        .to = move->to,
-        .id = id,
-        .begun_at_ns = begun_at_ns,
-        .consumers = continues ? move->consumers : (struct application_counts){0},
-        .clients = continues ? move->clients : (struct application_counts){0}};
+    const struct application_move_row earlier = *move;
+    *move = (struct application_move_row){.run = move->run,
+                                          .from = move->from,
+                                          .to = move->to,
+                                          .id = id,
+                                          .begun_at_ns = begun_at_ns,
+                                          .edge_at_ns = move->edge_at_ns};
+    if (continues) {
+        memcpy(move->counts, earlier.counts, sizeof(move->counts));
+    }
     model_set_text(model, &move->run, run);
     model_set_text(model, &move->from, from);
     model_set_text(model, &move->to, to);
@@ -286,12 +305,11 @@ static bool is_baseline(const struct model *model, const struct application_list
 }
 
 /* Tried until it succeeds, because the observer's usage may arrive after the run's report. */
-static void take_baseline(struct model *model, bool is_consumers)
+static void take_baseline(struct model *model, enum application_kind kind)
 {
     struct application_move_row *move = move_of(model);
-    struct application_counts *counts = is_consumers ? &move->consumers : &move->clients;
-    const struct application_list_row *list =
-        application_list_find(model, move->from, is_consumers);
+    struct application_counts *counts = &move->counts[kind];
+    const struct application_list_row *list = application_list_find(model, move->from, kind);
     if (counts->is_known || !is_baseline(model, list)) {
         return;
     }
@@ -299,8 +317,9 @@ static void take_baseline(struct model *model, bool is_consumers)
         .is_known = true, .before_at_ns = list->at_ns, .is_partial = list->is_partial};
     for (uint32_t i = 0; i < model->applications.count; i++) {
         struct application_row *row = &model->applications.rows[i];
-        if ((row->stream != NULL) == is_consumers && row->usual > 0 && row->move != move->id &&
-            (source_of(row) != NULL ||
+        if (application_kind_of(row) == kind && row->usual > 0 && row->move != move->id &&
+            (kind != APPLICATION_EDGE || edges_is_shown(model, row)) &&
+            ((kind == APPLICATION_CONSUMER && source_of(row) != NULL) ||
              (text_equal(row->region, move->from) && strcmp(row->name, ORDERED_SHARE) != 0))) {
             row->move = move->id;
             row->before = row->usual;
@@ -366,10 +385,10 @@ static const struct application_row *new_row(const struct model *model,
 }
 
 /* NULL if the region has not listed them since the run. */
-static const struct application_list_row *list_since_run(const struct model *model,
-                                                         const char *region, bool is_consumers)
+static const struct application_list_row *
+list_since_run(const struct model *model, const char *region, enum application_kind kind)
 {
-    const struct application_list_row *list = application_list_find(model, region, is_consumers);
+    const struct application_list_row *list = application_list_find(model, region, kind);
     return list != NULL && list->at_ns > move_of(model)->ended_at_ns ? list : NULL;
 }
 
@@ -414,7 +433,7 @@ static int64_t judge_consumer(const struct model *model, const struct applicatio
         return found->seen_at_ns;
     }
     out->pending = consumer != NULL ? wide_add(consumer->pending, consumer->unacked) : -1;
-    if (list_since_run(model, move_of(model)->to, true) == NULL) {
+    if (list_since_run(model, move_of(model)->to, APPLICATION_CONSUMER) == NULL) {
         conclude(out, APPLICATION_UNKNOWN, "not sampled since the move");
     } else if (stream == NULL) {
         judge_unmoved(model, row, out);
@@ -439,7 +458,7 @@ static int64_t judge_ordered(const struct model *model, const struct application
         conclude(out, APPLICATION_BACK, "");
         return found->seen_at_ns;
     }
-    if (list_since_run(model, move_of(model)->to, true) == NULL) {
+    if (list_since_run(model, move_of(model)->to, APPLICATION_CONSUMER) == NULL) {
         conclude(out, APPLICATION_UNKNOWN, "not sampled since the move");
     } else if (stream == NULL) {
         judge_unmoved(model, row, out);
@@ -484,7 +503,7 @@ static int64_t judge_source(const struct model *model, const struct application_
     }
     if (!is_source_here(model, row)) {
         conclude(out, APPLICATION_NOT_COMPARED, "");
-    } else if (list_since_run(model, move->to, true) == NULL) {
+    } else if (list_since_run(model, move->to, APPLICATION_CONSUMER) == NULL) {
         conclude(out, APPLICATION_UNKNOWN, "not sampled since the move");
     } else {
         conclude(out, APPLICATION_MISSING, "the source has no contact");
@@ -492,14 +511,20 @@ static int64_t judge_source(const struct model *model, const struct application_
     return 0;
 }
 
+/* Can what is connected to the row's region reach the streams in the new one? */
+static bool shares_jetstream(const struct model *model, const struct application_row *row)
+{
+    return model_domain(model, model_find_region(model, row->region)) ==
+           model_domain(model, model_find_region(model, move_of(model)->to));
+}
+
 static int64_t judge_client(const struct model *model, const struct application_row *row,
                             struct application_view *out)
 {
     const struct application_move_row *move = move_of(model);
     const struct application_row *found = new_row(model, row, NULL);
-    const struct application_list_row *list = list_since_run(model, move->to, false);
+    const struct application_list_row *list = list_since_run(model, move->to, APPLICATION_CLIENT);
     bool has_stayed = row->count > 0 && row->seen_at_ns > move->ended_at_ns;
-    uint32_t from = model_find_region(model, row->region);
     out->now = found != NULL ? found->count : 0;
     if (found != NULL || row->back_at_ns > 0) {
         bool is_fewer = (uint64_t)out->now + (has_stayed ? row->count : 0) < row->before;
@@ -507,8 +532,7 @@ static int64_t judge_client(const struct model *model, const struct application_
                  is_fewer ? "has fewer connections" : "");
         return found != NULL ? found->seen_at_ns : 0;
     }
-    if (has_stayed &&
-        model_domain(model, from) == model_domain(model, model_find_region(model, move->to))) {
+    if (has_stayed && shares_jetstream(model, row)) {
         conclude(out, APPLICATION_STAYED, "still in the former region");
     } else if (list == NULL || list->is_partial) {
         conclude(out, APPLICATION_UNKNOWN,
@@ -519,25 +543,80 @@ static int64_t judge_client(const struct model *model, const struct application_
     return 0;
 }
 
+static int64_t judge_edge(const struct model *model, const struct application_row *row,
+                          struct application_view *out)
+{
+    const struct application_move_row *move = move_of(model);
+    const struct application_row *found = new_row(model, row, APPLICATION_OF_EDGE);
+    const struct application_list_row *list = list_since_run(model, move->to, APPLICATION_EDGE);
+    uint32_t stayed = row->seen_at_ns > move->ended_at_ns ? row->count : 0;
+    out->now = found != NULL ? found->count : 0;
+    if (row->back_at_ns > 0 || (found != NULL && found->count >= row->before)) {
+        conclude(out, APPLICATION_BACK, "");
+        return found != NULL ? found->seen_at_ns : 0;
+    }
+    if ((uint64_t)out->now + stayed >= row->before && shares_jetstream(model, row)) {
+        conclude(out, APPLICATION_STAYED, "still in the former region");
+    } else if (list == NULL || list->is_partial || !edges_would_be_listed(model, move->to, row)) {
+        conclude(out, APPLICATION_UNKNOWN,
+                 list == NULL ? "not sampled since the move" : "the list of edges is partial");
+    } else {
+        conclude(out, APPLICATION_MISSING,
+                 stayed > 0 && out->now == 0 ? "still in the former region" : "");
+    }
+    return 0;
+}
+
+/* Copies are not polled while no edge is connected. */
+static int64_t judge_copies(const struct model *model, const struct application_row *row,
+                            struct application_view *out)
+{
+    const struct application_move_row *move = move_of(model);
+    const struct stream_row *stream = new_stream(model, row);
+    const struct application_row *found =
+        stream != NULL ? new_row(model, row, stream->stream) : NULL;
+    bool has_edge = edges_are_connected(model);
+    out->now = found != NULL ? found->count : 0;
+    if (found != NULL && found->count >= row->before) {
+        conclude(out, APPLICATION_BACK, "");
+        return found->seen_at_ns;
+    }
+    if (list_since_run(model, move->to, has_edge ? APPLICATION_EDGE_COPY : APPLICATION_EDGE) ==
+        NULL) {
+        conclude(out, APPLICATION_UNKNOWN, "not sampled since the move");
+    } else if (stream == NULL) {
+        judge_unmoved(model, row, out);
+    } else {
+        conclude(out, APPLICATION_MISSING, found != NULL ? "fewer have resumed" : "not resumed");
+    }
+    return 0;
+}
+
 static int64_t judge(const struct model *model, const struct application_row *row,
                      struct application_view *out)
 {
     const struct application_move_row *move = move_of(model);
-    const struct application_counts *counts =
-        row->stream != NULL ? &move->consumers : &move->clients;
     *out =
         (struct application_view){.state = APPLICATION_NOT_COMPARED, .reason = "", .pending = -1};
-    if (row->before == 0 || row->move != move->id || !counts->is_known) {
+    if (row->before == 0 || row->move != move->id) {
         return 0;
+    }
+    enum application_kind kind = out->kind = application_kind_of(row);
+    if (!move->counts[kind].is_known) {
+        return 0;
+    }
+    if (kind == APPLICATION_EDGE) {
+        return judge_edge(model, row, out);
     }
     if (row->stream != NULL && row->back_at_ns > 0) {
         out->state = APPLICATION_BACK;
         return 0;
     }
-    return row->stream == NULL      ? judge_client(model, row, out)
-           : is_ordered(row)        ? judge_ordered(model, row, out)
-           : source_of(row) != NULL ? judge_source(model, row, out)
-                                    : judge_consumer(model, row, out);
+    return row->stream == NULL             ? judge_client(model, row, out)
+           : kind == APPLICATION_EDGE_COPY ? judge_copies(model, row, out)
+           : is_ordered(row)               ? judge_ordered(model, row, out)
+           : source_of(row) != NULL        ? judge_source(model, row, out)
+                                           : judge_consumer(model, row, out);
 }
 
 void applications_judge(const struct model *model, const struct application_row *row,
@@ -567,8 +646,9 @@ static struct application_counts cleared(const struct application_counts *counts
 
 static void compare(struct model *model, struct application_move_row *move)
 {
-    move->consumers = cleared(&move->consumers);
-    move->clients = cleared(&move->clients);
+    for (size_t kind = 0; kind < APPLICATION_KINDS; kind++) {
+        move->counts[kind] = cleared(&move->counts[kind]);
+    }
     move->is_shown = move->is_done;
     for (uint32_t i = 0; move->ended_at_ns > 0 && i < model->applications.count; i++) {
         struct application_row *row = &model->applications.rows[i];
@@ -578,7 +658,7 @@ static void compare(struct model *model, struct application_move_row *move)
             continue;
         }
         row->back_at_ns = row->back_at_ns > 0 ? row->back_at_ns : seen_at_ns;
-        count_row(row->stream != NULL ? &move->consumers : &move->clients, row, view.state);
+        count_row(&move->counts[view.kind], row, view.state);
         move->is_shown =
             move->is_shown || (row->stream != NULL && text_equal(row->region, move->from) &&
                                new_stream(model, row) != NULL);
@@ -587,13 +667,29 @@ static void compare(struct model *model, struct application_move_row *move)
 
 bool applications_are_known(const struct application_move_row *move)
 {
-    return move->consumers.is_known && (move->consumers.before > 0 || move->clients.is_known);
+    const struct application_counts *consumers = &move->counts[APPLICATION_CONSUMER];
+    return consumers->is_known &&
+           (consumers->before > 0 || move->counts[APPLICATION_CLIENT].is_known);
+}
+
+struct application_counts applications_total(const struct application_move_row *move)
+{
+    struct application_counts total = {0};
+    for (size_t kind = 0; kind < APPLICATION_KINDS; kind++) {
+        const struct application_counts *counts = &move->counts[kind];
+        total.before += counts->before;
+        total.back += counts->back;
+        total.missing += counts->missing;
+        total.unknown += counts->unknown;
+        total.last_at_ns = wide_later(total.last_at_ns, counts->last_at_ns);
+    }
+    return total;
 }
 
 /* Once, when clients have had time to reconnect. */
 static void log_missing(struct model *model, struct application_move_row *move)
 {
-    int64_t missing = (int64_t)move->consumers.missing + move->clients.missing;
+    int64_t missing = applications_total(move).missing;
     int64_t age_ns = time_between(move->ended_at_ns, model->at_ns);
     if (!move->is_shown || move->is_logged || missing == 0 || age_ns < RECONNECT_NS) {
         return;
@@ -604,9 +700,9 @@ static void log_missing(struct model *model, struct application_move_row *move)
         struct application_view view;
         (void)judge(model, row, &view);
         if (view.state == APPLICATION_MISSING) {
-            LINE_ADD(text, sizeof(text), text[0] != '\0' ? ", " : "",
-                     row->stream != NULL ? row->stream : "", row->stream != NULL ? "/" : "",
-                     row->name);
+            bool has_stream = row->stream != NULL && view.kind != APPLICATION_EDGE;
+            LINE_ADD(text, sizeof(text), text[0] != '\0' ? ", " : "", has_stream ? row->stream : "",
+                     has_stream ? "/" : "", row->name);
         }
     }
     move->is_logged = true;
@@ -624,18 +720,17 @@ void applications_evaluate(struct model *model)
     if (move->run == NULL || move->from == NULL || move->to == NULL) {
         return;
     }
-    take_baseline(model, true);
-    take_baseline(model, false);
+    for (enum application_kind kind = 0; kind < APPLICATION_KINDS; kind++) {
+        take_baseline(model, kind);
+    }
     compare(model, move);
     log_missing(model, move);
-    const struct application_counts *consumers = &move->consumers, *clients = &move->clients;
-    bool is_working = move->is_shown && applications_are_known(move) &&
-                      consumers->missing + consumers->unknown == 0 &&
-                      clients->missing + clients->unknown == 0;
+    const struct application_counts total = applications_total(move);
+    bool is_working =
+        move->is_shown && applications_are_known(move) && total.missing + total.unknown == 0;
     bool was_working = move->working_at_ns > 0;
-    int64_t last_at_ns = wide_later(consumers->last_at_ns, clients->last_at_ns);
-    move->working_at_ns = is_working ? wide_later(last_at_ns, move->ended_at_ns) : 0;
-    if (is_working && !was_working && consumers->before + clients->before > 0) {
+    move->working_at_ns = is_working ? wide_later(total.last_at_ns, move->ended_at_ns) : 0;
+    if (is_working && !was_working && total.before > 0) {
         CHANGE(model, SEV_INFO, "no application is missing after the move to ", move->to);
     }
 }

@@ -1,5 +1,5 @@
 /*
- * applications.h - follow which consumers and clients are in use, and compare them across a move.
+ * applications.h - follow which consumers, clients and edges are in use, and compare them across a move.
  *
  * Until an EVT_APPLICATIONS has started the tracking, these functions do nothing.
  */
@@ -7,8 +7,6 @@
 #define FARSHORE_CORE_APPLICATIONS_H
 
 #include "core/model/model_impl.h"
-
-#define APPLICATION_ORDERED "ordered consumers" /* no consumer's name has a space */
 
 /* Call before the consumer's row takes the report. */
 void applications_note_consumer(struct model *model, const struct consumer_row *consumer,
@@ -19,9 +17,13 @@ void applications_note_readers(struct model *model, const struct evt_readers *ev
 /* This server has listed its consumers, so its other ordered consumers are gone. */
 void applications_note_server(struct model *model, const char *server);
 
-/* A server has listed its consumers, or all servers their clients. */
-void applications_note_list(struct model *model, uint32_t region, bool is_consumers,
+/* A server has listed its consumers, or all servers their clients or edges. */
+void applications_note_list(struct model *model, uint32_t region, enum application_kind kind,
                             bool is_partial);
+
+/* The row is in use now; `settled` of its count may raise the usual one. */
+void applications_note_use(struct model *model, struct application_row *row, int64_t count,
+                           int64_t settled);
 
 /* The id of a run's move; never 0. */
 uint64_t applications_move_id(const char *run);
@@ -33,10 +35,13 @@ bool applications_begin_move(struct model *model, const char *run, const char *f
 /* Is there enough of a baseline to say that the applications work? */
 bool applications_are_known(const struct application_move_row *move);
 
+/* The sums of before, back, missing and unknown over all kinds, and the latest last_at_ns. */
+struct application_counts applications_total(const struct application_move_row *move);
+
 /* Follow the runs, and count the applications that are back. */
 void applications_evaluate(struct model *model);
 
-/* Fill in the state, reason, now and pending of one row. */
+/* Fill in the state, kind, reason, now and pending of one row. */
 void applications_judge(const struct model *model, const struct application_row *row,
                         struct application_view *out);
 

@@ -40,6 +40,14 @@ static bool is_valid(struct application_key key)
            (key.stream == NULL || model_is_name(key.stream));
 }
 
+enum application_kind application_kind_of(const struct application_row *row)
+{
+    return row->stream == NULL                            ? APPLICATION_CLIENT
+           : text_equal(row->stream, APPLICATION_OF_EDGE) ? APPLICATION_EDGE
+           : text_equal(row->name, APPLICATION_COPIES)    ? APPLICATION_EDGE_COPY
+                                                          : APPLICATION_CONSUMER;
+}
+
 struct application_row *application_find(const struct model *model, struct application_key key)
 {
     const struct application_tables *tables = &model->applications;
@@ -61,6 +69,8 @@ static void free_texts(struct model *model, struct application_row *row)
     model_free_text(model, &row->account_key);
     model_free_text(model, &row->stream);
     model_free_text(model, &row->name);
+    model_free_text(model, &row->mirrors);
+    model_free_text(model, &row->sources);
 }
 
 struct application_row *application_take(struct model *model, struct application_key key)
@@ -112,12 +122,21 @@ void applications_compact(struct model *model)
     }
 }
 
-struct application_list_row *application_list_find(const struct model *model, const char *region,
-                                                   bool is_consumers)
+static struct application_list_row list_of_kind(enum application_kind kind)
 {
+    return (struct application_list_row){
+        .is_consumers = kind == APPLICATION_CONSUMER || kind == APPLICATION_EDGE_COPY,
+        .is_of_edges = kind == APPLICATION_EDGE || kind == APPLICATION_EDGE_COPY};
+}
+
+struct application_list_row *application_list_find(const struct model *model, const char *region,
+                                                   enum application_kind kind)
+{
+    const struct application_list_row wanted = list_of_kind(kind);
     for (uint32_t i = 0; i < model->applications.list_count; i++) {
         struct application_list_row *list = &model->applications.lists[i];
-        if (list->is_consumers == is_consumers && text_equal(list->region, region)) {
+        if (list->is_consumers == wanted.is_consumers && list->is_of_edges == wanted.is_of_edges &&
+            text_equal(list->region, region)) {
             return list;
         }
     }
@@ -125,17 +144,17 @@ struct application_list_row *application_list_find(const struct model *model, co
 }
 
 struct application_list_row *application_list_take(struct model *model, const char *region,
-                                                   bool is_consumers)
+                                                   enum application_kind kind)
 {
     struct application_tables *tables = &model->applications;
-    struct application_list_row *list = application_list_find(model, region, is_consumers);
+    struct application_list_row *list = application_list_find(model, region, kind);
     if (list != NULL || !model_is_name(region) || tables->list_count >= APPLICATION_LISTS_MOST ||
         !model_make_room(model, (void **)&tables->lists, tables->list_count, &tables->list_capacity,
                          sizeof(*list))) {
         return list;
     }
     list = &tables->lists[tables->list_count];
-    *list = (struct application_list_row){.is_consumers = is_consumers};
+    *list = list_of_kind(kind);
     model_set_text(model, &list->region, region);
     tables->list_count += list->region != NULL ? 1 : 0;
     return list->region != NULL ? list : NULL;

@@ -1,5 +1,5 @@
 /*
- * rows_applications.h - the consumers and clients that are in use, and the move that they are compared across.
+ * rows_applications.h - the consumers, clients and edges in use, and the move that they are compared across.
  *
  * They name streams and regions by text, because they outlive the rows of a dead region's streams. Times are
  * UTC, because processes share them.
@@ -11,9 +11,15 @@
 #include "rows.h"
 
 #define APPLICATIONS_MOST 120000 /* every consumer in two regions, and the clients */
-#define APPLICATION_LISTS_MOST 32
+#define APPLICATION_LISTS_MOST 64
 
-/* One consumer or client in one region. */
+/* Values of `stream` and `name` that no real one has, because they contain a space. */
+#define APPLICATION_ORDERED "ordered consumers"
+#define APPLICATION_OF_EDGE "leaf node"   /* the stream of an edge's row */
+#define APPLICATION_ALL_EDGES "all edges" /* the name of an account's total */
+#define APPLICATION_COPIES "edge copies"
+
+/* One application in one region. */
 struct application_row {
     char *region, *account_key, *name;
     char *stream;       /* NULL: a client */
@@ -26,12 +32,16 @@ struct application_row {
     uint64_t move; /* hash of the run that the next two belong to; 0 none */
     uint32_t before;
     int64_t back_at_ns;
+    /* Of an edge: when it was first seen here. Of a total: when its newest edge was first seen anywhere. */
+    int64_t first_at_ns;
+    char *mirrors, *sources; /* of copies, at their usual count */
 };
 
-/* When a region's consumers or clients were listed. */
+/* When a region's applications of one kind were listed. */
 struct application_list_row {
     char *region;
-    bool is_consumers, is_partial;
+    bool is_consumers, is_of_edges; /* together the kind */
+    bool is_partial;
     int64_t at_ns;
     int64_t first_at_ns; /* the first time while it was healthy; 0 never */
 };
@@ -43,8 +53,9 @@ struct application_move_row {
     bool is_done;
     bool is_shown;  /* it has ended, and has moved something */
     bool is_logged; /* the missing ones were named in the log */
-    struct application_counts consumers, clients;
+    struct application_counts counts[APPLICATION_KINDS];
     int64_t working_at_ns;
+    int64_t edge_at_ns; /* when an edge was last seen; 0 never. It outlasts the move. */
 };
 
 struct application_tables {
@@ -61,6 +72,8 @@ struct application_key {
 
 /* ---- application_rows.c ---- */
 
+enum application_kind application_kind_of(const struct application_row *row);
+
 /* NULL if there is none. A row's address changes with application_take() and applications_compact(). */
 struct application_row *application_find(const struct model *model, struct application_key key);
 /* Add it when new. NULL for a bad name, or (counted) without room. */
@@ -70,8 +83,8 @@ bool application_adopt(struct model *model, uint32_t row);
 void applications_compact(struct model *model);
 
 struct application_list_row *application_list_find(const struct model *model, const char *region,
-                                                   bool is_consumers);
+                                                   enum application_kind kind);
 struct application_list_row *application_list_take(struct model *model, const char *region,
-                                                   bool is_consumers);
+                                                   enum application_kind kind);
 
 #endif

@@ -16,6 +16,14 @@
 #define MOVE_RECENT_NS (24 * WORKING_RECENT_NS)
 #define NAME_BYTES 64
 
+static const char *const kind_words[] = {
+    [APPLICATION_CLIENT] = "client",
+    [APPLICATION_CONSUMER] = "consumer",
+    [APPLICATION_EDGE] = "edge",
+    [APPLICATION_EDGE_COPY] = "copy",
+};
+const struct name_table names_application_kind = {kind_words, ARRAY_COUNT(kind_words)};
+
 static const char *const state_words[] = {
     [APPLICATION_MISSING] = "MISSING",
     [APPLICATION_UNKNOWN] = "UNKNOWN",
@@ -48,8 +56,12 @@ void view_applications(const struct model *model, struct applications_view *out)
     out->from = move->from;
     out->to = move->to;
     out->moved_at_ns = move->ended_at_ns;
-    out->consumers = move->consumers;
-    out->clients = move->clients;
+    out->consumers = move->counts[APPLICATION_CONSUMER];
+    out->clients = move->counts[APPLICATION_CLIENT];
+    out->edges = move->counts[APPLICATION_EDGE];
+    out->copies = move->counts[APPLICATION_EDGE_COPY];
+    out->missing = applications_total(move).missing;
+    out->back = applications_total(move).back;
     out->is_known = applications_are_known(move);
     out->is_working = move->working_at_ns > 0;
     out->working_at_ns = move->working_at_ns;
@@ -70,9 +82,11 @@ bool view_application(const struct model *model, size_t index, struct applicatio
     if (out->state == APPLICATION_NOT_COMPARED) {
         return false;
     }
-    out->is_client = row->stream == NULL;
+    out->is_connection = out->kind == APPLICATION_CLIENT || out->kind == APPLICATION_EDGE;
     out->account = view_account_name(model, row->account_key);
-    out->stream = row->stream;
+    out->stream = out->is_connection ? NULL : row->stream;
+    out->mirrors = row->mirrors;
+    out->sources = row->sources;
     out->name = row->name;
     out->before = row->before;
     out->back_at_ns = row->back_at_ns;
@@ -97,9 +111,9 @@ void application_print_detail(char out[APPLICATION_DETAIL_BYTES],
 {
     const size_t bytes = APPLICATION_DETAIL_BYTES;
     char clock[DURATION_TEXT_BYTES];
-    bool is_back =
-        view->state == APPLICATION_BACK || (view->state == APPLICATION_FEWER && view->is_client);
-    bool has_count = view->is_client && (is_back || view->reason[0] == '\0');
+    bool is_back = view->state == APPLICATION_BACK ||
+                   (view->state == APPLICATION_FEWER && view->is_connection);
+    bool has_count = view->is_connection && (is_back || view->reason[0] == '\0');
     line_set(out, bytes, has_count ? "" : is_back ? "in use" : view->reason);
     if (has_count) {
         line_count(out, bytes, view->now);
@@ -108,7 +122,7 @@ void application_print_detail(char out[APPLICATION_DETAIL_BYTES],
             line_count(out, bytes, view->before);
         }
         line_add(out, bytes, " connected");
-    } else if (!view->is_client && !is_back && view->now > 0) {
+    } else if (!view->is_connection && !is_back && view->now > 0) {
         line_add(out, bytes, ": ");
         line_count(out, bytes, view->now);
         line_add(out, bytes, " of ");
@@ -121,6 +135,11 @@ void application_print_detail(char out[APPLICATION_DETAIL_BYTES],
     if (view->state == APPLICATION_BACK && view->back_at_ns > 0) {
         (void)time_print_clock(clock, view->back_at_ns);
         LINE_ADD(out, bytes, " since ", clock);
+    }
+    if (view->mirrors != NULL || view->sources != NULL) {
+        LINE_ADD(out, bytes, " (", view->mirrors != NULL ? view->mirrors : "",
+                 view->mirrors != NULL && view->sources != NULL ? " " : "",
+                 view->sources != NULL ? view->sources : "", ")");
     }
 }
 
@@ -145,6 +164,19 @@ static void add_share(char *out, const struct application_counts *counts, const 
     ADD(" ", noun, counts->before == 1 ? "" : "s");
 }
 
+static void add_edges(char *out, const struct applications_view *view)
+{
+    if (view->edges.before > 0) {
+        ADD("; ");
+        add_share(out, &view->edges, "edge");
+        ADD(" back");
+    }
+    if (view->copies.before > 0) {
+        ADD("; edge copies resumed for ");
+        add_share(out, &view->copies, "stream");
+    }
+}
+
 static void add_missing(const struct model *model, int64_t missing, int64_t names, char *out)
 {
     struct application_view one;
@@ -153,8 +185,8 @@ static void add_missing(const struct model *model, int64_t missing, int64_t name
                         view_application_next(model, &at, &one) && one.state == APPLICATION_MISSING;
          named++) {
         char name[NAME_BYTES] = "";
-        LINE_ADD(name, sizeof(name), one.is_client ? "" : one.stream, one.is_client ? "" : "/",
-                 one.name);
+        LINE_ADD(name, sizeof(name), one.is_connection ? "" : one.stream,
+                 one.is_connection ? "" : "/", one.name);
         ADD(named == 0 ? "; missing: " : ", ", name);
     }
     add_count(out, named > 0 ? " and " : "; ", missing - named, named > 0 ? " more" : " missing");
@@ -166,7 +198,7 @@ enum severity view_applications_text(const struct model *model, int64_t names,
     struct applications_view view;
     view_applications(model, &view);
     const struct application_counts *consumers = &view.consumers, *clients = &view.clients;
-    int64_t missing = (int64_t)consumers->missing + clients->missing;
+    int64_t missing = view.missing;
     out[0] = '\0';
     if (!view.has_move) {
         return SEV_OK;
@@ -183,16 +215,21 @@ enum severity view_applications_text(const struct model *model, int64_t names,
         add_share(out, clients, "client");
     }
     ADD(" back in ", view.to);
+    add_edges(out, &view);
     add_missing(model, missing, names, out);
-    add_count(out, "; ", (int64_t)consumers->unknown + clients->unknown, " unknown");
+    add_count(out, "; ",
+              (int64_t)consumers->unknown + clients->unknown + view.edges.unknown +
+                  view.copies.unknown,
+              " unknown");
     add_count(out, "; ", clients->fewer, " with fewer connections");
     add_count(out, "; ", consumers->fewer, " with fewer ordered consumers");
-    add_count(out, "; ", clients->excused, " still connected to ");
-    ADD(clients->excused > 0 ? view.from : "");
+    add_count(out, "; ", (int64_t)clients->excused + view.edges.excused, " still connected to ");
+    ADD(clients->excused + view.edges.excused > 0 ? view.from : "");
     add_count(out, "; ", consumers->excused, " without messages to pull");
-    ADD(!consumers->is_known  ? "; consumers are unknown"
-        : !clients->is_known  ? "; clients are unknown"
-        : clients->is_partial ? "; only some clients were compared"
-                              : "");
+    ADD(!consumers->is_known    ? "; consumers are unknown"
+        : !clients->is_known    ? "; clients are unknown"
+        : clients->is_partial   ? "; only some clients were compared"
+        : view.edges.is_partial ? "; only some edges were compared"
+                                : "");
     return missing > 0 ? SEV_WARN : view.is_working ? SEV_OK : SEV_UNKNOWN;
 }

@@ -34,6 +34,7 @@ struct decode_context {
     int64_t rtt_ns;
     bool asked_leaders_only;
     bool asked_consumers; /* with asked_leaders_only: followers reply too, for their consumers */
+    bool asked_copies;    /* the direct consumers too */
     bool keeps_raw;       /* for every config; else for mirrors and is_origin() streams */
     bool (*is_origin)(void *context, const char *account, const char *stream);
     void *origin_context;
@@ -114,6 +115,10 @@ const char *decode_raft_lost_leader(const struct jsz_stream *stream, const char 
 /* An EVT_SOURCE for each element; `stream` has the members that they share. */
 void decode_sources(const struct decode *decode, struct json_span sources,
                     const struct evt_source *stream);
+
+/* An EVT_EDGE_COPIES from the stream's leader, if its version lists them; `shared` names the stream. */
+void decode_copies(const struct decode *decode, const struct jsz_stream *stream,
+                   const struct evt_edge_copies *shared);
 
 /* A NUL-terminated copy of raw bytes, valid until the next call, with invisible characters escaped; NULL when long or invalid. */
 const char *decode_raw(struct decode *decode, struct json_span raw);

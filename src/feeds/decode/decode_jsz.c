@@ -385,6 +385,13 @@ static void report_stream(struct jsz *jsz, const struct jsz_stream *stream)
     if (wants_consumers) {
         put_consumers(jsz, stream);
     }
+    if (wants_consumers && is_leader && context->asked_copies) {
+        decode_copies(jsz->decode, stream,
+                      &(struct evt_edge_copies){.cluster = jsz->cluster,
+                                                .account = jsz->account,
+                                                .account_key = jsz->account_key,
+                                                .stream = stream->name});
+    }
 }
 
 static void put_stream(struct jsz *jsz, struct json_reader *in)

@@ -26,7 +26,7 @@ enum survey_kind {
     SURVEY_JSZ,
     SURVEY_RESAMPLE, /* JSZ with only the streams' states, for the second sample */
     SURVEY_COUNTS,   /* JSZ without details, to estimate the size of a full one */
-    SURVEY_VARZ,     /* for max_pending */
+    SURVEY_VARZ,     /* for max_pending, and the leaf node listener */
     SURVEY_USER,     /* USER.INFO, by the login itself */
     SURVEY_CONNZ,    /* by the view login: which account another connection is in */
     SURVEY_SYS_PING,

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/jsz.h"
 #include "farshore/core/permission.h"
 #include "feeds/decode/jsz_size.h"
 #include "survey_impl.h"
@@ -55,6 +56,20 @@ static void take_jsz(struct survey *survey, const struct survey_request *tag,
     bool is_listed = survey_decode_jsz(message->data, message->length, region->name, survey->facts);
     survey->open_resamples -= is_second && is_listed ? 1 : 0;
     survey_count_servers(survey->facts, region);
+}
+
+static void take_leaf_listener(struct ready_facts *facts, struct json_span body)
+{
+    struct jsz_reply reply;
+    (void)jsz_decode_reply(body, &reply);
+    const char *region = ready_region_of_server(facts, reply.server.cluster, reply.server.domain);
+    for (uint32_t i = 0; json_has(reply.data, "leaf") && i < facts->server_count; i++) {
+        struct ready_server *row = &facts->servers[i];
+        if (text_equal(row->name, reply.server.name) && text_equal(row->region, region)) {
+            row->has_varz = true;
+            row->accepts_leaf_nodes = json_u64(reply.data, "leaf.port") > 0;
+        }
+    }
 }
 
 static void take_sizes(struct survey *survey, const struct survey_request *tag,
@@ -156,8 +171,11 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
     case SURVEY_RESAMPLE:
         take_jsz(link->survey, &tag, message);
         return;
-    case SURVEY_COUNTS:
     case SURVEY_VARZ:
+        take_leaf_listener(link->survey->facts, body);
+        take_sizes(link->survey, &tag, body);
+        return;
+    case SURVEY_COUNTS:
         take_sizes(link->survey, &tag, body);
         return;
     case SURVEY_USER:

@@ -131,12 +131,28 @@ void survey_take_users(void *context, struct json_span reply)
     }
 }
 
+/* Each server of the region reports the same ones. */
+static bool has_mappings(const struct survey_users *users)
+{
+    const struct ready_leaf *leaf = &users->facts->leaf;
+    const struct ready_mappings *last =
+        leaf->mapping_count > 0 ? &leaf->mappings[leaf->mapping_count - 1] : NULL;
+    return last != NULL && text_equal(last->account, users->account) &&
+           text_equal(last->region, users->region);
+}
+
 static void take_account(void *context, struct json_span reply)
 {
     struct survey_users *users = context;
     if (users->claims == NULL) {
         users->claims =
             survey_copy_json(users->facts, json_get(reply, "data.account_detail.decoded_jwt.nats"));
+    }
+    struct json_span mappings = json_get(reply, "data.account_detail.mappings");
+    const char *json = has_mappings(users) ? NULL : survey_copy_json(users->facts, mappings);
+    struct ready_mappings *row = json != NULL ? ready_add_mappings(users->facts) : NULL;
+    if (row != NULL) {
+        *row = (struct ready_mappings){users->account, users->region, json};
     }
 }
 

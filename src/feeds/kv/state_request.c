@@ -181,6 +181,8 @@ static bool belongs_to(enum state_key key, enum event_type type)
         {STATE_APPLICATIONS, EVT_APPLICATIONS},
         {STATE_APPLICATIONS, EVT_APPLICATION_LIST},
         {STATE_APPLICATIONS, EVT_PAST_APPLICATION},
+        {STATE_APPLICATIONS, EVT_EDGE_LIST},
+        {STATE_APPLICATIONS, EVT_PAST_EDGE},
         {STATE_ACKNOWLEDGED, EVT_ACKNOWLEDGED},
     };
     for (size_t i = 0; i < ARRAY_COUNT(pairs); i++) {

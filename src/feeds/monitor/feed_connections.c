@@ -169,6 +169,10 @@ void feed_connections_take_reply(struct feed_region *connection, const struct fe
         strcmp(reply.server.cluster, feed->regions[request->region].name) != 0) {
         return;
     }
+    if (request->is_leafz) {
+        feed_edges_take_reply(&feed->regions[request->region], request->clients_page, reply.data);
+        return;
+    }
     if (request->clients_page != 0) {
         feed_clients_take_page(&feed->regions[request->region], request->clients_page, reply.data);
         return;

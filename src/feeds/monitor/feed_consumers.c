@@ -5,6 +5,8 @@
  * that it only follows. JSZ has no pages within an account, and a server closes a connection that has
  * more than max_pending bytes waiting. So the expected size decides: the consumers come with the configs
  * from all servers at once, or from one server after the other, or not at all, which is reported.
+ * The consumers of mirrors and sources are not counted beforehand. They come too only if there are edges, and
+ * if the reply would fit although each edge copied every stream.
  *
  * See: docs/ARCHITECTURE.md "Polling"; tests/integration/deployments/consumers.py
  */
@@ -22,6 +24,7 @@
 #define REPLY_WAIT_NS (3 * NS_PER_S)
 #define HURRIED_NS (3 * NS_PER_S / 2)
 #define HURRIED_ITEMS 1000 /* streams and consumers on all servers of a region */
+#define OWN_COPIES 2       /* of an origin: its mirror and its tail mirror */
 #define SILENT_NS (5 * NS_PER_S)
 
 /* ---- sizes ---- */
@@ -100,10 +103,20 @@ int feed_consumers_servers(const struct feed_region *region)
     return count;
 }
 
+/* The most consumers of mirrors and sources that the region may list; 0 if they are not wanted. */
+static int64_t possible_copies(const struct feed_region *region)
+{
+    int64_t edges = feed_edges_count(region->feed), streams = 0;
+    for (int i = 0; i < region->listing.server_count; i++) {
+        streams += region->listing.servers[i].streams;
+    }
+    return edges > 0 && edges <= EDGES_NAMED_MOST ? (edges + OWN_COPIES) * streams : 0;
+}
+
 void feed_consumers_hurry(struct feed_region *region, int64_t now_ns)
 {
     struct feed_listing *listing = &region->listing;
-    int64_t items = 0;
+    int64_t items = possible_copies(region);
     for (int i = 0; i < listing->server_count; i++) {
         items += count_items(&listing->servers[i]);
     }
@@ -128,8 +141,11 @@ void feed_consumers_plan(struct feed_region *region, struct feed_request *reques
         }
     }
     int via = region->via != FEED_NO_REGION ? region->via : region->index;
-    if (consumers == 0 || bytes <= budget_bytes(&region->feed->regions[via])) {
+    int64_t left_bytes = budget_bytes(&region->feed->regions[via]) - bytes;
+    if (consumers == 0 || left_bytes >= 0) {
+        int64_t copies = possible_copies(region);
         request->has_consumers = true;
+        request->has_copies = copies > 0 && copies <= left_bytes / JSZ_ITEM_BYTES;
         request->needs_followers = consumers > 0;
     } else if (is_due && listing->left == 0 && listing->asked_ns == 0) {
         listing->left = listing->server_count;

@@ -28,6 +28,7 @@
 #define FEED_LISTERS 32     /* servers of one region whose consumers can be requested in turn */
 
 #define FEED_CONNZ_SUBJECT "$SYS.REQ.SERVER.PING.CONNZ"
+#define FEED_LEAFZ_SUBJECT "$SYS.REQ.SERVER.PING.LEAFZ"
 
 #define FEED_NO_REGION (-1)
 
@@ -35,12 +36,13 @@
 struct feed_request {
     int region; /* the target; the link may be another region's */
     enum ask_kind kind;
-    bool is_leaders_only, has_consumers;
+    bool is_leaders_only, has_consumers, has_copies;
     bool needs_followers; /* is_leaders_only is left to the decoder, which keeps their consumers */
     bool is_to_all;       /* to every cluster; it has no window */
     bool is_connz, only_pending; /* of feed_connections.c; `kind` then means nothing */
-    uint64_t clients_page;       /* of a CONNZ request of feed_clients.c: its page_id; else 0 */
-    int64_t busy_ns;             /* the link's busy_ns when it was sent */
+    bool is_leafz;               /* with is_connz: it is of feed_edges.c */
+    uint64_t clients_page; /* the page_id of feed_clients.c, or the round of feed_edges.c; else 0 */
+    int64_t busy_ns;       /* the link's busy_ns when it was sent */
 };
 
 /* Why no server answers on a connection that is up. A user outside the system account connects
@@ -95,6 +97,20 @@ struct feed_clients {
     int64_t total;                /* the most connections on one server; -1 no reply */
 };
 
+/* A region's round of counting edges: feed_edges.c. */
+struct feed_edges {
+    /* loop */
+    int64_t servers; /* that should reply */
+    int64_t count;   /* of edges in the last round */
+    int64_t sent_ns, next_ns;
+
+    /* guarded by clients_mutex */
+    struct client_census *census; /* NULL between rounds; only the loop sets it */
+    uint64_t round;               /* whose replies count */
+    int64_t replies, connections;
+    bool may_have_link; /* a leaf node may be another region's server */
+};
+
 /* What identifies a region that is one server without a cluster. "" is not known. */
 struct feed_single {
     char connected_id[FEED_NAME_BYTES]; /* of the server that its connection led to last */
@@ -127,13 +143,14 @@ struct feed_region {
     struct feed_pace pace[ASK_KINDS];
     struct feed_listing listing;
     struct feed_clients clients;
+    struct feed_edges edges;
     int64_t configs_ns;                         /* of the last request for configs */
     int64_t contact_ns, back_ns;                /* last reply; end of the last silence; 0 never */
     int64_t streams, streams_next;              /* most on one server, -1 unknown; being counted */
     bool has_asked_configs, is_large, was_home; /* its URL once reached its own cluster */
-    bool is_wiring_known, has_gateway;          /* from VARZ */
-    bool has_asked_who;                         /* since its connection came up */
-    bool is_single;                             /* it is queried by its server's name */
+    bool is_wiring_known, has_gateway, has_leaf_nodes; /* from VARZ */
+    bool has_asked_who;                                /* since its connection came up */
+    bool is_single;                                    /* it is queried by its server's name */
 };
 
 struct pusher {
@@ -158,7 +175,7 @@ struct nats_feed {
     struct feed_connections *connections; /* NULL before their first poll; partly shared */
 
     bool lists_clients;
-    int64_t hurry_until_ns, clients_denied_until_ns; /* 0 never */
+    int64_t hurry_until_ns, clients_denied_until_ns, edges_denied_until_ns; /* 0 never */
 
     pthread_mutex_t clients_mutex;        /* its own, because counting a page takes milliseconds */
     char system_account[FEED_NAME_BYTES]; /* guarded by it; "" unknown */
@@ -262,6 +279,13 @@ bool feed_clients_note_denial(struct feed_region *connection, const char *subjec
 /* A VARZ reply, which names the system account; and one server's page. Thread: nats.c's. */
 void feed_clients_take_vars(struct nats_feed *feed, const struct nats_message *message);
 void feed_clients_take_page(struct feed_region *region, uint64_t page_id, struct json_span data);
+
+/* feed_edges.c: as feed_clients.c */
+void feed_edges_poll(struct feed_region *region, int64_t now_ns);
+bool feed_edges_note_denial(struct feed_region *connection, const char *subject);
+void feed_edges_take_reply(struct feed_region *region, uint64_t round_id, struct json_span data);
+/* How many edges all regions had in their last rounds. Thread: the loop's. */
+int64_t feed_edges_count(const struct nats_feed *feed);
 
 /* feed_connections.c */
 

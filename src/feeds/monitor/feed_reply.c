@@ -55,7 +55,7 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
         feed_connections_take_reply(connection, &request, message);
         return;
     }
-    if (request.kind == ASK_VARS && feed->lists_clients) {
+    if (request.kind == ASK_VARS) {
         feed_clients_take_vars(feed, message);
     }
     int64_t rtt_ns = message->mono_ns - reply->request->sent_ns;
@@ -68,6 +68,7 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
         .rtt_ns = rtt_ns,
         .asked_leaders_only = request.is_leaders_only,
         .asked_consumers = request.has_consumers,
+        .asked_copies = request.has_copies,
         .keeps_raw = !request.is_leaders_only,
         .is_current = request.kind == ASK_STREAMS || request.kind == ASK_CONFIGS
                           ? feed_is_latest_listing

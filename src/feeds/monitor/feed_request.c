@@ -84,6 +84,9 @@ static bool write_body(struct strbuf *body, struct feed_region *region,
     if (request->has_consumers) {
         json_bool(&out, "consumer", true);
     }
+    if (request->has_copies) {
+        json_bool(&out, "direct_consumer", true);
+    }
     if (request->is_leaders_only && !request->needs_followers) {
         json_bool(&out, "stream_leader_only", true);
     }
@@ -347,6 +350,7 @@ void feed_send_due(struct nats_feed *feed)
     int64_t now_ns = clock_mono_ns();
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
         feed_clients_poll(&feed->regions[i], now_ns);
+        feed_edges_poll(&feed->regions[i], now_ns);
         poll_region(&feed->regions[i], now_ns);
         identify_server(&feed->regions[i], now_ns);
         feed_consumers_continue(&feed->regions[i]);
@@ -411,6 +415,7 @@ void feed_close_window(void *context, const struct nats_request *request)
         feed_pace_streams(region, region->streams_next);
         region->streams_next = -1;
         if (is_first) { /* the size is known now: do not wait for the tick */
+            feed_edges_poll(region, clock_mono_ns());
             poll_streams(region, route->index, clock_mono_ns());
         }
     }

@@ -153,6 +153,8 @@ static void learn_wiring(struct nats_feed *feed, const struct evt_wiring *wiring
         struct feed_region *region = &feed->regions[index];
         region->has_gateway =
             wiring->has_gateway || (region->has_gateway && region->is_wiring_known);
+        region->has_leaf_nodes =
+            region->has_leaf_nodes || wiring->accepts_leaf_nodes || wiring->leaf_remotes > 0;
         region->is_wiring_known = true;
     }
 }
@@ -248,7 +250,8 @@ static void on_error(void *context, struct nats_link *link, const struct nats_er
         return;
     }
     bool is_of_clients = feed_clients_note_denial(region, error->denied_subject);
-    if (feed_connections_note_denial(region, error->denied_subject) || is_of_clients) {
+    if (feed_connections_note_denial(region, error->denied_subject) || is_of_clients ||
+        feed_edges_note_denial(region, error->denied_subject)) {
         return;
     }
     if (strstr(error->denied_subject, "$SYS.REQ.SERVER.PING") != NULL) {
@@ -374,6 +377,7 @@ enum fs_status nats_feed_close(struct nats_feed *feed, int wait_ms)
     pthread_mutex_destroy(&feed->clients_mutex);
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
         free(feed->regions[i].clients.census);
+        free(feed->regions[i].edges.census);
     }
     free(feed->origins);
     free(feed->connections);

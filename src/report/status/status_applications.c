@@ -1,5 +1,5 @@
 /*
- * status_applications.c - in `status`, the consumers and clients that are back after a move, and the others.
+ * status_applications.c - in `status`, the applications that are back after a move, and the others.
  *
  * It never changes the exit code: an application may be missing for reasons of its own.
  */
@@ -30,16 +30,21 @@ static void json_row(const struct application_view *row, struct json_out *out)
 {
     json_open(out, NULL, '{');
     json_text(out, "state", name_of(&names_application_state, row->state));
-    json_text(out, "kind", row->is_client ? "client" : "consumer");
+    json_text(out, "kind", name_of(&names_application_kind, row->kind));
     json_text(out, "account", row->account);
     json_text(out, "stream", row->stream);
     json_text(out, "name", row->name);
-    json_int_or_null(out, "connections_before", row->is_client, row->before);
-    json_int_or_null(out, "connections", row->is_client && row->state != APPLICATION_UNKNOWN,
+    json_int_or_null(out, "connections_before", row->is_connection, row->before);
+    json_int_or_null(out, "connections", row->is_connection && row->state != APPLICATION_UNKNOWN,
                      row->now);
     json_int_or_null(out, "pending", row->pending >= 0, row->pending);
     json_time(out, "back_at", row->back_at_ns);
     json_text(out, "reason", row->reason[0] != '\0' ? row->reason : NULL);
+    if (row->kind == APPLICATION_EDGE_COPY) {
+        json_int(out, "copies_before", row->before);
+        json_text(out, "mirrors", row->mirrors);
+        json_text(out, "sources", row->sources);
+    }
     json_close(out, '}');
 }
 
@@ -52,7 +57,7 @@ static void json_applications(const struct status_input *in, struct json_out *ou
         json_text(out, "applications", NULL);
         return;
     }
-    bool is_missing = view.consumers.missing > 0 || view.clients.missing > 0;
+    bool is_missing = view.missing > 0;
     json_open(out, "applications", '{');
     json_text(out, "state", is_missing ? "MISSING" : view.is_working ? "WORKING" : "UNKNOWN");
     json_text(out, "run", view.run);
@@ -71,6 +76,8 @@ static void json_applications(const struct status_input *in, struct json_out *ou
     }
     json_close(out, ']');
     json_int(out, "not_listed", count > JSON_ROWS_MOST ? count - JSON_ROWS_MOST : 0);
+    json_counts("edges", &view.edges, out);
+    json_counts("edge_copies", &view.copies, out);
     json_close(out, '}');
 }
 
@@ -93,9 +100,9 @@ static void text_applications(const struct status_input *in, struct strbuf *out)
         if (rows_take(&rows, row.state > APPLICATION_FEWER)) {
             application_print_detail(text, &row);
             table_cell(&rows.table, row.name);
-            table_cell(&rows.table, row.is_client ? "client" : "consumer");
+            table_cell(&rows.table, name_of(&names_application_kind, row.kind));
             table_cell(&rows.table, row.account);
-            table_cell(&rows.table, row.is_client ? "-" : row.stream);
+            table_cell(&rows.table, row.is_connection ? "-" : row.stream);
             table_cell(&rows.table, name_of(&names_application_state, row.state));
             table_cell(&rows.table, text);
         }

@@ -1,5 +1,5 @@
 /*
- * page_applications.c - the consumers and clients from before the latest move, missing ones first.
+ * page_applications.c - the applications from before the latest move, missing ones first.
  *
  * See: tests/unit/ui/screen/test_applications_page.c
  */
@@ -41,6 +41,20 @@ static const struct {
     [APPLICATION_NOT_COMPARED] = {SEV_INFO, ""},
 };
 
+static const char *meaning_of(const struct application_view *view)
+{
+    if (view->state == APPLICATION_MISSING && view->kind == APPLICATION_EDGE) {
+        return "This leaf node has not connected to the new region. Check that its remote has the "
+               "URLs of both regions, and that the new region accepts its login.";
+    }
+    if (view->state == APPLICATION_MISSING && view->kind == APPLICATION_EDGE_COPY) {
+        return "A mirror or source on an edge does not read this stream yet. Its retries can be "
+               "2.5 minutes apart, unless the edge is restarted. If it never resumes, the new "
+               "region may not answer for the JetStream domain that it names.";
+    }
+    return states[view->state].meaning;
+}
+
 static bool read_entry(const struct model *model, size_t index, struct listing_entry *out)
 {
     struct application_view view;
@@ -49,10 +63,10 @@ static bool read_entry(const struct model *model, size_t index, struct listing_e
         return false;
     }
     *out = (struct listing_entry){.rank = (int)view.state,
-                                  .key = view.is_client ? 0 : 1,
+                                  .key = (int)view.kind,
                                   .name = view.name,
                                   .account = view.account,
-                                  .within = view.is_client ? "" : view.stream};
+                                  .within = view.is_connection ? "" : view.stream};
     return true;
 }
 
@@ -66,7 +80,7 @@ static void draw_cells(const struct model *model, size_t index, const struct lin
     application_print_detail(detail, &view);
     column_text(row, &at[COL_STATE], role_of_severity(states[view.state].severity),
                 name_of(&names_application_state, view.state));
-    column_text(row, &at[COL_KIND], ROLE_TEXT, view.is_client ? "client" : "consumer");
+    column_text(row, &at[COL_KIND], ROLE_TEXT, name_of(&names_application_kind, view.kind));
     column_text(row, &at[COL_DETAIL], ROLE_TEXT, detail);
 }
 
@@ -141,9 +155,9 @@ static void applications_detail(const struct screen *screen, const struct ui_ide
     line_put(&line, role_of_severity(states[view.state].severity),
              name_of(&names_application_state, view.state));
     detail_wrapped(detail, "", ROLE_TEXT, text);
-    detail_wrapped(detail, "", ROLE_DIM, states[view.state].meaning);
-    detail_wrapped(detail, view.is_client ? "client" : "consumer", ROLE_TEXT, view.name);
-    detail_wrapped(detail, "stream", ROLE_TEXT, view.is_client ? "" : view.stream);
+    detail_wrapped(detail, "", ROLE_DIM, meaning_of(&view));
+    detail_wrapped(detail, name_of(&names_application_kind, view.kind), ROLE_TEXT, view.name);
+    detail_wrapped(detail, "stream", ROLE_TEXT, view.is_connection ? "" : view.stream);
     detail_text(detail, "account", view.account);
 }
 

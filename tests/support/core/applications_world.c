@@ -6,8 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/assert.h"
+#include "farshore/core/handover.h"
+
 struct named_clients clients[8];
 bool is_list_partial;
+struct named_clients edges[4];
+struct evt_edge_copies copies[2];
 
 void start_tracking(void)
 {
@@ -30,6 +35,36 @@ static void list_clients(unsigned region)
                                                               .is_partial = is_list_partial}});
 }
 
+static void list_edges(unsigned region)
+{
+    const char *cluster = world_region_name(3 * region);
+    int64_t total = 0;
+    for (const struct named_clients *one = edges; one->name != NULL; one++) {
+        total += one->counts[region];
+        if (one->counts[region] > 0 && one->name[0] != '\0') {
+            world_post(&world,
+                       &(struct event){.type = EVT_EDGE,
+                                       .u.edge = {cluster, "APP", one->name, one->counts[region]}});
+        }
+    }
+    if (total > 0) {
+        world_post(&world,
+                   &(struct event){.type = EVT_EDGE, .u.edge = {cluster, "APP", NULL, total}});
+    }
+    world_post(&world, &(struct event){.type = EVT_EDGE_LIST, .u.edge_list.list.cluster = cluster});
+}
+
+static void list_copies(unsigned region)
+{
+    struct event event = {.type = EVT_EDGE_COPIES, .u.edge_copies = copies[region]};
+    event.u.edge_copies.cluster = world_region_name(3 * region);
+    event.u.edge_copies.account = "APP";
+    event.u.edge_copies.stream = "ORDERS";
+    if (copies[region].count >= 0) {
+        world_post(&world, &event);
+    }
+}
+
 void pass_with_clients(unsigned seconds)
 {
     for (unsigned second = 0; second < seconds; second += 2) {
@@ -37,6 +72,10 @@ void pass_with_clients(unsigned seconds)
         for (unsigned region = 0; region < 2; region++) {
             if (world.is_alive[(size_t)3 * region]) {
                 list_clients(region);
+            }
+            if (world.is_alive[(size_t)3 * region] && edges[0].name != NULL) {
+                list_copies(region);
+                list_edges(region);
             }
         }
     }
@@ -47,6 +86,8 @@ int applications_begin(void **state)
     names_begin(state);
     start_tracking();
     memset(clients, 0, sizeof(clients));
+    memset(edges, 0, sizeof(edges));
+    copies[0] = copies[1] = (struct evt_edge_copies){.count = -1};
     is_list_partial = false;
     clients[0] = (struct named_clients){.name = "orders-api", .counts = {3, 0}};
     clients[1] = (struct named_clients){.name = "billing", .counts = {1, 0}};
@@ -84,6 +125,29 @@ void fail_over_to_rg2(void)
     streams[RECLAIMED].pending = 42;
     pass(1);
     post_move("failover", 10, "rg1", "rg2", ACT_DONE);
+}
+
+static void copy_event(void *context, const struct event *event)
+{
+    struct event copy = *event;
+    bool is_handed_over = hand_over_age(&copy, 0);
+    FS_ASSERT(is_handed_over);
+    world_post(context, &copy);
+}
+
+void restart_with_handover(void)
+{
+    struct world observer = world;
+    world_begin(&world, 7);
+    world.leader = observer.leader;
+    world.at_ns = observer.at_ns;
+    memcpy(world.is_alive, observer.is_alive, sizeof(world.is_alive));
+    start_tracking();
+    for (unsigned part = 0; part < HAND_OVER_PARTS; part++) {
+        hand_over_emit(observer.model, (enum hand_over_part)part,
+                       &(struct event_sink){&world, copy_event});
+    }
+    world_end(&observer);
 }
 
 struct applications_view applications(void)

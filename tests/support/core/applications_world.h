@@ -17,6 +17,11 @@ struct named_clients {
 extern struct named_clients clients[8];
 extern bool is_list_partial;
 
+/* Edges are listed only while edges[0] has a name. The name "" stands for so many that they are only counted. */
+extern struct named_clients edges[4];
+/* What reads ORDERS, in each region that has it; not listed while its count is -1. */
+extern struct evt_edge_copies copies[2];
+
 /* A pull request waits at ORDERS/billing. rg1 has 3 connections "orders-api" and 1 "billing". */
 int applications_begin(void **state);
 void start_tracking(void);
@@ -30,6 +35,9 @@ void post_move(const char *verb, unsigned minute, const char *from, const char *
 
 /* ORDERS and its consumer are created in rg2, without a client. */
 void fail_over_to_rg2(void);
+
+/* The model becomes that of a new process, which has read the old one's state. */
+void restart_with_handover(void);
 
 struct applications_view applications(void);
 

@@ -5,7 +5,6 @@
 
 #include <string.h>
 
-#include "farshore/core/handover.h"
 #include "support/core/applications_world.h"
 
 #define API 0
@@ -35,28 +34,6 @@ static void bring_all_back(void)
     clients[BILLING].counts[1] = 1;
     streams[RECLAIMED].has_pull_request = true;
     pass_with_clients(2);
-}
-
-static void copy_event(void *context, const struct event *event)
-{
-    struct event copy = *event;
-    assert_true(hand_over_age(&copy, 0));
-    world_post(context, &copy);
-}
-
-static void restart_with_handover(void)
-{
-    struct world observer = world;
-    world_begin(&world, 7);
-    world.leader = observer.leader;
-    world.at_ns = observer.at_ns;
-    memcpy(world.is_alive, observer.is_alive, sizeof(world.is_alive));
-    start_tracking();
-    for (unsigned part = 0; part < HAND_OVER_PARTS; part++) {
-        hand_over_emit(observer.model, (enum hand_over_part)part,
-                       &(struct event_sink){&world, copy_event});
-    }
-    world_end(&observer);
 }
 
 /* The servers move ORDERS to the other region, with its consumer and without a client. */

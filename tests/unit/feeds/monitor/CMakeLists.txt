@@ -12,3 +12,5 @@ fs_test(feed_connections SUPPORT net/fake_conn LIBS EV::EV
         WRAP nats_conn_open nats_conn_publish nats_conn_stop nats_conn_close)
 fs_test(feed_clients SUPPORT net/fake_conn LIBS EV::EV
         WRAP nats_conn_open nats_conn_publish nats_conn_stop nats_conn_close)
+fs_test(feed_edges SUPPORT net/fake_conn LIBS EV::EV
+        WRAP nats_conn_open nats_conn_publish nats_conn_stop nats_conn_close)

@@ -60,6 +60,22 @@ static void missing_ones_come_first(void **state)
     expect("a\r", "billing in ORDERS, account APP", true);
 }
 
+static void edges_and_their_copies_have_kinds_of_their_own(void **state)
+{
+    (void)state;
+    edges[0] = (struct named_clients){.name = "shop", .counts = {1, 0}};
+    copies[0] = (struct evt_edge_copies){.count = 2, .mirrors = "shop/ORDERS"};
+    pass_with_clients(4);
+    kill_rg1();
+    fail_over_to_rg2();
+    edges[0].counts[1] = 1;
+    copies[1].count = 0;
+    pass_with_clients(4);
+    expect("a", "1 of 1 edge back", true);
+    expect("a/copies\r", "not resumed (shop/ORDERS)", true);
+    expect("a/copies\r\r", "Its retries", true);
+}
+
 static void before_a_move_the_page_explains_itself(void **state)
 {
     (void)state;
@@ -92,6 +108,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_return_page_cuts_no_command_off),
         TEST(missing_ones_come_first),
+        TEST(edges_and_their_copies_have_kinds_of_their_own),
         TEST(before_a_move_the_page_explains_itself),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
