@@ -360,15 +360,17 @@ static bool is_origin_ambiguous(const struct model *model, const struct mirror_r
  * The contact of a region's mirrors is a health signal of their origins' region. A mirror that
  * never had contact is ignored, as it may be misconfigured. One that had contact under an earlier
  * leader counts, although its new leader reports active -1. A moving origin may serve its mirror
- * from either region.
+ * from either region, and a deleted one is silent in a healthy region.
  */
 static void note_contact(struct model *model, const struct mirror_row *row)
 {
     uint32_t in = model->streams[row->stream].region;
-    uint32_t of = model->streams[row->origin].region;
+    const struct stream_row *origin = &model->streams[row->origin];
+    uint32_t of = origin->region;
     if (in >= CONTACT_REGIONS || of >= CONTACT_REGIONS || in == of ||
+        origin->gone_mono_ns != NEVER || (origin->is_past && judge_has_reported(model, of)) ||
         (row->active_ns < 0 && row->contact_mono_ns == NEVER) || is_origin_ambiguous(model, row) ||
-        stream_has_foreign_member(model, &model->streams[row->origin])) {
+        stream_has_foreign_member(model, origin)) {
         return;
     }
     struct contact *contact = &model->contacts[in][of];

@@ -355,7 +355,8 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
     if (counts->held > 0) {
         EVIDENCE(ctx, "; held since a failover: ", ready_print(&all, counts->held));
         ADD_REMEDY(ctx,
-                   "reconcile and replace the held ones: `farshore plan failback`, or `demote`");
+                   "reconcile and replace the held ones: `farshore plan failback`, or `demote`; "
+                   "delete the one of a deleted stream");
     }
     if (counts->missing > 0) {
         ADD_REMEDY(ctx, "create the missing ones: `farshore setup --tail-mirrors`; or, for streams "

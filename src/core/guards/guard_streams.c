@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "core/health/origin_break.h"
 #include "core/util/versions.h"
 #include "farshore/core/pair_notes.h"
 #include "farshore/core/stream_limits.h"
@@ -640,7 +641,13 @@ static void check_following(struct guard_ctx *ctx)
         }
         enum mirror_state state =
             mirror != ROW_NONE ? model->mirrors[mirror].state : MIRROR_UNKNOWN;
-        if (state != MIRROR_CAUGHT_UP) {
+        if (mirror != ROW_NONE &&
+            origin_break_of(model, &model->mirrors[mirror]) == ORIGIN_RECREATED) {
+            FIND_REASON(ctx, "recreated", stream->account, stream->origin, GUARD_STOP, 0,
+                        stream->origin, " was deleted and created again, and its mirror has the ",
+                        "old stream's messages");
+            SET_REMEDY(ctx, "Save what you need from the mirror, delete it, and plan again.");
+        } else if (state != MIRROR_CAUGHT_UP) {
             FIND_REASON(ctx, "not-caught-up", stream->account, stream->origin, GUARD_STOP, 0,
                         stream->mirror, " is ", name_of(&names_mirror_state, state),
                         state == MIRROR_ASLEEP    ? ": run `farshore run nudge` to reconnect it"
@@ -671,7 +678,8 @@ const struct guard guard_following = {
     .remedy = "Wait until the mirror has caught up. `farshore plan nudge` ends a mirror's "
               "reconnect back-off.",
     .go = "All mirrors have caught up.",
-    .stop = "A mirror is BEHIND, ASLEEP or unknown: writes would fail until it has caught up.",
+    .stop = "A mirror is BEHIND, ASLEEP or unknown: writes would fail until it has caught up. Or "
+            "its origin was created again.",
 };
 
 static void check_readers(struct guard_ctx *ctx)

@@ -90,6 +90,7 @@ static void add_deletion(struct plan_ctx *ctx, const struct plan_drop *drop,
     if (!drop->is_in_memory) {
         plan_add_snapshot(ctx, &old);
     }
+    plan_add_proof(ctx, pair);
     struct plan_step *step =
         plan_add_step_of(ctx, &old, DO_DROP_ORIGIN, "discard",
                          JOIN(plan, "delete ", drop->stream, " in ", plan->from,

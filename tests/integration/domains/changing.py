@@ -58,6 +58,11 @@ def check_pair(site, name, region):
           and site.info(mirror, other_of(region))["config"].get("mirror", {}).get("name") == name)
 
 
+def movable(site, names):
+    """Servers before 2.15 can lose a stream with one replica in a move, so only --streams moves it."""
+    return names if not site.suffix or server_version() >= (2, 15) else []
+
+
 def check_moved(site, names, region):
     for name in names:
         check_pair(site, name, region)
@@ -74,13 +79,7 @@ def coverage(site):
 
 
 def wait_for_next(site, text):
-    seen = []
-
-    def has_text():
-        seen.append(site.json("status")["next"])
-        print("NEXT", seen[-1], flush=True)
-        return text in str(seen[-1])
-    check(f"NEXT says: {text}", retry("NEXT", has_text, 40))
+    check(f"NEXT says: {text}", retry("NEXT", lambda: text in site.json("status")["next"]["text"], 40))
 
 
 def fail_over(site):
@@ -105,8 +104,7 @@ def created_in_outage(site):
     """The standby's own streams stay."""
     fail_over(site)
     names = create_all(site, "west")
-    create(site, "west", "LOCAL", placement={"cluster": "west"} if site.suffix else None,
-           **({} if site.suffix else {"allow_msg_counter": True}))
+    create(site, "west", "LOCAL", **({"placement": {"cluster": "west"}} if site.suffix else {"allow_msg_counter": True}))
     bring_back(site)
     plan = site.plan("failback", retry_on=AFTER_RESTART + BEFORE_MOVE)
     check("the plan names what stays", "LOCAL stays in west" in findings(plan, "G7"), plan["guards"])
@@ -116,7 +114,7 @@ def created_in_outage(site):
         check("a stranded stream needs a waiver", "G7" in plan["confirm"], plan["confirm"])
     result = move(site, "failback", waive=[] if site.suffix else ["G7"])
     check("the run names a stream that is out of reach", ("LOCAL" in result.get("remedy", "")) == (not site.suffix), result)
-    check_moved(site, names if site.suffix == "" or server_version() >= (2, 15) else [], "east")
+    check_moved(site, movable(site, names), "east")
     check("LOCAL has stayed", "LOCAL" in names_in(site, "west") - names_in(site, "east"))
     check("check finds that it has no mirror", "LOCAL" in str(row := coverage(site)) and "setup --mirrors" in row["remedy"], row)
 
@@ -148,23 +146,22 @@ def switched(site):
         write_private(awaited, "")
         run = running.result()
     check("the run names the late stream", "switchover --from east --streams SHOP/LATE" in run.get("remedy", ""), run)
-    check_moved(site, names if site.suffix == "" or server_version() >= (2, 15) else [], "west")
-    wait_for_next(site, "LATE")
+    check_moved(site, movable(site, names), "west")
+    if not site.suffix:
+        wait_for_next(site, "move LATE out of east")
     move(site, "switchover", "--from", "east", "--streams", "LATE")
     check_pair(site, "LATE", "west")
 
 
-def deleted_before(site):
-    site.publish("gone.a", [1, 2], "east")
-    site.wait_until_mirrored()
+def delete_origin(site):
     site.ask("STREAM.DELETE.GONE", region="east")
-    check("check names the leftover", retry("check", lambda: any(
-        "GONE" in str(row) and row["result"] != "GO" for row in site.json("check")["checks"]), 30))
-    time.sleep(12)
-    site.lose("east")
-    plan = site.plan("failover", retry_on=AFTER_LOSS)
-    print(plan["confirm"], [row for row in plan["guards"] if "GONE" in row["text"]])
-    site.finish("failover", waive=WAIVED, retry_on=AFTER_LOSS)
+    check("check names the leftover", retry("check", lambda: "GONE is left out: it was deleted" in str(coverage(site)), 30))
+
+
+def deleted_before(site):
+    delete_origin(site)
+    time.sleep(12)  # the observer saves every 10 s
+    fail_over(site)
     check("the mirror is still a mirror", "mirror" in site.info("GONE" + site.suffix)["config"])
     bring_back(site)
     move(site, "failback")
@@ -173,72 +170,64 @@ def deleted_before(site):
 
 
 def deleted_in_outage(site):
-    site.publish("gone.a", [1, 2], "east")
-    site.wait_until_mirrored()
     fail_over(site)
     site.ask("STREAM.DELETE.GONE")
-    bring_back(site)
-    print(site.farshore("status").stdout)
+    bring_back(site, fenced=("ORDERS", "GONE"))
     move(site, "reconcile")
-    print(site.farshore("plan", "failback").stdout)
+    plan = site.plan("failback", retry_on=AFTER_RESTART + BEFORE_MOVE)
+    check("the plan counts what it deletes", site.suffix or "with its 2 messages" in findings(plan, "G7"), plan["guards"])
     move(site, "failback", waive=[] if site.suffix else ["G7"])
     check_pair(site, "ORDERS", "east")
-    check("no stream accepts its writes", "seq" not in site.request("gone.a", 3, "east"))
-    print(site.farshore("status").stdout, site.farshore("check").stdout)
+    check("the stream stays deleted", "GONE" not in names_in(site, "east") and "seq" not in site.request("gone.a", 3, "east"))
+    create(site, "east", "GONE")  # nothing holds its name or its subjects
 
 
 def recreated_in_outage(site):
-    site.publish("gone.a", [1, 2], "east")
-    site.wait_until_mirrored()
     fail_over(site)
     site.ask("STREAM.DELETE.GONE")
-    time.sleep(3)
+    time.sleep(3)  # creation times within 2 s count as one
     create(site, "west", "GONE")
     site.publish("gone.a", [7])
     bring_back(site)
-    print(site.farshore("status").stdout)
-    print(site.farshore("plan", "failback").stdout)
     move(site, "failback", waive=[] if site.suffix else ["G7"])
     check_pair(site, "GONE", "east")
     check("it has only the new message", site.payloads("GONE", "east") == ["7"], site.payloads("GONE", "east"))
-    print(site.farshore("status").stdout)
 
 
 def recreated_before(site):
-    site.publish("gone.a", [1, 2], "east")
-    site.wait_until_mirrored()
-    site.ask("STREAM.DELETE.GONE", region="east")
-    time.sleep(3)
+    """The mirror has the old stream's messages, and skips the new one."""
+    delete_origin(site)
     create(site, "east", "GONE")
     site.publish("gone.a", [7], "east")
     time.sleep(12)
-    print(site.farshore("check").stdout)
-    print(site.farshore("plan", "switchover").stdout)
+    if not site.suffix:
+        plan = site.json("plan", "switchover")
+        check("no switchover promotes that mirror", "STOP GONE was deleted and created again" in findings(plan, "G27"), plan["guards"])
     site.lose("east")
     plan = site.plan("failover", retry_on=AFTER_LOSS)
-    print(plan["confirm"], [row for row in plan["guards"] if "GONE" in row["text"]])
+    check("a failover needs a waiver", "WARN GONE was deleted and created again" in findings(plan, "G4"), plan["guards"])
+    check("and counts what it deletes", not site.suffix or "up to 1 acknowledged" in findings(plan, "G33"), plan["guards"])
     site.finish("failover", waive=[*WAIVED, "G4", "G33"], retry_on=AFTER_LOSS)
     bring_back(site)
-    print(site.farshore("plan", "failback").stdout)
     move(site, "failback")
-    check("the new message is there", "7" in site.payloads("GONE", "east"), site.payloads("GONE", "east"))
+    check("across domains, the new message is recovered", site.suffix or "7" in site.payloads("GONE", "east"))
 
 
 def created_twice(site):
+    """A super-cluster still knows the dead stream, and so creates no second one."""
     create(site, "east", "TENANT")
     site.publish("tenant.a", [1, 2], "east")
     fail_over(site)
-    print(site.request("$JS.API.STREAM.CREATE.TENANT", {"name": "TENANT", "subjects": ["tenant.>"]}))
-    if not site.suffix:
-        site.publish("tenant.a", [7, 8, 9])
+    site.request("$JS.API.STREAM.CREATE.TENANT", {"name": "TENANT", "subjects": ["tenant.>"]})
+    later = [] if site.suffix else ["7", "8", "9"]
+    site.publish("tenant.a", map(int, later))
     bring_back(site)
-    print(site.farshore("status").stdout)
-    print(site.farshore("plan", "failback").stdout)
-    if not site.suffix:
+    if later:
+        plan = site.plan("failback", retry_on=AFTER_RESTART + BEFORE_MOVE)
+        check("the plan names the namesake", "WARN TENANT stays in west" in findings(plan, "G7"), plan["guards"])
         move(site, "fence", "--from", "east", "--streams", "TENANT")
     move(site, "failback")
-    check("it has all messages", sorted(site.payloads("TENANT", "east")) == ["1", "2"] + ["7", "8", "9"] * (not site.suffix),
-          site.payloads("TENANT", "east"))
+    check("it has all messages", sorted(site.payloads("TENANT", "east")) == ["1", "2", *later], site.payloads("TENANT", "east"))
 
 
 SCENES = {created_in_outage: (), demoted: (), switched: (), deleted_before: ("GONE",), deleted_in_outage: ("GONE",),
@@ -251,5 +240,7 @@ if __name__ == "__main__":
     for scene, kind in chosen:
         with kind(sys.argv[1], origins=plain("ORDERS", *SCENES[scene])) as deployed:
             deployed.publish("orders.a", [1], "east")
+            deployed.publish("gone.a", [1, 2] * len(SCENES[scene]), "east")
+            deployed.wait_until_mirrored()
             deployed.wait_until_observed()
             scene(deployed)

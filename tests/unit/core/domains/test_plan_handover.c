@@ -325,7 +325,7 @@ static void an_old_origin_follows_its_deleted_successor(void **state)
     assert_int_equal(plan_find_step(plan, "discard.TENANT"), SIZE_MAX);
     assert_string_equal(make((struct plan_request){.verb = VERB_RECONCILE}), "copy.ORDERS@h");
     ASSERT_HAS(make((struct plan_request){.verb = VERB_FAILBACK}),
-               "fence.TENANT@h snapshot.TENANT@h discard.TENANT@h fence.ORDERS@h");
+               "fence.TENANT@h snapshot.TENANT@h prove.TENANT@h discard.TENANT@h fence.ORDERS@h");
     assert_g7(GUARD_WARN, "the run deletes the old TENANT in harbor, with its 8 messages");
 
     /* The owner has created it again. */
