@@ -356,7 +356,9 @@ static void add_problem(struct advice *advice, struct symptom *first)
     uint32_t from = report->line_count;
     for (const struct symptom *row = first; row != NULL && report->line_count < from + FIXES_SHOWN;
          row = next_of(advice, first, row)) {
-        put_fix(advice, row);
+        if (row->result == first->result || !row->is_general || report->line_count == from) {
+            put_fix(advice, row); /* else the check's worse result explains this one */
+        }
         if (advice->text.length > 0 && !is_repeated(advice, from)) {
             add_line(advice, READY_LINE_FIX, first->result);
         }

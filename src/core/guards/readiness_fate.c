@@ -75,8 +75,7 @@ void ready_explain_fate(struct ready_ctx *ctx, const struct stream_fate *fate,
     bool shares_names = strategy_shares_names(ctx->strategy, ctx->primary, ctx->standby);
     if (is_unmirrored && shares_names && mqtt_is_stream(fate->stream)) {
         explain_mqtt(ctx, fate);
-    } else if (is_unmirrored && origin != NULL && origin->hazard.why != NULL &&
-               (shares_names || ctx->failover.creates_empty)) {
+    } else if (is_unmirrored && origin != NULL && origin->hazard.why != NULL) {
         explain_queue(ctx, fate);
     } else {
         ctx->cause.consequence = consequences[reason];
