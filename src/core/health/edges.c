@@ -271,5 +271,6 @@ void edges_note_copies(struct model *model, const struct evt_edge_copies *event)
         model_set_text(model, &row->mirrors, mirrors[0] != '\0' ? mirrors : NULL);
         model_set_text(model, &row->sources, sources[0] != '\0' ? sources : NULL);
     }
-    applications_note_use(model, row, count, settled);
+    /* A mirror does not move, so its copies belong in no baseline. */
+    applications_note_use(model, row, count, stream->mirror == ROW_NONE ? settled : 0);
 }

@@ -385,7 +385,7 @@ static void report_stream(struct jsz *jsz, const struct jsz_stream *stream)
     if (wants_consumers) {
         put_consumers(jsz, stream);
     }
-    if (wants_consumers && is_leader && context->asked_copies) {
+    if ((wants_consumers || stream->has_mirror) && is_leader && context->asked_copies) {
         decode_copies(jsz->decode, stream,
                       &(struct evt_edge_copies){.cluster = jsz->cluster,
                                                 .account = jsz->account,

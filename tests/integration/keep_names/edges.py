@@ -192,7 +192,7 @@ def domains(farshore):
         check("the link was not disconnected", link and link_ids(site) == link)
         shop.follow(site, "west", "switched")
         wait_for_states(site, shop="BACK", PRICES="BACK", NEWS="BACK")
-        site.finish("switchover", "--from", "west", "--to", "east", retry_on=BEFORE_MOVE)
+        site.finish("switchover", retry_on=BEFORE_MOVE)
         check("nor was it from its other end", link_ids(site) == link)
         shop.follow(site, "east", "switched back")
         wait_for_states(site, shop="BACK", PRICES="BACK", NEWS="BACK")

@@ -105,6 +105,8 @@ static void an_edge_whose_copies_were_not_listed_may_copy_anything(void **state)
     pass_with_clients(10);
     assert_readers(false, 1);
     assert_int_equal(view_readers(world.model, "rg1", "OTHER", "ORDERS").outside_copies, 0);
+    /* That would cost the origin its gap. */
+    assert_int_equal(view_readers(world.model, "rg2", "APP", "ORDERS_MIRROR").outside_copies, 0);
 }
 
 static void an_edge_that_first_appears_in_the_standby_may_copy_anything(void **state)
