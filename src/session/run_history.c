@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/estimate.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/lock_value.h"
 #include "farshore/core/step_kind.h"
 #include "farshore/core/verb.h"
 #include "farshore/core/view_kept.h"
@@ -114,7 +115,8 @@ void plan_past_read(const char *folder, const char *cluster, struct plan_past *o
     for (int i = 0; i < count; i++) {
         char path[PATH_BYTES];
         struct journal_state *logged = NULL;
-        if (out->run_count < PAST_RUNS_MOST &&
+        /* An observer writes a journal for each new stream, and none of those names a cluster. */
+        if (out->run_count < PAST_RUNS_MOST && !lock_run_is_brief(names[i]->d_name) &&
             path_join(path, sizeof(path), folder, names[i]->d_name, NULL) == ST_OK &&
             journal_read(path, &logged, NULL) == ST_OK) {
             /* An observer's repairs would crowd out the runs that moved streams. */

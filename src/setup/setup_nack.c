@@ -315,7 +315,9 @@ static void put_account(const struct setup_facts *facts, const struct setup_acco
         make_label(label, account->name, hash_finish(hash_text(HASH_SEED, account->key)));
     }
     if (accounts > 1) {
-        strbuf_printf(out, "  account: \"%s\"\n", label);
+        strbuf_printf(
+            out, "  account: \"%s\" # an Account object; needs --control-loop or --crd-connect\n",
+            label);
     }
 }
 
@@ -345,6 +347,9 @@ static void put_object(const struct setup_mirror *mirror, struct json_span confi
         put_comment(out, TEXT_PARTS("NACK has no field for these settings, so a mirror that it "
                                     "creates lacks them: ",
                                     spec.lacking.text));
+    }
+    if (!is_unset(json_get(config, "consumer_limits"))) {
+        strbuf_put(out, "# NACK ignores consumerLimits without --control-loop.\n");
     }
     strbuf_destroy(&spec.lacking);
 }

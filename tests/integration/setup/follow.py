@@ -3,7 +3,6 @@
 Usage: follow.py FARSHORE
 """
 import glob
-import json
 import os
 import re
 import signal
@@ -123,7 +122,8 @@ def new_streams(site):
     check("the old mirror keeps its messages", west.info("T_EAST_MIRROR")["state"]["messages"] == 5)
     found = site.checks()
     check("check stops at the recreated origin", found["complete"]["result"] == "STOP", found["complete"])
-    print(site.farshore("status").stdout, json.dumps(found["complete"]))
+    status = site.farshore("status").stdout
+    check("status names the recreated origin", "T_EAST was deleted and created again" in status, status)
     for name in (TAIL + "T_EAST", "T_EAST_MIRROR"):
         west.must("$JS.API.STREAM.DELETE." + name)
     wait_for(east, "T_EAST_MIRROR", TAIL + "T_EAST")

@@ -3,6 +3,7 @@
 Usage: setup_command.py FARSHORE create   in operator mode: confirmation, farshore's own streams, mirrors
        setup_command.py FARSHORE users    the printed server configuration carries a failover and a failback
        setup_command.py FARSHORE names    the same with failover.keep_names
+       setup_command.py FARSHORE follow   with those users, the observer mirrors a new stream of each account
 """
 import base64
 import glob
@@ -396,5 +397,19 @@ def users(keeps_names=False):
         check("no server logged a permissions violation", not violations, violations)
 
 
-{"create": create, "users": users, "names": lambda: users(keeps_names=True)}[sys.argv[2]]()
+def follow():
+    with Configured(accounts=(), has_tls=False) as nats:
+        switch_to_advice(nats, "failover: {keep_names: true}\ncopies: {auto_mirror: [SHOP/*, R&D's/*]}\n")
+        check("setup works with the least-privilege users", farshore(nats, "setup", "--yes")[0] == 0)
+        observer = start(nats, "observe", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        try:
+            for account, region in (("SHOP", "east"), ("R&D's", "west")):
+                nats.add_stream(account, region, "NEW", subjects=["new.>"])
+                retry(f"the mirror in {account}", lambda account=account: "NEW_MIRROR" in nats.api(account, "east", "STREAM.NAMES")["streams"])
+        finally:
+            observer.terminate()
+            observer.wait()
+
+
+{"create": create, "follow": follow, "users": users, "names": lambda: users(keeps_names=True)}[sys.argv[2]]()
 sys.exit(1 if failed else 0)

@@ -819,7 +819,8 @@ static void a_nack_object_has_the_mirrors_settings_and_cannot_change_it(void **s
     expect_text("set kubernetes.nack");
     expect_text("# R&D's/JOBS gets no object: a work queue");
     expect_text(
-        json("spec:\n  preventUpdate: true\n  preventDelete: true\n  account: `r-d-s`\n"
+        json("spec:\n  preventUpdate: true\n  preventDelete: true\n  account: `r-d-s` # an Account "
+             "object; needs --control-loop or --crd-connect\n"
              "  storage: file\n  maxAge: 0s\n  name: `A_MIRROR`\n  mirror:\n    name: `A`\n"
              "  placement:\n    cluster: `west`\n  replicas: 1\n  maxMsgs: -1\n"
              "  maxBytes: 9007199254740993\n  consumerLimits:\n    inactiveThreshold: 1500ns\n"
