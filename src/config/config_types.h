@@ -178,9 +178,9 @@ struct config_failover {
 
 struct config_copies {
     struct config_place place;
-    struct config_list archives; /* const char *: account/mirror */
+    struct config_list archives;    /* const char *: account/mirror */
     struct config_list auto_mirror; /* const char *: account/stream */
-    int64_t repair_interval_ns;  /* 0: the observer repairs nothing */
+    int64_t repair_interval_ns;     /* 0: the observer repairs nothing */
     int64_t repair_max_erase;
 };
 

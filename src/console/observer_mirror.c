@@ -98,11 +98,12 @@ void observer_mirror_forget(struct observer_mirror *self)
 static void warn_of_replaced(const struct observer_mirror *self, const struct unmirrored_view *view)
 {
     char text[LINE_BYTES];
-    (void)snprintf(text, sizeof(text),
-                   "%s/%s is unprotected: it was deleted and created again, and %s in %s is the old "
-                   "stream's mirror. Back up that mirror if you need its messages, then delete it "
-                   "and any tail mirror of the stream; the observer creates new ones",
-                   view->account, view->stream, view->mirror, view->mirror_region);
+    (void)snprintf(
+        text, sizeof(text),
+        "%s/%s is unprotected: it was deleted and created again, and %s in %s is the old "
+        "stream's mirror. Back up that mirror if you need its messages, then delete it "
+        "and any tail mirror of the stream; the observer creates new ones",
+        view->account, view->stream, view->mirror, view->mirror_region);
     self->note(self->context, SEV_WARN, text);
 }
 

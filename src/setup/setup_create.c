@@ -107,7 +107,8 @@ static const char *origin_route(const struct mirror_ctx *ctx)
 /* Is the origin still what was confirmed? */
 static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped, bool *is_empty)
 {
-    struct ready_stream origin = read_in(ctx, ctx->origin_api, origin_route(ctx), ctx->mirror->origin->name);
+    struct ready_stream origin =
+        read_in(ctx, ctx->origin_api, origin_route(ctx), ctx->mirror->origin->name);
     struct strbuf config;
     strbuf_init(&config, alloc_heap());
     setup_query_consumers(ctx->origin_api, &ctx->reads, &origin);
@@ -156,7 +157,7 @@ static enum fs_status change(struct mirror_ctx *ctx, const char *verb, const cha
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", verb, ctx->mirror->name);
     struct api_request request = {.region = ctx->mirror->region, .subject = subject, .body = body};
     enum fs_status status = api_change(ctx->api, &ctx->right, &request, &ctx->reply, err);
-    if (status == ST_OK && ctx->reply.code == CODE_NEEDS_MAX_BYTES) {
+    if (status == ST_OK && body != NULL && ctx->reply.code == CODE_NEEDS_MAX_BYTES) {
         char limit[NUMBER_TEXT_BYTES];
         struct strbuf limited;
         number_print_u64(limit, json_u64(json_span_text(ctx->mirror->origin->config), "max_bytes"));
@@ -496,7 +497,8 @@ static void run_batch(struct batch *batch)
 {
     pthread_t threads[WORKERS - 1];
     size_t started = 0;
-    for (const struct step_texts *step; !batch->is_link_proven && (step = run_next(batch)) != NULL;) {
+    for (const struct step_texts *step;
+         !batch->is_link_proven && (step = run_next(batch)) != NULL;) {
         batch->is_link_proven = step->mirror->state == SETUP_MIRROR_CREATED;
     }
     size_t left = batch->is_link_proven ? batch->count - atomic_load(&batch->next) : 0;
@@ -574,7 +576,8 @@ static enum fs_status reserve_all(const struct setup_creation *creation, struct 
                                   struct err *err)
 {
     enum fs_status status = ST_OK;
-    for (struct setup_state *one = creation->state; one != NULL && status == ST_OK; one = one->far) {
+    for (struct setup_state *one = creation->state; one != NULL && status == ST_OK;
+         one = one->far) {
         status = reserve_in(creation, right, &one->reservations, err);
     }
     return status == ST_OK

@@ -12,7 +12,7 @@ struct setup_creation {
     const struct permit *permit;
     struct setup_state *state;
     int64_t hold_ns; /* after the lock was held this long, no further mirror is begun; 0 no limit */
-    struct journal_head head;           /* run, verb, operator_ and host are required */
+    struct journal_head head; /* run, verb, operator_ and host are required */
 };
 
 /*

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/assert.h"
 #include "farshore/base/hash.h"
 #include "farshore/core/account_tier.h"
 
@@ -154,6 +155,7 @@ static void put_comment(struct strbuf *out, const char *const *parts)
 static void make_label(char out[KUBE_NAME_BYTES], const char *text, uint64_t hash)
 {
     size_t length = 0;
+    FS_ASSERT(text != NULL);
     for (; *text != '\0' && length < KUBE_NAME_BYTES - HASH_DIGITS - 2; text++) {
         if (isascii((unsigned char)*text) && isalnum((unsigned char)*text)) {
             out[length++] = (char)tolower((unsigned char)*text);

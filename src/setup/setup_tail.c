@@ -153,8 +153,11 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
             continue;
         }
         struct setup_mirror *row = &out->rows[out->count];
-        *row = (struct setup_mirror){
-            .facts = facts, .account = account, .origin = origin, .region = origin->region, .tail_of = mirror_name};
+        *row = (struct setup_mirror){.facts = facts,
+                                     .account = account,
+                                     .origin = origin,
+                                     .region = origin->region,
+                                     .tail_of = mirror_name};
         (void)snprintf(row->name, sizeof(row->name), TAIL_MIRROR_PREFIX "%s", origin->name);
         const struct ready_stream *tail =
             ready_find_stream(&facts->inventory, account->key, row->name);

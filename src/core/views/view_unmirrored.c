@@ -53,7 +53,8 @@ static const struct mirror_row *find_mirror(const struct model *model,
 static bool lacks_tail(const struct model *model, const struct stream_row *origin)
 {
     char name[STREAM_NAME_BYTES];
-    if (!strategy_erases_origins(model_strategy(model)) || !tail_mirror_name(origin->stream, name)) {
+    if (!strategy_erases_origins(model_strategy(model)) ||
+        !tail_mirror_name(origin->stream, name)) {
         return false;
     }
     uint32_t tail = model_find_stream_in(model, origin->region, origin->account, name);

@@ -28,7 +28,8 @@ def add(site, name, region):
 def check_protected(site, name, region):
     other = other_of(region)
     retry(f"the messages of {name} in {other}", lambda: name in names_in(site, other) and site.payloads(name, other) == ["1", "2"])
-    retry(f"the reservation of {name}", lambda: any(subject.startswith(name.lower() + ".") for subject in site.info(PAIRS, other)["config"]["subjects"]))
+    retry(f"the reservation of {name}",
+          lambda: any(subject.startswith(name.lower() + ".") for subject in site.info(PAIRS, other)["config"]["subjects"]))
     check(f"{name} has a mirror in {other}", "mirror" in site.info(name, other)["config"])
 
 
@@ -53,11 +54,13 @@ def after_a_failover():
         site.finish("failover", waive=["G60"], retry_on=guards.AFTER_LOSS)
         add(site, "TENANT", "west")
         done = site.farshore("setup", "--mirrors", "--yes")
-        check("setup names what is unprotected", done.returncode == 3 and "TENANT (east): the stream is unprotected" in done.stdout, done.stdout)
+        check("setup names what is unprotected", done.returncode == 3 and "TENANT (east): the stream is unprotected" in done.stdout,
+              done.stdout)
         site.bring_back("east")
         retry("the old origin's fence", lambda: site.info("ORDERS", "east")["config"]["subjects"][0].startswith("_FENCED"))
         done = site.farshore("setup", "--mirrors", "--yes")
-        check("the promoted stream is left to the failback", done.returncode == 0 and "it is the promoted mirror of ORDERS" in done.stdout, done.stdout)
+        check("the promoted stream is left to the failback", done.returncode == 0 and "it is the promoted mirror of ORDERS" in done.stdout,
+              done.stdout)
         check_protected(site, "TENANT", "west")
         site.finish("failback", waive=["G63"], retry_on=guards.AFTER_RESTART)
         check("the failback works beside the new pair", "mirror" in site.info("ORDERS", "west")["config"])

@@ -164,7 +164,8 @@ def check_printed(site: Site, nack: Operator, name: str) -> None:
     reply = site.ask(f"STREAM.UPDATE.{mirror}", {**config, "mirror": None, "subjects": ["promoted." + name]})
     site.say.check("config" in reply, f"the mirror is promoted {reply.get('error', '')}")
     cluster.patch("Stream", NAMESPACE, label, {"spec": {"maxMsgs": 1}})
-    site.say.wait("NACK has seen the changed object", lambda: cluster.get("Stream", NAMESPACE, label)["status"]["observedGeneration"] == 2, 60)
+    site.say.wait("NACK has seen the changed object", lambda: cluster.get("Stream", NAMESPACE, label)["status"]["observedGeneration"] == 2,
+                  60)
     site.kubectl(STANDBY, "delete", f"--namespace={NAMESPACE}", "stream", label)
     site.check_stays("the promoted stream", lambda: site.ask(f"STREAM.INFO.{mirror}").get("config"), reply["config"])
     nack.stop()

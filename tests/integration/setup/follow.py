@@ -91,7 +91,8 @@ def both_regions(site):
     done = site.farshore("setup", "--mirrors", "--tail-mirrors", "--streams", "APP/A,APP/B*", "--yes")
     check("--streams limits the mirrors", done.returncode == 0 and "C_MIRROR" not in names(east), done.stdout)
     places = {name: east.info(name)["cluster"]["name"] for name in ("A_MIRROR", "B_MIRROR", TAIL + "B")}
-    check("each mirror is in the other region, and a tail mirror beside its origin", list(places.values()) == ["west", "east", "west"], places)
+    check("each mirror is in the other region, and a tail mirror beside its origin", list(places.values()) == ["west", "east", "west"],
+          places)
     done = site.farshore("setup", "--mirrors", "--streams", "B")
     check("a pattern without an account is a usage error", done.returncode == 64 and "account/stream" in done.stdout, done.stdout)
 
@@ -134,7 +135,8 @@ def new_streams(site):
     retry("the queue's warning", lambda: "APP/T_JOBS gets no mirror" in log_of(observer))
     retry("an observer that leaves a skipped queue alone", lambda: is_idle(observer, 15), 90)
     if "2.15" in site.servers.path:
-        east.must("$JS.API.CONSUMER.CREATE.T_JOBS.worker", {"stream_name": "T_JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
+        east.must("$JS.API.CONSUMER.CREATE.T_JOBS.worker",
+                  {"stream_name": "T_JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
         since = time.monotonic()
         wait_for(east, "T_JOBS_MIRROR")
         print(f"MEASURED a work queue: {time.monotonic() - since:.1f} s from its consumer to its mirror")
@@ -168,7 +170,8 @@ def waits_for_the_lock(site):
     child.send_signal(signal.SIGSTOP)
     operator = site.spawn("setup", "--mirrors", "--streams", "APP/OTHER", "--yes")
     plan = site.json("plan", "switchover", "--streams", "ORDERS", "--for", "2s")
-    check("the observer's lock stops no plan", [one["state"] for one in scenario.findings(plan, "G6") if "observer" in one["text"]] == ["GO"], plan)
+    check("the observer's lock stops no plan",
+          [one["state"] for one in scenario.findings(plan, "G6") if "observer" in one["text"]] == ["GO"], plan)
     retry("the operator's journal", lambda: len(glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "runs", "*-setup-*"))) >= 3)
     child.send_signal(signal.SIGCONT)
     check("the operator's run waits for the lock", operator.wait(120) == 0 and "OTHER_MIRROR" in names(east), log_of(operator))
@@ -185,7 +188,8 @@ def without_space(site):
     check("the mirror would take the space of the second copy", "beside what a failover needs" in log_of(observer), log_of(observer))
     retry("a second try", lambda: not is_idle(observer, 5), 90)
     retry("its end", lambda: is_idle(observer, 3), 90)
-    check("the observer warns once, and takes no lock", log_of(observer).count("it does not fit") == 1 and not journals(site), log_of(observer))
+    check("the observer warns once, and takes no lock", log_of(observer).count("it does not fit") == 1 and not journals(site),
+          log_of(observer))
     east.must("$JS.API.STREAM.DELETE.HOG")
     wait_for(east, "T_BIG_MIRROR")
 
@@ -215,7 +219,8 @@ def without_logins(site):
     site.server("east")
     site.configure({"east": "primary"}, {"operator": None}, copies={"auto_mirror": ["APP/*"]})
     done = site.farshore("observe", timeout=30)
-    check("an observer without an operator's login does not start", done.returncode == 78 and "nats.operator.app" in done.stdout, done.stdout)
+    check("an observer without an operator's login does not start", done.returncode == 78 and "nats.operator.app" in done.stdout,
+          done.stdout)
 
 
 if __name__ == "__main__":

@@ -405,7 +405,8 @@ def follow():
         try:
             for account, region in (("SHOP", "east"), ("R&D's", "west")):
                 nats.add_stream(account, region, "NEW", subjects=["new.>"])
-                retry(f"the mirror in {account}", lambda account=account: "NEW_MIRROR" in nats.api(account, "east", "STREAM.NAMES")["streams"])
+                retry(f"the mirror in {account}",
+                      lambda account=account: "NEW_MIRROR" in nats.api(account, "east", "STREAM.NAMES")["streams"])
         finally:
             observer.terminate()
             observer.wait()

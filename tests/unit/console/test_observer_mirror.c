@@ -8,7 +8,8 @@
 #include "console/observer_mirror.h"
 #include "support/core/mirror_world.h"
 
-#define NO_SPACE(free) "failed   mirror APP/T_1_MIRROR of T_1 (rg2): it does not fit: " free " free\n"
+#define NO_SPACE(free)                                                                             \
+    "failed   mirror APP/T_1_MIRROR of T_1 (rg2): it does not fit: " free " free\n"
 
 static const char *patterns[] = {"APP/T_*", "APP/AGENTESE"};
 static const struct config_list pattern_list = {patterns, 2};
