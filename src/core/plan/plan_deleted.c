@@ -62,14 +62,15 @@ void plan_take_deleted(struct plan_ctx *ctx)
         !judge_has_reported(model, ctx->to) || !judge_answers(model, ctx->from)) {
         return;
     }
+    /* An origin that is still open after a later move back has been taken into use again. */
     int64_t since_ns = pairs_promoted_at(model, ctx->from);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         struct replacement replacement;
         if (row->account != NULL && row->region == ctx->from && row->raw_config != NULL &&
             pairs_find_deleted_successor(model, row, &replacement) &&
-            replacement.at_ns > since_ns && plan_is_asked(ctx, row) &&
-            plan_obstacle_of_login(ctx, row->account) == NULL &&
+            (replacement.at_ns > since_ns || config_is_parked(row->raw_config)) &&
+            plan_is_asked(ctx, row) && plan_obstacle_of_login(ctx, row->account) == NULL &&
             stream_name_is_intact(row->stream)) {
             add_drop(ctx, row, &replacement);
         }

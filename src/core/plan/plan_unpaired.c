@@ -39,6 +39,8 @@
 /* An outage begins before its failover; by this much at most, unless a stream shows a later time. */
 #define OUTAGE_LEAD_NS (60 * NS_PER_MINUTE)
 
+#define NAMES_BYTES 64 /* of a command that must fit in a remedy */
+
 struct search {
     struct plan_ctx *ctx;
     uint32_t here, there;   /* the region of the origins, and the other one */
@@ -472,13 +474,14 @@ void plan_describe_left_behind(const struct plan *plan, const struct model *mode
         return;
     }
     const char *left = verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->to : plan->from;
-    uint32_t region = model_find_region(model, left), count = 0;
+    uint32_t region = model_find_region(model, left), count = 0, listed = 0;
     struct strbuf names;
     strbuf_init(&names, out->alloc);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->region == region && is_left_behind(plan, model, row)) {
-            STRBUF_PUT(&names, count++ > 0 ? "," : "", row->account, "/", row->stream);
+        if (row->region == region && is_left_behind(plan, model, row) &&
+            (count++ == 0 || names.length < NAMES_BYTES)) {
+            STRBUF_PUT(&names, listed++ > 0 ? "," : "", row->account, "/", row->stream);
         }
     }
     if (count > 0) {
@@ -490,7 +493,7 @@ void plan_describe_left_behind(const struct plan *plan, const struct model *mode
         strbuf_put_shell(out, left);
         strbuf_put(out, " --streams ");
         strbuf_put_shell(out, names.text);
-        strbuf_put(out, "`.");
+        strbuf_put(out, listed < count ? "`, and `farshore status` for the others." : "`.");
     }
     strbuf_destroy(&names);
 }

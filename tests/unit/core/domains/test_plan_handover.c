@@ -200,14 +200,12 @@ static void add_tenant(int server, int64_t created_ns)
     wired_seconds(&wired, 4);
 }
 
+/* The notes are reported once add_tenant() has filled the row before theirs. */
 static void begin_noted(const char *notes)
 {
     begin_returned(FENCED);
-    wired.streams[2] = wired.streams[3] = (struct wired_stream){
+    wired.streams[3] = (struct wired_stream){
         "APP", "FARSHORE_PAIRS", 2, .subjects = "_FARSHORE.pairs.unused", .metadata = notes};
-    wired.streams[2].name = "KV_FARSHORE_STATE"; /* a test may replace it */
-    wired.streams[2].metadata = NULL;
-    wired_seconds(&wired, 4);
 }
 
 static const char *phrase(void)
@@ -339,6 +337,25 @@ static void an_old_origin_follows_its_deleted_successor(void **state)
     assert_null(strstr(ids, "copy.TENANT"));
 }
 
+static void an_origin_that_a_move_has_left_behind_is_the_next_step(void **state)
+{
+    struct step_view step;
+    (void)state;
+    begin_noted("{" NOTE_OF("ORDERS") "}");
+    *origin = (struct wired_stream){"APP",
+                                    "ORDERS",
+                                    0,
+                                    "ORDERS",
+                                    "$JS.edge.API",
+                                    .last_seq = 100,
+                                    .created_ns = PROMOTED_NS + 30 * NS_PER_S};
+    add_tenant(0, PROMOTED_NS - NS_PER_S);
+    wired_seconds(&wired, 20);
+    view_step(wired.world.model, &step);
+    ASSERT_HAS(step.text, "move TENANT out of harbor");
+    ASSERT_HAS(step.cost, "switchover --from harbor --streams TENANT");
+}
+
 static void an_origin_that_was_never_failed_over_is_not_deleted(void **state)
 {
     (void)state;
@@ -391,6 +408,7 @@ int main(void)
         cmocka_unit_test_teardown(an_old_origin_follows_its_deleted_successor, end),
         cmocka_unit_test_teardown(an_origin_that_was_never_failed_over_is_not_deleted, end),
         cmocka_unit_test(a_stream_that_cannot_follow_its_clients_needs_a_waiver),
+        cmocka_unit_test_teardown(an_origin_that_a_move_has_left_behind_is_the_next_step, end),
         cmocka_unit_test(the_two_streams_show_the_stage_of_a_swap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

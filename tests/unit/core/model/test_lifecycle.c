@@ -210,13 +210,11 @@ static void put_page(struct strbuf *out)
                       life_is(life, LIFE_WRITABLE) ? "yes" : otherwise);
     }
     strbuf_put(out, "\n`farshore status` reports a stream between erased and remirroring, or "
-                    "moving, as UNFINISHED once its run has ended. `farshore plan` then lists the\n"
-                    "steps that are left.\n\n"
+                    "moving, as UNFINISHED once its run has ended.\n\n"
                     "Each arrow says what its steps do, and in brackets which verbs take it. A "
                     "state without an arrow into it follows from an outage, an interrupted run or\n"
-                    "another client, and one that no diagram shows has no verb. Demote and "
-                    "failback reconcile before they delete. Once an origin is erased, a failover\n"
-                    "gives the name back even with `--no-keep-names`.\n");
+                    "another client, and one that no diagram shows has no verb. Once an origin is "
+                    "erased, a failover gives the name back even with `--no-keep-names`.\n");
     for (size_t i = 0; i < ARRAY_COUNT(strategies); i++) {
         put_diagram(strategies[i], out);
     }
