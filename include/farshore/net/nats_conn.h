@@ -66,6 +66,7 @@ struct nats_outgoing {
      * to those above. NULL for an ordinary message. */
     const char *packed;
     size_t packed_bytes;
+    size_t copies;  /* if not 0: send it so many times, without a reply subject and headers */
     uint64_t order; /* if not 0: after one is dropped, no later message of this order is sent */
 };
 

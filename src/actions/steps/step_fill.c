@@ -30,6 +30,7 @@
 #define MARKER "_FARSHORE_UNUSED"                   /* the stored subject of a marker */
 #define MARKER_BYTES 64                             /* at most, in a stream's count of bytes */
 #define MARKERS_MOST (2 * (uint64_t)PLAN_GAP_ROUND) /* stored at a time */
+#define COPIES_MOST 100 /* in one place of the send queue, where other requests wait for them */
 #define ROUNDS_MOST 200 /* of markers in a stream that has little space */
 #define ACKS_MOST 512   /* that are awaited at a time */
 /* The year 2201: after a kill, the markers stay until a run continues. */
@@ -298,11 +299,12 @@ static enum fs_status send_markers(struct fill *fill, uint64_t goal)
         return refuse_for_space(fill);
     }
     (void)snprintf(subject, sizeof(subject), "%s" MARKER, fill->prefix);
-    /* With `packed`, the markers leave space in the connection's send queue for other requests. */
-    const struct nats_outgoing marker = {.subject = subject, .body = "", .packed = ""};
+    struct nats_outgoing marker = {.subject = subject, .body = ""};
     enum fs_status status = api_check_right(&fill->ctx->right, fill->err);
     fill->has_markers = true;
-    for (uint64_t i = 1; status == ST_OK && i < left && i < most; i++) {
+    for (uint64_t rest = (left < most ? left : most) - 1; status == ST_OK && rest > 0;
+         rest -= marker.copies) {
+        marker.copies = rest < COPIES_MOST ? (size_t)rest : COPIES_MOST;
         status = bulk_publish(fill->writer, &marker, NATS_UNNUMBERED, fill->err);
     }
     status = status == ST_OK ? publish(fill, NULL) : status;

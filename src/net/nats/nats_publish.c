@@ -83,6 +83,7 @@ bool publish_fill(struct publish *out, const struct nats_outgoing *message)
     }
     out->queued_ns = clock_mono_ns();
     out->order = message->order;
+    out->copies = message->copies;
     out->has_reply = message->reply != NULL;
     text_copy(out->reply, sizeof(out->reply), message->reply);
     out->large = NULL;
@@ -124,7 +125,7 @@ void publish_note_dropped(const struct publish *publish, uint64_t *broken_order)
 
 bool publish_queue_put(struct publish_queue *queue, struct publish *publish)
 {
-    bool is_transfer = publish->order != 0 || publish->whole != NULL;
+    bool is_transfer = publish->order != 0 || publish->whole != NULL || publish->copies > 0;
     if (queue->count >= PUBLISH_QUEUE_SHORT &&
         (is_transfer || queue->count == PUBLISH_QUEUE_MOST ||
          (publish->large != NULL &&
@@ -159,6 +160,14 @@ natsStatus publish_send(natsConnection *handle, const struct publish *publish)
         return natsConnection_PublishMsg(handle, publish->whole);
     }
     const char *body = publish->large != NULL ? publish->large : publish->body;
+    if (publish->copies > 0) {
+        natsStatus status = NATS_OK;
+        for (size_t i = 0; i < publish->copies && status == NATS_OK; i++) {
+            status =
+                natsConnection_Publish(handle, publish->subject, body, (int)publish->body_bytes);
+        }
+        return status;
+    }
     if (publish->header_count == 0 &&
         publish->has_reply) { /* destroying a natsMsg wakes a thread */
         return natsConnection_PublishRequest(handle, publish->subject, publish->reply, body,

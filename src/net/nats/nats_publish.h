@@ -19,6 +19,7 @@
 struct publish {
     struct publish *next;
     int64_t queued_ns;
+    size_t copies;
     uint64_t order; /* 0 none */
     bool has_reply;
     size_t header_count;
