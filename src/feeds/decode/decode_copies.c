@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/util/versions.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/stream_limits.h"
 
@@ -78,9 +77,7 @@ void decode_copies(const struct decode *decode, const struct jsz_stream *stream,
                    const struct evt_edge_copies *shared)
 {
     struct copies copies = {.server = &decode->result->server, .event = *shared};
-    struct version version;
-    if (!version_parse(copies.server->version, &version) ||
-        version_compare(&version, &(struct version){2, 12, 2}) < 0) {
+    if (strverscmp(copies.server->version, "2.12.2") < 0) {
         return;
     }
     count_copies(&copies, stream->direct_consumers, true);
