@@ -5,6 +5,7 @@
  */
 #include "advice_text.h"
 #include "core/util/shell_word.h"
+#include "farshore/core/pair_notes.h"
 
 void step_text_bare(const struct step_region *region, struct step_view *out)
 {
@@ -76,8 +77,9 @@ void step_text_orphaned(const struct step_region *region, struct step_view *out)
     step_say_names(out, origin, 1);
     step_say(out, " was deleted: only its mirror remains");
     if (life_next(strategy, VERB_PROMOTE, LIFE_ORPHANED) == NULL) {
-        step_cost(out,
-                  "save the mirror with `nats stream backup` before you create the stream again");
+        step_cost(out, "before you create the stream again, save the mirror with `nats stream "
+                       "backup`, delete it, and remove its reserved subject with `nats stream "
+                       "edit " PAIR_NOTES "`");
         return;
     }
     LINE_ADD(out->cost, ADVICE_BYTES, "to restore it, run `farshore plan ",
