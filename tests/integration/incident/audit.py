@@ -7,11 +7,23 @@ It sends nothing, so that audit_test.py can give it any ledger. Each event of a 
     delivered   consumer, id, seq  a Consume loop got the message; `via` names the stream that it came from
     acked       consumer, id, seq  the server confirmed its acknowledgement; it also has `via`, and both have `attempt`
     dropped     consumer, id, seq  a Consume loop got the message and ignored it, so it must come again; it also has `via`
+    watched     id, seq            a KV watcher or an ordered consumer got the message
+    accepted                       a publish to a deleted stream was acknowledged
     missed      id                 a KV get returned "key not found"
     paused      consumer           the consumer is paused, although no run is under way
     locked      until              the process holds the lock from `at` until then
     ended       loop               a Consume loop or a KV watcher has ended
     refused     error              a plain create with the owner's config failed
+
+The entry of a tenant's stream (tenants.py) covers one life of that name, and has more keys:
+
+    owner         the names of its processes, and so the ids of its messages, start with this
+    state         live, deleted, or stranded: the failover has left it in the dead region
+    may_stay      it was created during the last run, and works from either region, so it need not have moved
+    restarted_at  it was created during a run across domains, and moved afterwards by a plan that asked to restart its clients
+    was_mirrored  it had a mirror at the crash
+    was_known     the observer had saved its name by then
+    was_stranded  it was stranded earlier
 """
 import collections
 import dataclasses
@@ -19,12 +31,16 @@ import itertools
 import math
 import time
 
+from workload import is_watched
+
 IN_FLIGHT_S = 1  # a delivery and an acknowledgement may cross
 OVERTAKEN_S = 30  # a delivery may wait for so long in a gateway that carries a large move
 BALLAST = "ballast."  # starts the id of a message that only makes its stream large
 UNSAVED_S = 2  # a server writes a consumer's state in the background, so a killed one forgets the last acknowledgements
 
 Finding = collections.namedtuple("Finding", "check stream text")
+# Sets of regions: those in which a stream accepts writes, has a mirror, and has its name without being a mirror.
+Copies = collections.namedtuple("Copies", "origins mirrors named")
 
 
 @dataclasses.dataclass
@@ -40,6 +56,8 @@ class Outage:
     redelivery: dict = dataclasses.field(default_factory=dict)  # for a queue, also a number of messages
     copied: dict = dataclasses.field(default_factory=dict)  # the reconcile appends so many, which consumers get as new ones
     bridged: set = dataclasses.field(default_factory=set)  # the streams whose consumers run on the promoted mirror until a hand-over
+    named: set = dataclasses.field(default_factory=set)  # the words in the findings of the failover's guards
+    short_gaps: set = dataclasses.field(default_factory=set)  # the streams whose gap in the sequences may not suffice
 
 
 @dataclasses.dataclass
@@ -61,6 +79,11 @@ class Evidence:
     outage: Outage | None = None
     kills: list = dataclasses.field(default_factory=list)  # when single servers were killed
     handovers: list = dataclasses.field(default_factory=list)  # from when to when a run moved writes to another domain
+    readers: list = dataclasses.field(default_factory=list)  # the services that still run
+    region: str = ""  # where the applications write now
+    is_protected: bool = False  # both regions run, and NEXT has had its time
+    copies: dict = dataclasses.field(default_factory=dict)  # the Copies of each tenant's name
+    mirrored: dict = dataclasses.field(default_factory=dict)  # the ids in the tenants' mirrors, once the writes have ended
 
 
 def sample(ids):
@@ -73,8 +96,9 @@ class Books:
     def __init__(self, evidence, entry):
         self.evidence, self.outage, self.name, self.consumers = evidence, evidence.outage, entry["name"], entry["consumers"]
         self.events = collections.defaultdict(list)
+        self.entry, self.owner = entry, entry.get("owner", "")
         for event in evidence.events:
-            if event["stream"] == self.name:
+            if event["stream"] == self.name and (event["by"].startswith(self.owner) or not event["by"].startswith("tenant-")):
                 self.events[event["event"]].append(event)
         self.is_lock = entry.get("is_lock", False)
         stored = [] if self.is_lock else evidence.stored.get(self.name, [])
@@ -87,6 +111,8 @@ class Books:
         is_queue = self.retention != "limits"  # it deletes what was delivered
         self.present = {*self.stored, *(event["id"] for event in self.events["delivered"] if is_queue)}
         self.replicated = set(self.outage.replicated.get(self.name, ())) - self.filled if self.outage and not self.is_lock else set()
+        self.replicated = {name for name in self.replicated if name.startswith(self.owner)}
+        self.kills = [*evidence.kills, *([self.outage.at] if entry.get("was_stranded") else [])]
         self.missing = set(self.written) - self.present
         # A promotion forgets the message ids (docs/OPERATIONS.md), so it cannot detect the repeat of an unanswered publish.
         promotions = [*evidence.handovers, *([(self.outage.at, self.outage.failed_over_at)] if self.outage else [])]
@@ -205,7 +231,7 @@ def check_redelivery(books):
             is_from_old_region = outage and ack["at"] < outage.at + IN_FLIGHT_S
             is_tail = is_from_old_region and delivery["id"] not in books.replicated  # its sequence may be used again
             is_second_copy = delivery["id"] in books.resent and (is_tail or delivery["seq"] != ack["seq"])
-            if is_second_copy or any(kill - UNSAVED_S < ack["at"] < kill + IN_FLIGHT_S for kill in books.evidence.kills):
+            if is_second_copy or any(kill - UNSAVED_S < ack["at"] < kill + IN_FLIGHT_S for kill in books.kills):
                 continue
             if not is_from_old_region and is_overtaken(delivery, ack):
                 continue
@@ -232,7 +258,8 @@ def is_race(books):
 
 def check_ended(books):
     for event in () if is_race(books) else books.events["ended"]:
-        yield f"{event['loop']} in {event['by']} has ended"
+        if event["at"] > books.entry.get("restarted_at", -math.inf):
+            yield f"{event['loop']} in {event['by']} has ended"
 
 
 def check_paused(books):
@@ -259,15 +286,71 @@ def check_config(books):
         yield f"the owner's plain create fails in {event['by']}: {event['error']}"
 
 
+def check_watched(books):
+    """Each key is written once, so a watcher must see them all, although it may have been ahead of the promoted mirror."""
+    if not books.evidence.is_drained or not is_watched(books.entry) or is_race(books):
+        return
+    for reader in (name for name in books.evidence.readers if name.startswith(books.owner or "service-")):
+        seen = [event for event in books.events["watched"] if event["by"] == reader]
+        skipped = books.present - {event["id"] for event in seen}
+        if books.outage and books.name in books.outage.short_gaps:  # then it may skip the sequences that it had seen before
+            ahead = max((event["seq"] for event in seen if event["at"] < books.outage.at + IN_FLIGHT_S), default=0)
+            skipped -= {event["id"] for event in books.events["written"] if event["seq"] <= ahead and event["at"] > books.outage.at}
+        if skipped:
+            yield f"the reader in {reader} never saw: {sample(skipped)}"
+
+
+def check_foreign(books):
+    got = {*books.present, *(event["id"] for kind in ("delivered", "watched") for event in books.events[kind])}
+    if foreign := {name for name in got if not name.startswith(books.owner)}:
+        yield f"it has messages of the deleted stream of that name: {sample(foreign)}"
+
+
+def find_misplaced(entry, copies, region):
+    """Unless a tenant's stream is in the region, and has a mirror in the other one."""
+    if copies.origins != {region} and not (entry["may_stay"] and len(copies.origins) == 1):
+        yield f"it accepts writes in {sorted(copies.origins)}, and should do so in {region}"
+    if not copies.mirrors - copies.origins:
+        yield "it has no mirror in the other region"
+
+
+def check_placed(books):
+    if books.owner and books.evidence.is_protected:
+        yield from find_misplaced(books.entry, books.evidence.copies[books.name], books.evidence.region)
+
+
+def check_mirror(books):
+    if books.name in books.evidence.mirrored and (wrong := set(books.evidence.mirrored[books.name]) ^ set(books.stored)):
+        yield f"its mirror differs in these messages: {sample(wrong)}"
+
+
+def check_stranded(books):
+    if (books.entry.get("was_known") or books.entry.get("was_mirrored")) and books.name not in books.outage.named:
+        yield "the failover has left it behind, and no guard named it"
+
+
+def check_deleted(books):
+    if any(entry["name"] == books.name and entry["state"] != "deleted" for entry in books.evidence.streams):
+        return  # check_foreign() covers its successor
+    copies = books.evidence.copies[books.name]
+    if regions := copies.origins | (copies.named & {books.evidence.region}):
+        yield f"it was deleted, and is back in {sorted(regions)}"
+    if books.events["accepted"]:
+        yield "it was deleted, and a publish to it is acknowledged"
+
+
 CHECKS = {"used": check_used, "replicated": check_replicated, "loss": check_loss, "bound": check_bound, "twice": check_twice,
           "skipped": check_skipped, "redelivery": check_redelivery, "ended": check_ended, "lock": check_lock, "config": check_config,
-          "ballast": check_ballast, "missed": check_missed, "paused": check_paused}
+          "ballast": check_ballast, "missed": check_missed, "paused": check_paused, "watched": check_watched, "foreign": check_foreign,
+          "placed": check_placed, "mirror": check_mirror}
+CHECKS_BY_STATE = {"live": CHECKS, "stranded": {"stranded": check_stranded}, "deleted": {"deleted": check_deleted}}
 
 
 def audit(evidence):
     """The findings; none if the audit passes."""
     all_books = [Books(evidence, entry) for entry in evidence.streams]
-    return [Finding(name, books.name, text) for books in all_books for name, check in CHECKS.items() for text in check(books)]
+    return [Finding(name, books.name, text) for books in all_books
+            for name, check in CHECKS_BY_STATE[books.entry.get("state", "live")].items() for text in check(books)]
 
 
 def count_harm(evidence):
@@ -287,8 +370,11 @@ def summarize(evidence):
         yield ", ".join(f"{count} {what}" for what, count in count_harm(evidence).items())
     for entry in evidence.streams:
         books = Books(evidence, entry)
+        if entry.get("state", "live") != "live":
+            yield f"{books.name}: {entry['state']}"
+            continue
         repeats = sum(1 for consumer in books.consumers for _ in find_repeats(books, consumer))
-        yield (f"{books.name} ({entry['declare']}): {len(books.written) or len(books.events['locked'])} written, "
+        yield (f"{books.name} ({entry.get('moment', entry['declare'])}): {len(books.written) or len(books.events['locked'])} written, "
                f"{len(books.missing)} missing, {len(books.stored) - len(set(books.stored))} stored twice, {repeats} delivered again, "
                f"{len(books.events['declared'])} pod starts"
                + (f"; {sum(event['via'] != books.name for event in books.events['delivered'])} delivered over a bridge"

@@ -2,7 +2,7 @@
 """The auditor passes the ledger of a good incident, and each of its checks fails on a doctored one."""
 import unittest
 
-from audit import CHECKS, Evidence, Isolation, Outage, audit, count_harm
+from audit import CHECKS_BY_STATE, Copies, Evidence, Isolation, Outage, audit, count_harm
 from workload import bucket, stream
 
 CRASH, FAILED_OVER = 100, 120
@@ -45,7 +45,8 @@ class Doctored(unittest.TestCase):
         self.expect()
 
     def test_every_check_has_a_test_here(self):
-        self.assertEqual([name for name in CHECKS if not any(test.startswith(f"test_{name}_") for test in dir(self))], [])
+        self.assertEqual([name for checks in CHECKS_BY_STATE.values() for name in checks
+                          if not any(test.startswith(f"test_{name}_") for test in dir(self))], [])
 
     def test_used_fails_without_writes(self):
         self.drop(event="written", stream="ORDERS")
@@ -265,6 +266,120 @@ class Doctored(unittest.TestCase):
     def test_config_that_refuses_the_owners_create_fails(self):
         self.add(190, "refused", "NEWS", error="stream name already in use with a different configuration")
         self.expect("config NEWS")
+
+    def add_tenant(self, label=1, times=(10, 130), **keys):
+        """A life of the bucket KV_T, which wrote a key at each time. It is in east, and has a mirror in west."""
+        owner, evidence = f"tenant-{label}-", self.evidence
+        entry = {**bucket("T", 1), "owner": owner, "state": "live", "may_stay": False, **keys}
+        names = [f"{owner}7-{at}" for at in times]
+        for seq, (at, name) in enumerate(zip(times, names, strict=True), 1):
+            self.add(at, "written", "KV_T", id=name, seq=seq, sent=at, by=owner + "7")
+            self.add(at, "watched", "KV_T", id=name, seq=seq, by=owner + "7")
+        evidence.streams.append(entry)
+        evidence.stored["KV_T"], evidence.mirrored["KV_T"], evidence.readers = names, list(names), [owner + "7"]
+        evidence.region, evidence.is_protected, evidence.copies["KV_T"] = "east", True, Copies({"east"}, {"west"}, {"east"})
+        self.outage.replicated.setdefault("KV_T", names[:1])
+        return entry
+
+    def lose_key(self, name):
+        for ids in (self.evidence.stored, self.evidence.mirrored):
+            ids["KV_T"].remove(name)
+
+    def test_loss_in_a_stream_that_was_created_during_the_outage_fails(self):
+        self.outage.replicated["KV_T"], self.outage.loss["KV_T"] = [], 99
+        self.add_tenant(times=(105, 130))
+        self.expect()
+        self.lose_key("tenant-1-7-105")
+        self.expect("loss KV_T")
+
+    def test_loss_in_a_stranded_stream_counts_once_its_region_is_back(self):
+        self.outage.replicated["KV_T"] = []
+        entry = self.add_tenant(times=(98, 99), state="stranded", was_stranded=True)
+        self.lose_key("tenant-1-7-99")
+        self.expect()
+        entry["state"] = "live"
+        self.expect("loss KV_T")
+
+    def test_stranded_streams_must_be_named_if_farshore_knew_them(self):
+        entry = self.add_tenant(state="stranded")
+        self.expect()
+        for key in ("was_known", "was_mirrored"):
+            entry.update({"was_known": False, key: True})
+            self.expect("stranded KV_T")
+        self.outage.named.add("KV_T")
+        self.expect()
+
+    def test_placed_fails_in_the_wrong_region_unless_the_last_run_could_not_know_the_stream(self):
+        entry = self.add_tenant()
+        self.evidence.copies["KV_T"] = Copies({"west"}, {"east"}, {"west"})
+        self.expect("placed KV_T")
+        entry["may_stay"] = True
+        self.expect()
+        self.evidence.copies["KV_T"] = Copies({"east", "west"}, set(), {"east", "west"})
+        self.expect("placed KV_T", "placed KV_T")
+
+    def test_placed_fails_without_a_mirror_in_the_other_region_once_both_run(self):
+        self.add_tenant()
+        self.evidence.copies["KV_T"] = Copies({"east"}, {"east"}, {"east"})
+        self.expect("placed KV_T")
+        self.evidence.is_protected = False
+        self.expect()
+
+    def test_mirror_that_lacks_a_message_or_has_another_fails(self):
+        self.add_tenant()
+        self.evidence.mirrored["KV_T"].append("tenant-0-7-10")
+        self.expect("mirror KV_T")
+        self.evidence.mirrored["KV_T"] = []
+        self.expect("mirror KV_T")
+
+    def test_deleted_streams_fail_if_they_are_back_or_accept_a_write(self):
+        self.add_tenant(state="deleted")
+        self.expect("deleted KV_T")
+        self.evidence.copies["KV_T"] = Copies({"west"}, set(), {"west"})
+        self.expect("deleted KV_T")
+        self.evidence.copies["KV_T"] = Copies(set(), set(), {"east"})  # fenced, but its name is taken and its keys can be read
+        self.expect("deleted KV_T")
+        self.evidence.copies["KV_T"] = Copies(set(), {"west"}, set())
+        self.expect()
+        self.add(190, "accepted", "KV_T", by="probe-east-9")
+        self.expect("deleted KV_T")
+
+    def test_foreign_messages_in_a_namesake_fail(self):
+        self.add_tenant(state="deleted")
+        self.add_tenant(2, times=(150, 160))
+        self.expect()
+        self.add(170, "watched", "KV_T", id="tenant-1-7-10", seq=3, by="tenant-2-7")
+        self.expect("foreign KV_T")
+
+    def test_ended_loops_of_a_tenant_pass_only_before_the_restart_that_a_plan_asked_for(self):
+        entry = self.add_tenant(restarted_at=150)
+        self.add(140, "ended", "KV_T", loop="the watcher", by="tenant-1-7")
+        self.expect()
+        entry["restarted_at"] = 135
+        self.expect("ended KV_T")
+
+    def get_ahead(self):
+        """The watcher saw the unreplicated sequence 2, and the promoted stream has used it again for the key of 130."""
+        self.outage.loss["KV_T"] = 1
+        self.add_tenant(times=(10, 99, 130, 140))
+        self.lose_key("tenant-1-7-99")
+        for event in self.evidence.events:
+            if event["stream"] == "KV_T" and event["at"] > CRASH:
+                event["seq"] -= 1
+        self.drop(event="watched", at=130)
+
+    def test_watched_fails_if_a_reader_that_was_ahead_skips_an_update(self):
+        self.get_ahead()
+        self.expect("watched KV_T")
+        self.evidence.is_drained = False
+        self.expect()
+
+    def test_watched_excuses_only_the_reused_sequences_if_the_plan_warned_of_a_short_gap(self):
+        self.get_ahead()
+        self.outage.short_gaps.add("KV_T")
+        self.expect()
+        self.drop(event="watched", at=140)
+        self.expect("watched KV_T")
 
 
 if __name__ == "__main__":

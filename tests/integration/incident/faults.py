@@ -8,6 +8,7 @@ import time
 
 from deployment import check
 from on_call import REFUSED
+from tenants import pick_tenants
 
 # ---- during a run: each gets the responder, and the run, which is held at a step ----
 
@@ -80,7 +81,7 @@ def change_configs_unobserved(site):
     """While the observer is dead, ORDERS gets a higher limit and more messages than the old one, a subject, and a consumer."""
     workload, orders, died = site.workload, site.streams[0], time.monotonic()
     site.kill_observer()
-    workload.kill()  # a pod of the old version would undo the change
+    workload.kill("service", "pod")  # a pod of the old version would undo the change
     if site.info("ORDERS")["state"]["last_seq"] >= OLD_LIMIT:
         sys.exit("ORDERS has reached its limit before the limit was raised")
     orders["config"].update(max_msgs=100 * OLD_LIMIT, subjects=["orders.>", "refunds.>"])
@@ -136,6 +137,7 @@ class Schedule:
     early_clients: bool  # across domains, the applications reach the standby while it is failed over, and not by the run's step
     partial: str = "none"  # one of PARTIAL_FAULTS, which comes before the crash
     pods: bool = True  # without the restarting pods, the incident is a control
+    tenants: str = "no"  # yes, the default for a crash, lets the seed choose; or a list with commas, which tenants.py describes
     distance: str = "none"  # far puts the regions 80 ms apart and the operators 150 ms away; any lets the seed choose
     large: bool = False  # adds a stream, a bucket and a work queue of 120 MB each; the fault killed_in_copy implies it
     fails_back: bool = True  # otherwise the incident ends when NEXT offers the failback, which saves minutes
@@ -162,7 +164,7 @@ def pick_outage(picked, outage):
         tail_mirrors=False, tail_s=2, dead_observer=False, fault="none")  # a tail mirror would hide what the watchers lose
 
 
-def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", **given):
+def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", tenants=None, **given):
     dice, is_gateways = random.Random(f"schedule {seed}"), topology == "gateways"
     picked = Schedule(
         seed, topology, story, meta_leader=dice.choice(("east", "west", "arbiter")), tail_mirrors=dice.random() < 0.3,
@@ -177,4 +179,6 @@ def pick_schedule(seed, topology="gateways", story="outage", outage="crash", dis
     any_distance, copied = dice.choice(("none", "far")), dice.choice(("BULK", "BULK", "KV_CACHE"))
     if given.get("fault") == "killed_in_copy":
         picked = dataclasses.replace(picked, large=True, verb="failover", step="erase." + copied)
-    return dataclasses.replace(picked, distance=any_distance if distance == "any" else distance, **given)
+    tenants = tenants or ("yes" if outage == "crash" else "no")
+    return dataclasses.replace(picked, distance=any_distance if distance == "any" else distance,
+                               tenants=pick_tenants(seed, story) if tenants == "yes" else tenants, **given)

@@ -7,14 +7,17 @@ A seed picks the faults, the applications' pauses, and how each stream is declar
 FIELD is one of faults.Schedule, such as topology=domains, story=switchover or fault=none. Without a seed, the parts run.
 East crashes, unless outage=both_ways, one_way, flapping, frozen or any isolates it; self_fence=yes and encrypted=yes go with those.
 distance=far or any delays the links, large=yes adds streams that are bridged, and fault=killed_in_copy kills the run during their copy.
+In a crash or a switchover, tenants create and delete streams throughout. tenants=no turns them off, and tenants.py explains a list.
 FS_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
 
     workload.py, app/  the applications and their ledger     responder.py  the operator
     sites.py           the topologies                        audit.py      the auditor, which audit_test.py tests
     faults.py          the faults, and the seed's choice     this file     the stories
-    isolation.py       the border, watchers and supervisor
+    isolation.py       the border, watchers and supervisor    tenants.py    the streams that come and go
 """
 import dataclasses
+import itertools
+import json
 import os
 import pathlib
 import random
@@ -33,6 +36,7 @@ from mid_move import play_mid_move  # noqa: E402
 from on_call import FAILED_OVER, HOME, SWITCHED, skip_old_servers  # noqa: E402
 from responder import Responder  # noqa: E402
 from sites import DistantSite, DomainSite, GatewaySite  # noqa: E402
+from tenants import Tenants  # noqa: E402
 from workload import pick_large_streams, pick_streams  # noqa: E402
 
 PATIENCE_S = 75  # a client that lost its pull request or its watcher's consumer notices after some missed heartbeats
@@ -43,7 +47,9 @@ class Story:
 
     def __init__(self, site, schedule):
         self.site, self.schedule, self.workload, self.outage, self.handovers = site, schedule, site.workload, None, []
-        self.responder = Responder(site, self.note_plan, ["G25"] * (schedule.dead_observer or schedule.partial != "none"))
+        self.tenants = site.tenants = Tenants(site, schedule.tenants, schedule.seed, server_version())
+        self.awaited = None  # the verbs of the next run, the tenants' moment during it, and the region in which they create streams
+        self.responder = Responder(site, self.note_plan, self.note_run, ["G25"] * (schedule.dead_observer or schedule.partial != "none"))
         if schedule.fault != "none":
             self.responder.trap = (schedule.verb, self.pick_step, self.strike)
 
@@ -66,6 +72,18 @@ class Story:
         if not goes_on:
             hold.release()
 
+    def note_run(self, plan, run):
+        """The tenants act up to two seconds after the run's first step, so that its plan cannot know their streams."""
+        def poll():
+            if re.search(r"^\s*OK ", run.text, re.MULTILINE):
+                if self.awaited:
+                    (_, moment, region), self.awaited = self.awaited, None
+                    self.site.later(self.tenants.dice.uniform(0, 2), lambda: self.tenants.reach(moment, region))
+            elif run.code is None:
+                self.site.later(0.1, poll)
+        if self.awaited and plan.get("verb", "").startswith(self.awaited[0]) and self.tenants.act_at(self.awaited[1]):
+            poll()
+
     def note_plan(self, plan):
         """Records what a plan states. A later plan for the same outage cannot raise a bound."""
         outage = self.outage
@@ -86,6 +104,9 @@ class Story:
                 for row in step["values"]["consumers"]:
                     outage.floors.setdefault((match[1], row["name"]), row.get("ack_seq", 0))
         for guard in plan["guards"]:
+            outage.named.update(re.findall(r"\w+", guard["text"]))
+            if (reason := guard.get("reason") or {}).get("kind") in ("small-gap", "no-gap"):
+                outage.short_gaps.add(reason["subject"])
             match = re.match(r"(\w+) keeps its retention \w+: (?:up to ([\d,]+)|.* has no message)", guard["text"])
             if guard["id"] == "G23" and match:
                 outage.redelivery.setdefault(match[1], int((match[2] or "0").replace(",", "")))
@@ -102,11 +123,20 @@ class Story:
         return idle
 
     def gather(self, place, is_drained):
-        refusals = [event for region in self.site.declaring(place) for event in self.workload.run(region, "verify")]
+        site, workload, tenants = self.site, self.workload, self.tenants
+        live, is_protected = tenants.in_state("live"), not self.outage or (self.outage.is_reconciled and self.schedule.fails_back)
+        probes = [event for region in site.declaring(place) for event in workload.run(region, "verify", streams=workload.streams + live)]
+        if gone := [entry for entry in tenants.in_state("deleted") if entry["name"] not in (other["name"] for other in live)]:
+            probes += workload.run(place, "probe", streams=gone)
         read_at = time.time()
-        stored = self.workload.read(place)
-        return Evidence(self.workload.streams, self.workload.events() + refusals, stored, read_at, is_drained, self.outage,
-                        self.site.kills, self.handovers)
+        stored, mirrored = workload.read(place, streams=workload.streams + live), {}
+        if live and is_drained and is_protected:
+            tenants.wait_until_mirrored(place)
+            kept = [entry for entry in live if entry["is_followed"]]
+            found = workload.read("west", site.suffix, kept)
+            mirrored = {entry["name"]: found[entry["name"]] for entry in kept}
+        return probes, Evidence(workload.streams + tenants.entries, workload.events() + probes, stored, read_at, is_drained, self.outage,
+                                site.kills, self.handovers, list(workload.running), place, is_protected, tenants.locate(), mirrored)
 
     def check(self, stage, place, is_last=False, deferred=()):
         """The applications must work, and the audit must pass. The deferred checks are left to a later audit."""
@@ -114,25 +144,40 @@ class Story:
         if is_last:
             self.workload.end_writes()
             self.site.pause(1)
-        evidence, until = self.gather(place, is_last), time.time() + PATIENCE_S
-        while (findings := audit(evidence)) and {finding.check for finding in findings} == {"skipped"} and time.time() < until:
+        (probes, evidence), until = self.gather(place, is_last), time.time() + PATIENCE_S
+        while (findings := audit(evidence)) and {finding.check for finding in findings} <= {"skipped", "watched"} and time.time() < until:
             self.site.pause(0.5)  # the consumers may still be working off their backlog
-            evidence.events = self.workload.events()
+            evidence.events = self.workload.events() + probes
         problems += [f"{finding.check}: {finding.stream}: {finding.text}" for finding in findings if finding.check not in deferred]
         self.site.note("\n".join([f"the audit {stage}:", *summarize(evidence)]).replace("\n", "\n" + " " * 16))
         if problems:
             sys.exit("\n".join([f"AUDIT FAILED {stage}:", *problems]))
         return evidence
 
+    def wait_until_observed(self):
+        entries = self.site.streams + self.tenants.in_state("live")
+        self.site.wait_until_observed(*(name for entry in entries for name in (entry["name"], *entry["consumers"])))
+        self.site.wait_for_ack_floors(entries)
+
     def begin(self):
         site = self.site
         site.start_applications()
+        self.tenants.reach("early", "east")
         if self.schedule.topology == "gateways":
             site.move_meta_leader(self.schedule.meta_leader)
         if idle := self.wait_until_working():
             sys.exit(f"the applications do not work before the incident: {idle}")
-        site.wait_until_observed(*(name for entry in site.streams for name in entry["consumers"]))
-        site.wait_for_ack_floors()
+        if self.tenants.entries:
+            site.note(f"the tenants have mirrors after another {self.tenants.wait_until_mirrored('east'):.0f} s")
+        self.wait_until_observed()
+        self.tenants.reach("settled", "east")
+        self.tenants.wait_until_noticed()
+        if any(entry["moment"] == "settled" for entry in self.tenants.entries):  # a namesake needs a mirror of its own
+            self.responder.follow(HOME)
+            self.tenants.wait_until_mirrored("east")
+            self.wait_until_observed()
+        if self.tenants.entries and self.schedule.topology == "domains":
+            site.machine().farshore("check")  # the scheduled one, which verifies the link for the new subjects
         if self.schedule.large:
             site.wait_until_mirrored()
         site.note("the applications work")
@@ -156,6 +201,7 @@ class Story:
             self.fail_in_part()
         if schedule.dead_observer:
             change_configs_unobserved(site)
+        self.tenants.reach("late", "east")
         if schedule.partial != "none" and not is_repaired:
             self.fail_in_part()
         if schedule.tail_s:
@@ -165,21 +211,40 @@ class Story:
         self.outage = Outage(time.time())
         site.note("east has crashed")
         self.outage.replicated = self.workload.read("west", site.suffix)
+        self.note_tenants()
+        self.tenants.reach("outage", "west")
+        self.awaited = ("failover", "leaving", "west")
         self.responder.follow(FAILED_OVER, *[HOME] * (schedule.fault == "region_returns"))
         self.outage.failed_over_at = time.time()
+        self.tenants.strand(self.outage.loss)
         if site.observer.poll() is not None:
             site.start_observer()
         self.check("after the failover", "west")
         if schedule.large and schedule.topology == "gateways" and server_version() >= (2, 14) and "BULK" not in self.outage.bridged:
             sys.exit("no plan has bridged BULK, so the incident proves nothing about a bridge")
+        self.tenants.reach("away", "west")
+
+    def note_tenants(self):
+        """Records what the crash has left of them. The operator accepts that a new stream has no mirror, or that no check has seen it."""
+        self.outage.replicated.update(self.tenants.note_crash())
+        for entry in (entry for entry in self.tenants.entries if entry["moment"] == "late"):
+            entry["was_known"] = f'"{entry["name"]}"' in json.dumps(self.site.stored_lines("streams"))
+            self.responder.accepted.update((guard, entry["name"]) for guard in ("G4", "G60"))
 
     def fail_back(self):
         self.site.return_primary()
+        self.tenants.reach("returned", "west")
+        self.responder.accepted.update(("G7", entry["name"]) for entry in self.tenants.in_state("deleted"))  # its old origin is deleted
         self.move(HOME, last=None if self.schedule.fails_back else "failback")
         self.outage.is_reconciled = True
+        if self.schedule.fails_back:
+            self.tenants.resume()
 
     def move(self, goal, **options):
         began = time.time()
+        self.tenants.begin_move()
+        region = "front" if self.schedule.topology == "domains" else goal.mirrors
+        self.awaited = (("failback", "switchover"), "homing" if goal == HOME else "leaving", region)
         self.responder.follow(goal, **options)
         if self.schedule.topology == "domains":
             self.handovers.append((began, time.time()))
@@ -190,13 +255,18 @@ class Story:
             self.fail_over()
             self.fail_back()
         else:
+            self.tenants.reach("late", "east")
             self.move(SWITCHED, first=f"farshore --config {self.site.config} plan switchover --to west")
             self.check("after the switchover", "west")
+            self.tenants.reach("away", "west")
+            self.tenants.reach("returned", "west")
             self.move(HOME, first=f"farshore --config {self.site.config} plan switchover --to east")
         self.check("at the end", "east" if self.schedule.fails_back or self.schedule.story != "outage" else "west", is_last=True)
         self.site.wait_until_mirrored()
         if self.responder.trap:
             sys.exit(f"the fault never fired, because no plan of {self.schedule.verb} was run")
+        if self.tenants.script and self.schedule.fails_back:
+            sys.exit(f"the story never reached these moments of its tenants: {sorted({row[0] for row in self.tenants.script})}")
 
 
 class IsolationStory(Story):
@@ -288,9 +358,9 @@ def pick_site(schedule):
         if schedule.topology == "domains":
             return DomainSite, {}, Story
         return DistantSite if schedule.distance == "far" else GatewaySite, {"has_tails": schedule.tail_mirrors}, Story
-    others = (schedule.topology, schedule.story, schedule.fault, schedule.partial, schedule.dead_observer)
-    if schedule.outage not in OUTAGES or others != ("gateways", "outage", "none", "none", False):
-        sys.exit(f"outage is crash, any, or one of {', '.join(OUTAGES)}; only a crash goes with another topology, story or fault")
+    others = (schedule.topology, schedule.story, schedule.fault, schedule.partial, schedule.dead_observer, schedule.tenants)
+    if schedule.outage not in OUTAGES or others != ("gateways", "outage", "none", "none", False, "no"):
+        sys.exit(f"outage is crash, any, or one of {', '.join(OUTAGES)}; only a crash goes with tenants, another topology, story or fault")
     cipher = ("chacha", "aes")[schedule.seed % 2] if schedule.encrypted else None
     return WatchedSite, {"has_tails": schedule.tail_mirrors, "has_watchers": schedule.watchers, "self_fence": schedule.self_fence,
                          "cipher": cipher, "resets": schedule.resets}, IsolationStory
@@ -303,7 +373,7 @@ def play(farshore, stop_at, schedule):
         streams += pick_large_streams(random.Random(f"large streams {schedule.seed}"), server_version())
     if schedule.dead_observer:
         streams[0]["config"]["max_msgs"] = OLD_LIMIT
-    options = {"has_pods": schedule.pods, "keep": os.environ.get("FARSHORE_TEST_KEEP")}
+    options = {"has_pods": schedule.pods, "has_tenants": schedule.tenants != "no", "keep": os.environ.get("FARSHORE_TEST_KEEP")}
     kind, more, story_kind = pick_site(schedule)
     with kind(farshore, stop_at, streams, schedule.seed, **options, **more) as site:
         story = story_kind(site, schedule)
@@ -341,6 +411,9 @@ PARTS = {
     "far-large": pick_schedule(425, distance="far", large=True, fault="none", fails_back=False, **PLAIN),
     "killed_in_copy": pick_schedule(424, fault="killed_in_copy", step="erase.KV_CACHE", fails_back=False, dead_observer=False),
 }
+PARTS = {name: dataclasses.replace(schedule, tenants="no") for name, schedule in PARTS.items()}
+PARTS.update({f"tenants-{topology}-{story}": pick_schedule(seed, topology, story, fault="none", **PLAIN) for seed, (story, topology)
+              in enumerate(itertools.product(("outage", "switchover"), ("gateways", "domains")), 330)})
 
 
 def main():

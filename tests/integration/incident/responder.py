@@ -12,7 +12,8 @@ import sys
 import time
 
 import guards
-from on_call import DONE, REFUSED, Hold, check_resume_hint, confirm_setup, status_problems
+from leaf_deployment import PAIRS
+from on_call import DONE, REFUSED, TAIL, Hold, check_resume_hint, confirm_setup, status_problems
 
 WAIVERS = {
     "G13": "the streams were moved within the last hour",
@@ -43,16 +44,53 @@ def restart_server(responder, step, line):
     return line
 
 
-CHORES = (import_exports, restart_server)  # each gets NEXT and its command, and returns the command to paste
+def delete_old_mirror(responder, step, line):
+    """As in "find out why X was deleted: only its mirror remains". The tenant confirms that it has deleted the stream.
+
+    For a stream that was created again, the observer's log gives the remedy, which includes the tail mirror.
+    """
+    site = responder.site
+    match = re.search(r"find out why (\w+) was deleted|check mirror (\w+?)(?:_MIRROR)?: its origin was recreated", step["text"])
+    if match and not line and (name := match[1] or match[2]) in (entry["name"] for entry in site.tenants.in_state("deleted")):
+        for region in site.tenants.locate()[name].mirrors:
+            site.note(f"the mirror of {name} in {region} is deleted: {step['text']}; {step['cost']}")
+            site.request("$JS.API.STREAM.DELETE." + name + site.suffix, region=region)
+            if f"`nats stream edit {PAIRS}`" in (step["cost"] or ""):
+                config = site.info(PAIRS, region)["config"]
+                token = name.removeprefix("KV_").lower()
+                config["subjects"] = [subject for subject in config["subjects"] if token not in subject.lower().split(".")]
+                site.ask("STREAM.UPDATE." + PAIRS, config, region)
+            responder.progressed = time.monotonic()
+        if match[2]:
+            site.request("$JS.API.STREAM.DELETE." + TAIL + name)
+    return line
+
+
+def move_stranded(responder, step, line):
+    """As in "move X out of west". G63 then asks to restart the clients of that stream, which follow() does."""
+    if line or not (match := re.match(r"run `(farshore plan switchover .*--streams (\w+)[^`]*)`", step["cost"] or "")):
+        return line
+    responder.waivers.add("G63")
+    responder.moved_alone.add(match[2])
+    return match[1]
+
+
+# Each gets NEXT and its command, and returns the command to paste.
+CHORES = (import_exports, restart_server, delete_old_mirror, move_stranded)
 
 
 class Responder:
-    """on_plan(plan) gets the JSON of each plan that is run, with the time "printed_at". waivers adds to WAIVERS."""
+    """on_plan(plan) gets the JSON of each plan that is run, with the time "printed_at", and on_run(plan, run) also its command.
 
-    def __init__(self, site, on_plan, waivers=()):
-        self.site, self.on_plan, self.waivers = site, on_plan, {*WAIVERS, *waivers}
+    waivers adds to WAIVERS.
+    """
+
+    def __init__(self, site, on_plan, on_run, waivers=()):
+        self.site, self.on_plan, self.on_run, self.waivers = site, on_plan, on_run, {*WAIVERS, *waivers}
         self.machine, self.progressed, self.refusals = site.machine(), time.monotonic(), collections.Counter()
         self.chores = list(CHORES)
+        self.accepted = set()  # (guard, stream): findings that may be waived too
+        self.moved_alone = set()  # the streams whose clients must be restarted once the goal is reached
         self.stopped_pods = []  # their names, until the goal is reached
         self.trap = None  # (verb, a function that picks a step from their ids, the fault)
         self.trap_step = None  # the one that was picked; a run that stops before it reaches it in its resume
@@ -64,9 +102,16 @@ class Responder:
         reasons = set(re.findall(r"\bG\d+", " ".join(paragraphs))) or {NO_LIST if NO_LIST in command.text else guards.NO_GUARD}
         self.site.note(f"refused for {sorted(reasons)}: {command.title}: {' '.join(' '.join(paragraphs or [command.text]).split())}")
         unknown = ("G7",) if re.search(r"\w+ is UNKNOWN", command.text) else ()  # a region that is too busy has not reported its configs
-        if unlisted := reasons - {*REFUSALS, *unknown, *self.waivers, *(REFUSALS_AFTER_FAULT if self.struck else ())}:
+        waivable = (*self.waivers, *(guard for guard, _ in self.accepted))
+        if unlisted := reasons - {*REFUSALS, *unknown, *waivable, *(REFUSALS_AFTER_FAULT if self.struck else ())}:
             sys.exit(f"a refusal for reasons that are not listed, {sorted(unlisted)}: {command.title}\n{command.text}")
         self.refusals.update(reasons)
+
+    def find_accepted(self, plan):
+        """The guards of which every finding is accepted."""
+        found = {(row["id"].partition(":")[0], (row.get("reason") or {}).get("subject"))
+                 for row in plan.get("guards", ()) if row["state"] != "GO"}
+        return {guard for guard, _ in found} - {guard for guard, _ in found - self.accepted}
 
     def paste(self, line):
         """A command of NEXT or of the runbook. Returns whether it led to a run that was not refused."""
@@ -85,6 +130,7 @@ class Responder:
             plan["printed_at"] = os.path.getmtime(data.path)
         words = shlex.split(line)
         asked = {guard.partition(":")[0] for at, word in enumerate(words) if word == "--waive" for guard in words[at + 1].split(",")}
+        asked -= self.find_accepted(plan)
         if unlisted := asked - self.waivers - {*PASSING}:
             sys.exit(f"the plan asks for waivers that are not listed, {sorted(unlisted)}: {line}")
         if passing := asked - self.waivers:
@@ -105,6 +151,11 @@ class Responder:
             sys.exit(f"a run has stopped without a fault: {run.title}\n{run.text}")
         return True
 
+    def launch(self, line, plan, env=None):
+        run = self.machine.paste(line, env)
+        self.on_run(plan, run)
+        return run
+
     def start(self, line, plan):
         """Starts the run. If the trap is for its verb, holds it at a step for the fault."""
         if plan.get("steps"):
@@ -112,10 +163,10 @@ class Responder:
         if self.trap and plan and f" run {self.trap[0]} " in line:
             self.trap_step = self.trap[1]([step["id"] for step in plan["steps"]])
         elif not (self.trap and self.trap_step and " --resume " in line):
-            return self.machine.paste(line)
+            return self.launch(line, plan)
         step, fault = self.trap_step, self.trap[2]
         hold = Hold(self.site, step)
-        run = self.machine.paste(line, hold.env)
+        run = self.launch(line, plan, hold.env)
         if hold.catches(run):
             self.trap, self.struck = None, run
             self.site.note(f"the run is held at {step}")
@@ -145,12 +196,15 @@ class Responder:
             is_disturbed = site.timers or (self.struck and self.struck.code is None)
             status = self.machine.status()
             step = status["next"]
-            found = min((site.problems(goal) + status_problems(status, goal) for goal in goals), key=len)
+            found = min((site.problems(goal) + site.tenants.problems(goal) + status_problems(status, goal) for goal in goals), key=len)
             is_offered = last and f" plan {last}" in (step.get("command") or "")
             if (is_offered or not found) and not is_disturbed and not first:
                 self.struck = None
                 while self.stopped_pods:
                     site.workload.spawn(self.stopped_pods.pop().split("-")[1], "pod")
+                while self.moved_alone:
+                    site.tenants.restart(self.moved_alone.pop())
+                    self.waivers.discard("G63")
                 return
             line = first or confirm_setup(step.get("command"))
             if line and " plan return" in line:  # the harness plays the region's return

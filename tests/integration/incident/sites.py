@@ -13,12 +13,13 @@ import subprocess
 import sys
 import time
 
-from deployment import ACCOUNT, is_regional
+from deployment import ACCOUNT, Deployment, is_regional
 from leaf_deployment import Domains, other_of
 from on_call import FAILED_OVER, OWN_STREAMS, TAIL, Incident
 from operator_mode import ApiError, retry, write_private
 from relay import Distant, Relay
 from servers import KILL, wait_for_port
+from tenants import PATTERNS
 from workload import BALLAST_BYTES, Workload
 
 
@@ -26,8 +27,11 @@ class Site(Incident):
     """keep is a folder that gets the logs and ledgers of a failed incident."""
 
     has_watchers, key_options = False, ()  # the options give the gate an encrypted store's key
+    is_one_namespace = False  # whether an application reaches the streams of both regions
 
-    def __init__(self, farshore, stop_at, streams, seed, has_pods=True, keep=None, **options):
+    def __init__(self, farshore, stop_at, streams, seed, has_pods=True, has_tenants=False, keep=None, **options):
+        self.more_settings = {"copies": {"auto_mirror": PATTERNS}} if has_tenants else {}
+        self.tenants = None  # the story sets it
         self.modes = ("service", "pod") if has_pods else ("service",)
         self.streams, self.seed, self.keep, self.workload, self.kills = streams, seed, keep, None, []
         origins = {entry["name"]: entry.get("config") or {"subjects": [f"$KV.{entry['bucket']['bucket']}.>"]} for entry in streams}
@@ -49,6 +53,13 @@ class Site(Incident):
                 if count := entry.get("ballast"):
                     self.fill(self.origins[entry["name"]]["subjects"][0].rstrip("*>") + "ballast.{}", count, BALLAST_BYTES)
             retry("the mirrors", lambda: self.farshore("setup", "--mirrors", "--yes").returncode == 0)
+
+    def list_configs(self, region):
+        """Of the streams that the running servers of the region have, with repeats."""
+        for server in set(self.regions[region]) & set(self.servers.running):
+            report = retry(server, lambda server=server: self.monitor(server, "jsz?accounts=true&streams=true&config=true"))
+            yield from (row["config"] for account in report.get("account_details", ()) for row in account.get("stream_detail", ())
+                        if row.get("config"))
 
     def bounce(self, name, seconds):
         self.kills.append(time.time())
@@ -82,12 +93,12 @@ class Site(Incident):
     def stores(self, region):
         return [os.path.join(self.dir, name) for name in self.regions[region]]
 
-    def wait_for_ack_floors(self):
+    def wait_for_ack_floors(self, entries):
         """Waits until the observer has stored a floor above 0 for each consumer that runs."""
         def count():
             message = self.read("STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.consumers"})["message"]
             return len(re.findall(rb'"ack_seq":[1-9]', base64.b64decode(message["data"])))
-        wanted = sum(len(entry["consumers"]) - len(entry["offline"]) for entry in self.streams)
+        wanted = sum(len(entry["consumers"]) - len(entry["offline"]) for entry in entries)
         retry("the observer's copy of the ack floors", lambda: count() >= wanted)
 
     def find_stream(self, name, _region):
@@ -107,11 +118,17 @@ class Site(Incident):
 class SuperClusterSite(Site):
     """A super-cluster with an arbiter, gates, and names kept. Each region has applications, which know only its servers."""
 
-    places = ("east", "west")
+    places, is_one_namespace = ("east", "west"), True
 
     def server_config(self, region, name):
         config = super().server_config(region, name)
         return config if region == "arbiter" else config.replace("server_tags: [", 'server_tags: ["farshore:gate", ')
+
+    def adapt_settings(self, settings):
+        return {**settings, **self.more_settings}
+
+    def tenant_urls(self, region):
+        return self.urls(region) + self.urls(other_of(region))
 
     def start_applications(self, *places):
         for place in places or self.places:
@@ -136,7 +153,7 @@ class SuperClusterSite(Site):
         """What keeps the streams from the goal, by the JetStream API alone."""
         found = []
         try:
-            changed = set(self.read("STREAM.NAMES")["streams"]) ^ (self.all_names | self.all_regional)
+            changed = (set(self.read("STREAM.NAMES")["streams"]) - self.tenants.own_names()) ^ (self.all_names | self.all_regional)
             if changed := {name for name in changed if goal != FAILED_OVER or not is_regional(name)}:
                 found.append(f"these streams are missing or left over: {sorted(changed)}")
             for name in self.origins:
@@ -241,12 +258,18 @@ class DomainSite(Site, Domains):
         command = ["sh", "-c", 'printf %s "$1" > "$0.step" && mv "$0.step" "$0"', self.front_file, "{to}"]
         steps = {"steps": [{"name": "front", "undo": "point the clients back", "command": command}]}
         write_private(self.config, json.dumps({**self.settings, "failover": {**self.settings["failover"], **steps}, "switchover": steps,
-                                               "failback": steps}))
+                                               "failback": steps, **self.more_settings}))
+        if self.more_settings:
+            self.kill_observer()
+            Deployment.start_observer(self)
         self.machine().farshore("check")  # it stores the proof that the link carries only replication
 
     def start_applications(self):
         for mode in 2 * self.modes:
             self.workload.spawn("front", mode)
+
+    def tenant_urls(self, _region):
+        return self.urls("front")
 
     def declaring(self, region):
         return [region]

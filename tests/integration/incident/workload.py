@@ -25,6 +25,11 @@ def bucket(name, replicas, history=1, is_lock=False):
             "bucket": {"bucket": name, "num_replicas": replicas, "history": history}}
 
 
+def is_watched(entry):
+    """Whether each of its services has a KV watcher or an ordered consumer."""
+    return not entry.get("is_lock") and ("bucket" in entry or entry.get("is_followed", False))
+
+
 def pick_streams(dice, version):
     """No config has a placement, or a setting that makes a failback wait 185 s for the compaction of a Raft log.
 
@@ -72,24 +77,30 @@ class Workload:
         self.folder, self.streams, self.urls, self.login, self.seed = os.path.join(folder, "ledger"), streams, urls, login, seed
         self.program, self.streams_path = os.path.join(self.folder, "app"), os.path.join(self.folder, "streams.json")
         self.running, self.ledgers, self.numbers = {}, [], itertools.count(1)
+        self.tenants = []  # their entries, which tenants.py adds
         os.mkdir(self.folder)
         build_app(self.program)
 
-    def spawn(self, place, mode, *words):
+    def spawn(self, place, mode, *words, streams=None, urls=None):
+        """streams and urls replace the deployed streams and the place's servers."""
         number = next(self.numbers)
         name = f"{mode}-{place}-{number}"
         path = os.path.join(self.folder, name)
+        if streams is not None:
+            with open(path + ".json", "w", encoding="utf-8") as file:
+                json.dump(streams, file)
         with open(path + ".jsonl", "w", encoding="utf-8") as ledger, open(path + ".log", "w", encoding="utf-8") as log:
             self.running[name] = subprocess.Popen(
-                [self.program, "-servers", ",".join(self.urls(place)), *self.login, "-streams", self.streams_path, "-name", name,
+                [self.program, "-servers", ",".join(urls or self.urls(place)), *self.login, "-name", name,
+                 "-streams", self.streams_path if streams is None else path + ".json",
                  "-seed", str(self.seed * 1000 + number), mode, *words], stdout=ledger, stderr=log, preexec_fn=die_with_parent)
-        if mode in ("service", "pod", "fill"):
+        if mode in ("service", "pod", "fill", "tenant"):
             self.ledgers.append(path + ".jsonl")
         return name
 
-    def run(self, place, mode, *words):
+    def run(self, place, mode, *words, streams=None):
         """A mode that exits. Returns its events."""
-        name = self.spawn(place, mode, *words)
+        name = self.spawn(place, mode, *words, streams=streams)
         if self.running.pop(name).wait() != 0:
             with open(os.path.join(self.folder, name + ".log"), encoding="utf-8") as log:
                 sys.exit(f"{name} failed: {log.read()}")
@@ -133,10 +144,10 @@ class Workload:
     def events(self):
         return sorted((event for path in self.ledgers for event in read_lines(path)), key=lambda event: event["at"])
 
-    def read(self, place, suffix=""):
+    def read(self, place, suffix="", streams=None):
         """The ids that each stream stores, in order. With a suffix, those of the streams' mirrors."""
         stored = collections.defaultdict(list)
-        for event in self.run(place, "read", suffix):
+        for event in self.run(place, "read", suffix, streams=streams):
             stored[event["stream"]].append(event["id"])
         return stored
 
@@ -150,12 +161,12 @@ class Workload:
             if event.get("sent", event["at"]) > since and f"-{place}" in event["by"]:
                 seen.update((event["event"], event["stream"], who) for who in (event["by"], event.get("consumer"), None))
         wanted = []
-        for entry in self.streams:
+        for entry in self.streams + [entry for entry in self.tenants if entry["state"] == "live"]:
             name = entry["name"]
-            kinds = () if entry.get("is_lock") else ("written", "watched") if "bucket" in entry else ("written",)
+            kinds = () if entry.get("is_lock") else ("written", "watched") if is_watched(entry) else ("written",)
             kinds += ("got",) if "bucket" in entry and entry.get("ballast") else ()
-            wanted += [(kind, name, service) for kind in kinds for service in self.names(f"service-{place}")]
+            wanted += [(kind, name, service) for kind in kinds for service in self.names(entry.get("owner", f"service-{place}"))]
             wanted += [("acked", name, consumer) for consumer in entry["consumers"] if consumer not in entry["offline"]]
             wanted += [("locked", name, None)] if entry.get("is_lock") else []
-            wanted += [("declared", name, pod) for pod in self.names(f"pod-{place}")]
+            wanted += [("declared", name, pod) for pod in self.names(f"pod-{place}") if "owner" not in entry]
         return [f"{name}: nothing was {kind} by {who or 'any service'}" for kind, name, who in wanted if (kind, name, who) not in seen]

@@ -5,6 +5,9 @@
 //
 //	service                  declares once, and then publishes, consumes, watches and competes for the lock
 //	pod                      restarts for ever; each start declares everything in a retry loop, and writes once
+//	tenant [URLS]            creates everything through those servers, if given, and then is a service that declares nothing
+//	delete                   deletes everything, and exits
+//	probe                    publishes once to each stream, and reports whether that was acknowledged
 //	deploy                   creates or updates everything, and exits
 //	verify                   reports paused consumers, repeats each plain create, and reports those that are refused
 //	read SUFFIX              reports the id of each message in each stream, or with a suffix in its mirror
@@ -57,6 +60,8 @@ type stream struct {
 	Ballast   int      // the number of such messages
 	Declare   string   // "create", "update" (create or update), or "both" for either at random
 	IsLock    bool     `json:"is_lock"`
+	// An ordered consumer reads the stream. A bucket always has a watcher.
+	IsFollowed bool `json:"is_followed"`
 }
 
 // prefix starts each of its subjects, and has the final dot.
@@ -135,7 +140,9 @@ func retry(ctx context.Context, request func(context.Context) error) error {
 	}
 }
 
-func connect(role string) jetstream.JetStream {
+func connect(role string) jetstream.JetStream { return connectTo(*servers, role) }
+
+func connectTo(urls, role string, more ...nats.Option) jetstream.JetStream {
 	options := []nats.Option{nats.Name(role), nats.MaxReconnects(-1), nats.RetryOnFailedConnect(true),
 		nats.ReconnectWait(250 * time.Millisecond), nats.ReconnectJitter(100*time.Millisecond, 100*time.Millisecond),
 		nats.ReconnectBufSize(-1), nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { log.Print(err) })}
@@ -145,7 +152,7 @@ func connect(role string) jetstream.JetStream {
 	if *ca != "" {
 		options = append(options, nats.RootCAs(*ca))
 	}
-	conn, err := nats.Connect(*servers, options...)
+	conn, err := nats.Connect(urls, append(options, more...)...)
 	check(err)
 	js, err := jetstream.New(conn)
 	check(err)
@@ -200,6 +207,35 @@ func (c *client) declare(ctx context.Context) (err error) {
 	}
 	if err == nil && c.Ballast > 0 && c.Config != nil && c.Config.Retention == jetstream.WorkQueuePolicy { // or a mirror would consume it
 		_, err = c.js.CreateOrUpdateConsumer(ctx, c.Name, jetstream.ConsumerConfig{Durable: "idle", FilterSubject: c.prefix() + "ballast.*"})
+	}
+	return err
+}
+
+// attach gets the handles of what exists.
+func (c *client) attach(ctx context.Context) (err error) {
+	if c.Bucket != nil {
+		c.kv, err = c.js.KeyValue(ctx, c.Bucket.Bucket)
+	}
+	for _, durable := range c.Consumers {
+		if err == nil {
+			c.durable[durable], err = c.js.Consumer(ctx, c.Name, durable)
+		}
+	}
+	return err
+}
+
+// remove takes "not found" for success, because the response to an earlier attempt may have been lost.
+func (c *client) remove(ctx context.Context) error {
+	if err := c.js.DeleteStream(ctx, c.Name); !errors.Is(err, jetstream.ErrStreamNotFound) {
+		return err
+	}
+	return nil
+}
+
+func (c *client) probe(ctx context.Context) error {
+	_, err := c.js.Publish(ctx, c.prefix()+"probe", []byte("probe"), jetstream.WithRetryAttempts(0))
+	if err == nil {
+		record("accepted", c.Name, fields{})
 	}
 	return err
 }
@@ -274,10 +310,28 @@ func (c *client) watch() {
 	}))
 	for entry := range watcher.Updates() {
 		if entry != nil {
-			record("watched", c.Name, fields{"id": entry.Key()})
+			record("watched", c.Name, fields{"id": entry.Key(), "seq": entry.Revision()})
 		}
 	}
 	record("ended", c.Name, fields{"loop": "the watcher"})
+}
+
+func (c *client) follow() {
+	var loop jetstream.ConsumeContext
+	check(retry(context.Background(), func(ctx context.Context) error {
+		consumer, err := c.js.OrderedConsumer(ctx, c.Name, jetstream.OrderedConsumerConfig{})
+		if err != nil {
+			return err
+		}
+		loop, err = consumer.Consume(func(message jetstream.Msg) {
+			meta, err := message.Metadata()
+			check(err)
+			record("watched", c.Name, fields{"id": idOf(message.Data()), "seq": meta.Sequence.Stream})
+		}, jetstream.PullExpiry(5*time.Second))
+		return err
+	}))
+	<-loop.Closed()
+	record("ended", c.Name, fields{"loop": "the ordered consumer"})
 }
 
 // get reads the ballast and the keys that this service has written. Only some successes are recorded, to keep the ledger short.
@@ -331,11 +385,11 @@ func (c *client) compete(ctx context.Context) {
 	}
 }
 
-func runService() {
+func runService(js jetstream.JetStream, prepare func(*client, context.Context) error) {
 	writing, stop := signal.NotifyContext(context.Background(), syscall.SIGUSR1)
 	defer stop()
-	forEach(connect("service"), func(c *client) {
-		check(retry(context.Background(), c.declare))
+	forEach(js, func(c *client) {
+		check(retry(context.Background(), func(ctx context.Context) error { return prepare(c, ctx) }))
 		record("started", c.Name, fields{})
 		for _, durable := range c.Consumers {
 			go func() {
@@ -352,6 +406,8 @@ func runService() {
 		var written atomic.Int64
 		if c.Bucket != nil {
 			go c.watch()
+		} else if c.IsFollowed {
+			go c.follow()
 		}
 		if c.Bucket != nil && c.Ballast > 0 {
 			go c.get(writing, &written)
@@ -363,6 +419,19 @@ func runService() {
 		}
 	})
 	select {}
+}
+
+// runTenant prefers the first of its servers, so that its readers are ahead of a mirror in the other region.
+func runTenant(createAt string) {
+	if createAt != "" {
+		js := connectTo(createAt, "tenant")
+		forEach(js, func(c *client) {
+			check(retry(context.Background(), c.declare))
+			record("created", c.Name, fields{})
+		})
+		js.Conn().Close()
+	}
+	runService(connectTo(*servers, "tenant", nats.DontRandomize()), (*client).attach)
 }
 
 func runPod() {
@@ -484,7 +553,13 @@ func main() {
 	defer cancel()
 	switch mode := flag.Arg(0); mode {
 	case "service":
-		runService()
+		runService(connect(mode), (*client).declare)
+	case "tenant":
+		runTenant(flag.Arg(1))
+	case "delete":
+		forEach(connect(mode), func(c *client) { check(retry(ctx, c.remove)) })
+	case "probe":
+		forEach(connect(mode), func(c *client) { _ = once(ctx, c.probe) }) // a failure is the expected outcome
 	case "pod":
 		runPod()
 	case "deploy":
