@@ -134,7 +134,7 @@ def new_streams(site):
     add(east, "T_JOBS", "east", retention="workqueue")
     retry("the queue's warning", lambda: "APP/T_JOBS gets no mirror" in log_of(observer))
     retry("an observer that leaves a skipped queue alone", lambda: is_idle(observer, 15), 90)
-    if "2.15" in site.servers.path:
+    if tuple(map(int, east.must("$SYS.REQ.USER.INFO")["server"]["ver"].split(".")[:2])) >= (2, 15):
         east.must("$JS.API.CONSUMER.CREATE.T_JOBS.worker",
                   {"stream_name": "T_JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
         since = time.monotonic()
