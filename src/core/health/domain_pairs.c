@@ -345,6 +345,13 @@ static void link_pair(struct model *model, uint32_t stream)
 
 /* ---- deleted successors ---- */
 
+/* Only an observer has reported it. With slowed polling, that may just be the newest report. */
+static bool is_unlisted(const struct model *model, const struct stream_row *row)
+{
+    return row->region == ROW_NONE || row->gone_mono_ns != NEVER ||
+           (row->is_past && !model->regions[row->region].is_slowed);
+}
+
 /* Servers before 2.15 may report a restart as the creation time, so a namesake must also lack copied
  * messages. */
 bool pairs_find_deleted_successor(const struct model *model, const struct stream_row *row,
@@ -354,7 +361,7 @@ bool pairs_find_deleted_successor(const struct model *model, const struct stream
     uint32_t notes = is_plain(row) ? model_find_across(model, row, PAIR_NOTES) : ROW_NONE;
     uint32_t at = model_find_across(model, row, name);
     const struct stream_row *other = at != ROW_NONE ? &model->streams[at] : NULL;
-    bool is_gone = other == NULL || other->region == ROW_NONE || other->gone_mono_ns != NEVER;
+    bool is_gone = other == NULL || is_unlisted(model, other);
     struct promoted record;
     if (notes == ROW_NONE || (!is_gone && (!is_plain(other) || has_copied(other, row))) ||
         !promoted_read_note(
