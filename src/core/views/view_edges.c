@@ -50,7 +50,7 @@ uint32_t view_edges_unlisted(const struct model *model, const char *region, cons
         }
         /* Copies are no longer listed once the last edge has left. */
         bool is_listed =
-            copies != NULL && copies->at_ns > total->first_at_ns &&
+            copies != NULL && copies->at_ns >= total->first_at_ns &&
             (consumers == NULL ||
              wide_add(copies->at_ns, SAME_POLL_NS) >=
                  (total->seen_at_ns < consumers->at_ns ? total->seen_at_ns : consumers->at_ns));
