@@ -66,7 +66,9 @@ static void emit_census(struct feed_region *region, const struct client_census *
                               .u.edge_list.list = {.cluster = region->name,
                                                    .is_partial = is_partial || census->is_cut}});
     if (!had_edges && region->edges.count > 0) {
-        nats_feed_poll_again(region->feed); /* for their copies */
+        /* For their copies; twice, because those count only once all servers have listed their streams. */
+        region->has_asked_configs = false;
+        nats_feed_poll_again(region->feed);
     }
 }
 
