@@ -108,7 +108,8 @@ def wait_until_stored(site, *edges):
     wanted |= {(stream, "edge copies") for stream in ("PRICES", "NEWS") if LISTS_COPIES}
 
     def attempt():
-        found = {(line["stream"], line["name"]) for line in site.stored_lines("applications") if line.get("usual") and "past_edge" in line.values()}
+        lines = site.stored_lines("applications")
+        found = {(line["stream"], line["name"]) for line in lines if line.get("type") == "past_edge" and line["usual"]}
         if found != wanted:
             raise ApiError(found)
         return True
