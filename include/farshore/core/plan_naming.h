@@ -36,14 +36,13 @@ struct plan_gap {
 };
 
 struct plan_naming {
+    struct plan_gap gap;
     bool is_reclaimed;         /* the plan deletes the origin, and gives its name to a new stream */
     enum empty_choice emptied; /* that new stream gets no messages, and no mirror is promoted */
     bool is_left;              /* a bucket that is neither fenced nor promoted */
     const char *obstacle;      /* why the name cannot be kept as requested, or NULL */
 
     bool has_name; /* the stream that finally accepts the writes has the origin's name */
-
-    struct plan_gap gap;
 
     /* Set only across domains, where no origin is deleted. */
     bool is_copied; /* for its name, the mirror is first copied; it needs `replicas` and `bytes` */

@@ -9,7 +9,7 @@
 struct marker_pause {
     const char *region, *stream;
     const char *subject; /* under which the stream stores the markers */
-    int64_t until_ms;    /* UTC; it tells this pause from an owner's */
+    int64_t until_ms;    /* UTC; it identifies this pause */
     bool skips_durables;
 };
 

@@ -87,7 +87,7 @@ static struct marker_pause pause_of(const struct fill *fill)
 
 /*
  * A limit with or without space for the markers; 0 if there is none. Only the planned limit is raised,
- * so that a later attempt can tell what to restore.
+ * so that a later attempt knows what to restore.
  */
 static uint64_t choose_limit(const struct fill *fill, struct json_span config, const char *name,
                              uint64_t each, bool has_space)

@@ -191,7 +191,8 @@ def play_kinds(site):
     """Each stream keeps its messages and its config, and no reader or durable consumer gets a marker."""
     names = [name for name in site.origins if name != "OBJ_FILES"]
     build_apps(site.apps_path)
-    apps = Apps(site, "a", [client for name in names for client in (f"ordered:{name}", f"consume:{name}:worker")])
+    apps = Apps(site, "a", [client for name in names for client in (f"ordered:{name}", f"consume:{name}:worker")],
+                [site.apps_path, "-in-order"])
     site.children.append(apps.process)
     retry("the readers", lambda: all(site.info(name, "east")["state"]["consumer_count"] >= 2 for name in names))
     for name in names:
@@ -208,7 +209,8 @@ def play_kinds(site):
         info = site.info(name)
         check(f"{name} has its config", all(info["config"].get(key) == config[key] for key in site.origins[name]), (info, config))
         if name != "ECHO" or isinstance(site, Domains):
-            check(f"{name} has a gap", info["state"]["last_seq"] > 1000, (info["state"], [line for line in result["lines"] if name in line.get("step", "")]))
+            check(f"{name} has a gap", info["state"]["last_seq"] > 1000,
+                  (info["state"], [line for line in result["lines"] if name in line.get("step", "")]))
     check("a full stream has all its messages", [json.loads(text) for text in site.payloads("FULL")] == OLD, site.payloads("FULL"))
     for name in names:
         site.publish(name.lower() + ".a", NEW)
