@@ -83,7 +83,7 @@ static void add_edge(struct discovery *found, const char *long_name)
 bool discovery_take_edge_varz(struct discovery *found, const struct jsz_reply *reply)
 {
     const struct jsz_server *server = &reply->server;
-    if (found->is_by_domain && json_has(reply->data, "gateway.name")) {
+    if (json_has(reply->data, "gateway.name")) {
         found->has_gateway_elsewhere = true;
     }
     if (!json_has(reply->data, "server_id") || !is_edge(found, reply)) {
@@ -175,7 +175,7 @@ void discovery_leave_out_edges(struct discovery *found, size_t mirrored[][CONFIG
 {
     for (size_t at = 0; at < found->region_count; at++) {
         struct discovery_region *region = &found->regions[at];
-        if (!looks_like_edge(found, mirrored, at)) {
+        if (region->domain[0] == '\0' || !looks_like_edge(found, mirrored, at)) {
             continue;
         }
         region->is_edge = region->is_left_out = true;
@@ -191,7 +191,7 @@ enum fs_status discovery_refuse_lone_edge(const struct discovery *found, struct 
 {
     const struct discovery_region *region = &found->regions[0];
     if (found->region_count != 1 || !may_be_edge(found, region) ||
-        (region->servers > 1 && !found->has_gateway_elsewhere)) {
+        (region->servers > 1 && (found->has_gateway || !found->has_gateway_elsewhere))) {
         return ST_OK;
     }
     return err_set(err, ST_INVALID,
@@ -213,7 +213,8 @@ void discovery_put_edges(const struct discovery *found, struct strbuf *out)
     strbuf_put(out, found->has_more_edges ? ", and more\n" : "\n");
     if (!found->has_gateway && found->region_count == 1) {
         strbuf_put(out, "If one of them is your other region, add its contexts.\n");
-    } else if (found->is_by_domain && !discovery_is_across_domains(found)) {
+    } else if (found->regions[0].domain[0] != '\0' &&
+               discovery_next_region(found, discovery_next_region(found, NULL)) == NULL) {
         strbuf_put(out, "If one of them is your standby, name the primary with --primary.\n");
     }
 }

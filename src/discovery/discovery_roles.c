@@ -222,9 +222,7 @@ void discovery_assign_roles(struct discovery *found)
         unlisted = DISCOVERY_ELSEWHERE;
     }
     count_streams(found, unlisted, &mirroring);
-    if (found->is_by_domain) {
-        discovery_leave_out_edges(found, mirroring.counts);
-    }
+    discovery_leave_out_edges(found, mirroring.counts);
     if (!assign_by_mirrors(found, &mirroring)) {
         assign_without_mirrors(found, &mirroring);
     }

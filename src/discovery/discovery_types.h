@@ -129,7 +129,7 @@ struct discovery {
     size_t edge_count;
     size_t edge_peers; /* servers of edges that extend the regions' meta group */
     bool has_more_edges;
-    bool has_gateway_elsewhere; /* a server that no login reaches has one */
+    bool has_gateway_elsewhere; /* any server that replies has one */
     bool has_leaf_connections;  /* a server of a region has some, so edges may still answer */
     char gateway_domain[DISCOVERY_NAME_BYTES]; /* the first one reported in a super-cluster */
     bool has_mixed_domains; /* another server of the super-cluster reports another one */
