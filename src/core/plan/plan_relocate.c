@@ -542,6 +542,13 @@ bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     stream->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1};
     stream->subjects = plan_read_subjects(plan, raws.now);
     stream->config_age_ns = raws.age_ns;
+    uint32_t origin = plan_origin_row(ctx->model, stream);
+    stream->is_left_out = plan->verb != VERB_RECONCILE && origin != ROW_NONE &&
+                          ctx->model->streams[origin].gone_mono_ns != NEVER;
+    if (stream->is_left_out) {
+        stream->lack = "it was deleted, and only its mirror remains";
+        return true;
+    }
     stream->is_unread = raws.copy == NULL;
     plan_prepare_relocation(ctx, stream);
     return true;

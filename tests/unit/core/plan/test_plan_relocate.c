@@ -202,6 +202,30 @@ static void a_failover_after_a_cancelled_move_keeps_the_recorded_placement(void 
     assert_non_null(strstr(body_of("mirror.COPY"), HOME_RG1));
 }
 
+static void a_switchover_leaves_out_a_deleted_stream_without_a_waiver(void **state)
+{
+    (void)state;
+    struct guard_report report;
+    put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
+    put_stream("KV_COPY", RG2, "KV_A", "{\"mirror\":{\"name\":\"KV_A\"}}");
+    put_stream("KV_A", RG1, NULL, "{\"subjects\":[\"$KV.A.>\"]}");
+    world.model->streams[model_find_stream(world.model, "APP", "JOBS")].gone_mono_ns = 1;
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_non_null(strstr(plan_world_ids(plan), "move.KV_A"));
+    assert_null(strstr(plan_world_ids(plan), "JOBS"));
+    guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
+    bool is_noted = false;
+    for (uint32_t i = 0; i < report.count; i++) {
+        const struct guard_finding *row = &report.rows[i];
+        if (row->state != GUARD_GO && strstr("G6 G9 G11 G15", row->id) == NULL) {
+            fail_msg("%s: %s", row->id, row->text);
+        }
+        is_noted = is_noted || strstr(row->text, "JOBS is left out: it was deleted") != NULL;
+    }
+    assert_true(is_noted);
+    guard_report_end(&report);
+}
+
 static void no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket(void **state)
 {
     (void)state;
@@ -873,6 +897,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_work_queue_does_not_move_while_another_stream_sources_it),
+        TEST(a_switchover_leaves_out_a_deleted_stream_without_a_waiver),
         TEST(a_move_copy_has_the_config_of_the_mirror_and_republishes_nothing),
         TEST(the_move_copies_of_a_queue_read_its_mirror),
         TEST(every_step_that_copies_data_is_about_its_stream),
