@@ -48,10 +48,11 @@ def delete_old_mirror(responder, step, line):
     """As in "find out why X was deleted: only its mirror remains". The tenant confirms that it has deleted the stream.
 
     For a stream that was created again, the observer's log gives the remedy, which includes the tail mirror.
+    That mirror also keeps a switchover from running (G27), so it is deleted even if there is a command to paste.
     """
     site = responder.site
     match = re.search(r"find out why (\w+) was deleted|check mirror (\w+?)(?:_MIRROR)?: its origin was recreated", step["text"])
-    if match and not line and (name := match[1] or match[2]) in (entry["name"] for entry in site.tenants.in_state("deleted")):
+    if match and (match[2] or not line) and (name := match[1] or match[2]) in (entry["name"] for entry in site.tenants.in_state("deleted")):
         for region in site.tenants.locate()[name].mirrors:
             site.note(f"the mirror of {name} in {region} is deleted: {step['text']}; {step['cost']}")
             site.request("$JS.API.STREAM.DELETE." + name + site.suffix, region=region)
