@@ -10,9 +10,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/config_types.h"
+#include "config/config.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/file.h"
+#include "farshore/base/subprocess.h"
+#include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/view.h"
@@ -22,7 +25,8 @@
 #include "session/session_state.h"
 
 #define TICK_S 1.
-#define NOTE_BYTES 120 /* with its source, this fits a line of the model's log */
+#define LINK_NS (20 * NS_PER_S) /* the next new stream waits for this */
+#define NOTE_BYTES 120          /* with its source, this fits a line of the model's log */
 
 struct observer_job {
     const char *name;
@@ -82,7 +86,39 @@ static void run_mirror(struct observer_jobs *self)
 
 static void finish_mirror(struct observer_jobs *self)
 {
-    observer_mirror_finish(&self->mirror, clock_mono_ns());
+    if (observer_mirror_finish(&self->mirror, clock_mono_ns())) {
+        self->is_link_due = config_strategy(self->config)->fence == FENCE_ON_RETURN;
+    }
+}
+
+/* ---- the link between domains, which a failover trusts only for the subjects that `check` has tested ---- */
+
+static bool is_link_due(struct observer_jobs *self, bool is_calm, bool may_start)
+{
+    (void)is_calm;
+    return may_start && self->is_link_due && clock_mono_ns() >= self->mirror.earliest_ns;
+}
+
+static void run_link(struct observer_jobs *self)
+{
+    char program[FILE_PATH_BYTES];
+    struct subprocess_result result;
+    struct err err = {0};
+    (void)system_program_to_run(program);
+    const char *const argv[] = {program, "check", "--config", self->config->path, NULL};
+    const struct subprocess child = {.name = "farshore check",
+                                     .argv = argv,
+                                     .timeout_ns = LINK_NS,
+                                     .max_output_bytes = NOTE_BYTES,
+                                     .is_job = true,
+                                     .is_stopping = &self->is_stopping};
+    (void)subprocess_run(&child, &result, &err); /* guard G60 reports an open or untested link */
+    subprocess_result_end(&result);
+}
+
+static void finish_link(struct observer_jobs *self)
+{
+    self->is_link_due = false;
 }
 
 /* ---- repairs ---- */
@@ -126,6 +162,7 @@ static void finish_repair(struct observer_jobs *self)
 /* The most urgent first. */
 static const struct observer_job jobs[] = {
     {.name = "auto_mirror", .is_due = is_mirror_due, .run = run_mirror, .finish = finish_mirror},
+    {.name = "auto_mirror", .is_due = is_link_due, .run = run_link, .finish = finish_link},
     {.name = "repair", .is_due = is_repair_due, .run = run_repair, .finish = finish_repair},
 };
 

@@ -24,6 +24,7 @@ struct observer_jobs {
     const struct observer_job *running; /* its part of the members below is the thread's */
     atomic_bool is_stopping, has_ended;
     struct observer_mirror mirror;
+    bool is_link_due; /* new mirrors have subjects for which the link is not verified */
     struct repair_job repair;
     int64_t repair_due_mono_ns;
     char repair_logged[2 * ERR_TEXT_BYTES]; /* the last problem, which is not logged again */

@@ -205,7 +205,7 @@ static bool log_output(struct observer_mirror *self)
     return has_created;
 }
 
-void observer_mirror_finish(struct observer_mirror *self, int64_t now_ns)
+bool observer_mirror_finish(struct observer_mirror *self, int64_t now_ns)
 {
     bool has_created = log_output(self);
     self->earliest_ns = now_ns + (has_created ? PAUSE_NS : IDLE_PAUSE_NS);
@@ -219,4 +219,5 @@ void observer_mirror_finish(struct observer_mirror *self, int64_t now_ns)
         self->backoff_ns =
             2 * self->backoff_ns < LAST_BACKOFF_NS ? 2 * self->backoff_ns : LAST_BACKOFF_NS;
     }
+    return has_created;
 }

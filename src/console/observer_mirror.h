@@ -47,7 +47,8 @@ void observer_mirror_forget(struct observer_mirror *self);
 /* Run the child, and set output and exit_status. It blocks, so it must not be called on an event loop. */
 void observer_mirror_run(struct observer_mirror *self, const char *config_path);
 
-/* Log the output, without the warnings of the child before, and schedule the next one. */
-void observer_mirror_finish(struct observer_mirror *self, int64_t now_ns);
+/* Log the output, without the warnings of the child before, and schedule the next one. Returns whether
+ * the child has created anything. */
+bool observer_mirror_finish(struct observer_mirror *self, int64_t now_ns);
 
 #endif

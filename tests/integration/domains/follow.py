@@ -40,6 +40,8 @@ def both_regions():
             since = time.monotonic()
             check_protected(site, name, region)
             print(f"MEASURED {name}: {time.monotonic() - since:.1f} s until it has a mirror and a reservation")
+        retry("the observer's test of the link, for T_EAST too",
+              lambda: [row["state"] for row in site.json("plan", "failover")["guards"] if row["id"] == "G60"] == ["GO"])
         add(site, "LOCAL", "west")
         retry("setup", lambda: site.farshore("setup", "--mirrors", "--yes").returncode == 0)
         check_protected(site, "LOCAL", "west")
