@@ -1,7 +1,7 @@
 /*
  * forecast.h - plan the failover as if the primary died now, and evaluate its guards, for `check`.
  *
- * Both functions are pure.
+ * The functions are pure.
  *
  * Source  docs/SETUP.md "Check readiness"
  */
@@ -22,5 +22,12 @@ const char *forecast_primary(const struct model *model);
  */
 void forecast_make(const struct model *model, const struct plan_facts *facts,
                    const struct plan_request *request, struct ready_facts *out);
+
+/* Turn the request into one for the standby's death. False if the standby has no mirrored origins. */
+bool forecast_reverse_request(const struct model *model, struct plan_request *request);
+
+/* After forecast_make(): store that plan's findings in out->reverse. The facts need no logins. */
+void forecast_make_reverse(const struct model *model, const struct plan_facts *facts,
+                           const struct plan_request *request, struct ready_facts *out);
 
 #endif

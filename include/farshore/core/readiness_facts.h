@@ -189,6 +189,7 @@ struct ready_facts {
     enum ready_rehearsal rehearsal;
     struct canary_result last_rehearsal;
     struct ready_plan plan;
+    struct ready_plan reverse; /* for the standby's death; it has only a state and findings */
     enum ready_rehearsal streams_rehearsal;
     struct rehearsal_result last_streams_rehearsal;
     bool keeps_names;           /* from the configuration */

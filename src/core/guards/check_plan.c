@@ -1,5 +1,5 @@
 /*
- * check_plan.c - the checks `plan` and `reclaim`, and how other checks take the guards' findings.
+ * check_plan.c - the checks `plan`, `standby` and `reclaim`, and how other checks take the guards' findings.
  *
  * How:   `plan` has an item for each finding. A finding whose guard names another check also gives
  *        that check its result, and people see it only there.
@@ -337,6 +337,63 @@ const struct ready_check_def ready_check_plan = {
     .unknown = COULD_NOT_CHECK("whether a failover would be refused"),
     .is_of_any_topology = true,
     .run = check_plan,
+};
+
+/* ---- standby: the plan for the standby's own origins ---- */
+
+extern const struct ready_check_def ready_check_standby_plan;
+
+static bool has_standby_origins(const struct ready_ctx *ctx)
+{
+    return ctx->facts->reverse.state != READY_PLAN_UNKNOWN;
+}
+
+/* `coverage` reports the standby's streams itself, and what concerns no stream is often in both plans. */
+static bool is_reported(const struct ready_plan *plan, const struct ready_finding *finding)
+{
+    bool is_in_both = false;
+    for (uint32_t i = 0; i < plan->count && finding->account_key == NULL && !is_in_both; i++) {
+        const struct ready_finding *other = &plan->findings[i];
+        is_in_both =
+            text_equal(other->guard, finding->guard) && text_equal(other->text, finding->text);
+    }
+    return is_in_both || text_equal(finding->check, "coverage");
+}
+
+static void check_standby_plan(struct ready_ctx *ctx)
+{
+    const struct ready_plan *plan = &ctx->facts->reverse;
+    ready_note_age(ctx, ctx->facts_age_ns);
+    if (plan->state != READY_PLAN_MADE) {
+        ready_raise(ctx, READY_WARN);
+        EVIDENCE(ctx, "no failover of ", ctx->standby, " can be planned: ", plan->why);
+        return;
+    }
+    for (uint32_t i = 0; i < plan->count; i++) {
+        /* The guard's own consequence is about the primary. So is a STOP of `check`. */
+        struct ready_finding finding = plan->findings[i];
+        if (finding.result != READY_GO && !finding.is_note &&
+            !is_reported(&ctx->facts->plan, &finding)) {
+            finding.result = finding.result == READY_STOP ? READY_WARN : finding.result;
+            ctx->cause.consequence =
+                ready_consequence_of(&ready_check_standby_plan, finding.result);
+            (void)add_item(ctx, &finding);
+            ready_add_remedy_once(ctx, finding.remedy);
+        }
+    }
+    EVIDENCE(ctx, ctx->standby,
+             " has origins too; the plan for its death was made without the "
+             "operator's logins");
+}
+
+const struct ready_check_def ready_check_standby_plan = {
+    .id = "standby",
+    .title = "the standby's own origins would fail over without a waiver",
+    .consequence =
+        "If {standby} fails, the failover of its own streams will need a waiver, or be refused.",
+    .unknown = COULD_NOT_CHECK("whether the streams of {standby} would fail over"),
+    .applies = has_standby_origins,
+    .run = check_standby_plan,
 };
 
 /* ---- reclaim: G34 ---- */

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/model/wiring.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
 #include "farshore/core/estimate.h"
@@ -145,9 +146,8 @@ static enum ready_result result_of(const struct guard_finding *row)
 }
 
 static void add_finding(const struct model *model, const struct guard_finding *row,
-                        struct ready_facts *out)
+                        struct ready_plan *plan, struct ready_facts *out)
 {
-    struct ready_plan *plan = &out->plan;
     struct ready_finding *finding = table_add(out->alloc, (void **)&plan->findings, &plan->count,
                                               &plan->capacity, sizeof(*finding));
     if (finding == NULL) {
@@ -177,7 +177,7 @@ static void add_finding(const struct model *model, const struct guard_finding *r
         .is_note = is_note,
         .is_listed = row->state != GUARD_GO || row->accepted != NULL || is_note};
     struct ready_planned *planned = planned_of(model, out, account, row->reason.subject);
-    if (planned != NULL && finding->is_listed) {
+    if (planned != NULL && finding->is_listed && plan == &out->plan) {
         finding->next = planned->first_finding;
         planned->first_finding = plan->count;
     }
@@ -298,14 +298,16 @@ static void take_estimate(const struct model *model, const struct plan *plan,
     estimate_streams_free(plan, out->alloc, streams);
 }
 
-static void take_plan(const struct model *model, struct plan_facts facts, const struct plan *plan,
-                      struct ready_facts *out)
+/* Evaluate the plan's guards, and add their findings to `into`. The caller ends the report. */
+static void take_findings(const struct model *model, struct plan_facts facts,
+                          const struct plan *plan, struct guard_report *report,
+                          struct ready_plan *into, struct ready_facts *out)
 {
     size_t most = out->account_count + 1;
     struct plan_usage *usages = alloc_zeroed(out->alloc, most, sizeof(*usages));
-    struct guard_report report;
     size_t stores_bytes = (out->server_count + 1) * sizeof(struct server_store);
     struct server_store *stores = usages != NULL ? alloc_zeroed(out->alloc, stores_bytes, 1) : NULL;
+    *report = (struct guard_report){0};
     if (stores == NULL) {
         alloc_release(out->alloc, usages, most * sizeof(*usages));
         out->has_failed = true;
@@ -314,19 +316,26 @@ static void take_plan(const struct model *model, struct plan_facts facts, const 
     facts.survey = out;
     facts.room =
         facts.logins.is_asked ? facts.room : room_of_survey(model, plan, out, usages, stores);
-    guard_evaluate(model, &facts, plan, GUARD_ALL, out->alloc, &report);
-    take_streams(model, plan, out);
-    for (uint32_t i = 0; i < report.count; i++) {
-        add_finding(model, &report.rows[i], out);
+    guard_evaluate(model, &facts, plan, GUARD_ALL, out->alloc, report);
+    for (uint32_t i = 0; i < report->count; i++) {
+        add_finding(model, &report->rows[i], into, out);
     }
-    take_estimate(model, plan, out);
-    out->plan.state = READY_PLAN_MADE;
-    out->plan.has_logins = facts.logins.is_asked;
-    out->plan.confirm = make_phrase(plan, &report, out);
-    out->has_failed = out->has_failed || report.has_failed;
-    guard_report_end(&report);
+    into->state = READY_PLAN_MADE;
+    into->has_logins = facts.logins.is_asked;
+    out->has_failed = out->has_failed || report->has_failed;
     alloc_release(out->alloc, usages, most * sizeof(*usages));
     alloc_release(out->alloc, stores, stores_bytes);
+}
+
+static void take_plan(const struct model *model, const struct plan_facts *facts,
+                      const struct plan *plan, struct ready_facts *out)
+{
+    struct guard_report report;
+    take_findings(model, *facts, plan, &report, &out->plan, out);
+    take_streams(model, plan, out);
+    take_estimate(model, plan, out);
+    out->plan.confirm = make_phrase(plan, &report, out);
+    guard_report_end(&report);
 }
 
 static enum ready_plan_state state_of_refusal(const struct model *model, const struct plan *plan)
@@ -359,6 +368,8 @@ void forecast_make(const struct model *model, const struct plan_facts *facts,
                    const struct plan_request *request, struct ready_facts *out)
 {
     out->plan = (struct ready_plan){.findings = out->plan.findings, .capacity = out->plan.capacity};
+    out->reverse =
+        (struct ready_plan){.findings = out->reverse.findings, .capacity = out->reverse.capacity};
     for (uint32_t i = 0; i < out->stream_count; i++) {
         out->streams[i].planned = (struct ready_planned){0};
     }
@@ -373,11 +384,43 @@ void forecast_make(const struct model *model, const struct plan_facts *facts,
         out->plan.state = state_of_refusal(model, plan);
         out->plan.why = ready_text(out, plan->lack);
     } else {
-        take_plan(model, *facts, plan, out);
+        take_plan(model, facts, plan, out);
     }
     plan_destroy(plan);
     if (out->has_failed) { /* a finding may lack its texts */
         out->plan.state = READY_PLAN_UNKNOWN;
         out->plan.count = 0;
     }
+}
+
+bool forecast_reverse_request(const struct model *model, struct plan_request *request)
+{
+    const struct role_pair roles = model_roles(model);
+    if (forecast_primary(model) == NULL || roles.standby == ROW_NONE ||
+        !judge_answers(model, roles.standby) ||
+        !roles_has_mirrors(model, roles.standby, roles.primary)) {
+        return false;
+    }
+    request->from = model->regions[roles.standby].name;
+    request->to = model->regions[roles.primary].name;
+    request->is_without_dns = request->is_without_kubernetes = request->is_without_steps = true;
+    return true;
+}
+
+void forecast_make_reverse(const struct model *model, const struct plan_facts *facts,
+                           const struct plan_request *request, struct ready_facts *out)
+{
+    struct plan *plan = plan_make(model, facts, request, out->alloc);
+    struct guard_report report;
+    if (plan == NULL || plan->has_failed) {
+        out->has_failed = true;
+    } else if (plan->lack != NULL) {
+        out->reverse.state = READY_PLAN_IMPOSSIBLE;
+        out->reverse.why = ready_text(out, plan->lack);
+    } else {
+        take_findings(model, *facts, plan, &report, &out->reverse, out);
+        guard_report_end(&report);
+    }
+    plan_destroy(plan);
+    out->reverse.count = out->has_failed ? 0 : out->reverse.count;
 }

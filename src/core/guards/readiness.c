@@ -65,6 +65,7 @@
     X(ready_check_argocd)                                                                          \
     X(ready_check_secrets)                                                                         \
     X(ready_check_controllers)                                                                     \
+    X(ready_check_standby_plan)                                                                    \
     X(ready_check_plan)
 
 #define DECLARE(check) extern const struct ready_check_def check;

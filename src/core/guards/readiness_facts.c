@@ -44,6 +44,8 @@ void ready_facts_end(struct ready_facts *facts)
     if (facts->alloc != NULL) {
         alloc_release(facts->alloc, facts->plan.findings,
                       facts->plan.capacity * sizeof(*facts->plan.findings));
+        alloc_release(facts->alloc, facts->reverse.findings,
+                      facts->reverse.capacity * sizeof(*facts->reverse.findings));
         alloc_release(facts->alloc, facts->replicas.rows,
                       facts->replicas.capacity * sizeof(*facts->replicas.rows));
         alloc_release(facts->alloc, facts->leaf.crossings,

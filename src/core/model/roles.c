@@ -41,7 +41,7 @@ void stream_set_region(struct model *model, struct stream_row *row, uint32_t reg
     }
 }
 
-static bool has_mirrors(const struct model *model, uint32_t from, uint32_t to)
+bool roles_has_mirrors(const struct model *model, uint32_t from, uint32_t to)
 {
     if (from < CONTACT_REGIONS && to < CONTACT_REGIONS) {
         return model->mirrored[from][to] > 0;
@@ -64,8 +64,8 @@ struct role_pair model_roles(const struct model *model)
     const struct role_pair configured = {model_region_of_role(model, ROLE_PRIMARY),
                                          model_region_of_role(model, ROLE_STANDBY)};
     bool is_swapped = configured.primary != ROW_NONE && configured.standby != ROW_NONE &&
-                      !has_mirrors(model, configured.primary, configured.standby) &&
-                      has_mirrors(model, configured.standby, configured.primary);
+                      !roles_has_mirrors(model, configured.primary, configured.standby) &&
+                      roles_has_mirrors(model, configured.standby, configured.primary);
     return is_swapped ? (struct role_pair){configured.standby, configured.primary} : configured;
 }
 

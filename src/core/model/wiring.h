@@ -24,6 +24,9 @@ bool wiring_has_configured_domains(const struct model *model);
 /* Can both streams of a pair have the subjects, without any server's fault? */
 bool model_may_have_two_writers(const struct model *model);
 
+/* True if a stream of the region `from` has a mirror in the region `to`. */
+bool roles_has_mirrors(const struct model *model, uint32_t from, uint32_t to);
+
 /* The other region with a configured domain; ROW_NONE if this one has none. */
 uint32_t wiring_partner(const struct model *model, uint32_t region);
 

@@ -282,5 +282,12 @@ void check_evaluate(const struct config *config, const struct model *model,
     }
     forecast_make(model, &gathered.facts, &asked.request, &inputs->facts);
     plan_gathered_end(&gathered);
+    if (forecast_reverse_request(model, &asked.request)) {
+        sources.api = NULL; /* its connections leave out the primary */
+        sources.is_unarmed = true;
+        plan_gather(model, &sources, &gathered);
+        forecast_make_reverse(model, &gathered.facts, &asked.request, &inputs->facts);
+        plan_gathered_end(&gathered);
+    }
     ready_evaluate(model, &inputs->facts, alloc_heap(), out);
 }

@@ -86,6 +86,7 @@ def run(site, verb, waive):
 
 def both_regions(site):
     east, _ = begin(site)
+    check("without origins in the standby, there is no plan for them", "standby" not in site.checks())
     for name, region in (("A", "east"), ("B", "west"), ("C", "west")):
         add(east, name, region, num_replicas=2)
     done = site.farshore("setup", "--mirrors", "--tail-mirrors", "--streams", "APP/A,APP/B*", "--yes")
@@ -95,6 +96,10 @@ def both_regions(site):
           places)
     done = site.farshore("setup", "--mirrors", "--streams", "B")
     check("a pattern without an account is a usage error", done.returncode == 64 and "account/stream" in done.stdout, done.stdout)
+    retry("setup", lambda: site.farshore("setup", "--mirrors", "--streams", "APP/C", "--yes").returncode == 0)
+    found = site.checks()["standby"]
+    warned = {(item["name"], item["guard"]) for item in found["items"] if item["result"] == "WARN"}
+    check("check plans the standby's death too, and only C lacks a tail mirror", warned == {("APP/C", "G33")}, found)
 
 
 def new_streams(site):
