@@ -103,7 +103,8 @@ static void add_snapshots(struct plan_ctx *ctx, struct plan_wave wave)
 {
     struct plan *plan = ctx->plan;
     for (uint32_t i = wave.first; i < wave.end; i++) {
-        if (is_promotable(&plan->streams[i]) && plan->streams[i].recipe == RECIPE_RESTORE) {
+        if (is_promotable(&plan->streams[i]) && plan->streams[i].recipe == RECIPE_RESTORE &&
+            plan->streams[i].state != LIFE_UNOPENED) {
             plan_add_snapshot(ctx, &plan->streams[i]);
         }
     }
@@ -161,8 +162,8 @@ DEFINE_STEP_KIND(restore, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
 DEFINE_STEP_KIND(give, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES, .recipe = RECIPE_RESTORE);
 
-static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
-                        const struct plan_raws *raws)
+static void add_replacement(struct plan_ctx *ctx, const struct plan_stream *stream,
+                            const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
     const char *parked = plan_quote(plan, JOIN(plan, PLAN_RESTORED, stream->mirror, ".>"));
@@ -179,8 +180,18 @@ static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
         plan, "{\"config\":", plan_promoted_config(ctx, stream, JOIN(plan, "[", parked, "]"), raws),
         ",\"state\":{state}}");
     step->expect = stream->mirror;
+}
+
+/* An earlier run that stopped in its FILL has restored the mirror. ctx->raws means a later promotion. */
+static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
+                        const struct plan_raws *raws)
+{
+    struct plan *plan = ctx->plan;
+    if (stream->state != LIFE_UNOPENED || ctx->raws != NULL) {
+        add_replacement(ctx, stream, raws);
+    }
     plan_add_fill(ctx, stream, raws);
-    step =
+    struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_GIVE, "open",
                          JOIN(plan, "give ", stream->mirror, " the subjects of ", stream->origin));
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);

@@ -111,7 +111,9 @@ def fail_over_after_kill(site, stop_at):
     check("the plan shows the gap", "sequences, which delay its writes by about" in site.farshore("plan", "failover").stdout)
     killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f"STREAM.PURGE.FEED{site.suffix}", "FS_STOP_WHERE": "before", "FS_STOP_SKIP": "1",
               "XDG_STATE_HOME": os.path.join(site.dir, "killed")}
-    result = site.act("failover", env=killer, waive=WAIVE, retry_on=AFTER_LOSS + AFTER_RESTART)
+    # Before 2.12, a stream that is killed in its restore can only be resumed on the same machine.
+    alone = ("--parallel", "1") if server_version() < (2, 12) else ()
+    result = site.act("failover", env=killer, waive=WAIVE, retry_on=AFTER_LOSS + AFTER_RESTART, run_options=alone)
     state = site.info("FEED" + site.suffix)["state"]
     check("a run is killed with markers in the stream", result["returncode"] == -9 and state["messages"] > 1000, (result, state))
     site.expire_lock()
