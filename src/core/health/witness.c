@@ -240,6 +240,22 @@ static bool is_of_moving_stream(const struct model *model, const struct write_ro
     return at != ROW_NONE && stream_has_foreign_member(model, &model->streams[at]);
 }
 
+/* A deleted stream is still probed, but its lack of a response says nothing about its region. */
+static bool is_of_deleted_stream(const struct model *model, const struct write_row *write)
+{
+    bool is_deleted = false;
+    for (uint32_t i = 0; write->result == WRITE_NO_RESPONDERS && i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->region == write->owner_region && text_equal(row->subject, write->subject)) {
+            if (row->gone_mono_ns == NEVER) {
+                return false;
+            }
+            is_deleted = true;
+        }
+    }
+    return is_deleted;
+}
+
 /*
  * Write probes through one region's connection, for the streams in `region`. A leader answers a
  * probe alone, even before it notices a lost quorum, so with most servers silent that is only a
@@ -257,7 +273,7 @@ static void set_writes(const struct model *model, uint32_t region, uint32_t via,
         int64_t at = witness_since_refill(model, row->mono_ns);
         if (row->via != via || row->owner_region != region ||
             !witness_is_within(model, at, fresh_ns) || row->result == WRITE_DENIED ||
-            row->result == WRITE_STORED) {
+            row->result == WRITE_STORED || is_of_deleted_stream(model, row)) {
             continue;
         }
         if (via != region && row->result == WRITE_TAKEN && !judge_answers(model, region) &&

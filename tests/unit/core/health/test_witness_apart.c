@@ -12,6 +12,7 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/witness.h"
 
+#include "core/model/model_impl.h"
 #include "support/core/world.h"
 
 static struct world world;
@@ -200,6 +201,34 @@ static void nor_does_it_live_while_its_write_probes_end_one_by_one(void **state)
     }
 }
 
+static void the_probe_of_a_deleted_stream_does_not_degrade_its_region(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    configure();
+    world_seconds(&world, 15);
+    struct event stream = world_stream("APP", "TENANT", 0, 100);
+    struct event mirror = world_mirror("APP", "TENANT_MIRROR", "TENANT", 100 * WORLD_MS);
+    world_post(&world, &stream);
+    world_post(&world, &mirror);
+    struct stream_row *row = &world.model->streams[model_find_stream(world.model, "APP", "TENANT")];
+    model_set_text(world.model, &row->subject, "tenant.farshore-probe");
+    write_is(row->subject, WRITE_TAKEN, "TENANT");
+    for (unsigned i = 0; i < 5; i++) {
+        world_post(&world, &stream);
+        write_is("tenant.farshore-probe", WRITE_NO_RESPONDERS, NULL);
+        world_second(&world);
+    }
+    assert_int_equal(verdict_of("rg1"), VERDICT_DEGRADED);
+    row->gone_mono_ns = world.model->mono_ns;
+    for (unsigned i = 0; i < 40; i++) {
+        write_is("tenant.farshore-probe", WRITE_NO_RESPONDERS, NULL);
+        world_second(&world);
+    }
+    assert_int_equal(verdict_of("rg1"), VERDICT_OK);
+    world_end(&world);
+}
+
 /* rg3 died before: it says nothing of rg1, and so does not see it either. */
 static void who_is_silent_itself_is_no_witness_against_it(void **state)
 {
@@ -232,6 +261,7 @@ int main(void)
         APART(nor_is_it_for_who_takes_over_from_us),
         APART(nor_does_it_live_while_its_write_probes_end_one_by_one),
         cmocka_unit_test(who_is_silent_itself_is_no_witness_against_it),
+        cmocka_unit_test(the_probe_of_a_deleted_stream_does_not_degrade_its_region),
         APART(a_death_after_the_others_had_it_back_is_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
