@@ -34,6 +34,7 @@ static bool is_partial_move(const struct plan_ctx *ctx)
         if (!row->is_gone && row->stream != ROW_NONE && row->origin != ROW_NONE &&
             model->streams[row->stream].region == ctx->to &&
             model->streams[row->origin].region == ctx->from &&
+            model->streams[row->origin].gone_mono_ns == NEVER &&
             !is_moved(ctx->plan, &model->streams[row->origin])) {
             return true;
         }

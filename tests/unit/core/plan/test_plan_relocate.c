@@ -213,6 +213,7 @@ static void a_switchover_leaves_out_a_deleted_stream_without_a_waiver(void **sta
     make(VERB_SWITCHOVER, true, NULL);
     assert_non_null(strstr(plan_world_ids(plan), "move.KV_A"));
     assert_null(strstr(plan_world_ids(plan), "JOBS"));
+    assert_non_null(strstr(plan_world_ids(plan), FOLLOWS));
     guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
     bool is_noted = false;
     for (uint32_t i = 0; i < report.count; i++) {
