@@ -153,7 +153,9 @@ class SuperClusterSite(Site):
         """What keeps the streams from the goal, by the JetStream API alone."""
         found = []
         try:
-            changed = (set(self.read("STREAM.NAMES")["streams"]) - self.tenants.own_names()) ^ (self.all_names | self.all_regional)
+            wanted, optional = self.all_names | self.all_regional, self.tenants.own_names()
+            optional |= {TAIL + name for name in self.origins if optional}  # once a tenant has a tail mirror, NEXT asks for the others
+            changed = (set(self.read("STREAM.NAMES")["streams"]) - (optional - wanted)) ^ wanted
             if changed := {name for name in changed if goal != FAILED_OVER or not is_regional(name)}:
                 found.append(f"these streams are missing or left over: {sorted(changed)}")
             for name in self.origins:
