@@ -224,20 +224,13 @@ static const char *find_handover_obstacle(const struct search *search,
 }
 
 /* What G37 would ask a waiver for. */
-static const char *find_risk(const struct search *search, const struct plan_stream *stream,
-                             const struct plan_raws *raws)
+static const char *find_risk(const struct search *search, const struct plan_raws *raws)
 {
     const struct plan_ctx *ctx = search->ctx;
-    if (!search->moves || ctx->request->stream_count > 0) {
-        return NULL;
-    }
-    if (plan_read_number(raws->own, "num_replicas") <= 1 &&
-        versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) == TRI_NO) {
-        return "it has one replica, which a server before 2.15 can lose in a move";
-    }
-    return stream->is_detached && accept_find(ctx->model, &ctx->plan->accept, RISK_UNMIRRORED_MOVE,
-                                              stream->account, stream->origin) == NULL
-               ? "its mirror would be deleted for the move"
+    return search->moves && ctx->request->stream_count == 0 &&
+                   plan_read_number(raws->own, "num_replicas") <= 1 &&
+                   versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) == TRI_NO
+               ? "it has one replica, which a server before 2.15 can lose in a move"
                : NULL;
 }
 
@@ -286,7 +279,7 @@ static const char *plan_pair(struct search *search, struct plan_stream *stream,
         plan_write_swap_record(ctx, stream);
     } else if (obstacle == NULL) {
         plan_prepare_relocation(ctx, stream);
-        obstacle = stream->lack != NULL ? stream->lack : find_risk(search, stream, raws);
+        obstacle = stream->lack != NULL ? stream->lack : find_risk(search, raws);
     }
     return obstacle;
 }

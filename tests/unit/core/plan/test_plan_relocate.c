@@ -732,6 +732,26 @@ static void an_origin_without_a_mirror_gets_one_and_moves_under_the_same_phrase(
     assert_null(strstr(plan_world_ids(plan), "TENANT"));
 }
 
+static void a_failback_moves_a_new_queue_that_already_has_its_mirror(void **state)
+{
+    (void)state;
+    world.version = "2.15.3";
+    world_round(&world);
+    list_no_streams();
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    put_stream("TENANT_MIRROR", RG1, "TENANT",
+               "{\"name\":\"TENANT_MIRROR\",\"mirror\":{\"name\":\"TENANT\"}," IN_RG1 "}");
+    put_stream("TENANT", RG2, NULL, TENANT(",\"retention\":\"workqueue\""));
+    const struct plan_consumer no_consumers[] = {{.account = "APP", .stream = "TENANT"},
+                                                 {.account = "APP", .stream = "TENANT_MIRROR"}};
+    struct plan_facts facts = plan_world_told;
+    facts.consumers = no_consumers;
+    facts.consumer_count = 2;
+    make_from(&(struct plan_request){.verb = VERB_FAILBACK, .keeps_names = true}, &facts);
+    assert_int_equal(plan->stay_count, 0);
+    assert_non_null(strstr(plan_world_ids(plan), "delete-mirror.TENANT move.TENANT"));
+}
+
 static void a_failback_leaves_an_origin_that_its_placement_binds_to_the_standby(void **state)
 {
     (void)state;
@@ -904,6 +924,7 @@ int main(void)
         TEST(every_step_that_copies_data_is_about_its_stream),
         TEST(a_failback_copies_only_a_queue),
         TEST(an_origin_without_a_mirror_gets_one_and_moves_under_the_same_phrase),
+        TEST(a_failback_moves_a_new_queue_that_already_has_its_mirror),
         TEST(a_failback_leaves_an_origin_that_its_placement_binds_to_the_standby),
         TEST(a_new_plan_deletes_the_copy_of_an_interrupted_run),
         TEST(a_switchover_says_why_a_stream_gets_no_copy),
