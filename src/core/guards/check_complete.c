@@ -10,6 +10,8 @@
 #include "farshore/core/wide.h"
 #include "readiness_impl.h"
 
+#define LEAST_REDELIVERED 100000 /* a suggested limit, which also covers the open jobs */
+
 #define COPIED_NS (10 * NS_PER_S) /* after which a mirror that is in contact has a message */
 
 static enum ready_result result_of(const struct stream_fate *fate, enum fate_reason reason,
@@ -59,6 +61,23 @@ static int64_t count_gaps(const struct ready_stream *stream)
                : 0;
 }
 
+static void explain_acceptance(struct ready_ctx *ctx, const struct ready_stream *origin,
+                               int64_t removed)
+{
+    char name[READY_NAME_BYTES];
+    ctx->cause = (struct ready_cause){
+        .consequence =
+            "If {primary} fails, finished or removed jobs will come back from {mirrors}.",
+        .fix = "if the consumers tolerate that, accept it in the configuration, with your reason:",
+        .section = READY_ACCEPT_SECTION};
+    strbuf_put(&ctx->entry, "{stream: ");
+    strbuf_put_json(&ctx->entry, ready_stream_name(name, ready_account_name(ctx, origin->account),
+                                                   origin->name));
+    strbuf_put(&ctx->entry, ", risk: redelivery, limit: ");
+    strbuf_put_i64(&ctx->entry, wide_later(wide_scale(removed, 10, 1), LEAST_REDELIVERED));
+    strbuf_put(&ctx->entry, ", reason: WHY}");
+}
+
 /* In a queue, gaps are mostly jobs that finished out of order. An accepted redelivery covers them. */
 static enum ready_result explain_finished(struct ready_ctx *ctx, const struct ready_stream *mirror,
                                           struct strbuf *text)
@@ -71,14 +90,18 @@ static enum ready_result explain_finished(struct ready_ctx *ctx, const struct re
     if (removed == 0) {
         return READY_GO;
     }
-    STRBUF_PUT(text, text->length > 0 ? "; " : "", "still has up to ", ready_print(&count, removed),
+    bool is_alone = text->length == 0;
+    STRBUF_PUT(text, is_alone ? "" : "; ", "still has up to ", ready_print(&count, removed),
                removed == 1 ? " message" : " messages", " that ", origin->name,
                " has removed, which a failover would bring back");
     const struct ready_finding *redelivery = ready_find_finding(ctx, origin, "G23", NULL);
-    if (redelivery != NULL && (redelivery->is_accepted || redelivery->is_note)) {
+    if (redelivery != NULL && redelivery->is_accepted) {
         return READY_GO;
     }
     ready_add_effect(ctx, "keeps-removed", removed);
+    if (is_alone) {
+        explain_acceptance(ctx, origin, removed);
+    }
     ready_add_remedy_once(ctx, "if a queue's consumers tolerate a finished job again, add the risk "
                                "`redelivery` to failover.accept");
     return READY_WARN;

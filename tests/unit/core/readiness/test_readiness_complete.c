@@ -202,6 +202,7 @@ static void finished_jobs_that_would_come_back_are_a_warning(void **state)
     stream("AGENTESE")->msgs = (int64_t)stream("AGENTESE")->last_seq - 3;
     expect_effect("keeps-removed", 3);
     expect_text("complete", READY_WARN, "failover.accept");
+    assert_non_null(strstr(judge("complete")->items[0].entry, "AGENTESE\", risk: redelivery"));
     ready_world_end();
 }
 
