@@ -9,7 +9,7 @@ import pathlib
 import sys
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "domains"))
+sys.path.insert(1, str(pathlib.Path(__file__).resolve().parents[1] / "domains"))  # its failover.py, not the shared one
 
 import parts
 from applications import check_recordings, restart_observer

@@ -203,11 +203,11 @@ static void a_rollback_is_handed_on(void **state)
     assert_int_equal(made->plan->loss.low, 10);
 }
 
-static void expect_left_out(const char *part)
+static void expect_left_out(enum guard_state state, const char *part)
 {
     assert_int_not_equal(store_check_result(store_check(), origin), READY_GO);
     const struct store_plan *made = night();
-    expect_finding(made, "G7", GUARD_WARN, part);
+    expect_finding(made, "G7", state, part);
     assert_int_equal(plan_find_step(made->plan, "fence.A"), SIZE_MAX);
     assert_int_equal(plan_find_step(made->plan, "promote.A"), SIZE_MAX);
     assert_int_not_equal(plan_find_step(made->plan, "promote.B"), SIZE_MAX);
@@ -225,7 +225,7 @@ static void a_sealed_stream_is_left_out_and_not_probed(void **state)
     store_seal(origin);
     store_seconds(1);
     assert_int_equal(view_subjects(world.model, NULL, subjects, 4), 1);
-    expect_left_out("A is left out: it is sealed");
+    expect_left_out(GUARD_WARN, "A is left out: it is sealed");
 }
 
 static void a_sealed_stream_that_keeps_its_name_is_moved_and_sealed_again(void **state)
@@ -250,7 +250,7 @@ static void an_aggregate_is_left_out(void **state)
 {
     (void)state;
     begin(WITH(.source = "B", .has_no_subjects = true), PLAIN);
-    expect_left_out("A is left out: it only sources B");
+    expect_left_out(GUARD_WARN, "A is left out: it only sources B");
 }
 
 static void a_deleted_origin_is_left_out(void **state)
@@ -259,7 +259,7 @@ static void a_deleted_origin_is_left_out(void **state)
     begin(PLAIN, PLAIN);
     store_delete(origin);
     store_seconds(5);
-    expect_left_out("A is left out: it was deleted");
+    expect_left_out(GUARD_GO, "A is left out: it was deleted");
 }
 
 static bool skips(const char *filter, const char *origin_members)
