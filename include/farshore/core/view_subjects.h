@@ -57,6 +57,7 @@ uint64_t view_subjects_revision(const struct model *model);
 
 /* A fence gives stream X the subject SUBJECT_PARKING "X.>". */
 #define SUBJECT_PARKING "_FENCED."
+#define SUBJECT_LENT "_SOURCING." /* of a failed-over stream that has only sources */
 #define SUBJECT_PARKING_BYTES 280
 const char *subject_parking_of(const char *stream, char out[SUBJECT_PARKING_BYTES]);
 

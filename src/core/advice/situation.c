@@ -237,6 +237,10 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     struct step_region *region = &out->regions[home];
     uint32_t at = stream->region;
     const struct stream_row *origin = &model->streams[mirror->origin];
+    if (stream_is_deleted(origin)) { /* no failover brings it back */
+        note_problem(model, mirror, region, out);
+        return;
+    }
     /* Once one mirror was promoted, the origin's other mirrors need no promotion. */
     uint32_t successor = moved_successor_of(model, origin);
     bool is_left_behind =

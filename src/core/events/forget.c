@@ -224,7 +224,11 @@ static void sweep_stream(struct model *model, uint32_t stream, const struct list
         stream_set_region(model, row, destination);
         return;
     }
-    int64_t shown_ns = stream_is_move_copy(row)  ? 0 /* its deletion is no news */
+    bool has_followed_origin =
+        row->mirror != ROW_NONE && row->seen_mono_ns < since->all_ns &&
+        stream_is_deleted(&model->streams[model->mirrors[row->mirror].origin]);
+    int64_t shown_ns = stream_is_move_copy(row) || has_followed_origin
+                           ? 0 /* its deletion is no news */
                        : row->mirror != ROW_NONE ? FORGET_MIRROR_NS
                                                  : FORGET_NS;
     if (row->first_mirror != ROW_NONE || model_age(model, row->gone_mono_ns) < shown_ns ||

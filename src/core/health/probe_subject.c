@@ -10,11 +10,28 @@
 
 #include <string.h>
 
+#include "farshore/base/array.h"
+#include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/mqtt.h"
+#include "farshore/core/plan_step.h"
+#include "farshore/core/tail_mirror.h"
 #include "judge.h"
+#include "stream_life.h"
 
 /* ---- in the model ---- */
+
+/* A run gives a stream such a subject, and no application publishes to it. */
+static bool is_temporary(const char *subjects)
+{
+    static const char *const prefixes[] = {PLAN_RESTORED, SUBJECT_LENT, TAIL_MIRROR_HELD};
+    for (size_t i = 0; i < ARRAY_COUNT(prefixes) && subjects != NULL; i++) {
+        if (strncmp(subjects, prefixes[i], strlen(prefixes[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 void subject_apply(struct model *model, struct stream_row *row, const char *server,
                    const char *subjects)
@@ -28,8 +45,12 @@ void subject_apply(struct model *model, struct stream_row *row, const char *serv
         return;
     }
     bool is_leaders = row->is_from_leader && row->sample_server == model_find_server(model, server);
-    if (row->subject != NULL && (lack != SUBJECT_KNOWN || !is_leaders)) {
+    bool has_own = lack == SUBJECT_KNOWN || lack == SUBJECT_UNFIT;
+    if (is_temporary(subjects) || (row->subject != NULL && (!has_own || !is_leaders))) {
         return;
+    }
+    if (lack == SUBJECT_UNFIT) {
+        model_free_text(model, &row->subject);
     }
     if (lack == SUBJECT_KNOWN && !text_equal(row->subject, subject)) {
         model_set_text(model, &row->subject, subject);
@@ -111,7 +132,7 @@ size_t view_subjects(const struct model *model, const struct subject_filter *fil
         for (uint32_t i = 0; i < model->stream_count; i++) {
             const struct stream_row *row = &model->streams[i];
             if (!row->wants_probe || is_mirror(model, row) != (pass == 1) ||
-                row->subject_lack == SUBJECT_UNSEEN) {
+                row->subject_lack == SUBJECT_UNSEEN || stream_is_deleted(row)) {
                 continue;
             }
             const struct subject_view view = {
@@ -137,7 +158,13 @@ size_t view_subjects(const struct model *model, const struct subject_filter *fil
 
 uint64_t view_subjects_revision(const struct model *model)
 {
-    return model->subjects_revision + model->accounts.count; /* a new key may belong to a subject */
+    uint64_t deleted = 0;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        deleted = row->wants_probe && stream_is_deleted(row) ? hash_u64(deleted + 1, i) : deleted;
+    }
+    /* A new account key may belong to a subject. */
+    return model->subjects_revision + model->accounts.count + deleted;
 }
 
 size_t mqtt_count_streams(const struct model *model, const char *account)

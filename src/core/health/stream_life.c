@@ -92,6 +92,11 @@ enum life_state stream_life(const struct model *model, const struct stream_row *
     return life_state_of(&evidence);
 }
 
+bool stream_is_deleted(const struct stream_row *row)
+{
+    return row->gone_mono_ns != NEVER && row->successor == NULL;
+}
+
 bool stream_is_replaced(const struct model *model, const struct stream_row *origin)
 {
     return origin->successor != NULL &&

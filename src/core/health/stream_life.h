@@ -29,4 +29,7 @@ bool stream_needs_cancel(const struct model *model, const struct stream_row *row
 /* True for a temporary mirror of a planned move (core/move_copy.h). */
 bool stream_is_move_copy(const struct stream_row *row);
 
+/* True if its servers no longer list it, and no run has promoted a stream in its place. */
+bool stream_is_deleted(const struct stream_row *row);
+
 #endif

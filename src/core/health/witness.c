@@ -240,7 +240,7 @@ static bool is_of_moving_stream(const struct model *model, const struct write_ro
     return at != ROW_NONE && stream_has_foreign_member(model, &model->streams[at]);
 }
 
-/* A deleted stream is still probed, but its lack of a response says nothing about its region. */
+/* The last probes of a deleted stream had no responders, which says nothing about its region. */
 static bool is_of_deleted_stream(const struct model *model, const struct write_row *write)
 {
     bool is_deleted = false;

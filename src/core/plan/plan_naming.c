@@ -19,7 +19,6 @@
 #include "plan_unseen.h"
 
 #define CONSUMERS_NAMED 8
-#define LENT_SUBJECT "_SOURCING."
 
 static const struct stream_row *existing(const struct plan_ctx *ctx, uint32_t row)
 {
@@ -82,13 +81,13 @@ void plan_lend_subject(struct plan *plan, struct plan_stream *stream, const char
 {
     if (stream->subjects == NULL && plan_read_set(plan, config, "sources") != NULL) {
         stream->subjects =
-            JOIN(plan, "[", plan_quote(plan, JOIN(plan, LENT_SUBJECT, stream->origin)), "]");
+            JOIN(plan, "[", plan_quote(plan, JOIN(plan, SUBJECT_LENT, stream->origin)), "]");
     }
 }
 
 bool plan_has_lent_subject(const struct plan_stream *stream)
 {
-    static const char start[] = "[\"" LENT_SUBJECT;
+    static const char start[] = "[\"" SUBJECT_LENT;
     return stream->subjects != NULL && strncmp(stream->subjects, start, strlen(start)) == 0;
 }
 

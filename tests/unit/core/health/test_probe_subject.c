@@ -190,6 +190,24 @@ static void only_the_leader_changes_a_subject(void **state)
     world_end(&world);
 }
 
+static void the_temporary_subjects_of_a_run_are_never_probed(void **state)
+{
+    (void)state;
+    begin();
+    mirrored();
+    config("AGENTESE", "rg1-n1", "_RESTORED.AGENTESE.fill.>", NULL);
+    assert_string_equal(only().subject, "agentese.farshore-probe");
+    config("AGENTESE", "rg1-n1", "$KV.AGENTESE.>", NULL);
+    assert_null(only().subject);
+    for (size_t i = 0; i < 3; i++) {
+        config("AGENTESE", "rg1-n1",
+               (const char *[]){"_RESTORED.AGENTESE.>", "_SOURCING.AGENTESE", "_HELD.X.7"}[i],
+               NULL);
+        assert_null(only().subject);
+    }
+    world_end(&world);
+}
+
 static void one_subject_of_two_streams_is_listed_once_and_all_are_counted(void **state)
 {
     (void)state;
@@ -275,6 +293,7 @@ int main(void)
         cmocka_unit_test(a_promotion_leaves_the_subject_as_it_was),
         cmocka_unit_test(a_fence_from_before_is_said),
         cmocka_unit_test(only_the_leader_changes_a_subject),
+        cmocka_unit_test(the_temporary_subjects_of_a_run_are_never_probed),
         cmocka_unit_test(one_subject_of_two_streams_is_listed_once_and_all_are_counted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

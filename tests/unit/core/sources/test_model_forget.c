@@ -8,7 +8,9 @@
 
 #include <cmocka.h>
 
+#include "core/advice/next_step.h"
 #include "farshore/core/advice.h"
+#include "farshore/core/view_subjects.h"
 #include "support/core/world.h"
 
 static struct world world;
@@ -111,6 +113,59 @@ static void a_deleted_mirror_is_shown_for_ten_minutes_then_removed(void **state)
     assert_true(world_has_change(&world, "no longer shown"));
     seconds_with("ORIGIN", "MIRROR", 2); /* the same name, made anew */
     assert_int_equal(world_mirror_view(&world, "APP", "MIRROR").state, MIRROR_CAUGHT_UP);
+    world_end(&world);
+}
+
+static void a_mirror_that_is_deleted_after_its_origin_is_removed_at_once(void **state)
+{
+    (void)state;
+    begin_few();
+    seconds_with("ORIGIN", "MIRROR", 5);
+    seconds_with(NULL, "MIRROR", 5);
+    assert_true(is_shown("MIRROR"));
+    seconds_with(NULL, NULL, 5);
+    assert_false(is_shown("MIRROR"));
+    world_end(&world);
+}
+
+static void a_deleted_origin_is_not_probed_until_it_is_created_again(void **state)
+{
+    (void)state;
+    struct subject_view subject;
+    begin_few();
+    seconds_with("ORIGIN", "MIRROR", 5);
+    world_post(&world, &(struct event){.type = EVT_STREAM_CONFIG,
+                                       .u.stream_config = {.server = "rg1-n1",
+                                                           .cluster = "rg1",
+                                                           .account = "APP",
+                                                           .stream = "ORIGIN",
+                                                           .subjects = "origin.>",
+                                                           .raw = "{}"}});
+    assert_int_equal(view_subjects(world.model, NULL, &subject, 1), 1);
+    uint64_t revision = view_subjects_revision(world.model);
+    seconds_with(NULL, "MIRROR", 5);
+    assert_int_equal(view_subjects(world.model, NULL, &subject, 1), 0);
+    assert_int_not_equal(view_subjects_revision(world.model), revision);
+    seconds_with("ORIGIN", "MIRROR", 2);
+    assert_int_equal(view_subjects(world.model, NULL, &subject, 1), 1);
+    world_end(&world);
+}
+
+static void a_dead_region_s_deleted_origin_is_not_waiting_for_a_failover(void **state)
+{
+    (void)state;
+    struct situation now;
+    begin_few();
+    seconds_with("ORIGIN", "MIRROR", 5);
+    situation_read(world.model, &now);
+    assert_true(now.regions[0].has_origins);
+    seconds_with(NULL, "MIRROR", 5);
+    kill_region(0);
+    seconds_with(NULL, "MIRROR", 20);
+    situation_read(world.model, &now);
+    assert_false(now.regions[0].has_origins);
+    assert_int_equal(now.regions[0].unconfigured, 0);
+    assert_string_equal(now.orphaned, "ORIGIN");
     world_end(&world);
 }
 
@@ -406,6 +461,9 @@ int main(void)
         cmocka_unit_test(a_deleted_mirror_is_shown_for_ten_minutes_then_removed),
         cmocka_unit_test(a_deleted_move_copy_is_removed_at_once),
         cmocka_unit_test(an_origin_that_left_its_move_copy_is_in_the_silent_region),
+        cmocka_unit_test(a_mirror_that_is_deleted_after_its_origin_is_removed_at_once),
+        cmocka_unit_test(a_deleted_origin_is_not_probed_until_it_is_created_again),
+        cmocka_unit_test(a_dead_region_s_deleted_origin_is_not_waiting_for_a_failover),
         cmocka_unit_test(rows_of_deleted_streams_are_used_again),
         cmocka_unit_test(a_mirror_that_is_deleted_while_its_origin_is_dead_stays),
         cmocka_unit_test(a_mirror_whose_origin_we_never_saw_stays_while_a_region_is_silent),
