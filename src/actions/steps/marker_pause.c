@@ -2,17 +2,21 @@
  * marker_pause.c - see marker_pause.h.
  *
  * Facts: a paused consumer keeps its position and its heartbeats, so its client notices nothing. The
- *        consumers of mirrors and sources are not listed, and cannot be paused.
+ *        consumers of mirrors and sources are not listed, and cannot be paused. A cluster replies to a
+ *        pause before the consumer has it.
  * See:   step_fill.c; step_align.c; tests/integration/keep_names/sequence_gap.py
  */
 #include "marker_pause.h"
 
 #include <stdio.h>
 
+#include "farshore/base/clock.h"
 #include "farshore/core/permission.h"
 #include "step_each.h"
 
 #define NO_CONSUMER 10014
+#define PAUSED_NS (10 * NS_PER_S)
+#define POLL_NS (50 * NS_PER_MS)
 
 struct change {
     const struct marker_pause *pause;
@@ -71,13 +75,19 @@ static enum fs_status change_one(struct step_ctx *ctx, struct json_span info, vo
     return status;
 }
 
-static enum fs_status change_all(struct step_ctx *ctx, struct change change, struct err *err)
+/* *is_quiet: the list had no consumer that would deliver a marker. */
+static enum fs_status change_all(struct step_ctx *ctx, struct change change, bool *is_quiet,
+                                 struct err *err)
 {
     struct strbuf list;
     bool has_silent = false; /* a consumer without a leader delivers nothing */
     strbuf_init(&list, alloc_heap());
     enum fs_status status = api_list_consumers(ctx->api, change.pause->region, change.pause->stream,
                                                &list, &has_silent, err);
+    *is_quiet = true;
+    for (struct json_list each = json_list(json_span_buf(&list), ""); json_list_object(&each);) {
+        *is_quiet = *is_quiet && !would_deliver(change.pause, each.item);
+    }
     const struct step_rows rows = {json_span_buf(&list), change_one, &change, change.is_end};
     status = status == ST_OK ? step_each_row(ctx, &rows, err) : status;
     strbuf_destroy(&list);
@@ -87,11 +97,20 @@ static enum fs_status change_all(struct step_ctx *ctx, struct change change, str
 enum fs_status marker_pause_begin(struct step_ctx *ctx, const struct marker_pause *pause,
                                   struct err *err)
 {
-    return change_all(ctx, (struct change){pause, false}, err);
+    int64_t until_ns = clock_mono_ns() + PAUSED_NS;
+    bool is_quiet = false;
+    enum fs_status status = ST_OK;
+    do {
+        status = change_all(ctx, (struct change){pause, false}, &is_quiet, err);
+    } while (status == ST_OK && !is_quiet && clock_mono_ns() < until_ns && clock_sleep_ns(POLL_NS));
+    return status != ST_OK || is_quiet
+               ? status
+               : err_set(err, ST_TIMEOUT, "the consumers of %.255s did not pause", pause->stream);
 }
 
 enum fs_status marker_pause_end(struct step_ctx *ctx, const struct marker_pause *pause,
                                 struct err *err)
 {
-    return change_all(ctx, (struct change){pause, true}, err);
+    bool is_quiet = false;
+    return change_all(ctx, (struct change){pause, true}, &is_quiet, err);
 }
