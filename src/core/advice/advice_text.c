@@ -434,6 +434,13 @@ void step_text_sick(const struct step_region *region, struct step_view *out)
     text_name(out, region->now->sick);
     step_say(out, ": ");
     step_say(out, region->now->sickness);
+    /* A run creates streams again too, and may still need their mirrors. */
+    const struct situation *now = region->now;
+    if (now->is_sick_replaced && now->acting[0] == '\0' &&
+        now->alarms.counts[ALARM_UNFINISHED] == 0) {
+        step_cost(out, "back up the mirror if you need its messages, delete it and any tail mirror "
+                       "of the stream, then run `farshore setup --mirrors`");
+    }
 }
 
 void step_text_stalled(const struct step_region *region, struct step_view *out)

@@ -72,7 +72,7 @@ void step_text_stranded(const struct step_region *region, struct step_view *out)
 void step_text_orphaned(const struct step_region *region, struct step_view *out)
 {
     const struct strategy *strategy = region->now->strategy;
-    const char *origin = region->now->orphaned;
+    const char *origin = region->now->orphaned, *home = region->now->orphaned_region->name;
     step_say(out, "find out why ");
     step_say_names(out, origin, 1);
     step_say(out, " was deleted: only its mirror remains");
@@ -84,8 +84,9 @@ void step_text_orphaned(const struct step_region *region, struct step_view *out)
     }
     LINE_ADD(out->cost, ADVICE_BYTES, "to restore it, run `farshore plan ",
              life_next(strategy, VERB_RECLAIM, LIFE_ORPHANED) != NULL ? "reclaim" : "promote",
-             " --streams ", shell_word_is_plain(origin) ? origin : "STREAM",
-             "`; otherwise delete the mirror");
+             " --streams ", shell_word_is_plain(origin) ? origin : "STREAM", " --from ",
+             shell_word_is_plain(home) ? home : "REGION",
+             "`; otherwise delete the mirror and any tail mirror");
 }
 
 void step_text_leaderless(const struct step_region *region, struct step_view *out)

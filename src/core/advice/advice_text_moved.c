@@ -9,6 +9,7 @@
 #include "core/util/shell_word.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/pair_notes.h"
 #include "farshore/core/plan_names.h"
 #include "farshore/core/wide.h"
 
@@ -105,6 +106,12 @@ void step_text_away(const struct step_region *region, struct step_view *out)
         TEXT(out, region->name);
         LINE_ADD(out->cost, ADVICE_BYTES, region->successor->name, " serves the streams", since,
                  "; repair ", region->name, " next");
+    }
+    if (now->orphaned_region == region &&
+        life_next(now->strategy, VERB_PROMOTE, LIFE_ORPHANED) == NULL) {
+        TEXT(out, "; to create ");
+        step_say_names(out, now->orphaned, 1);
+        TEXT(out, " again, first delete its mirror and its subject in " PAIR_NOTES);
     }
     COST(out, region->successor->serves > 0 ? "; until then there is no standby" : "");
     COST(out, ADVICE_STOP_FROZEN);
@@ -260,6 +267,12 @@ void step_text_parted(const struct step_region *region, struct step_view *out)
     if (moved->tail == 0 && moved->strays == 0) {
         TEXT(out, ", or demote it to standby: its old streams have no messages to recover");
         COST(out, "until then the promoted streams have no mirror");
+        return;
+    }
+    if (region->now->is_reconciled) { /* `moved` still counts the messages that it has copied */
+        TEXT(out, ", or demote it to standby: a reconcile is done");
+        COST(out, "failback and demote first copy any message that is still missing; delete "
+                  "nothing there by hand");
         return;
     }
     TEXT(out, ": ");

@@ -116,10 +116,12 @@ struct situation {
     enum tri has_quorum, has_rescue;
     bool is_account_only; /* no system account: no servers are known, and nothing can reopen them */
     int64_t alive, size, quorum;
-    int64_t silent_peers;               /* as the meta leader reports them */
-    const char *leader_region;          /* NULL: no leader is known */
-    enum tri survives_primary;          /* the quorum, without the primary */
-    const char *orphaned;               /* a deleted origin whose mirror remains; NULL none */
+    int64_t silent_peers;      /* as the meta leader reports them */
+    const char *leader_region; /* NULL: no leader is known */
+    enum tri survives_primary; /* the quorum, without the primary */
+    const char *orphaned;      /* a deleted origin whose mirror remains; NULL none */
+    const struct step_region *orphaned_region; /* where that origin was */
+    bool is_sick_replaced;                     /* the origin of `sick` was created again */
     const char *sick, *sickness;        /* a mirror that needs a person, and why; NULL none */
     enum tri has_lock;                  /* whether the lock's bucket is in a region that responds */
     const char *dns_empty;              /* a name that its zone does not have; NULL none */

@@ -90,8 +90,9 @@ static size_t stem_of(const char *name)
     return is_pod ? length - digits - 1 : 0;
 }
 
-/* Derive the StatefulSet from server names such as NAME-0, NAME-1. The default is "nats". */
-static void put_pods(const struct command_ctx *ctx)
+/* Derive the StatefulSet from server names such as NAME-0, NAME-1. Without such names it is "nats",
+ * and the result is false. */
+static bool put_statefulset(const struct command_ctx *ctx)
 {
     struct return_server_view server;
     const char *first = NULL;
@@ -108,6 +109,13 @@ static void put_pods(const struct command_ctx *ctx)
     } else {
         strbuf_put(ctx->out, "nats");
     }
+    return is_set;
+}
+
+static void put_pods(const struct command_ctx *ctx)
+{
+    struct return_server_view server;
+    bool is_set = put_statefulset(ctx);
     strbuf_put(ctx->out, " pods=\"");
     uint32_t number = 0;
     for (size_t at = 0; view_return_server(ctx->model, ctx->region, &at, &server); number++) {
@@ -318,12 +326,13 @@ static void put_exports(const struct command_ctx *ctx, const char *export)
 static void put_gated(const struct command_ctx *ctx, enum return_host host)
 {
     if (host == RETURN_SYSTEMD || return_has_exports(&ctx->view)) {
-        PUT(ctx, ": list the servers that have no watcher\nunwatched=\"\"\n");
+        PUT(ctx, ": list the ", host == RETURN_KUBERNETES ? "names of the pods" : "servers",
+            " that have no watcher\nunwatched=\"\"\n");
     }
     if (host == RETURN_KUBERNETES) {
         PUT(ctx, "ns=nats store=/data ");
-        put_pods(ctx);
-        PUT(ctx, "kubectl -n $ns scale statefulset $sts --replicas=");
+        (void)put_statefulset(ctx);
+        PUT(ctx, "\nkubectl -n $ns scale statefulset $sts --replicas=");
         strbuf_put_u64(ctx->out, ctx->view.servers);
         PUT(ctx, "\nkubectl -n $ns rollout status statefulset $sts\n");
         put_exports(ctx,

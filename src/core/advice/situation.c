@@ -217,6 +217,7 @@ static void note_problem(const struct model *model, const struct mirror_row *mir
     if (origin->gone_mono_ns != NEVER && out->orphaned == NULL &&
         stream_life(model, origin) == LIFE_ORPHANED) {
         out->orphaned = origin->stream;
+        out->orphaned_region = region;
     }
     /* The advice for a stream without a mirror says more than that one was deleted. */
     bool is_missing = stream->gone_mono_ns != NEVER && out->coverage.bare > 0;
@@ -225,6 +226,8 @@ static void note_problem(const struct model *model, const struct mirror_row *mir
     if (sickness != NULL) {
         out->sick = stream->stream;
         out->sickness = sickness;
+        out->is_sick_replaced =
+            stream->gone_mono_ns == NEVER && origin_break_of(model, mirror) == ORIGIN_RECREATED;
     }
 }
 
@@ -356,6 +359,13 @@ static void read_renamed(const struct model *model, uint32_t region, struct step
     }
 }
 
+/* Would the gates of that region set the stream's files aside? */
+static bool is_gated(const struct model *model, const struct stream_row *row, uint32_t region)
+{
+    return view_has_gates(model, region) &&
+           !json_is_text(json_span_text(row->raw_config), "storage", "memory");
+}
+
 /* Streams that kept their names through a failover, and the tail mirrors that it left. */
 static void read_displaced(const struct model *model, struct situation *out)
 {
@@ -376,8 +386,7 @@ static void read_displaced(const struct model *model, struct situation *out)
         home->successor = here;
         home->successor_at_ns = wide_later(home->successor_at_ns, row->created_ns);
         count_stream(&home->displaced, row->stream);
-        if (!json_is_text(json_span_text(row->raw_config), "storage", "memory") &&
-            view_has_gates(model, former)) {
+        if (is_gated(model, row, former)) {
             count_stream(&home->set_aside, row->stream);
         }
         uint32_t holder = unrecovered_holder(model, row);
@@ -424,6 +433,7 @@ static bool lacks_tail(const struct model *model, const struct stream_row *origi
     }
     uint32_t tail = model_find_stream(model, origin->account, name);
     return (tail == ROW_NONE || model->streams[tail].gone_mono_ns != NEVER) &&
+           !is_gated(model, origin, origin->region) &&
            stream_life(model, origin) == LIFE_PROTECTED && can_have_tail(model, origin);
 }
 

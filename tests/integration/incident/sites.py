@@ -154,14 +154,16 @@ class SuperClusterSite(Site):
         found = []
         try:
             wanted, optional = self.all_names | self.all_regional, self.tenants.own_names()
-            optional |= {TAIL + name for name in self.origins if optional}  # once a tenant has a tail mirror, NEXT asks for the others
-            changed = (set(self.read("STREAM.NAMES")["streams"]) - (optional - wanted)) ^ wanted
+            optional |= {TAIL + name for name in self.origins if optional}  # a tenant in memory gets one, and `setup` then all others
+            present = set(self.read("STREAM.NAMES")["streams"])
+            wanted -= {TAIL + name for name in self.origins} - present  # with gates, NEXT does not ask for one that a stopped run deleted
+            changed = (present - (optional - wanted)) ^ wanted
             if changed := {name for name in changed if goal != FAILED_OVER or not is_regional(name)}:
                 found.append(f"these streams are missing or left over: {sorted(changed)}")
             for name in self.origins:
                 found += self.role_problems(name, goal.origins)
                 found += self.role_problems(name + self.suffix, goal.mirrors, name)
-                if goal != FAILED_OVER and TAIL + name in self.all_names:
+                if goal != FAILED_OVER and TAIL + name in wanted:
                     found += self.role_problems(TAIL + name, goal.origins, name)
             found += [f"{name} is not in {goal.mirrors}" for name in OWN_STREAMS
                       if self.read("STREAM.INFO." + name)["cluster"].get("name") != goal.mirrors]

@@ -53,6 +53,14 @@ static void a_tail_mirror_is_missing_only_if_another_stream_has_one(void **state
     assert_string_equal(command(), "setup --tail-mirrors");
     assert_non_null(strstr(step().text, "no tail mirror of JOBS"));
 
+    world.has_gate[0] = world.has_gate[1] = world.has_gate[2] = TRI_YES;
+    pass(15);
+    assert_string_equal(command(), "");
+    streams[EXTRA].more = ",\"storage\":\"memory\""; /* a gate saves only files */
+    pass(15);
+    assert_string_equal(command(), "setup --tail-mirrors");
+
+    world.has_gate[0] = TRI_NO;
     streams[EXTRA].more = ",\"retention\":\"workqueue\""; /* without a consumer, setup skips it */
     pass(15);
     assert_string_equal(command(), "");
@@ -85,6 +93,18 @@ static void a_fenced_origin_whose_mirror_is_in_a_snapshot_is_unfenced(void **sta
     assert_string_equal(command(), "plan unfence --from rg1 --streams ORDERS");
 }
 
+static void the_mirror_of_a_recreated_origin_is_replaced(void **state)
+{
+    (void)state;
+    streams[ORIGIN].created_ns = model_at_ns(world.model);
+    streams[ORIGIN].seq = 1;
+    pass(15);
+    assert_non_null(strstr(step().text, "its origin was recreated"));
+    assert_non_null(strstr(step().cost, "`farshore setup --mirrors`"));
+    post_run("switchover", ACT_RUNNING, (const char *const[]){"move.ORDERS", NULL});
+    assert_null(strstr(step().cost, "delete"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
 
 int main(void)
@@ -94,6 +114,7 @@ int main(void)
         TEST(a_tail_mirror_is_missing_only_if_another_stream_has_one),
         TEST(an_origin_that_was_never_seen_is_named),
         TEST(a_fenced_origin_whose_mirror_is_in_a_snapshot_is_unfenced),
+        TEST(the_mirror_of_a_recreated_origin_is_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

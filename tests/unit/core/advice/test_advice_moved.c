@@ -168,6 +168,33 @@ static void a_region_that_comes_back_is_waited_for(void **state)
     assert_string_equal(step_of(now).text, "wait: rg1 is coming back: 1/3 servers respond");
 }
 
+static void after_a_reconcile_no_messages_are_said_to_be_only_there(void **state)
+{
+    (void)state;
+    struct situation *now = rg1_is_back(MOVED_FENCED);
+    RG1.moved.tail = 16;
+    now->is_reconciled = true;
+    assert_string_equal(step_of(now).text,
+                        "fail back to rg1, or demote it to standby: a reconcile is done");
+    assert_non_null(strstr(step_of(now).cost, "delete nothing there"));
+}
+
+static void during_an_outage_a_deleted_streams_mirror_is_named_if_it_takes_the_name(void **state)
+{
+    (void)state;
+    struct situation *now = rg1_is_back(MOVED_AWAY);
+    RG1.verdict = VERDICT_DOWN;
+    RG1.successor = &RG2;
+    now->orphaned = "OLD";
+    now->orphaned_region = &RG1;
+    now->strategy = &strategy_names_not_kept;
+    assert_string_equal(step_of(now).plan, "return");
+    assert_null(strstr(step_of(now).text, "OLD"));
+    now->strategy = &strategy_domains;
+    assert_string_equal(step_of(now).plan, "return");
+    assert_non_null(strstr(step_of(now).text, "to create OLD again, first delete its mirror"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +205,8 @@ int main(void)
         cmocka_unit_test(the_death_of_the_one_that_took_over_comes_before_housekeeping),
         cmocka_unit_test(after_a_failover_clients_are_led_to_the_one_that_took_over),
         cmocka_unit_test(a_region_that_comes_back_is_waited_for),
+        cmocka_unit_test(after_a_reconcile_no_messages_are_said_to_be_only_there),
+        cmocka_unit_test(during_an_outage_a_deleted_streams_mirror_is_named_if_it_takes_the_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -364,6 +364,7 @@ static void with_gates_the_servers_start_in_any_order(void **state)
                  "$unwatched; do ssh $s sudo systemctl restart nats-server; done\n");
     commands_say(RETURN_SYSTEMD, "$servers; do ssh $s sudo systemctl start nats-server; done\n");
     commands_say(RETURN_PROCESSES, "--region rg1 &&");
+    commands_say(RETURN_KUBERNETES, "sts=nats\n"); /* no command uses the pods' ordinals */
     start_one(0);
     start_one(1);
     assert_int_equal(view().moment, RETURN_UNDER_WAY);
