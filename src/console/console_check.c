@@ -2,7 +2,7 @@
  * console_check.c - `:check`: the readiness checks on a page of the console.
  *
  * How:   a worker surveys the servers; the loop then evaluates its facts with the live model.
- * Rules: the operator's logins are never opened here, and are shown as "not tested: not armed".
+ * Rules: the operator's logins are never opened here, so what needs them is NOT CHECKED.
  *        Only one survey runs at a time, and the last report stays until the next is ready.
  * See:   docs/SETUP.md "Check readiness"
  */

@@ -177,12 +177,17 @@ static void judge_standby(struct ready_ctx *ctx)
     for (size_t at = 0; fate_next(ctx->model, &back, &at, &fate);) {
         char name[READY_NAME_BYTES], text[FATE_TEXT_BYTES];
         enum fate_reason reason = fate_main_reason(&fate);
-        if (!is_judged_in_standby(ctx, &fate) || fate_is_about_content(reason)) {
+        bool is_orphan = reason == FATE_ORIGIN_DELETED && fate.region != NULL &&
+                         fate.level != FATE_NOTE &&
+                         stream_life(ctx->model, &ctx->model->streams[at - 1]) == LIFE_ORPHANED;
+        if (!is_orphan && (!is_judged_in_standby(ctx, &fate) || fate_is_about_content(reason))) {
             continue;
         }
         fate_explain(&fate, reason, text);
         ready_add_effect(ctx, name_of(&names_fate_reason, reason), -1);
-        ctx->cause = reason == FATE_NO_MIRROR ? unmirrored : ctx->cause;
+        ctx->cause = reason == FATE_NO_MIRROR ? unmirrored
+                     : is_orphan              ? ready_cause_of_orphan(ctx)
+                                              : ctx->cause;
         ITEM(ctx, READY_WARN,
              ready_name_item(ctx, name, ready_account_key(ctx, fate.account), fate.stream), text);
         *(reason == FATE_NO_MIRROR ? &bare : &changed) += 1;

@@ -3,8 +3,9 @@
  *
  * Why:   a run that finds its password wrong stops half way, and a run cannot promote the mirrors of
  *        an account that it has no login for.
- * Rules: a login that was not tested, or whose account no server reported, is UNKNOWN, never GO. A
- *        fault is STOP in the standby and WARN elsewhere, as the standby's login does the same work.
+ * Rules: a login that did not respond, or whose account no server reported, is UNKNOWN. One that is
+ *        untested on purpose makes the check NOT CHECKED. A fault is STOP in the standby and WARN
+ *        elsewhere, as the standby's login does the same work.
  * See:   docs/SETUP.md "Accounts in the check"; tests/unit/core/readiness/test_readiness_account.c
  */
 #include <string.h>
@@ -21,7 +22,8 @@
 struct faults {
     struct strbuf missing; /* "BILLING in west": accounts without a login */
     uint32_t missing_count;
-    bool is_untested, is_unestablished, is_view_wrong, is_view_refused, is_denied;
+    const char *untested; /* why the operator's logins were not tested; NULL they were */
+    bool is_unestablished, is_view_wrong, is_view_refused, is_denied;
 };
 
 static const char *config_key_of(enum ready_login_kind kind)
@@ -165,8 +167,7 @@ static void judge_login(struct ready_ctx *ctx, const struct ready_login *login,
         ITEM(ctx, severity, name, "is not configured");
         return;
     case READY_LOGIN_UNTESTED:
-        faults->is_untested = true;
-        ITEM(ctx, READY_UNKNOWN, name, "not tested: ", why);
+        faults->untested = why;
         return;
     case READY_LOGIN_REFUSED:
         faults->is_view_refused = faults->is_view_refused || is_view;
@@ -236,11 +237,6 @@ static void report_worst(struct ready_ctx *ctx)
 static void add_remedies(struct ready_ctx *ctx, const struct faults *faults)
 {
     struct ready_number more;
-    if (faults->is_untested) {
-        REMEDY(ctx, "arm the console, or run `farshore check` in a shell: it tests the logins with "
-                    "read-only requests");
-        return;
-    }
     if (faults->missing_count > 0) {
         bool has_more = faults->missing_count > NAMED_MOST;
         ADD_REMEDY(ctx, "list a login under nats.operator.app for each of these accounts: ",
@@ -295,13 +291,21 @@ static void check_logins(struct ready_ctx *ctx)
             judge_login(ctx, &ctx->facts->logins[i], &faults);
         }
     }
-    if (ctx->facts_age_ns < 0 || ctx->check->item_count == 0) {
+    if (ctx->facts_age_ns < 0 || (ctx->check->item_count == 0 && faults.untested == NULL)) {
         ready_raise(ctx, READY_UNKNOWN);
         EVIDENCE(ctx, "no login was tested");
         return;
     }
     ready_note_age(ctx, ctx->facts_age_ns);
-    ready_report_counts(ctx, "logins work");
+    if (ctx->check->item_count > 0) {
+        ready_report_counts(ctx, "logins work");
+    }
+    if (faults.untested != NULL) {
+        ctx->check->is_unchecked = true;
+        EVIDENCE(ctx, ctx->check->item_count > 0 ? "; " : "",
+                 "the operator's logins were not tested: ", faults.untested,
+                 "; `farshore check` in a shell tests them");
+    }
     strbuf_init(&faults.missing, ctx->report->alloc);
     for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
         judge_accounts(ctx, ctx->facts->regions[i].name, &faults);

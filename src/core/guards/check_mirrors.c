@@ -59,8 +59,7 @@ static bool each_view(struct ready_ctx *ctx,
     char name[READY_NAME_BYTES];
     for (size_t i = 0; i < view_mirrors(ctx->model); i++) {
         struct mirror_view mirror;
-        view_mirror(ctx->model, i, &mirror);
-        if (ready_is_of_standby(ctx, &mirror)) {
+        if (ready_view_mirror(ctx, i, &mirror)) {
             judge_one(ctx, &mirror);
         }
     }

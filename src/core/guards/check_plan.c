@@ -412,7 +412,9 @@ static void check_reclaim(struct ready_ctx *ctx)
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct ready_finding *finding = &plan->findings[i];
         if (text_equal(finding->check, ctx->check->id)) {
-            ctx->check->is_unchecked = !view_has_system_account(ctx->model);
+            ctx->check->is_unchecked =
+                !view_has_system_account(ctx->model) ||
+                (finding->result == READY_GO && text_equal(finding->kind, "limits-unknown"));
             ready_raise(ctx, finding->result);
             EVIDENCE(ctx, ctx->check->evidence.length > 0 ? "; " : "", finding->text);
             return;

@@ -178,8 +178,8 @@ static void judge_account(struct ready_ctx *ctx, const struct ready_account *acc
     ready_judge_account_counts(ctx, account, name);
 }
 
-/* Only a login of an account can query its limits. */
-static void judge_accounts(struct ready_ctx *ctx)
+/* Only a login of an account can query its limits. Returns false if those logins are untested on purpose. */
+static bool judge_accounts(struct ready_ctx *ctx)
 {
     const char *region = ready_acting_region(ctx);
     struct ready_mirrored mirrored = {0};
@@ -191,6 +191,11 @@ static void judge_accounts(struct ready_ctx *ctx)
             judge_account(ctx, row);
             is_reported = true;
         }
+    }
+    const struct ready_login *login = ready_first_login(ctx, region, READY_LOGIN_APP);
+    if (login != NULL && login->state == READY_LOGIN_UNTESTED) {
+        ctx->check->is_unchecked = true;
+        return false;
     }
     if (!is_reported) {
         ctx->cause.follows = "logins";
@@ -210,13 +215,15 @@ static void judge_accounts(struct ready_ctx *ctx)
     if (ready_count(ctx, READY_UNKNOWN) > unknown) {
         ADD_REMEDY(ctx, "see the check `logins`: each account needs a working login");
     }
+    return true;
 }
 
 static void check_account_limits(struct ready_ctx *ctx)
 {
-    judge_accounts(ctx);
+    bool is_judged = judge_accounts(ctx);
     bool is_short = ready_count(ctx, READY_WARN) + ready_count(ctx, READY_STOP) > 0;
     EVIDENCE(ctx, is_short                         ? "an account is near a limit"
+                  : !is_judged                     ? READY_LIMITS_UNTESTED
                   : ctx->check->result == READY_GO ? "the accounts are within their limits"
                                                    : "the limits of an account are unknown");
     ready_leave_unchecked(ctx, "the disks of the servers are");
@@ -244,7 +251,7 @@ static void check_limits(struct ready_ctx *ctx)
             count++;
         }
     }
-    judge_accounts(ctx);
+    bool are_accounts_judged = judge_accounts(ctx);
     judge_silent_stores(ctx);
     if (count == 0) {
         ready_raise(ctx, READY_UNKNOWN);
@@ -261,6 +268,7 @@ static void check_limits(struct ready_ctx *ctx)
             ctx,
             "give the standby more disk or a higher limit: after a failover it accepts all writes");
     }
+    EVIDENCE(ctx, are_accounts_judged ? "" : "; " READY_LIMITS_UNTESTED);
 }
 
 const struct ready_check_def ready_check_limits = {

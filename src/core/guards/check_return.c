@@ -12,13 +12,16 @@
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account_api.h"
+#include "farshore/core/view_alarms.h"
 #include "farshore/core/view_return.h"
+#include "farshore/core/view_run.h"
 #include "farshore/core/wide.h"
 
 #define RATE_WINDOW_NS NS_PER_MINUTE
 #define ADVISED_COVER_NS (15 * NS_PER_MINUTE) /* what `setup` sizes a tail mirror for */
 
 struct tail_counts {
+    uint32_t abandoned; /* held ones whose streams were deleted */
     uint32_t origins, missing, broken, impossible, held, gated, cleared, unwatched, small;
     int64_t least_cover_ns; /* -1: no origin is written to */
 };
@@ -171,6 +174,10 @@ const struct ready_check_def ready_check_gate = {
 
 /* ---- tail mirrors ---- */
 
+#define DELETE_ABANDONED                                                                           \
+    "save the tail mirror of a deleted stream with `nats stream backup` if you need its "          \
+    "messages, then run `nats stream rm " TAIL_MIRROR_PREFIX "NAME`"
+
 /* By how long the origin's last message is newer than the tail mirror's; 0 when none is missing. */
 static int64_t lag_ns(const struct ready_stream *origin, const struct ready_stream *tail)
 {
@@ -308,6 +315,39 @@ static void judge_origin(struct ready_ctx *ctx, const struct ready_stream *origi
     }
 }
 
+/* Has the owner deleted the held tail mirror's stream? An unfinished run may yet create it again. */
+static bool is_abandoned(const struct ready_ctx *ctx, const struct ready_stream *tail)
+{
+    const char *origin = tail_mirror_origin(tail->name);
+    struct alarms_view alarms;
+    struct acting_view acting;
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *row = &ctx->facts->streams[i];
+        if ((text_equal(row->name, origin) || text_equal(row->origin, origin)) &&
+            text_equal(row->account, tail->account)) {
+            return false;
+        }
+    }
+    view_alarms(ctx->model, &alarms);
+    view_acting(ctx->model, &acting);
+    return ready_unknown_region(ctx) == NULL && alarms.counts[ALARM_UNFINISHED] == 0 &&
+           acting.severity == SEV_OK;
+}
+
+static void judge_abandoned(struct ready_ctx *ctx, const struct ready_stream *tail)
+{
+    char name[READY_NAME_BYTES];
+    struct ready_number count;
+    ctx->cause = (struct ready_cause){
+        .consequence =
+            "No run will reconcile {mirrors}, because the stream was deleted after its failover.",
+        .fix = DELETE_ABANDONED};
+    ITEM(ctx, READY_WARN, ready_name_item(ctx, name, tail->account, tail->name), "held in ",
+         tail->region, " since a failover; deleting it discards up to ",
+         ready_print(&count, tail->msgs), " unreplicated ",
+         tail->msgs == 1 ? "message" : "messages");
+}
+
 static void judge_held(struct ready_ctx *ctx, const struct ready_stream *tail)
 {
     char name[READY_NAME_BYTES];
@@ -355,8 +395,11 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
     if (counts->held > 0) {
         EVIDENCE(ctx, "; held since a failover: ", ready_print(&all, counts->held));
         ADD_REMEDY(ctx,
-                   "reconcile and replace the held ones: `farshore plan failback`, or `demote`; "
-                   "delete the one of a deleted stream");
+                   "reconcile and replace the held ones: `farshore plan failback`, or `demote`");
+    }
+    if (counts->abandoned > 0) {
+        EVIDENCE(ctx, "; held for deleted streams: ", ready_print(&all, counts->abandoned));
+        ADD_REMEDY(ctx, DELETE_ABANDONED);
     }
     if (counts->missing > 0) {
         ADD_REMEDY(ctx, "create the missing ones: `farshore setup --tail-mirrors`; or, for streams "
@@ -387,7 +430,10 @@ static void check_tail_mirrors(struct ready_ctx *ctx)
     ready_note_age(ctx, ctx->facts_age_ns);
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *stream = &ctx->facts->streams[i];
-        if (stream->tail.is_held) {
+        if (stream->tail.is_held && is_abandoned(ctx, stream)) {
+            counts.abandoned++;
+            judge_abandoned(ctx, stream);
+        } else if (stream->tail.is_held) {
             counts.held++;
             judge_held(ctx, stream);
         } else if (ready_is_replaced(ctx, stream)) {

@@ -19,6 +19,7 @@
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_account_api.h"
 #include "farshore/core/view_topology.h"
+#include "readiness_impl.h"
 
 const char *forecast_primary(const struct model *model)
 {
@@ -145,6 +146,18 @@ static enum ready_result result_of(const struct guard_finding *row)
                                                   : READY_WARN;
 }
 
+/* Only the operator's logins can query an account's limits, and a console does not open them. */
+static bool needs_untested_login(const struct guard_finding *row, const struct ready_facts *facts)
+{
+    for (uint32_t i = 0; text_equal(row->reason.kind, "limits-unknown") && i < facts->login_count;
+         i++) {
+        if (facts->logins[i].state == READY_LOGIN_UNTESTED) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void add_finding(const struct model *model, const struct guard_finding *row,
                         struct ready_plan *plan, struct ready_facts *out)
 {
@@ -176,6 +189,11 @@ static void add_finding(const struct model *model, const struct guard_finding *r
         .is_waivable = row->is_waivable,
         .is_note = is_note,
         .is_listed = row->state != GUARD_GO || row->accepted != NULL || is_note};
+    if (needs_untested_login(row, out)) {
+        finding->result = READY_GO;
+        finding->text = READY_LIMITS_UNTESTED;
+        finding->is_listed = false;
+    }
     struct ready_planned *planned = planned_of(model, out, account, row->reason.subject);
     if (planned != NULL && finding->is_listed && plan == &out->plan) {
         finding->next = planned->first_finding;

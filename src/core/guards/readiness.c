@@ -313,7 +313,8 @@ bool ready_is_origin(const struct ready_ctx *ctx, const struct ready_stream *str
 
 bool ready_is_mirror(const struct ready_ctx *ctx, const struct ready_stream *stream)
 {
-    return text_equal(stream->region, ctx->standby) && stream->origin != NULL;
+    return text_equal(stream->region, ctx->standby) && stream->origin != NULL &&
+           !ready_contact_of(ctx, stream).is_orphan;
 }
 
 const struct ready_stream *ready_origin_of(const struct ready_ctx *ctx,

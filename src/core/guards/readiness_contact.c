@@ -9,6 +9,7 @@
  */
 #include "readiness_impl.h"
 
+#include "core/model/model_impl.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
@@ -50,9 +51,24 @@ enum ready_result ready_of_mirror(enum mirror_state state)
     return READY_UNKNOWN;
 }
 
-bool ready_is_of_standby(const struct ready_ctx *ctx, const struct mirror_view *mirror)
+static bool is_of_standby(const struct ready_ctx *ctx, const struct mirror_view *mirror)
 {
     return ctx->standby != NULL && text_equal(mirror->region, ctx->standby);
+}
+
+static bool is_orphan(const struct ready_ctx *ctx, size_t index)
+{
+    const struct model *model = ctx->model;
+    const struct stream_row *origin = &model->streams[model->mirrors[model->shown[index]].origin];
+    struct stream_fate fate;
+    return origin->gone_mono_ns != NEVER && fate_of_origin(model, index, &ctx->failover, &fate) &&
+           fate_has(&fate, FATE_ORIGIN_DELETED) && text_equal(fate.region, ctx->primary);
+}
+
+bool ready_view_mirror(const struct ready_ctx *ctx, size_t index, struct mirror_view *out)
+{
+    view_mirror(ctx->model, index, out);
+    return is_of_standby(ctx, out) && !is_orphan(ctx, index);
 }
 
 static void count_in(struct ready_ctx *ctx, enum mirror_state state, const char *account,
@@ -77,8 +93,8 @@ void ready_contact_begin(struct ready_ctx *ctx)
     }
     for (size_t i = 0; i < view_mirrors(ctx->model); i++) {
         struct mirror_view mirror;
-        view_mirror(ctx->model, i, &mirror);
-        if (!ready_is_of_standby(ctx, &mirror)) {
+        bool has_origin = ready_view_mirror(ctx, i, &mirror);
+        if (!is_of_standby(ctx, &mirror)) {
             continue;
         }
         const struct ready_stream *row = ready_find_stream_in(
@@ -86,13 +102,16 @@ void ready_contact_begin(struct ready_ctx *ctx)
         if (row != NULL && ctx->contact.states != NULL) {
             ctx->contact.states[row - facts->streams] =
                 (struct ready_contact_of){.is_seen = true,
+                                          .is_orphan = !has_origin,
                                           .state = mirror.state,
                                           .origin_break = mirror.origin_break,
                                           .rewritten = mirror.rewritten,
                                           .ahead = mirror.ahead,
                                           .index = i};
         }
-        count_in(ctx, mirror.state, mirror.account, mirror.stream);
+        if (has_origin) {
+            count_in(ctx, mirror.state, mirror.account, mirror.stream);
+        }
     }
     for (uint32_t i = 0; i < facts->stream_count; i++) {
         const struct ready_stream *row = &facts->streams[i];

@@ -4,7 +4,9 @@
  * See: include/farshore/core/fate.h; readiness_advice.c
  */
 #include "farshore/base/text.h"
+#include "farshore/core/lifecycle.h"
 #include "farshore/core/mqtt.h"
+#include "farshore/core/pair_notes.h"
 #include "farshore/core/wide.h"
 #include "readiness_impl.h"
 
@@ -19,19 +21,12 @@
 
 /* A reason without an entry has the check's consequence. */
 static const char *const consequences[FATE_REASONS] = {
-    [FATE_NO_MIRROR] = STOPS_WORKING,
-    [FATE_ONLY_SOURCED] = STOPS_WORKING,
-    [FATE_ORIGIN_DELETED] = LEFT_OUT,
-    [FATE_SEALED] = LEFT_OUT,
-    [FATE_AGGREGATE] = LEFT_OUT,
-    [FATE_CHAINED] = LEFT_OUT,
-    [FATE_EXTERNAL] = LEFT_OUT,
-    [FATE_NO_LOGIN] = LEFT_OUT,
-    [FATE_NO_QUORUM] = LEFT_OUT,
-    [FATE_FILTER] = LOSES_PART,
-    [FATE_SOURCE_PARTIAL] = LOSES_PART,
-    [FATE_SOURCE_SKIPS] = LOSES_PART,
-    [FATE_EMPTIED_OVER] = READY_OVER_LIMIT,
+    [FATE_NO_MIRROR] = STOPS_WORKING, [FATE_ONLY_SOURCED] = STOPS_WORKING,
+    [FATE_SEALED] = LEFT_OUT,         [FATE_AGGREGATE] = LEFT_OUT,
+    [FATE_CHAINED] = LEFT_OUT,        [FATE_EXTERNAL] = LEFT_OUT,
+    [FATE_NO_LOGIN] = LEFT_OUT,       [FATE_NO_QUORUM] = LEFT_OUT,
+    [FATE_FILTER] = LOSES_PART,       [FATE_SOURCE_PARTIAL] = LOSES_PART,
+    [FATE_SOURCE_SKIPS] = LOSES_PART, [FATE_EMPTIED_OVER] = READY_OVER_LIMIT,
 };
 
 /* The servers need all of MQTT's streams, so the number of their messages says nothing. */
@@ -64,6 +59,25 @@ static void explain_queue(struct ready_ctx *ctx, const struct stream_fate *fate)
     strbuf_put(&ctx->entry, ", reason: WHY}");
 }
 
+#define RESTORE_WITH(verb)                                                                         \
+    "to restore the stream, run `farshore plan " verb                                              \
+    " --streams STREAM --from ITS_REGION`; otherwise delete the mirror and any tail mirror"
+
+struct ready_cause ready_cause_of_orphan(const struct ready_ctx *ctx)
+{
+    struct ready_cause cause = {
+        .consequence = "No failover includes {streams}, because only the mirror is left.",
+        .fix = "save the mirror with `nats stream backup` if you need its messages, delete it, and "
+               "remove "
+               "its reserved subject with `nats stream edit " PAIR_NOTES "`"};
+    if (life_next(ctx->strategy, VERB_RECLAIM, LIFE_ORPHANED) != NULL) {
+        cause.fix = RESTORE_WITH("reclaim");
+    } else if (life_next(ctx->strategy, VERB_PROMOTE, LIFE_ORPHANED) != NULL) {
+        cause.fix = RESTORE_WITH("promote");
+    }
+    return cause;
+}
+
 void ready_explain_fate(struct ready_ctx *ctx, const struct stream_fate *fate,
                         const struct ready_stream *origin, enum fate_reason reason)
 {
@@ -77,6 +91,8 @@ void ready_explain_fate(struct ready_ctx *ctx, const struct stream_fate *fate,
         explain_mqtt(ctx, fate);
     } else if (is_unmirrored && origin != NULL && origin->hazard.why != NULL) {
         explain_queue(ctx, fate);
+    } else if (reason == FATE_ORIGIN_DELETED) {
+        ctx->cause = ready_cause_of_orphan(ctx);
     } else {
         ctx->cause.consequence = consequences[reason];
         ctx->cause.fix = is_unmirrored ? "run `farshore setup --mirrors`" : NULL;

@@ -28,7 +28,8 @@ struct ready_group {
 
 /* What the model knows of a mirror of the survey. */
 struct ready_contact_of {
-    bool is_seen; /* is it in the model at all? */
+    bool is_seen;   /* is it in the model at all? */
+    bool is_orphan; /* its origin was deleted, which only the check `coverage` reports */
     enum mirror_state state;
     enum origin_break origin_break;
     int64_t rewritten, ahead;
@@ -139,6 +140,7 @@ const char *ready_stream_name(char room[READY_NAME_BYTES], const char *account, 
 
 #define READY_ACCEPT_SECTION "failover:\n  accept:\n"
 #define READY_MQTT_DOWN "If {primary} fails, no MQTT client of {account} can connect."
+#define READY_LIMITS_UNTESTED "the accounts' limits need the operator's logins"
 #define READY_OVER_LIMIT                                                                           \
     "If {primary} fails, {streams} will lose more messages than you have accepted."
 #define READY_NO_MIRRORS                                                                           \
@@ -156,6 +158,9 @@ const char *ready_consequence_of(const struct ready_check_def *check, enum ready
 /* Give the next item the cause of this reason, unless it has one. origin may be NULL. */
 void ready_explain_fate(struct ready_ctx *ctx, const struct stream_fate *fate,
                         const struct ready_stream *origin, enum fate_reason reason);
+
+/* The cause for a deleted origin whose mirror remains, in either region. */
+struct ready_cause ready_cause_of_orphan(const struct ready_ctx *ctx);
 
 /* After all checks: write their consequences, and the report's lines. */
 void ready_advise(struct ready_ctx *ctx);
@@ -177,7 +182,7 @@ bool ready_each_mirror(struct ready_ctx *ctx,
                        void (*judge_one)(struct ready_ctx *ctx, const struct ready_stream *mirror));
 /* Is it one of the streams that a failover is about: in the primary and not farshore's own? */
 bool ready_is_origin(const struct ready_ctx *ctx, const struct ready_stream *stream);
-/* Is it a mirror in the standby of a stream elsewhere? */
+/* Is it a mirror in the standby of a stream elsewhere that was not deleted? */
 bool ready_is_mirror(const struct ready_ctx *ctx, const struct ready_stream *stream);
 
 /* Has a failover parked its subjects? */
@@ -218,7 +223,8 @@ void ready_contact_end(struct ready_ctx *ctx);
 struct ready_contact_of ready_contact_of(const struct ready_ctx *ctx,
                                          const struct ready_stream *mirror);
 enum ready_result ready_of_mirror(enum mirror_state state); /* GO only with contact */
-bool ready_is_of_standby(const struct ready_ctx *ctx, const struct mirror_view *mirror);
+/* Read view_mirror() at that index. False unless it is in the standby, and its origin was not deleted. */
+bool ready_view_mirror(const struct ready_ctx *ctx, size_t index, struct mirror_view *out);
 /* Add a remedy for each state without contact, with the first mirrors' names. */
 void ready_contact_remedy(struct ready_ctx *ctx);
 

@@ -27,7 +27,7 @@ const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names
       "failover.accept with the risk empty, or under objectives.accept_loss")                      \
     X(ORIGIN_DELETED, "origin-deleted", CHANGE, "deleted",                                         \
       "{s} is left out: it was deleted, and only its mirror {m} remains",                          \
-      "delete mirrors whose origins no longer exist")                                              \
+      "restore a deleted stream as `farshore status` shows, or delete its mirrors")                                              \
     X(SEALED, "sealed", CHANGE, "sealed",                                                          \
       "{s} is left out: it is sealed, so {m} stays a read-only mirror",                            \
       "let clients read a sealed stream from its mirror")                                          \

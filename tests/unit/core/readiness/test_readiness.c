@@ -370,7 +370,7 @@ static void what_is_unknown_is_not_counted_as_none(void **state)
     expect_text("subjects", READY_UNKNOWN, "unknown whether mirrors could take over");
     stream("AGENTESE")->retention = NULL;
     expect_text("retention", READY_UNKNOWN, "unknown for 1 of 1");
-    facts.logins[0].state = READY_LOGIN_UNTESTED;
+    facts.logins[0].state = READY_LOGIN_SILENT;
     expect_text("logins", READY_UNKNOWN, "1 of 2 logins work, unknown for 1");
     facts.logins[1].state = READY_LOGIN_SILENT;
     expect_text("logins", READY_UNKNOWN, "unknown whether 2 logins work");

@@ -137,6 +137,33 @@ static void mqtt_comes_first_with_the_entry_that_saves_it(void **state)
     assert_string_equal(report.lines[0].text, "If rg1 fails, no MQTT client of APP can connect.");
 }
 
+static void expect_one_problem_after_the_deletion_in(const char *home, const char *away)
+{
+    add_stream("GONE", home, "gone.>", NULL);
+    add_stream("GONE_MIRROR", away, NULL, "GONE");
+    (void)judge("coverage");
+    struct event event = world_mirror("APP", "GONE_MIRROR", "GONE", 100 * WORLD_MS);
+    world_post(&world, &event);
+    remove_stream("GONE");
+    assert_string_equal(lines_of(READY_LINE_PROBLEM),
+                        "No failover includes APP/GONE, because only the mirror is left.\n");
+    assert_non_null(
+        strstr(lines_of(READY_LINE_FIX), "otherwise delete the mirror and any tail mirror"));
+    assert_int_equal(ready_exit_code(&report), 1);
+}
+
+static void a_deleted_origin_of_the_primary_is_one_problem(void **state)
+{
+    (void)state;
+    expect_one_problem_after_the_deletion_in("rg1", "rg2");
+}
+
+static void a_deleted_origin_of_the_standby_is_one_problem(void **state)
+{
+    (void)state;
+    expect_one_problem_after_the_deletion_in("rg2", "rg1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -146,6 +173,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(missing_mirrors_are_one_problem, begin, end),
         cmocka_unit_test_setup_teardown(a_stalled_mirror_is_one_problem, begin, end),
         cmocka_unit_test_setup_teardown(mqtt_comes_first_with_the_entry_that_saves_it, begin, end),
+        cmocka_unit_test_setup_teardown(a_deleted_origin_of_the_primary_is_one_problem, begin, end),
+        cmocka_unit_test_setup_teardown(a_deleted_origin_of_the_standby_is_one_problem, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

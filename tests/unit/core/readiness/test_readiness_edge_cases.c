@@ -137,7 +137,6 @@ static void a_login_is_go_only_when_it_works(void **state)
         {READY_LOGIN_REFUSED, READY_STOP, READY_WARN},
         {READY_LOGIN_UNABLE, READY_STOP, READY_WARN},
         {READY_LOGIN_SILENT, READY_UNKNOWN, READY_UNKNOWN},
-        {READY_LOGIN_UNTESTED, READY_UNKNOWN, READY_UNKNOWN},
     };
     ready_world_begin(7);
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -151,7 +150,10 @@ static void a_login_is_go_only_when_it_works(void **state)
     expect_text("logins", READY_UNKNOWN, "once the region responds");
     facts.logins[1].state = READY_LOGIN_UNTESTED;
     facts.logins[1].why = "not armed";
-    expect_text("logins", READY_UNKNOWN, "not tested: not armed");
+    expect_text("logins", READY_GO, "not tested: not armed");
+    assert_true(judge("logins")->is_unchecked);
+    facts.logins[0].state = READY_LOGIN_REFUSED;
+    expect("logins", READY_WARN);
     ready_world_end();
 }
 
@@ -206,6 +208,10 @@ static void limits_that_nobody_told_are_unknown(void **state)
     expect("limits", READY_GO);
     facts.account_count = 0;
     expect_text("limits", READY_UNKNOWN, "account limits are unknown");
+    facts.logins[1].state = READY_LOGIN_UNTESTED;
+    expect_text("limits", READY_GO, "need the operator's logins");
+    assert_true(judge("limits")->is_unchecked);
+    facts.logins[1].state = READY_LOGIN_WORKS;
     facts.account_count = 1;
     facts.accounts[0].key = "OTHER";
     expect_text("limits", READY_UNKNOWN, "no operator.app login of rg2 works in this account");

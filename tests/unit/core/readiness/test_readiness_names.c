@@ -200,6 +200,14 @@ static void a_held_tail_mirror_waits_for_reconcile_with_any_setting(void **state
     assert_int_equal(judge("tails")->item_count, 1);
     facts.keeps_names = false;
     expect_text("tails", READY_WARN, "farshore plan failback");
+
+    remove_stream("AGENTESE"); /* a stopped run can still restore it from its mirror */
+    expect_text("tails", READY_WARN, "farshore plan failback");
+    remove_stream("AGENTESE_MIRROR");
+    expect_text("tails", READY_WARN, "deleting it discards up to 1,000 unreplicated messages");
+    assert_null(strstr(judge("tails")->remedy.text, "failback"));
+    facts.regions[1].listed = 2;
+    assert_non_null(strstr(judge("tails")->remedy.text, "failback"));
 }
 
 static void a_stream_beside_its_only_mirror_is_unprotected(void **state)
@@ -253,6 +261,11 @@ static void the_second_copy_must_fit_each_server_and_the_account(void **state)
     expect("reclaim", READY_GO);
     facts.account_count = 0;
     expect("reclaim", READY_UNKNOWN);
+    facts.logins[1].state = READY_LOGIN_UNTESTED;
+    expect_text("reclaim", READY_GO, "need the operator's logins");
+    assert_true(judge("reclaim")->is_unchecked);
+    assert_null(strstr(judge("plan")->evidence.text, "unknown"));
+    facts.logins[1].state = READY_LOGIN_WORKS;
     facts.account_count = 1;
     ORIGIN->storage = "memory";
     for (size_t i = 0; i < facts.server_count; i++) {
