@@ -340,6 +340,21 @@ static void report_region(const struct setup_state *state, struct strbuf *out)
     }
 }
 
+static bool matches_any_stream(const struct setup_state *state, const char *pattern)
+{
+    for (; state != NULL; state = state->far) {
+        for (size_t i = 0; i < state->facts.account_count; i++) {
+            const struct setup_account *account = &state->facts.accounts[i];
+            for (size_t k = 0; k < account->stream_count; k++) {
+                if (setup_is_named(pattern, account, account->streams[k].name)) {
+                    return true;
+                }
+            }
+        }
+    }
+    return false;
+}
+
 void setup_report(const struct setup_state *state, struct strbuf *out)
 {
     if (state->far != NULL) {
@@ -347,6 +362,13 @@ void setup_report(const struct setup_state *state, struct strbuf *out)
         strbuf_put_char(out, '\n');
     }
     report_region(state, out);
+    const char *const *patterns = state->patterns.rows;
+    for (size_t i = 0; i < state->patterns.count; i++) {
+        if (!matches_any_stream(state, patterns[i])) {
+            strbuf_printf(out, LINE "--streams %s matches no known stream\n", "warning",
+                          patterns[i]);
+        }
+    }
 }
 
 static bool has_unknown(const struct setup_state *state, bool needs_lists)

@@ -72,8 +72,10 @@ static void put_instructions(enum setup_unit unit, const char *program, struct s
         user,
         ", mode 0600. Copy the nats CLI contexts that the\n"
         "# configuration names into nats/context there, and change the paths in them.\n",
-        unit == SETUP_UNIT_OBSERVE ? "# The observer opens only the logins view and observe.\n"
-                                   : "");
+        unit == SETUP_UNIT_OBSERVE
+            ? "# The observer opens the logins view and observe. With copies.auto_mirror or\n"
+              "# copies.repair_interval, it also needs those of nats.operator.\n"
+            : "");
 }
 
 void setup_advise_unit(enum setup_unit unit, const char *program, struct strbuf *out)

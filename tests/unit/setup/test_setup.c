@@ -651,6 +651,7 @@ static void the_unit_runs_an_installed_program(void **state)
     setup_advise_unit(SETUP_UNIT_OBSERVE, "/usr/bin/farshore", &out);
     expect_text("\nExecStart=/usr/bin/farshore observe --config /etc/farshore/farshore.yaml\n");
     assert_null(strstr(out.text, "Install it as"));
+    expect_text("copies.auto_mirror");
     setup_advise_unit(SETUP_UNIT_OBSERVE, "/opt/100% x/farshore", &out);
     expect_text("\nExecStart=/usr/local/bin/farshore observe ");
     expect_text("Install it as /usr/local/bin/farshore first");
@@ -849,6 +850,17 @@ static void nack_objects_have_distinct_names_and_their_text_stays_text(void **st
     assert_memory_not_equal(first, second, strcspn(first, "\n"));
 }
 
+static void a_pattern_that_matches_no_stream_is_reported(void **state)
+{
+    (void)state;
+    const char *patterns[] = {"KEY/A*", "KEY/NOPE"};
+    setup.patterns = (struct config_list){patterns, 2};
+    add_stream("east", "`name`:`A`");
+    setup_report(&setup, &out);
+    expect_text("warning  --streams KEY/NOPE matches no known stream");
+    assert_null(strstr(out.text, "KEY/A*"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -893,6 +905,7 @@ int main(void)
         TEST(nsc_commands_quote_names_and_subjects),
         TEST(server_configuration_quotes_them_too),
         TEST(the_unit_runs_an_installed_program),
+        TEST(a_pattern_that_matches_no_stream_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
