@@ -130,6 +130,15 @@ static bool is_auxiliary(const struct phases *phases, enum phase phase)
            (phase == PHASE_UNFREEZE && phases->steps[PHASE_FREEZE] > 0);
 }
 
+static uint32_t count_included(const struct plan *plan)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        count += plan->streams[i].lack == NULL ? 1 : 0;
+    }
+    return count;
+}
+
 static void put_effect(const struct summary *summary, enum phase phase, struct strbuf *out)
 {
     const struct plan *plan = summary->plan;
@@ -142,6 +151,15 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
         strbuf_put(out, "move ");
         phase_put_count(summary->phases->objects[phase], "mirror", out);
         strbuf_printf(out, " to %s", plan->from);
+        return;
+    }
+    uint32_t streams =
+        phase == PHASE_MIRRORS && plan->verb == VERB_FAILBACK ? count_included(plan) : 0;
+    if (streams > 0 &&
+        summary->phases->objects[phase] > streams) { /* the first mirror is promoted */
+        strbuf_put(out, "mirror ");
+        phase_put_count(streams, "stream", out);
+        strbuf_printf(out, " to %s and afterwards back to %s", plan->from, plan->to);
         return;
     }
     phase_put_label(summary->phases, phase, out);

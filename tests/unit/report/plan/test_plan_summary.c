@@ -84,6 +84,23 @@ static void with_kept_names_it_says_what_really_moves(void **state)
                         "clients to rg2 yourself");
 }
 
+static void a_stream_that_gets_a_mirror_twice_is_counted_once(void **state)
+{
+    struct plan_step steps[] = {{.id = "remove.A"}, {.id = "mirror.A"}, {.id = "mirror.A_2"}};
+    struct plan_stream stream = {.account = "APP", .origin = "A", .mirror = "A"};
+    const struct plan plan = {.strategy = &strategy_domains,
+                              .verb = VERB_FAILBACK,
+                              .from = "rg1",
+                              .to = "rg2",
+                              .streams = &stream,
+                              .stream_count = 1,
+                              .steps = steps,
+                              .step_count = 3};
+    (void)state;
+    assert_non_null(strstr(row_of(&plan, NULL, "This will"),
+                           "mirror 1 stream to rg1 and afterwards back to rg2"));
+}
+
 static void every_step_of_every_verb_has_a_phase(void **state)
 {
     static const char *const versions[] = {"2.9.10", "2.15.2"};
@@ -238,6 +255,7 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_verb_says_what_it_does),
         cmocka_unit_test(with_kept_names_it_says_what_really_moves),
+        cmocka_unit_test(a_stream_that_gets_a_mirror_twice_is_counted_once),
         cmocka_unit_test(every_step_of_every_verb_has_a_phase),
         cmocka_unit_test(an_unknown_loss_is_never_a_number),
         cmocka_unit_test(what_a_deleted_origin_takes_with_it_is_permanent),
