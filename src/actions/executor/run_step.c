@@ -435,7 +435,7 @@ static size_t find_needed_fence(const struct executor *exec, size_t index)
     const struct run_graph *graph = &exec->graph;
     const unsigned relies = STEP_OPENS_WRITES | STEP_DELETES_ORIGIN;
     size_t fence = RUN_NONE;
-    if (!step_kind_has(exec->options->steps[index].kind, relies)) {
+    if (!step_kind_has(exec->options->steps[index].kind, relies | STEP_COMMITS_PROMOTION)) {
         return RUN_NONE;
     }
     for (size_t i = graph->lane_first[graph->nodes[index].lane]; i < index;
@@ -453,7 +453,7 @@ static size_t find_needed_fence(const struct executor *exec, size_t index)
 /*
  * The meta group accepts an application's update of a dead origin, which lifts its fence, until
  * another stream has the subjects. True if that has happened, and the fence is in place again. A
- * stream that responds is not the dead origin.
+ * stream that responds is not the dead origin. A guard may have noticed it before the servers could.
  */
 static bool renew_fence(const struct attempt *attempt)
 {
@@ -461,7 +461,7 @@ static bool renew_fence(const struct attempt *attempt)
     size_t fence = find_needed_fence(exec, attempt->index);
     struct run_step_result result = {.end = STEP_END_STREAM_REFUSED};
     struct api_reply info = {0};
-    if (fence == RUN_NONE || attempt->outcome.outcome != OUTCOME_REFUSED || attempt->is_guarded) {
+    if (fence == RUN_NONE || attempt->outcome.outcome != OUTCOME_REFUSED) {
         return false;
     }
     struct step_ctx ctx = executor_step_ctx(exec, fence);

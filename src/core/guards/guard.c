@@ -311,7 +311,7 @@ bool guard_needs_owners(const struct plan *plan, size_t step)
 {
     enum plan_kind kind = plan->steps[step].kind;
     return step_kind_has(kind, guard_writers.before) &&
-           (kind != DO_PROMOTE || plan->strategy->fence == FENCE_ON_RETURN);
+           ((kind != DO_PROMOTE && kind != DO_FILL) || plan->strategy->fence == FENCE_ON_RETURN);
 }
 
 static bool is_due(const struct guard_ctx *ctx)
