@@ -308,6 +308,8 @@ static void read_mirrors(const struct model *model, uint32_t standby, struct sit
                                                                        : stream_home(model, origin);
         if (home < out->region_count && model->streams[mirror->stream].region != home) {
             count_mirror(model, mirror, home, standby, targets, out);
+        } else if (home < out->region_count && origin_break_of(model, mirror) == ORIGIN_RECREATED) {
+            note_problem(model, mirror, &out->regions[home], out); /* it would stop the failback */
         }
     }
     for (uint32_t i = 0; i < out->region_count; i++) {

@@ -635,26 +635,28 @@ static void check_following(struct guard_ctx *ctx)
         const struct plan_stream *stream = &plan->streams[i];
         uint32_t row = plan_mirror_row(model, stream);
         uint32_t mirror = row != ROW_NONE ? model->streams[row].mirror : ROW_NONE;
-        if (stream->lack != NULL || stream->is_promoted || stream->is_relocated ||
-            !guard_is_about(ctx, stream)) {
+        if (stream->lack != NULL || stream->is_promoted || !guard_is_about(ctx, stream)) {
             continue;
         }
+        /* Only a promotion waits for the mirror. A move that has begun may have replaced either stream. */
+        bool waits = !stream->is_relocated && !verb_has(plan->verb, VERB_AFTER_FAILOVER);
+        bool moves = stream->is_relocated && (stream->is_unpaired || !plan_continues(stream));
         enum mirror_state state =
             mirror != ROW_NONE ? model->mirrors[mirror].state : MIRROR_UNKNOWN;
-        if (mirror != ROW_NONE &&
+        if ((waits || moves) && mirror != ROW_NONE &&
             origin_break_of(model, &model->mirrors[mirror]) == ORIGIN_RECREATED) {
             FIND_REASON(ctx, "recreated", stream->account, stream->origin, GUARD_STOP, 0,
                         stream->origin, " was deleted and created again, and its mirror has the ",
                         "old stream's messages");
             SET_REMEDY(ctx, "Save what you need from the mirror, delete it, and plan again.");
-        } else if (state != MIRROR_CAUGHT_UP) {
+        } else if (waits && state != MIRROR_CAUGHT_UP) {
             FIND_REASON(ctx, "not-caught-up", stream->account, stream->origin, GUARD_STOP, 0,
                         stream->mirror, " is ", name_of(&names_mirror_state, state),
                         state == MIRROR_ASLEEP    ? ": run `farshore run nudge` to reconnect it"
                         : state == MIRROR_UNKNOWN ? ": no state was reported yet, plan again"
                                                   : ": wait until it has caught up");
         }
-        following++;
+        following += waits ? 1 : 0;
     }
     if (!guard_has_found(ctx)) {
         bool is_moved_whole = is_any_relocated(plan) && following == 0;
@@ -671,8 +673,7 @@ const struct guard guard_following = {
     .id = "G27",
     .title = "Mirror lag",
     .judge = check_following,
-    .verbs = VERB_MOVES_LIVE,
-    .except = VERB_AFTER_FAILOVER,
+    .verbs = VERB_MOVES_LIVE | VERB_DEMOTES,
     .before = STEP_FENCES,
     .retry = GUARD_RETRY_ALWAYS,
     .remedy = "Wait until the mirror has caught up. `farshore plan nudge` ends a mirror's "

@@ -732,6 +732,30 @@ static void an_origin_without_a_mirror_gets_one_and_moves_under_the_same_phrase(
     assert_null(strstr(plan_world_ids(plan), "TENANT"));
 }
 
+static void no_move_takes_the_mirror_of_a_recreated_origin_along(void **state)
+{
+    (void)state;
+    struct guard_report report;
+    struct event mirror = world_stream("APP", "COPY", RG2, 10),
+                 origin = world_stream("APP", "JOBS", RG2, 3);
+    mirror.u.stream.created_ns = NS_PER_S;
+    origin.u.stream.created_ns = 900 * NS_PER_S;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    world_post(&world, &mirror);
+    world_post(&world, &origin);
+    for (size_t i = 0; i < 2; i++) {
+        make(i == 0 ? VERB_FAILBACK : VERB_DEMOTE, true, NULL);
+        guard_evaluate(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
+        size_t found = 0;
+        for (uint32_t k = 0; k < report.count; k++) {
+            found += report.rows[k].state == GUARD_STOP &&
+                     strstr(report.rows[k].text, "created again") != NULL;
+        }
+        assert_int_equal(found, 1);
+        guard_report_end(&report);
+    }
+}
+
 static void a_failback_moves_a_new_queue_that_already_has_its_mirror(void **state)
 {
     (void)state;
@@ -924,6 +948,7 @@ int main(void)
         TEST(every_step_that_copies_data_is_about_its_stream),
         TEST(a_failback_copies_only_a_queue),
         TEST(an_origin_without_a_mirror_gets_one_and_moves_under_the_same_phrase),
+        TEST(no_move_takes_the_mirror_of_a_recreated_origin_along),
         TEST(a_failback_moves_a_new_queue_that_already_has_its_mirror),
         TEST(a_failback_leaves_an_origin_that_its_placement_binds_to_the_standby),
         TEST(a_new_plan_deletes_the_copy_of_an_interrupted_run),
