@@ -340,7 +340,10 @@ static enum fs_status send_settings(struct step_ctx *ctx, struct api_reply *repl
     return status;
 }
 
-/* Send the owner's config. If the servers cannot give the stream all of it, send the settings that they can. */
+/*
+ * Send the owner's config. If the servers cannot give the stream all of it, or it would remove a message
+ * after all (core/drop.h), send the settings that lower no limit.
+ */
 static enum fs_status send_owners(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const char *planned = ctx->body;
@@ -350,8 +353,10 @@ static enum fs_status send_owners(struct step_ctx *ctx, struct api_reply *reply,
         promoted_fit(json_span_text(planned), json_span_buf(&ctx->info.body), &body, err);
     ctx->body = body.text;
     status = status == ST_OK ? step_send(ctx, reply, err) : status;
-    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && !reply->is_unsent &&
-        reply->code != API_LEADERLESS && reply->code != API_SUBJECTS_OVERLAP) {
+    if ((status == ST_OK || (status == ST_REFUSED && !reply->is_namesake)) &&
+        reply->outcome == OUTCOME_REFUSED && !reply->is_unsent && reply->code != API_LEADERLESS &&
+        reply->code != API_SUBJECTS_OVERLAP) {
+        err_reset(err);
         ctx->body = plan_step_value(ctx->step, PROMOTED_FALLBACK);
         status = send_settings(ctx, reply, err);
     }

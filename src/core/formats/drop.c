@@ -60,6 +60,9 @@ bool drop_read_stream(struct json_span info, struct drop_stream *out)
                                 .max_age_ns = json_u64(config, "max_age"),
                                 .max_per_subject = json_u64(config, "max_msgs_per_subject"),
                                 .configured_first_seq = json_u64(config, "first_seq")};
+    uint64_t subjects = json_u64(state, "num_subjects");
+    out->most_per_subject =
+        subjects > 0 && subjects <= out->messages ? out->messages - subjects + 1 : out->messages;
     (void)json_get_time(state, "first_ts", &out->first_ns);
     (void)json_get_text(config, "mirror.name", out->mirrored, sizeof(out->mirrored));
     out->accepts_writes = json_has(config, "subjects") && !out->is_restored &&
@@ -167,7 +170,7 @@ static const char *find_cutting(const struct drop_stream *stream, struct json_sp
         {"max_msgs", stream->max_msgs, stream->messages},
         {"max_bytes", stream->max_bytes, stream->bytes},
         {"max_age", stream->max_age_ns, is_dated ? (uint64_t)(now_ns - stream->first_ns) : 0},
-        {"max_msgs_per_subject", stream->max_per_subject, stream->messages}};
+        {"max_msgs_per_subject", stream->max_per_subject, stream->most_per_subject}};
     for (size_t i = 0; i < ARRAY_COUNT(limits); i++) {
         if (cuts(config, limits[i].name, limits[i].present, limits[i].held)) {
             return limits[i].name;

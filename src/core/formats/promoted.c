@@ -8,6 +8,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/core/drop.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
@@ -89,14 +90,6 @@ bool promoted_is_open(struct json_span config)
            !move_is_half_restored(config) && !config_is_fenced(config.text, config.length);
 }
 
-/* An upper bound for the messages on one subject. */
-static uint64_t most_per_subject(struct json_span info)
-{
-    uint64_t messages = json_u64(info, "state.messages");
-    uint64_t subjects = json_u64(info, "state.num_subjects");
-    return subjects > 0 && subjects <= messages ? messages - subjects + 1 : messages;
-}
-
 static uint64_t oldest_age_ns(struct json_span info)
 {
     int64_t now_ns = 0, first_ns = 0;
@@ -112,12 +105,14 @@ static uint64_t oldest_age_ns(struct json_span info)
 enum fs_status promoted_fit(struct json_span owners, struct json_span info, struct strbuf *out,
                             struct err *err)
 {
+    struct drop_stream stream;
+    (void)drop_read_stream(info, &stream);
     const struct {
         const char *name;
         uint64_t used;
-    } limits[] = {{"max_msgs", json_u64(info, "state.messages")},
-                  {"max_bytes", json_u64(info, "state.bytes")},
-                  {"max_msgs_per_subject", most_per_subject(info)},
+    } limits[] = {{"max_msgs", stream.messages},
+                  {"max_bytes", stream.bytes},
+                  {"max_msgs_per_subject", stream.most_per_subject},
                   {"max_age", oldest_age_ns(info)}};
     char numbers[ARRAY_COUNT(limits)][NUMBER_TEXT_BYTES];
     struct edit edits[ARRAY_COUNT(limits)];

@@ -110,6 +110,15 @@ static void a_purge_cannot_reach_a_message_that_arrives_later(void **state)
     assert_false(may_purge(&named, info, "{}"));
 }
 
+static void a_limit_for_each_subject_is_compared_with_what_one_subject_can_hold(void **state)
+{
+    const char *info =
+        "{\"config\":{\"name\":\"X\"},\"state\":{\"messages\":9,\"num_subjects\":8}}";
+    (void)state;
+    assert_true(may_update(&none, info, "{\"max_msgs_per_subject\":2}"));
+    assert_false(may_update(&none, info, "{\"max_msgs_per_subject\":1}"));
+}
+
 static void an_update_removes_messages_only_by_accepted_limits(void **state)
 {
     static const char *const cutting[] = {
@@ -136,6 +145,7 @@ int main(void)
         cmocka_unit_test(a_fenced_stream_is_deleted_only_after_a_comparison),
         cmocka_unit_test(a_held_tail_mirror_is_deleted_only_when_it_is_empty),
         cmocka_unit_test(a_purge_cannot_reach_a_message_that_arrives_later),
+        cmocka_unit_test(a_limit_for_each_subject_is_compared_with_what_one_subject_can_hold),
         cmocka_unit_test(an_update_removes_messages_only_by_accepted_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
