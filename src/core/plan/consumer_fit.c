@@ -82,8 +82,10 @@ static bool keeps_policies(const struct consumer_target *target)
 int64_t consumer_limit(const struct consumer_target *target, enum consumer_issue issue)
 {
     struct json_span config = limiting_config(target);
+    struct json_span limits = json_get(
+        target->takes_limits ? json_span_text(target->origin_config) : config, "consumer_limits");
     if (issue == CONSUMER_MAX_ACK_PENDING) {
-        int64_t own = read_count(config, "consumer_limits.max_ack_pending");
+        int64_t own = read_count(limits, "max_ack_pending");
         int64_t servers = target->max_ack_pending;
         return own > 0 && (servers == 0 || own < servers) ? own : servers;
     }
@@ -91,8 +93,8 @@ int64_t consumer_limit(const struct consumer_target *target, enum consumer_issue
         return read_count(own_config(target), "max_consumers") > 0 ? 0 : target->max_consumers;
     }
     if (issue == CONSUMER_EXPIRES || issue == CONSUMER_OVER_LIMIT) {
-        return read_count(config, issue == CONSUMER_EXPIRES ? "consumer_limits.inactive_threshold"
-                                                            : "max_consumers");
+        return issue == CONSUMER_EXPIRES ? read_count(limits, "inactive_threshold")
+                                         : read_count(config, "max_consumers");
     }
     if (issue == CONSUMER_MAX_BATCH) {
         return target->max_batch;

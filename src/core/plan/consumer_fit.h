@@ -54,9 +54,10 @@ struct consumer_target {
     const char *origin_config; /* raw JSON; NULL if unknown */
     const char *mirror_config; /* likewise, of the mirror or the promoted stream */
     bool keeps_name;           /* the target is a new stream with the origin's name and config */
-    bool is_adopted;  /* across domains: it exists, and gets its consumers before its subjects */
-    bool is_empty;    /* it has no messages, so positions do not matter */
-    int64_t replicas; /* of the target stream; 0 if unknown */
+    bool is_adopted;   /* across domains: it exists, and gets its consumers before its subjects */
+    bool takes_limits; /* it gets the origin's consumer_limits before its consumers */
+    bool is_empty;     /* it has no messages, so positions do not matter */
+    int64_t replicas;  /* of the target stream; 0 if unknown */
     /* the origin was recreated or rolled back */
     bool is_origin_queue, has_other_history;
     uint64_t origin_first_seq;

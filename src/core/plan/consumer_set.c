@@ -11,6 +11,7 @@
 #include "core/model/model_impl.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
+#include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
@@ -60,6 +61,9 @@ static void take_origin(struct consumer_set *set, const struct stream_row *origi
             ? origin_break_of(set->model, &set->model->mirrors[mirror->mirror])
             : ORIGIN_WHOLE;
     target->origin_config = origin->raw_before != NULL ? origin->raw_before : origin->raw_config;
+    target->takes_limits = set->pair.is_adopted && !set->pair.is_promoted &&
+                           text_equal(set->pair.origin, set->pair.mirror) &&
+                           target->origin_config != NULL;
     target->is_origin_queue =
         json_is_text(json_span_text(target->origin_config), "retention", "workqueue");
     target->has_other_history = found == ORIGIN_RECREATED || found == ORIGIN_THROWN_BACK;

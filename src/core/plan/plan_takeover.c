@@ -321,6 +321,17 @@ void takeover_add_opening(struct plan_ctx *ctx, const struct plan_stream *stream
     }
 }
 
+/* The origin's consumers are created before the promotion, so the stream needs their limits earlier. */
+static const char *with_consumer_limits(struct plan *plan, const struct plan_stream *stream,
+                                        const struct plan_raws *raws)
+{
+    const struct edit edit = {"consumer_limits", plan_read_set(plan, raws->own, "consumer_limits")};
+    bool differs = !text_equal(edit.value, plan_read_set(plan, raws->copy, edit.name));
+    return differs && text_equal(stream->mirror, stream->origin)
+               ? plan_edit(plan, raws->copy, &edit, 1)
+               : raws->copy;
+}
+
 static bool has_mirror(const struct plan_stream *stream)
 {
     return plan_takes_over(stream) && stream->naming.emptied == EMPTY_NOT_CHOSEN;
@@ -341,7 +352,7 @@ static void add_takeover(struct plan_ctx *ctx, const struct plan_stream *stream)
         add_copy(ctx, stream, raws.copy);
     }
     if (promotes && !stream->is_promoted && has_consumers) {
-        takeover_add_unmirror(ctx, stream, raws.copy);
+        takeover_add_unmirror(ctx, stream, with_consumer_limits(ctx->plan, stream, &raws));
     }
     if (opens && !is_open) {
         plan_add_fill(ctx, stream, &raws);

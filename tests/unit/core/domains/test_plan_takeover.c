@@ -114,6 +114,34 @@ static void a_mirror_with_another_name_is_copied_to_keep_the_name(void **state)
     assert_string_equal(step_of("drop-mirror.ORDERS")->stream, "COPY");
 }
 
+static void post_config(const struct wired_stream *stream, const char *raw)
+{
+    const struct wired_server *server = &wired.servers[stream->leader];
+    world_post(&wired.world, &(struct event){.type = EVT_STREAM_CONFIG,
+                                             .u.stream_config = {.server = server->name,
+                                                                 .cluster = server->region,
+                                                                 .account = "APP",
+                                                                 .stream = stream->name,
+                                                                 .subjects = stream->subjects,
+                                                                 .origin = stream->origin,
+                                                                 .raw = raw}});
+}
+
+static void consumers_need_not_fit_the_outdated_limits_of_a_mirror(void **state)
+{
+    (void)state;
+    begin("ORDERS");
+    origin->subjects = "orders.>";
+    post_config(origin, "{\"name\":\"ORDERS\",\"subjects\":[\"orders.>\"],"
+                        "\"consumer_limits\":{\"max_ack_pending\":1000}}");
+    lose_harbor();
+    post_config(copy, "{\"name\":\"ORDERS\",\"mirror\":{\"name\":\"ORDERS\"},"
+                      "\"consumer_limits\":{\"max_ack_pending\":500,\"inactive_threshold\":5}}");
+    (void)make((struct plan_request){.verb = VERB_FAILOVER});
+    ASSERT_HAS(step_of("unmirror.ORDERS")->body, "\"consumer_limits\":{\"max_ack_pending\":1000}");
+    assert_null(strstr(step_of("consumer.ORDERS.worker")->body, "inactive_threshold"));
+}
+
 static void an_unopened_stream_is_finished_from_its_record(void **state)
 {
     char record[2048];
@@ -281,6 +309,7 @@ int main(void)
         cmocka_unit_test_teardown(the_owners_config_is_planned_except_for_what_is_noted, end),
         cmocka_unit_test_teardown(a_setting_of_the_mirror_that_cannot_change_is_noted, end),
         cmocka_unit_test_teardown(a_mirror_with_another_name_is_copied_to_keep_the_name, end),
+        cmocka_unit_test_teardown(consumers_need_not_fit_the_outdated_limits_of_a_mirror, end),
         cmocka_unit_test_teardown(an_unopened_stream_is_finished_from_its_record, end),
         cmocka_unit_test_teardown(the_verbs_of_a_shared_meta_group_are_refused, end),
         cmocka_unit_test_teardown(an_outdated_config_is_a_warning_and_lowers_no_limit, end),
