@@ -233,7 +233,7 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
                          const struct ready_stream *mirror, struct retention_notes *notes)
 {
     struct strbuf other;
-    bool has_other_limits = false, has_other_replicas = false;
+    bool has_other_limits = false, has_other_replicas = false, outgrows = false;
     strbuf_init(&other, ctx->report->alloc);
     if (!is_recreated(ctx, origin, mirror) && is_promoted(ctx, mirror) &&
         !text_equal(origin->region, mirror->region)) {
@@ -242,6 +242,8 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
             has_name ? fit_limits(mirror, &origin->limits) : mirror->limits;
         put_other_limits(&limits, &origin->limits, &other);
         has_other_limits = other.length > 0;
+        outgrows = has_name && limits.bytes != origin->limits.bytes &&
+                   text_equal(origin->retention, "limits");
         has_other_replicas =
             strategy_is_across_domains(ctx->strategy) && mirror->replicas != origin->replicas &&
             (!has_name || count_servers(ctx->facts, mirror->region) < origin->replicas);
@@ -257,8 +259,13 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
         }
     }
     if (text_equal(origin->retention, "limits")) {
-        /* `copies` warns of the limits. */
-        ITEM(ctx, has_other_replicas ? READY_WARN : READY_GO, name, "limits",
+        /* `copies` warns of the limits, except that an object store's mirror has no max_bytes. */
+        if (outgrows) {
+            ready_add_effect(ctx, "other-settings", -1);
+            ready_add_remedy_once(ctx, "if a mirror holds more than its origin's max_bytes, run "
+                                       "`farshore plan repair`");
+        }
+        ITEM(ctx, has_other_replicas || outgrows ? READY_WARN : READY_GO, name, "limits",
              other.length > 0 ? "; once promoted, it has " : "", other.text);
     } else if (other.length > 0) { /* `copies` compares no queue */
         if (has_other_limits) {
@@ -266,7 +273,7 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
         }
         ITEM(ctx, READY_WARN, name, "once promoted, it has ", other.text);
     }
-    if (other.length > 0 && notes->other_limits++ == 0) {
+    if (other.length > 0 && !outgrows && notes->other_limits++ == 0) {
         STRBUF_PUT(&notes->example, name, " with ", other.text);
     }
     ctx->report->has_failed = ctx->report->has_failed || other.has_failed;

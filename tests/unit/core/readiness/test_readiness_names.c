@@ -83,6 +83,19 @@ static void other_limits_and_retention_matter_only_under_the_mirrors_name(void *
     expect_text("retention", READY_STOP, "once promoted, it has the retention limits");
 }
 
+static void a_max_bytes_that_the_promotion_cannot_set_is_a_warning(void **state)
+{
+    (void)state;
+    ORIGIN->limits.bytes = 3000;
+    MIRROR->bytes = 3001;
+    expect("retention", READY_GO); /* the stream is created again, with its origin's limits */
+    facts.regions[0].domain = "one";
+    facts.regions[1].domain = "two";
+    MIRROR->external = "$JS.one.API";
+    MIRROR->name = "AGENTESE";
+    expect_text("retention", READY_WARN, "max_bytes unlimited instead of");
+}
+
 static void a_prepared_deployment_is_go(void **state)
 {
     (void)state;
@@ -399,6 +412,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITHOUT(consumers_are_only_evidence_and_buckets_a_warning),
         WITHOUT(other_limits_and_retention_matter_only_under_the_mirrors_name),
+        WITH(a_max_bytes_that_the_promotion_cannot_set_is_a_warning),
         WITH(a_prepared_deployment_is_go),
         WITH(each_obstacle_to_a_name_is_reported),
         WITH(before_2_12_a_stream_at_its_max_consumers_gets_no_new_mirror),
