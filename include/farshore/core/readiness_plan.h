@@ -50,6 +50,7 @@ struct ready_planned {
     bool is_left_out;          /* no step could be planned for it */
     const char *name_obstacle; /* why it does not keep its name, or NULL */
     uint32_t first_finding;    /* a 1-based row; 0 none */
+    int64_t sequence_gap;      /* the sequences after its mirror's last one that stay unused */
     struct ready_recovery recovery;
 };
 

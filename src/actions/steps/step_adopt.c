@@ -382,12 +382,27 @@ static enum fs_status open_at_floor(const struct adoption *created, bool is_at_s
     return status == ST_OK || status == ST_END ? put(&adoption, NULL, 0) : status;
 }
 
+/* Has the consumer had every message? The stream may end in a gap. False if that is unknown. */
+static bool has_had_all(const struct adoption *adoption)
+{
+    struct step_ctx *ctx = adoption->ctx;
+    struct stored_message next = {0};
+    struct api_reply reply = {0};
+    bool has_all = adoption->floor >= adoption->state.last_seq ||
+                   (text_equal(adoption->interim, ctx->step->stream) &&
+                    stored_message_query(ctx->api, ctx->step->region, adoption->interim,
+                                         adoption->floor + 1, &reply, &next, NULL) == ST_END);
+    api_reply_end(&reply);
+    return has_all;
+}
+
 /* With ST_OK, the last reply is that of a create or an update. */
 static enum fs_status create(const struct adoption *adoption, bool is_begun)
 {
     enum fs_status status = is_begun ? send_request(adoption, "DELETE", NULL) : ST_OK;
-    bool is_at_end = adoption->floor >= adoption->state.last_seq &&
-                     json_is_text(adoption->config, "deliver_policy", "new");
+    bool is_at_end = adoption->is_parked &&
+                     json_is_text(adoption->config, "deliver_policy", "new") &&
+                     has_had_all(adoption);
     if (status == ST_OK && adoption->is_parked &&
         (is_at_end || (adoption->state.messages == 0 && !has_fixed_start(adoption) &&
                        !json_has(adoption->config, "opt_start_seq")))) {

@@ -140,6 +140,15 @@ static bool explain_stall(struct ready_ctx *ctx, const struct ready_stream *mirr
     return age_ns > COPIED_NS;
 }
 
+/* A mirror that is caught up may lack sequences without messages, which only a gap keeps unused. */
+static bool reuses_sequences(struct ready_ctx *ctx, const struct ready_stream *mirror)
+{
+    const struct ready_stream *origin = ready_origin_of(ctx, mirror);
+    return origin != NULL && origin->last_seq > mirror->last_seq &&
+           (wide_signed(origin->last_seq - mirror->last_seq) > origin->planned.sequence_gap ||
+            ready_find_finding(ctx, origin, "G35", "no-gap") != NULL);
+}
+
 static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
                           const struct ready_stream *mirror, const struct ready_contact_of *contact,
                           const char *name)
@@ -149,7 +158,8 @@ static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
     strbuf_init(&text, ctx->report->alloc);
     enum ready_result result = explain(ctx, fate, contact, &text);
     bool keeps_finished = explain_finished(ctx, mirror, &text) != READY_GO;
-    bool is_stalled = contact->state == MIRROR_BEHIND || contact->state == MIRROR_STALLED;
+    bool is_stalled = contact->state == MIRROR_BEHIND || contact->state == MIRROR_STALLED ||
+                      (contact->state == MIRROR_CAUGHT_UP && reuses_sequences(ctx, mirror));
     if ((is_stalled && explain_stall(ctx, mirror, &text)) || keeps_finished) {
         result = result > READY_WARN ? result : READY_WARN;
     }

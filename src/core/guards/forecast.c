@@ -245,6 +245,7 @@ static void take_streams(const struct model *model, const struct plan *plan,
         struct ready_planned *planned = planned_of(model, out, stream->account, stream->origin);
         if (planned != NULL) {
             planned->is_left_out = stream->lack != NULL;
+            planned->sequence_gap = stream->lack == NULL ? stream->naming.gap.sequences : 0;
             planned->name_obstacle =
                 ready_text(out, stream->lack != NULL ? stream->lack : stream->naming.obstacle);
         }

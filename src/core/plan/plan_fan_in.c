@@ -17,6 +17,7 @@
  */
 #include <string.h>
 
+#include "core/health/shortfall.h"
 #include "core/health/sourcing_rows.h"
 #include "core/util/versions.h"
 #include "farshore/base/number.h"
@@ -271,9 +272,24 @@ static int64_t bound_lead(const struct plan_ctx *ctx, const struct plan_stream *
                                                            : -1;
 }
 
+/* The sequences at the origin's end that have no messages, and that its mirror has therefore not reached. */
+static int64_t count_unreached(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct model *model = ctx->model;
+    uint32_t at = plan_mirror_row(model, stream);
+    const struct stream_row *mirror = at != ROW_NONE ? &model->streams[at] : NULL;
+    if (mirror == NULL || mirror->mirror == ROW_NONE ||
+        model->mirrors[mirror->mirror].origin == ROW_NONE) {
+        return 0;
+    }
+    return wide_signed(shortfall_reached_seq(model, &model->mirrors[mirror->mirror]) -
+                       mirror->last_seq);
+}
+
 /*
  * Set naming.gap, and return whether the stream needs a FILL for it. A bucket gets a gap even if no
- * reader is known, because a watcher may have started since. That gap costs at most one round.
+ * reader is known, because a watcher may have started since. That gap costs at most one round. A stream
+ * that would use its origin's last sequences again gets one too, if the limit lets it pass them.
  */
 static bool choose_gap(struct plan_ctx *ctx, struct plan_stream *stream)
 {
@@ -287,7 +303,9 @@ static bool choose_gap(struct plan_ctx *ctx, struct plan_stream *stream)
         view_readers(ctx->model, plan->from, stream->account, stream->origin);
     bool has_readers = readers.ordered > 0 || readers.outside_copies > 0;
     gap->has_unknown_readers = !readers.is_known && !has_readers && stream->naming.has_name;
-    if (!has_readers && !stream_is_bucket(stream->origin)) {
+    int64_t unreached = count_unreached(ctx, stream);
+    unreached = unreached <= limit ? unreached : 0;
+    if (!has_readers && !stream_is_bucket(stream->origin) && unreached == 0) {
         return false;
     }
     const char *lasting = find_gap_obstacle(ctx, stream);
@@ -300,9 +318,8 @@ static bool choose_gap(struct plan_ctx *ctx, struct plan_stream *stream)
                              MARGIN_MESSAGES)
         : has_readers ? limit
                       : MARGIN_MESSAGES;
-    gap->sequences = obstacle != NULL ? 0
-                                      : wide_least(wide_least(wanted, limit),
-                                                   has_readers ? limit : PLAN_GAP_ROUND);
+    wanted = wide_later(has_readers ? wanted : wide_least(wanted, PLAN_GAP_ROUND), unreached);
+    gap->sequences = obstacle != NULL ? 0 : wide_least(wanted, limit);
     if (has_readers && obstacle != NULL) {
         gap->risk = JOIN(plan, stream->origin, " gets no gap in its sequences, because ", obstacle);
     } else if (has_readers && (lead < 0 || lead > limit)) {

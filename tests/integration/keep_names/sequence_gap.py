@@ -71,12 +71,13 @@ def start_readers(site, limit):
     write(site, OLD, "east")
     for subject in (*IDLE, "plain.a"):
         site.publish(subject, ["old"], "east")
+    site.add_consumer("KV_IDLE", "latecomer", deliver_policy="new")
     build_apps(site.apps_path)
     apps = Apps(site, "a", list(READERS), [site.apps_path, "-in-order"])
     site.children.append(apps.process)
     wait_for(apps, OLD[-1])
     site.wait_until_mirrored()
-    site.wait_until_observed()
+    site.wait_until_observed("latecomer")
     wait_until_counted(site, ("KV_LIVE", "FEED"))
     return apps
 
@@ -126,6 +127,8 @@ def check_streams(site, when, region, idle_end):
     state, config = (site.info("KV_IDLE", region)[key] for key in ("state", "config"))
     check(f"the idle bucket has its values, its limit and its gap {when}",
           (state["messages"], config["max_msgs"]) == (3, 3) and state["last_seq"] >= idle_end, (state, config))
+    consumer = site.ask("CONSUMER.INFO.KV_IDLE.latecomer", region=region)
+    check(f"a consumer before the gap has its deliver policy {when}", consumer["config"]["deliver_policy"] == "new", consumer)
     check(f"a stream without readers has no gap {when}", last_seq(site, "PLAIN", region) == 1)
 
 
@@ -173,6 +176,13 @@ def play(site, stop_at, lose, limit):
     # Across domains the failback promotes a new mirror, which ends at the last message. No reader of the idle bucket was ahead.
     check_streams(site, "after the failback", "east", len(IDLE) if isinstance(site, Domains) else idle_end)
     check_mirrors(site)
+    idle_end = last_seq(site, "KV_IDLE", "east")
+    site.wait_until_observed("latecomer")
+    site.lose("east")
+    site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS + AFTER_RESTART)
+    check_streams(site, "after a second failover", "west", idle_end)
+    check("the second failover keeps every message", [json.loads(text) for text in site.payloads("FEED")] == OLD + NEW + TAIL,
+          site.payloads("FEED"))
 
 
 def super_cluster(farshore, stop_at, limit=None):

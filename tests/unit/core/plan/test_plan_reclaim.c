@@ -792,6 +792,32 @@ static void without_known_readers_only_a_bucket_gets_a_gap(void **state)
     assert_null(strstr(plan_world_ids(plan), "fill.X"));
 }
 
+/* The origin's last messages were gone before the mirror could copy them. */
+static void a_stream_that_ends_in_sequences_without_messages_is_filled(void **state)
+{
+    (void)state;
+    for (int second = 0; second < 5; second++) {
+        struct event origin = world_stream("APP", "X", 0, 20090);
+        struct event contact = world_mirror("APP", "X_M", "X", WORLD_MS);
+        origin.u.stream.first_seq = 1;
+        origin.u.stream.msgs = 90;
+        origin.u.stream.last_ts_ns = origin.u.stream.created_ns = 1;
+        world_second(&world);
+        put_stream("X_M", 3, 1, 90);
+        world_post(&world, &contact);
+        world_post(&world, &origin);
+    }
+    plan_world_config("X_M", "rg2-n1", "X", NULL, MIRROR("X", ""));
+    plan_world_config("X", "rg1-n1", NULL, "s.X", ORIGIN("X", LIMITS));
+    kill_primary();
+    max_gap = 100000;
+    make(VERB_FAILOVER, true);
+    assert_in_range(gap_seq_of("fill.X"), 20090, 20090 + PLAN_GAP_ROUND);
+    max_gap = 10000; /* markers that cannot reach the end would only delay the writes */
+    make(VERB_FAILOVER, true);
+    assert_null(strstr(plan_world_ids(plan), "fill.X"));
+}
+
 static void the_plan_notes_where_readers_get_no_gap(void **state)
 {
     fail_over_with_readers("{\"name\":\"X_M\",\"deny_purge\":true,\"mirror\":{\"name\":\"X\"}}", 1);
@@ -1053,6 +1079,7 @@ int main(void)
         TEST(a_stream_with_readers_gets_a_gap_above_its_loss),
         TEST(a_gap_that_may_not_suffice_warns_and_keeps_the_hash),
         TEST(without_known_readers_only_a_bucket_gets_a_gap),
+        TEST(a_stream_that_ends_in_sequences_without_messages_is_filled),
         TEST(the_plan_notes_where_readers_get_no_gap),
         TEST(a_mirror_that_is_half_filled_is_still_to_be_promoted),
         TEST(reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again),

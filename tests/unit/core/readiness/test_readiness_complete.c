@@ -206,6 +206,26 @@ static void finished_jobs_that_would_come_back_are_a_warning(void **state)
     ready_world_end();
 }
 
+static void sequences_that_a_failover_would_use_again_are_a_warning(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    for (int second = 0; second < 5; second++) {
+        struct event origin = world_stream("APP", "AGENTESE", 0, 1019);
+        origin.u.stream.msgs = 1014;
+        origin.u.stream.last_ts_ns = 1;
+        world_second(&world);
+        post_copy(1014);
+        world_post(&world, &origin);
+    }
+    survey_finds(1014, 1014);
+    stream("AGENTESE")->last_seq = 1019;
+    stream("AGENTESE")->last_ns = 1;
+    expect("lag", READY_GO);
+    expect_effect("lacks-newest", 5);
+    ready_world_end();
+}
+
 static void an_empty_mirror_is_not_complete(void **state)
 {
     (void)state;
@@ -244,6 +264,7 @@ int main(void)
         cmocka_unit_test(holes_are_counted_whatever_the_lag),
         cmocka_unit_test(a_warning_has_an_id_and_an_amount),
         cmocka_unit_test(finished_jobs_that_would_come_back_are_a_warning),
+        cmocka_unit_test(sequences_that_a_failover_would_use_again_are_a_warning),
         cmocka_unit_test(an_empty_mirror_is_not_complete),
         cmocka_unit_test(a_mirror_that_takes_a_part_is_no_whole_copy),
     };
