@@ -33,6 +33,8 @@ KINDS = {
     "MEMORY": {"subjects": ["memory.>"], "storage": "memory"},
     "NEWS": {"subjects": ["news.>"], "retention": "interest"},
     "ECHO": {"subjects": ["echo.>"], "republish": {"src": ">", "dest": "heard.>"}},
+    "AUDIT": {"subjects": ["audit.>"], "deny_purge": True, "deny_delete": True},
+    "SEALED": {"subjects": ["sealed.>"]},  # after its writes
     "OBJ_FILES": {"subjects": ["$O.FILES.C.>", "$O.FILES.M.>"], **BUCKET},
 }
 READERS = {"watch:LIVE": "$KV.LIVE.a", "ordered:FEED": "feed.a"}
@@ -210,7 +212,8 @@ def play_kinds(site):
     for name in names:
         site.publish(name.lower() + ".a", OLD, "east")
     site.wait_until_mirrored()
-    site.wait_until_observed("worker")
+    site.ask("STREAM.UPDATE.SEALED", {**site.info("SEALED", "east")["config"], "sealed": True, "description": "closed"}, "east")
+    site.wait_until_observed("worker", "closed")
     wait_until_counted(site, names)
     configs = {name: site.info(name, "east")["config"] for name in site.origins}
     site.lose("east")
@@ -220,13 +223,14 @@ def play_kinds(site):
     for name, config in configs.items():
         info = site.info(name)
         check(f"{name} has its config", all(info["config"].get(key) == config[key] for key in site.origins[name]), (info, config))
-        if name != "ECHO" or isinstance(site, Domains):
+        if name not in ("AUDIT", "SEALED") and (name != "ECHO" or isinstance(site, Domains)):
             check(f"{name} has a gap", info["state"]["last_seq"] > 1000,
                   (info["state"], [line for line in result["lines"] if name in line.get("step", "")]))
-    check("a full stream has all its messages", [json.loads(text) for text in site.payloads("FULL")] == OLD, site.payloads("FULL"))
-    for name in names:
+    for name in ("FULL", "AUDIT", "SEALED"):
+        check(f"{name} has exactly its messages", site.payloads(name) == [json.dumps(body) for body in OLD], site.payloads(name))
+    for name in set(names) - {"SEALED"}:
         site.publish(name.lower() + ".a", NEW)
-    retry("the new messages", lambda: all(set(NEW) <= set(received(apps, client)) for client in apps.clients))
+    retry("the new messages", lambda: all(set(NEW) <= set(received(apps, client)) for client in apps.clients if "SEALED" not in client))
     check("no client got a marker", not any("a marker" in received(apps, client) for client in apps.clients), apps.results())
 
 
