@@ -308,8 +308,10 @@ static void read_mirrors(const struct model *model, uint32_t standby, struct sit
                                                                        : stream_home(model, origin);
         if (home < out->region_count && model->streams[mirror->stream].region != home) {
             count_mirror(model, mirror, home, standby, targets, out);
-        } else if (home < out->region_count && origin_break_of(model, mirror) == ORIGIN_RECREATED) {
-            note_problem(model, mirror, &out->regions[home], out); /* it would stop the failback */
+        } else if (home < out->region_count &&
+                   (stream_is_deleted(origin) ||
+                    origin_break_of(model, mirror) == ORIGIN_RECREATED)) {
+            note_problem(model, mirror, &out->regions[home], out); /* no failback takes it along */
         }
     }
     for (uint32_t i = 0; i < out->region_count; i++) {
@@ -368,6 +370,13 @@ static bool is_gated(const struct model *model, const struct stream_row *row, ui
            !json_is_text(json_span_text(row->raw_config), "storage", "memory");
 }
 
+/* No run reconciles the tail mirror of a stream that its owner has deleted. `check` reports it. */
+static bool has_origin(const struct model *model, const struct stream_row *tail)
+{
+    uint32_t at = model_find_stream(model, tail->account, tail_mirror_origin(tail->stream));
+    return at != ROW_NONE && !stream_is_deleted(&model->streams[at]);
+}
+
 /* Streams that kept their names through a failover, and the tail mirrors that it left. */
 static void read_displaced(const struct model *model, struct situation *out)
 {
@@ -378,7 +387,7 @@ static void read_displaced(const struct model *model, struct situation *out)
             continue;
         }
         struct step_region *here = &out->regions[row->region];
-        if (row->is_held_tail && row->gone_mono_ns == NEVER) {
+        if (row->is_held_tail && row->gone_mono_ns == NEVER && has_origin(model, row)) {
             count_stream(&here->held, tail_mirror_origin(row->stream));
         }
         if (former >= out->region_count) {

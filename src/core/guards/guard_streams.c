@@ -451,7 +451,7 @@ static void check_retention(struct guard_ctx *ctx)
     int64_t unknown = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->is_promoted || stream->is_relocated ||
+        if (stream->is_promoted || stream->is_relocated || stream->is_left_out ||
             stream->naming.emptied != EMPTY_NOT_CHOSEN || !guard_is_about(ctx, stream)) {
             continue;
         }

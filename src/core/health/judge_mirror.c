@@ -105,7 +105,8 @@ static bool awaits_first_sample(const struct model *model, const struct stream_r
 {
     const struct region_row *region =
         origin->region != ROW_NONE ? &model->regions[origin->region] : NULL;
-    return origin->is_past && (region == NULL || !judge_is_dying(region)) &&
+    return origin->is_past && origin->gone_mono_ns == NEVER &&
+           (region == NULL || !judge_is_dying(region)) &&
            model_age(model, origin->past_mono_ns) <= MISSES * model->interval_ns;
 }
 

@@ -47,8 +47,7 @@ def restart_server(responder, step, line):
 def delete_old_mirror(responder, step, line):
     """As in "find out why X was deleted: only its mirror remains". The tenant confirms that it has deleted the stream.
 
-    For a stream that was created again, the observer's log gives the remedy, which includes the tail mirror.
-    That mirror also keeps a switchover from running (G27), so it is deleted even if there is a command to paste.
+    The old mirror of a stream that was created again keeps a move from running (G27), so it is deleted even if there is a command to paste.
     """
     site = responder.site
     match = re.search(r"find out why (\w+) was deleted|check mirror (\w+?)(?:_MIRROR)?: its origin was recreated", step["text"])
@@ -62,7 +61,7 @@ def delete_old_mirror(responder, step, line):
                 config["subjects"] = [subject for subject in config["subjects"] if token not in subject.lower().split(".")]
                 site.ask("STREAM.UPDATE." + PAIRS, config, region)
             responder.progressed = time.monotonic()
-        if match[2]:
+        if "tail mirror" in (step["cost"] or ""):
             site.request("$JS.API.STREAM.DELETE." + TAIL + name)
     return line
 

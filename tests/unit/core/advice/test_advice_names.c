@@ -104,6 +104,24 @@ static void after_the_return_both_reclaim_and_failback_are_offered(void **state)
     assert_non_null(strstr(step().text, "reclaim the stream names, or fail back to rg1"));
 }
 
+static void a_stream_that_was_deleted_after_its_failover_is_not_reconciled(void **state)
+{
+    (void)state;
+    fail_over_keeping_names();
+    streams[ORIGIN] = (struct replicas){.name = "FARSHORE_TAIL_ORDERS",
+                                        .servers = RG1,
+                                        .created_ns = 1,
+                                        .subjects = "_HELD.FARSHORE_TAIL_ORDERS.100"};
+    start_rg1();
+    pass(40);
+    streams[RECLAIMED].servers = 0;
+    pass(5);
+    assert_non_null(strstr(step().text, "find out why ORDERS was deleted"));
+    streams[MIRROR].servers = 0;
+    pass(5);
+    assert_null(strstr(step().text, "reconcile"));
+}
+
 static void with_names_kept_the_return_leads_to_reconcile_and_failback(void **state)
 {
     static const char *const steps[] = {"move.ORDERS", NULL};
@@ -207,6 +225,8 @@ int main(void)
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(after_the_return_both_reclaim_and_failback_are_offered,
                                         names_begin, names_end),
+        cmocka_unit_test_setup_teardown(
+            a_stream_that_was_deleted_after_its_failover_is_not_reconciled, names_begin, names_end),
         cmocka_unit_test_setup_teardown(with_names_kept_the_return_leads_to_reconcile_and_failback,
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(the_return_waits_for_deleted_streams_to_be_erased,

@@ -1,6 +1,7 @@
 /*
  * test_plan_reclaim.c - failovers that keep names, `reclaim`, and what a failover without either says.
  */
+#include "core/model/model_impl.h"
 #include "support/cmocka_all.h"
 
 #include <string.h>
@@ -297,6 +298,19 @@ static void jobs_that_finished_behind_a_stuck_one_need_a_waiver(void **state)
     expect("G23:X", GUARD_WARN, "may be delivered again");
     assert_int_equal(count_aligned(NULL, "G23:X"), 0);
     assert_int_equal(count_aligned("G23:X", NULL), 1);
+}
+
+static void a_deleted_queue_needs_no_waiver_for_redelivery(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", "\"retention\":\"workqueue\""), 81);
+    put_pair("Y", ORIGIN("Y", LIMITS), "Y_M", MIRROR("Y", ""), 1);
+    world.model->streams[model_find_stream(world.model, "APP", "X")].gone_mono_ns =
+        world.model->mono_ns;
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    expect("G7", GUARD_GO, "it was deleted");
+    assert_null(finding("G23:X"));
 }
 
 static void make_accepting(const struct accept_entry *entry)
@@ -1058,6 +1072,7 @@ int main(void)
         TEST(a_name_is_never_left_without_a_stream_and_buckets_come_first),
         TEST(a_listed_stream_has_its_name_before_buckets_of_a_lower_rank),
         TEST(a_work_queue_copies_only_its_open_jobs),
+        TEST(a_deleted_queue_needs_no_waiver_for_redelivery),
         TEST(jobs_that_finished_behind_a_stuck_one_need_a_waiver),
         TEST(a_work_queue_without_open_jobs_needs_no_waiver),
         TEST(a_risk_is_accepted_only_for_its_stream_and_within_its_limit),
