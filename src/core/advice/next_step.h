@@ -121,7 +121,6 @@ struct situation {
     enum tri survives_primary; /* the quorum, without the primary */
     const char *orphaned;      /* a deleted origin whose mirror remains; NULL none */
     const struct step_region *orphaned_region; /* where that origin was */
-    bool is_sick_replaced;                     /* the origin of `sick` was created again */
     const char *sick, *sickness;        /* a mirror that needs a person, and why; NULL none */
     enum tri has_lock;                  /* whether the lock's bucket is in a region that responds */
     const char *dns_empty;              /* a name that its zone does not have; NULL none */
@@ -153,6 +152,7 @@ struct situation {
         const char *run;                  /* to resume; NULL: `verb` plans the rest */
         const char *verb;
     } unfinished;             /* the move of the first ALARM_UNFINISHED */
+    bool is_sick_replaced;                     /* the origin of `sick` was created again */
     bool is_reconciled;       /* a reconcile is DONE: the last run, or one in this incident */
     char acting[64];          /* the active run: "ana: failback 18/31"; "" none */
     const char *overdue_verb; /* of that run, if it has stopped reporting; else NULL */
