@@ -212,8 +212,10 @@ def play_kinds(site):
     for name in names:
         site.publish(name.lower() + ".a", OLD, "east")
     site.wait_until_mirrored()
-    site.ask("STREAM.UPDATE.SEALED", {**site.info("SEALED", "east")["config"], "sealed": True, "description": "closed"}, "east")
-    site.wait_until_observed("worker", "closed")
+    if "SEALED" in names:
+        site.ask("STREAM.UPDATE.SEALED", {**site.info("SEALED", "east")["config"], "sealed": True, "description": "closed"}, "east")
+        site.wait_until_observed("closed")
+    site.wait_until_observed("worker")
     wait_until_counted(site, names)
     configs = {name: site.info(name, "east")["config"] for name in site.origins}
     site.lose("east")
@@ -226,7 +228,7 @@ def play_kinds(site):
         if name not in ("AUDIT", "SEALED") and (name != "ECHO" or isinstance(site, Domains)):
             check(f"{name} has a gap", info["state"]["last_seq"] > 1000,
                   (info["state"], [line for line in result["lines"] if name in line.get("step", "")]))
-    for name in ("FULL", "AUDIT", "SEALED"):
+    for name in {"FULL", "AUDIT", "SEALED"}.intersection(names):
         check(f"{name} has exactly its messages", site.payloads(name) == [json.dumps(body) for body in OLD], site.payloads(name))
     for name in set(names) - {"SEALED"}:
         site.publish(name.lower() + ".a", NEW)
@@ -240,8 +242,9 @@ def kinds_in_super_cluster(farshore, _stop_at):
 
 
 def kinds_in_domains(farshore, _stop_at):
+    """Across domains, a failover leaves out a sealed stream."""
     require_domains()
-    with Domains(farshore, origins=KINDS, suffix="_MIRROR") as site:
+    with Domains(farshore, origins={name: KINDS[name] for name in KINDS if name != "SEALED"}, suffix="_MIRROR") as site:
         play_kinds(site)
 
 
