@@ -152,7 +152,7 @@ struct situation {
         const char *run;                  /* to resume; NULL: `verb` plans the rest */
         const char *verb;
     } unfinished;             /* the move of the first ALARM_UNFINISHED */
-    bool is_sick_replaced;                     /* the origin of `sick` was created again */
+    bool is_sick_replaced;    /* the origin of `sick` was created again */
     bool is_reconciled;       /* a reconcile is DONE: the last run, or one in this incident */
     char acting[64];          /* the active run: "ana: failback 18/31"; "" none */
     const char *overdue_verb; /* of that run, if it has stopped reporting; else NULL */
