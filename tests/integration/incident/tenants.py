@@ -59,6 +59,7 @@ class Tenants:
         self.script, self.numbers = [], itertools.count(1)  # (moment, method, entry), in the order of each tenant's life
         for number, (kind, moments) in enumerate(parse_tenants(text), 1):
             name, replicas = f"{PREFIX}{number}", self.dice.choice((1, 3))
+            replicas = replicas if version >= (2, 15) else 3  # before 2.15, a failback leaves a new stream with one replica where it is
             retention = "workqueue" if kind == "queue" and version >= (2, 15) else "limits"  # see pick_streams()
             entry = bucket(name, replicas) if kind == "bucket" else stream(name, replicas, retention, f"tenant{number}_worker")
             entry.update(declare="create", is_followed=retention == "limits")
