@@ -28,7 +28,8 @@
 
 #define RESTORED_NS (20 * NS_PER_S)
 #define RETRY_NS (200 * NS_PER_MS)
-#define FENCE_NS (20 * NS_PER_S) /* for a reservation between two updates of applications */
+#define PROPOSED_NS (3 * NS_PER_S) /* for the meta group to commit an update */
+#define FENCE_NS (20 * NS_PER_S)   /* for a reservation between two updates of applications */
 #define OVERLAPS_MOST 3
 
 struct step_promotion {
@@ -458,8 +459,8 @@ static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *rep
                              : step_update(ctx, plan_renew, reply, err);
 }
 
-/* The servers' refusal names neither the other stream nor the subject. */
-static void explain_overlap(struct step_ctx *ctx, struct api_reply *reply)
+/* The servers' refusal names neither the other stream nor the subject. False if none is listed. */
+static bool explain_overlap(struct step_ctx *ctx, struct api_reply *reply)
 {
     for (struct json_list list = json_list(wanted_subjects(ctx), ""); json_list_string(&list);) {
         char subject[STEP_SUBJECT_BYTES], owner[STREAM_NAME_BYTES];
@@ -478,9 +479,25 @@ static void explain_overlap(struct step_ctx *ctx, struct api_reply *reply)
                            "is the origin, fence it, and stop the applications that update it. "
                            "Otherwise remove the subject from it (`nats stream edit`)",
                            owner, subject);
-            return;
+            return true;
         }
     }
+    return false;
+}
+
+/*
+ * The meta leader also counts an application's update that it has only proposed, and lists it later.
+ * Repeat the promotion until it works or the other stream is listed, whose fence can then be renewed.
+ */
+static enum fs_status settle_overlap(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    int64_t until_ns = clock_mono_ns() + PROPOSED_NS;
+    enum fs_status status = ST_OK;
+    while (status == ST_OK && reply->code == API_SUBJECTS_OVERLAP && !explain_overlap(ctx, reply) &&
+           clock_mono_ns() < until_ns && clock_sleep_ns(RETRY_NS)) {
+        status = send_promotion(ctx, reply, err);
+    }
+    return status;
 }
 
 /* The stream's own leader confirms a restore, so a busy meta leader may still report "no such
@@ -497,10 +514,10 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
         status = send_promotion(ctx, reply, err);
     } while (status == ST_OK && reply->code == API_NO_STREAM && clock_mono_ns() < until_ns &&
              clock_sleep_ns(RETRY_NS));
-    api_reply_end(&ctx->info);
-    if (status == ST_OK && reply->code == API_SUBJECTS_OVERLAP && ctx->step->kind == DO_PROMOTE) {
-        explain_overlap(ctx, reply);
+    if (status == ST_OK && ctx->step->kind == DO_PROMOTE) {
+        status = settle_overlap(ctx, reply, err);
     }
+    api_reply_end(&ctx->info);
     /* The stream's leader answers an update with its STREAM.INFO. */
     reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK &&
                           reply->body.length > 0 &&
