@@ -474,15 +474,15 @@ static int print_nack(struct setup_ctx *ctx)
     }
     enum setup_exit code = setup_exit_code(&ctx->state);
     if (code == SETUP_EXIT_UNKNOWN) {
-        return command_fail(code, "setup nack: not every stream is known; \"farshore setup "
-                                  "--mirrors\" shows what did not respond");
+        return command_fail((int)code, "setup nack: not every stream is known; \"farshore setup "
+                                       "--mirrors\" shows what did not respond");
     }
     setup_nack_put(&nack, &ctx->out);
     if (!flush_text(&ctx->out)) {
         return SETUP_EXIT_UNKNOWN;
     }
     return code == SETUP_EXIT_FAILED
-               ? command_fail(code, "setup nack: a mirror cannot be created; see the comments")
+               ? command_fail((int)code, "setup nack: a mirror cannot be created; see the comments")
                : SETUP_EXIT_DONE;
 }
 

@@ -127,7 +127,7 @@ static const struct life_transition transitions[] = {
     {LIFE_DELETED,     LIFE_DELETED,     STEPS_ERASE,     DEMOTES,                    ROWS_DOMAINS},
 
     /* An origin gets its first mirror on the way. */
-    {LIFE_UNMIRRORED,  LIFE_PROTECTED,   STEPS_PROTECT,   SWAPS | DEMOTES,            ROWS_NAMES_KEPT | ROWS_DOMAINS},
+    {LIFE_UNMIRRORED,  LIFE_PROTECTED,   STEPS_PROTECT,   BY(SWITCHOVER) | DEMOTES,   ROWS_NAMES_KEPT | ROWS_DOMAINS},
 
     /* The two streams swap roles. */
     {LIFE_PROTECTED,   LIFE_SWAPPED,     STEPS_SWAP,      BY(SWITCHOVER),             ROWS_NAMES_NOT_KEPT},
