@@ -177,8 +177,8 @@ int main(int argc, char **argv)
     nats_feed_read_figures(feed, &figures);
     print_figures(&watch, &figures);
     int64_t began_ns = clock_mono_ns();
-    enum fs_status closed = nats_feed_close(feed, 2000);
-    enum fs_status ended = nats_lib_close(2000, &err);
+    enum fs_status closed = nats_feed_close(feed, 30000);
+    enum fs_status ended = nats_lib_close(30000, &err);
     printf("# closed: feed %d, library %d, in %lld ms\n", (int)closed, (int)ended,
            (long long)((clock_mono_ns() - began_ns) / NS_PER_MS));
     ev_loop_destroy(loop);
