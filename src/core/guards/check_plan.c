@@ -381,9 +381,9 @@ static void check_standby_plan(struct ready_ctx *ctx)
             ready_add_remedy_once(ctx, finding.remedy);
         }
     }
+    ctx->check->is_unchecked = true;
     EVIDENCE(ctx, ctx->standby,
-             " has origins too; the plan for its death was made without the "
-             "operator's logins");
+             " has origins too; the lock and the permissions of its failover were not checked");
 }
 
 const struct ready_check_def ready_check_standby_plan = {

@@ -100,6 +100,7 @@ def both_regions(site):
     found = site.checks()["standby"]
     warned = {(item["name"], item["guard"]) for item in found["items"] if item["result"] == "WARN"}
     check("check plans the standby's death too, and only C lacks a tail mirror", warned == {("APP/C", "G33")}, found)
+    check("it does not claim to have checked what needs the operator's logins", found["check"] == "NOT_CHECKED", found)
 
 
 def new_streams(site):
