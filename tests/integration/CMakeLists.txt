@@ -5,6 +5,7 @@
 # In the default tier, tests of 90 seconds or more get only half of the labs at a time.
 #   RUNS words…        the script's arguments; the name of a target stands for its file
 #   PARTS              the script calls parts.select(), and scripts/test runs each part by itself
+#   STATIC             it runs the static programs, and waits for their build
 #   QUICK builds…      release or release:PATTERN: it is part of the main journey, and runs in every tier.
 #                      With --quick it gets the nats-server of `scripts/servers lab`, DNS servers, and nothing else.
 #   DEFAULT builds…    where it runs in the default tier: release, asan or tsan. BUILD:PATTERN runs only
@@ -17,7 +18,7 @@
 add_custom_target(lab_programs) # all that these tests need
 
 function(fs_lab_test name script seconds)
-    cmake_parse_arguments(T "PARTS;FULL_ONLY" "TIMEOUT" "RUNS;QUICK;DEFAULT;EXTENDED;HEAVY" ${ARGN})
+    cmake_parse_arguments(T "PARTS;FULL_ONLY;STATIC" "TIMEOUT" "RUNS;QUICK;DEFAULT;EXTENDED;HEAVY" ${ARGN})
     get_filename_component(kind ${CMAKE_CURRENT_SOURCE_DIR} NAME)
     set(command ${CMAKE_SOURCE_DIR}/tests/integration/run ${CMAKE_CURRENT_SOURCE_DIR}/${script})
     foreach(word IN LISTS T_RUNS)
@@ -37,6 +38,9 @@ function(fs_lab_test name script seconds)
     set(labels ${kind} ${T_QUICK} ${T_DEFAULT} ${T_EXTENDED} ${T_HEAVY})
     if(T_PARTS)
         list(APPEND labels parts)
+    endif()
+    if(T_STATIC)
+        list(APPEND labels needs-static)
     endif()
     if(NOT T_TIMEOUT)
         set(T_TIMEOUT 1200)
@@ -174,7 +178,6 @@ fs_lab_test(keep_names_consumers keep_names/consumers.py 90 RUNS farshore)
 fs_lab_test(keep_names_many_consumers keep_names/many_consumers.py 60 RUNS farshore stop_at PARTS)
 fs_lab_test(keep_names_watcher keep_names/watcher.py 60 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_tags keep_names/gate_tags.py 45 RUNS farshore)
-fs_lab_test(keep_names_gate_pod keep_names/gate_pod.py 90 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_fetch keep_names/gate_fetch.py 90 RUNS farshore PARTS)
 fs_lab_test(keep_names_gate_export keep_names/gate_export.py 30 RUNS farshore PARTS)
 
@@ -244,9 +247,10 @@ fs_lab_test(lab_kubernetes lab/test_kubernetes.py 60 RUNS farshore PARTS DEFAULT
 # Installation does not depend on the sanitizers, so these tests exist only in the plain builds.
 if(NOT FS_SANITIZE)
     fs_lab_test(bare_roots install/bare_roots.py 600 PARTS FULL_ONLY HEAVY * TIMEOUT 5400)
-    fs_lab_test(container install/container.py 60 PARTS)
-    fs_lab_test(static_program install/static_program.py 120 PARTS)
-    fs_lab_test(tls_load install/tls_load.py 90 RUNS farshore PARTS)
+    fs_lab_test(container install/container.py 60 PARTS STATIC)
+    fs_lab_test(keep_names_gate_pod keep_names/gate_pod.py 90 RUNS farshore PARTS STATIC)
+    fs_lab_test(static_program install/static_program.py 120 PARTS STATIC)
+    fs_lab_test(tls_load install/tls_load.py 90 RUNS farshore PARTS STATIC)
     add_test(NAME installed_files COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run
              ${CMAKE_CURRENT_SOURCE_DIR}/install/installed_files.py ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR})
     set_tests_properties(installed_files PROPERTIES LABELS unit TIMEOUT 120)

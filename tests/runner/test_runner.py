@@ -227,6 +227,24 @@ class Tiers(Case):
     def test_a_test_property_that_would_be_ignored_fails(self):
         self.assertEqual(self.summary(*self.parts("*", WILL_FAIL=True))[-1], "0 passed, 1 failed, 0 skipped")
 
+    def test_only_the_tests_of_the_static_programs_wait_for_their_build(self):
+        tests = [(name, ["true"], {"LABELS": ["integration", "extended=release", *more], "WORKING_DIRECTORY": "."})
+                 for name, more in (("plain", []), ("image", ["needs-static"]))]
+        for arch in ("amd64", "arm64"):
+            (self.folder / f"static-{arch}.path").write_text(f"out/{arch}\n")
+        tier = Tier(EXTENDED, LABELS, None, self.folder)
+        self.assertEqual([job.name for job in tier.set_up() if "static" in job.name], [])
+        with mock.patch("tiers.ctest_tests", return_value=tests):
+            plain, amd64 = tier.lab_tests("release")
+            [image] = amd64.then()[0].then()
+            selected = Tier(EXTENDED, LABELS, ["plain"], self.folder).lab_tests("release")
+        self.assertEqual([job.name for job in (plain, image, *selected)], ["release plain", "release image", "release plain"])
+        self.assertEqual((image.env["FARSHORE_STATIC"], image.env["FARSHORE_STATIC_ARM64"]), ("out/amd64", "out/arm64"))
+
+    def test_checks_with_a_wall_clock_limit_follow_the_labs_of_the_extended_tier(self):
+        tier = Tier(EXTENDED, ["static", "fuzz", "integration"], None, self.folder)
+        self.assertEqual({job.phase for job in tier.static_checks() + tier.fuzz_targets()}, {1})
+
     def test_a_missing_server_is_skipped_but_fails_in_ci(self):
         for ci, line in (("", "0 passed, 0 failed, 1 skipped"), ("true", "0 passed, 1 failed, 0 skipped")):
             with mock.patch.dict(os.environ, CI=ci):

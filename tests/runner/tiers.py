@@ -121,21 +121,19 @@ class Tier:
                 found.append(self.find_server("moto", "FARSHORE_MOTO", "scripts/moto"))
                 found.append(self.find_server("promtool", "FARSHORE_PROMTOOL", "scripts/promtool"))
                 found.append(self.find_server("client libraries", "FARSHORE_CLIENTS", "scripts/clients"))
-                found.append(self.find_server("static amd64", "FARSHORE_STATIC", "scripts/static", "amd64"))
-                found.append(self.find_server("static arm64", "FARSHORE_STATIC_ARM64", "scripts/static", "arm64"))
             if self.name == FULL:
                 found.append(self.find_server("operators", "FARSHORE_OPERATORS", "scripts/operators", "all"))
         return found
 
-    def find_server(self, name, variable, *command):
+    def find_server(self, name, variable, *command, rank=1, then=list):
         """The command prints a path, or exits with 3 if the server cannot be had: a skip, but in CI a failure."""
         path = self.logs / (name.replace(" ", "-") + ".path")
 
         def remember():
             self.servers[variable] = f"{self.servers[variable]} {path.read_text().strip()}".strip()
-            return []
-        return Job(name, ["sh", "-c", '"$@" >"$0"', str(path), *command], rank=(1,), slots=WHOLE_POOL, then=remember,
-                   skip_code=None if os.environ.get("CI") == "true" else 3)
+            return then()
+        return Job(name, ["sh", "-c", '"$@" >"$0"', str(path), *command], rank=(rank,), slots=WHOLE_POOL, then=remember,
+                   timeout_s=4 * 3600, skip_code=None if os.environ.get("CI") == "true" else 3)
 
     # --- builds ---
 
@@ -186,11 +184,24 @@ class Tier:
         return [job for job in found if self.is_wanted(job.name)]
 
     def lab_tests(self, preset):
+        """The static programs take many minutes to build, so only the tests that run them wait for them."""
+        def static(arch, variable, then):
+            return [self.find_server(f"static {arch}", variable, *self.idle, "scripts/static", arch, rank=-2, then=then)]
+
+        def static_tests():
+            return self.wanted_parts(preset, needs_static=True)
+
+        found = self.wanted_parts(preset, needs_static=False)
+        if static_tests():
+            found += static("amd64", "FARSHORE_STATIC", lambda: static("arm64", "FARSHORE_STATIC_ARM64", static_tests))
+        return found
+
+    def wanted_parts(self, preset, needs_static):
         found = []
         for name, command, properties in ctest_tests(preset):
             labels = properties.get("LABELS", [])
             patterns = part_patterns(self.name, preset, labels)
-            if patterns and set(labels) & self.labels & SERVER_LABELS:
+            if patterns and set(labels) & self.labels & SERVER_LABELS and ("needs-static" in labels) == needs_static:
                 found += self.parts(preset, name, command, properties, patterns)
         return [job for job in found if self.is_wanted(job.name)]
 
@@ -219,8 +230,8 @@ class Tier:
     # --- the rest ---
 
     def static_checks(self):
-        """The linters have wall-clock limits, so the full tier runs them after the labs, which leave little idle time."""
-        found, phase = [], int(self.name == FULL)
+        """The linters have wall-clock limits, so the long tiers run them after the labs, which leave little idle time."""
+        found, phase = [], int(self.name != DEFAULT)
         if "static" in self.labels:
             tools = ["tidy", "format", "shell", "ruff"]
             tools += ["cppcheck"] if self.name != DEFAULT else []
@@ -234,8 +245,8 @@ class Tier:
         return found
 
     def fuzz_targets(self):
-        """libFuzzer stops by the wall clock, so the full tier fuzzes after the labs, when it gets whole cores."""
-        prefix, seconds, phase = ([], "60", 1) if self.name == FULL else (self.idle, "4", 0)
+        """libFuzzer stops by the wall clock, so it runs after the labs, when it gets whole cores."""
+        seconds = "60" if self.name == FULL else "4"
         targets = [path.stem.removeprefix("fuzz_") for path in sorted(ROOT.glob("tests/fuzz/fuzz_*.c"))]
-        return [Job(f"fuzz {target}", [*prefix, "scripts/fuzz", seconds, target], phase=phase, rank=(2,), is_quiet=True)
+        return [Job(f"fuzz {target}", ["scripts/fuzz", seconds, target], phase=1, rank=(2,), is_quiet=True)
                 for target in targets if self.is_wanted(f"fuzz {target}")]
