@@ -44,6 +44,7 @@ struct step_region {
     bool is_starting;                    /* it was lost, and has just returned */
     bool was_apart;                      /* SUSPECT, but other regions lost it while it was alive */
     bool has_failed_over;                /* view_has_failed_over() */
+    bool is_fenced;                      /* by a run, since it fell silent */
     bool is_draining;                    /* its servers seem to be in lame duck mode */
     bool has_origins;                    /* streams of it are mirrored elsewhere */
     bool is_target;                      /* it has mirrors of another region's streams */
@@ -52,14 +53,14 @@ struct step_region {
     enum verdict target_verdict;
     enum link_state target_link; /* the worse direction of the gateways between the two */
     struct fence_view fence;
-    bool is_fenced;              /* by a run, since it fell silent */
     const char *fence_run;       /* the newest known run that left a fence watchdog; NULL none */
     struct total_loss_view loss; /* only if it is DOWN, and there is a model */
     uint32_t servers, servers_up;
     uint32_t unconfigured; /* origins of mirrors whose config is unknown or outdated */
     uint32_t outdated;     /* those of them whose saved config is outdated */
-    uint32_t disabled;     /* servers that have shut JetStream off */
     const char *unconfigured_name;
+    const char *disabled_name;           /* one of the disabled servers */
+    uint32_t disabled;                   /* servers that have shut JetStream off */
     uint32_t serves;                     /* streams promoted here that have no copy elsewhere */
     const char *served;                  /* one of them, by its old name */
     const struct step_region *successor; /* the region that took over its streams; NULL none */
@@ -69,8 +70,7 @@ struct step_region {
     uint32_t dns_names;        /* records that point here, but should point elsewhere */
     const char *dns_name;      /* one of them */
     int64_t dns_ttl_s;         /* the longest of theirs; -1 unknown */
-    const char *disabled_name; /* one of those that have shut JetStream off */
-    bool is_target_off;        /* all of the target's servers have */
+    bool is_target_off;        /* all of the target's servers have shut JetStream off */
     bool is_target_weak;       /* so few of its servers answer that its streams have no leader */
     /* Mirrors of its streams. unreported: UNKNOWN for a while. late: over the lag limit. */
     uint32_t asleep, stalled, unreported, late;
