@@ -224,27 +224,42 @@ static void add_purge_of_read(struct plan_ctx *ctx, const struct plan_stream *st
     }
 }
 
+/*
+ * Consumers that start at a time are created before the gap. Purging its markers can leave a block
+ * without a time at the stream's end, and until the next write the server then finds no message by time.
+ */
+static void add_adoptions(struct plan_ctx *ctx, const struct plan_stream *stream,
+                          const struct plan_raws *raws, bool is_before_gap)
+{
+    struct plan *plan = ctx->plan;
+    bool is_queue = json_is_text(json_span_text(raws->copy), "retention", "workqueue");
+    uint64_t open = plan_recorded(stream, "open_seq");
+    const char *readers = plan_list_recorded_readers(plan, stream, "mirror_consumers");
+    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
+         json_list_object(&rows);) {
+        if (json_is_text(rows.item, "config.deliver_policy", "by_start_time") == is_before_gap) {
+            struct plan_step *step =
+                plan_add_adoption(ctx, stream, stream->successor, readers, rows.item,
+                                  is_queue ? 0 : floor_of(rows.item, open));
+            plan_add_value(step, PLAN_INTERIM, plan_quote(plan, stream->successor));
+        }
+    }
+}
+
 /* A work queue's consumers must deliver all, so its finished jobs are purged instead of skipped. */
 static void add_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
                           const struct plan_raws *raws)
 {
-    struct plan *plan = ctx->plan;
     bool is_queue = json_is_text(json_span_text(raws->copy), "retention", "workqueue");
     struct json_span record = json_span_text(stream->record);
     uint64_t open = plan_recorded(stream, "open_seq");
     bool purges = is_queue && !json_is_true(record, "keeps_jobs");
-    const char *readers = plan_list_recorded_readers(plan, stream, "mirror_consumers");
     /* Consumer steps run side by side only if no other step is between them. */
     for (struct json_list rows = json_list(record, "consumers");
          purges && json_list_object(&rows);) {
         add_purges(ctx, stream, rows.item, floor_of(rows.item, open));
     }
-    for (struct json_list rows = json_list(record, "consumers"); json_list_object(&rows);) {
-        struct plan_step *step =
-            plan_add_adoption(ctx, stream, stream->successor, readers, rows.item,
-                              is_queue ? 0 : floor_of(rows.item, open));
-        plan_add_value(step, PLAN_INTERIM, plan_quote(plan, stream->successor));
-    }
+    add_adoptions(ctx, stream, raws, false);
     if (text_equal(stream->retention, "interest") &&
         json_is_text(json_span_text(raws->copy), "retention", "limits")) {
         add_purge_of_read(ctx, stream, raws->copy);
@@ -353,6 +368,9 @@ static void add_takeover(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
     if (promotes && !stream->is_promoted && has_consumers) {
         takeover_add_unmirror(ctx, stream, with_consumer_limits(ctx->plan, stream, &raws));
+    }
+    if (has_consumers) {
+        add_adoptions(ctx, stream, &raws, true);
     }
     if (opens && !is_open) {
         plan_add_fill(ctx, stream, &raws);

@@ -248,6 +248,28 @@ def kinds_in_domains(farshore, _stop_at):
         play_kinds(site)
 
 
+def start_time_in_domains(farshore, _stop_at):
+    """The purge of the markers leaves a small stream with a block that has no time, and the server then finds no message by time."""
+    require_domains()
+    with Domains(farshore, origins={"KV_SMALL": {"subjects": ["$KV.SMALL.>"], "max_bytes": 2000, "max_msgs_per_subject": 5,
+                                                 **BUCKET}}) as site:
+        site.publish("$KV.SMALL.a", TAIL, "east")
+        consumers = {"everything": {}, "filtered": {"filter_subject": "$KV.SMALL.a"}}
+        for name, config in consumers.items():
+            site.add_consumer("KV_SMALL", name, deliver_policy="by_start_time", opt_start_time="2020-01-01T00:00:00Z", **config)
+        site.wait_until_mirrored()
+        site.wait_until_observed(*consumers)
+        site.wait_until_saving()  # one sample gives no bound of the loss
+        site.lose("east")
+        site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS)
+        check("the bucket has a gap", last_seq(site, "KV_SMALL") > 1000, site.info("KV_SMALL"))
+        for name in consumers:
+            info = site.ask("CONSUMER.INFO.KV_SMALL." + name)
+            check(f"the consumer {name} has its deliver policy", info["config"]["deliver_policy"] == "by_start_time", info)
+            check(f"the consumer {name} has each message before it, and is not paused",
+                  (info["delivered"]["stream_seq"], info["num_pending"], info.get("paused", False)) == (0, len(TAIL), False), info)
+
+
 def super_cluster_control(farshore, stop_at):
     super_cluster(farshore, stop_at, 0)
 
@@ -258,5 +280,5 @@ def domains_control(farshore, stop_at):
 
 if __name__ == "__main__":
     for part in parts.select([super_cluster, super_cluster_control, domains, domains_control, kinds_in_super_cluster,
-                              kinds_in_domains]):
+                              kinds_in_domains, start_time_in_domains]):
         part(*sys.argv[1:3])
