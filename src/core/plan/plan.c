@@ -207,10 +207,13 @@ static void refuse_if_already_failed_over(const struct plan_ctx *ctx)
     is_left = is_left || (plan->custom.configured > 0 && plan->custom.left_out == NULL);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        is_left = is_left || (!stream->is_left_out &&
-                              ((!stream->is_promoted && !stream->naming.is_left) ||
-                               stream->lack != NULL || plan_has_steps(stream, STEPS_ERASE) ||
-                               stream->naming.is_unopened || plan_continues(stream)));
+        /* Once the mirror is promoted, only a stream that gets its name back needs the config. */
+        bool has_obstacle =
+            stream->lack != NULL && (plan->keeps_names || !plan_lacks_current_config(stream));
+        is_left = is_left ||
+                  (!stream->is_left_out && ((!stream->is_promoted && !stream->naming.is_left) ||
+                                            has_obstacle || plan_has_steps(stream, STEPS_ERASE) ||
+                                            stream->naming.is_unopened || plan_continues(stream)));
         is_any_moved = is_any_moved || stream->is_promoted;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {

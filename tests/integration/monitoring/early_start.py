@@ -121,7 +121,8 @@ def check_run(lab: Lab) -> None:
     say.check(not after["mirrors"] and len(after["moved"]) == 1, "a status right after it shows the failover")
     later = until(lab, "the replies do not confirm the observer's streams, or a mirror is not caught up", "status", verdict="DOWN")
     say.check(len(later.last["moved"]) == 1, "so does a later one, which still observes for the full time")
-    say.check("already failed over" in farshore(lab, "plan", "failover").last["lack"], "so does a plan")
+    again = farshore(lab, "plan", "failover").last
+    say.check("already failed over" in (again["lack"] or ""), f"so does a plan, whose steps are {[step['id'] for step in again['steps']]}")
     with frozen_observer(lab):
         lab.fault("start", "rg1")
         back = farshore(lab, "status")

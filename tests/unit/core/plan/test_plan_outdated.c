@@ -127,6 +127,21 @@ static void an_outdated_config_is_not_used(void **state)
     assert_non_null(strstr(next.text, "outdated"));
 }
 
+static void a_finished_failover_asks_for_no_current_config(void **state)
+{
+    (void)state;
+    die_after(60);
+    plan_world_config("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>",
+                      "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"]}");
+    make(VERB_FAILOVER, false);
+    assert_true(has_finding(GUARD_STOP, "EVENTS: its saved config is outdated"));
+    plan_world_config("EVENTS_MIRROR", "rg2-n1", NULL, "events.*",
+                      "{\"name\":\"EVENTS_MIRROR\",\"subjects\":[\"events.*\"]}");
+    make(VERB_FAILOVER, false);
+    assert_non_null(plan->lack);
+    assert_non_null(strstr(plan->lack, "is already failed over"));
+}
+
 static void assert_listed_is_used(void)
 {
     make(VERB_FAILOVER, true);
@@ -175,6 +190,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_config_from_just_before_the_outage_counts_for_ever, end),
         cmocka_unit_test_teardown(an_outdated_config_is_not_used, end),
+        cmocka_unit_test_teardown(a_finished_failover_asks_for_no_current_config, end),
         cmocka_unit_test_teardown(the_meta_leader_replaces_outdated_configs_and_consumers, end),
         cmocka_unit_test_teardown(the_meta_leader_outranks_the_last_sample, end),
         cmocka_unit_test_teardown(a_dead_observer_is_the_next_step_by_day, end),
