@@ -3,18 +3,21 @@
  *
  * How:   the first part of each key gives the number of parts. If the parts are from different
  *        rounds, the key is read again.
- * Rules: a part that fails three times ends the read. Another begins after 10 s, because an
- *        observer must know everything before it writes.
+ * Rules: a part that fails three times ends the read. Another follows, because an observer must
+ *        know everything before it writes. The pause grows to 10 s: at first a plan may be waiting,
+ *        and the bucket may only be electing its leader.
  * See:   src/feeds/kv/state_impl.h
  */
 #include <string.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/wide.h"
 #include "state_impl.h"
 
 #define OPEN_MOST 2 /* values of 256 KiB, each within 3 s: 1.4 Mbit/s are enough */
 #define TRIES 3
+#define BACKOFF 10 /* after a failed read, pause for this fraction of the time since the start */
 #define EARLY_NS (6 * NS_PER_S) /* poll fast at first, in case of clock skew */
 #define AFTER_RUN_NS (86400 * NS_PER_S)
 #define DENIED "the observe login may not read bucket FARSHORE_STATE"
@@ -55,7 +58,7 @@ void state_read_begin(struct state_store *store)
 static void fail_read(struct state_store *store, const char *why)
 {
     state_read_begin(store);
-    store->read_ns += STATE_EVERY_NS;
+    store->read_ns += wide_least((store->read_ns - store->opened_ns) / BACKOFF, STATE_EVERY_NS);
     if (store->is_known) {
         return; /* the last heartbeat just ages */
     }

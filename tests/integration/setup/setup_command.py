@@ -370,7 +370,8 @@ def users(keeps_names=False):
                     publish(nats, account, "east", subject)
                 nats.kill("east")
                 nats.start("west")
-                run(nats, "failover", waive=["G4"], retry_on=(*AFTER_LOSS, "G11"))
+                # G7: the observer could not save while west was down, so its configs may count as outdated until it has again.
+                run(nats, "failover", waive=["G4"], retry_on=(*AFTER_LOSS, "G7", "G11"))
                 if keeps_names:
                     worker = nats.api("SHOP", "west", "CONSUMER.INFO.ORDERS.worker")
                     check("the consumer has its deliver policy and its ack floor",

@@ -172,6 +172,32 @@ static void who_was_away_reads_before_it_writes(void **state)
     assert_int_equal(count_requests(PUT), 1);
 }
 
+/* Fail a read for lack of responders. Returns whether another begins within that time. */
+static bool reads_again_within(int64_t ns)
+{
+    state_read_answered(store, &(struct state_answer){.request = {.key = STATE_OBSERVER, .part = 1},
+                                                      .result = STATE_NO_BUCKET});
+    unsigned before = count_requests(GET);
+    state_read_tick(store, clock_mono_ns() + ns);
+    return count_requests(GET) > before;
+}
+
+/* A plan waits only for a few seconds, and would then go ahead without the saved consumers. */
+static void a_bucket_whose_server_is_starting_is_read_again_soon(void **state)
+{
+    (void)state;
+    store->opened_ns = clock_mono_ns();
+    assert_true(reads_again_within(NS_PER_S));
+}
+
+static void a_bucket_that_stays_missing_is_read_every_ten_seconds(void **state)
+{
+    (void)state;
+    passed_ns += 10 * NS_PER_MINUTE;
+    assert_false(reads_again_within(STATE_EVERY_NS / 2));
+    assert_true(reads_again_within(STATE_EVERY_NS));
+}
+
 /* The next one may have to act in a minute: it begins with what the last run made. */
 static void what_a_run_made_is_written_soon(void **state)
 {
@@ -285,6 +311,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_was_away_reads_before_it_writes, begin, end),
         cmocka_unit_test_setup_teardown(an_unsaved_change_is_written_within_two_seconds, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(a_bucket_whose_server_is_starting_is_read_again_soon, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_bucket_that_stays_missing_is_read_every_ten_seconds,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(what_a_run_made_is_written_soon, begin, end),
         cmocka_unit_test_setup_teardown(who_stood_by_without_a_connection_goes_on_standing_by,
                                         begin, end),
