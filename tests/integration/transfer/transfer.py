@@ -49,8 +49,8 @@ def judge(say: labs.Say, row: Json, counted_day_bytes: float, is_strict: bool = 
 
 
 def in_lab(server: str, say: labs.Say, *options: str) -> None:
-    """One `status` against the proxy's mean rate since the gateways connected."""
-    with labs.Lab(sys.argv[1], server, say, *options, has_observer=True) as lab:
+    """One `status` against the proxy's mean rate since the gateways connected. The proxy would also count the connections of watchers."""
+    with labs.Lab(sys.argv[1], server, say, "--no-gate", *options, has_observer=True) as lab:
         connected = min(labs.moment(lab.get(node, "/gatewayz")["outbound_gateways"]["rg2"]["connection"]["start"])
                         for node in lab.names("rg1"))
 
