@@ -1,5 +1,6 @@
 """The journey of test_journey.py between two JetStream domains, where the watchdog fences the returning region."""
 
+import subprocess
 import unittest
 
 import incident
@@ -13,7 +14,11 @@ class Journey(incident.Incident):
 
     def test_keys_alone(self):
         console, wall = self.console, self.wall
-        console.wait("regions are OK for 00:(2|3)")  # the observer has stored the applications
+        # A prepared deployment has a test of its link on record, so that the failover needs no waiver of G60.
+        checked = subprocess.run([incident.PROGRAM, "--config", self.lab.config, "check", "--verbose"], capture_output=True, text=True,
+                                 timeout=120, check=False)
+        self.assertRegex(checked.stdout, r"GO +link|link +GO")
+        console.wait("regions are OK for (00:[2-5]|01)")  # the observer has stored the applications
         self.lab.fault("kill", "rg1")
         for screen in (console, wall):
             screen.wait(rf"down {TIME} +\[failover\]", 60)
