@@ -177,7 +177,9 @@ class Trial:
                 else:
                     self.judge(verb, name, [Difference("no-copy", f"{name}_MIRROR: {successors[name]}")])
             else:
-                self.judge(verb, name, compare(expected[name], states[name], region))
+                # After a move, num_pending can leave out replaced values that the consumer delivers. drain_all() tests those.
+                self.judge(verb, name, [each for each in compare(expected[name], states[name], region)
+                                        if (verb, each.kind) != ("failback", "consumer-skips-replaced-values")])
         return {name: state for name, state in states.items() if name not in successors}
 
     def read_restarted(self, cases, before):
@@ -204,12 +206,13 @@ class Trial:
         def drain(connection, case):
             before, after = expected[case.name], named[case.name]
             try:
-                delivered = self.lab.drain(connection, case, after)
+                delivered = self.lab.drain(connection, case, before, after)
             except ApiError as error:
                 return [Difference("consumer-fails", str(error))]
             return [difference._replace(text="drained: " + difference.text) for name, sequences in delivered.items()
-                    if sequences != after.consumers[name].waiting and name in before.consumers and before.consumers[name].config
-                    for difference in compare_waiting(name, before, after, sequences)]
+                    if name in before.consumers and before.consumers[name].config
+                    for difference in compare_waiting(name, before, after, sequences)
+                    if sequences != after.consumers[name].waiting or difference.kind == "consumer-skips-replaced-values"]
 
         for name, differences in self.lab.each("east", drain, [case for case in cases if case.name in named]).items():
             self.judge("failback", name, differences)

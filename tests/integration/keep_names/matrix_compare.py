@@ -135,8 +135,10 @@ def compare_waiting(name, before, after, now):
     """now is what the consumer has yet to deliver. A message that only one of the states has is the stream's difference."""
     old, common = before.consumers[name], set(before.messages) & set(after.messages)
     text = f"had yet to deliver {old.waiting}, now {now}"
-    if (set(old.waiting) - set(now)) & common:
-        yield Difference("consumer-skips", text, name)
+    if skipped := (set(old.waiting) - set(now)) & common:
+        newest = {subject: seq for seq, (subject, _, _) in after.messages.items()}.values()
+        is_replaced = old.config["deliver_policy"] == "last_per_subject" and skipped.isdisjoint(newest)
+        yield Difference("consumer-skips-replaced-values" if is_replaced else "consumer-skips", text, name)
     if repeated := (set(now) - set(old.waiting)) & common:
         is_replaced = old.config["deliver_policy"] == "last_per_subject"  # what it passes over depends on the server version
         yield Difference("consumer-gets-replaced-values" if is_replaced else "consumer-repeats", text, name, len(repeated))

@@ -243,7 +243,7 @@ class Lab(Deployment):
         return None if is_taken else f"a message on {subject} got {ack or 'no response'}"
 
     @staticmethod
-    def drain(connection, case, state):
+    def drain(connection, case, before, state):
         """Maps the name of each consumer that can deliver everything at once to the sequences that it does deliver."""
         delivered = {}
         for name, position in state.consumers.items():
@@ -256,6 +256,7 @@ class Lab(Deployment):
             while (info := connection.api(f"CONSUMER.INFO.{case.name}.{name}")).get("paused") and time.monotonic() < until:
                 time.sleep(.1)
             if info["num_ack_pending"] == 0:
-                count = max(info["num_pending"], len(position.waiting))
+                earlier = before.consumers.get(name, position)
+                count = max(info["num_pending"], len(position.waiting), len(earlier.waiting) if earlier.config else 0)
                 delivered[name] = connection.consume(info, count, count)
         return delivered
