@@ -51,12 +51,12 @@ class Screen:
             self.tmux("send-keys", key)
 
     def submit(self, text):
-        """On a busy machine keys can arrive together, and are then refused as a paste: the text is typed again."""
-        for _ in range(5):
+        """On a busy machine keys can arrive together, and are then refused as a paste: the text is typed again, more slowly."""
+        for attempt in range(5):
             self.press("C-u")
             for character in text:
                 self.tmux("send-keys", "-l", character)
-                time.sleep(KEY_S)
+                time.sleep(KEY_S * 2**attempt)
             time.sleep(0.3)
             if re.search("TAB, then ENTER|ENTER confirms", self.text()):
                 return

@@ -57,15 +57,11 @@ class Screens:
     def open_failover(self, name):
         self.tmux("send-keys", "-t", name, "X")
         say.wait(f"the {name} console asks to be armed", lambda: "ARM this console" in self.text(name), 10)
-        self.tmux("send-keys", "-t", name, "-l", "test")
-
-        def is_armed():
-            if "ARM this console" not in self.text(name):
-                return True
-            self.tmux("send-keys", "-t", name, "Enter")
-            time.sleep(0.5)
-            return False
-        say.wait("it is armed", is_armed, 10)
+        self.tmux("send-keys", "-t", name, "-l", "INC-1")
+        say.wait("the reason is accepted", lambda: all(text in self.text(name) for text in ("INC-1", "ENTER confirms")), 10)
+        time.sleep(0.5)  # a key right after another counts as pasted
+        self.tmux("send-keys", "-t", name, "Enter")  # only once: a second one would cancel the failover's form
+        say.wait("it is armed", lambda: "ARM this console" not in self.text(name), 10)
 
     def losses(self):
         return [self.numbers("first", AT_RISK), self.numbers("second", AT_RISK), self.numbers("wall", ON_WALL)]
