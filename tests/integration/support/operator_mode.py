@@ -31,7 +31,7 @@ import time
 import urllib.request
 
 from nkeys import Key, creds, openssl
-from servers import KILL, Client, Servers, free_ports, starting_lab, wait_for_port
+from servers import KILL, Client, Servers, free_ports, starting_lab
 
 NO_LIMITS = {"subs": -1, "data": -1, "payload": -1}
 ACCOUNT_LIMITS = {**NO_LIMITS, "imports": -1, "exports": -1, "wildcards": True, "conn": -1, "leaf": -1}
@@ -218,7 +218,7 @@ gateway {{
         for name in self.regions[region]:
             self.servers.start(name)
         for name in self.regions[region]:
-            wait_for_port(self.ports[name]["client"])
+            self.servers.wait_until_listening(name, self.ports[name]["client"])
 
     def client(self, account, region):
         """A servers.Client of the account's unrestricted user, on the region's first server."""

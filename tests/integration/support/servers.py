@@ -107,6 +107,14 @@ class Servers:
             """)
         wait_for_port(port)
 
+    def wait_until_listening(self, name, port):
+        """A failure has the end of the server's log."""
+        try:
+            wait_for_port(port)
+        except SystemExit as error:
+            with open(os.path.join(self.dir, name + ".log"), encoding="utf-8", errors="replace") as log:
+                sys.exit(f"{error}; {name} has the exit code {self.running[name].poll()}, and logged:\n{log.read()[-3000:]}")
+
     def signal(self, name, number):
         process = self.running.pop(name)
         process.send_signal(number)
