@@ -86,6 +86,7 @@ def refusals(farshore):
         check("a mirror within west is not compared with east's stream of that name", "no mirror in west" in found, found)
 
         plan = site.plan("repair", "--streams", "PROMOTED")
+        site.drop_reservations()
         update(site, "PROMOTED", "west", mirror=None, subjects=["promoted"])
         result = site.json(*site.run_words("repair", plan, "--streams", "PROMOTED"))
         check("a stream that is no longer a mirror is not repaired", result.get("result") == "REFUSED", result)

@@ -41,7 +41,8 @@ def dns_regions(scene: Scene) -> set[str]:
 
 
 def start(scene: Scene, *words: str, **stop: Any) -> Run:
-    plan = scene.wait_plan(*words, limit_s=90, waive=["G13", "G39"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
+    """G33: this lab has no tail mirrors, and even an idle origin may have taken a last write."""
+    plan = scene.wait_plan(*words, limit_s=90, waive=["G13", "G33:*", "G39"], retry_on=AFTER_LOSS + AFTER_RESTART + BEFORE_MOVE)
     return Run(scene, *words, "--confirm", plan["confirm"], *scene.waivers(plan), **stop)
 
 
