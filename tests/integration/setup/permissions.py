@@ -71,7 +71,8 @@ def check_notices_each_missing_subject(scenario):
         return
     app, system = deploy(scenario)
     retry("the regions' lock streams", lambda: scenario.farshore("setup", "--yes").returncode == 0)
-    never_urgent = r"canary|rehearsal|MSG\.DELETE|SERVER\.REMOVE"  # only the drills, repair and retire need them
+    # Only the drills, repair and retire need the first four. Without the others, a reconcile uses files.
+    never_urgent = r"canary|rehearsal|MSG\.DELETE|SERVER\.REMOVE|farshore\.gate\.|_REFUSED"
     app, system = ([subject for subject in subjects if not re.search(never_urgent, subject)] for subjects in (app, system))
     one_stream = [subject.replace(".*", "." + stream, 1) if re.match(r"\$JS\.(API\.(STREAM|CONSUMER)|SNAPSHOT)", subject) else subject
                   for subject in app for stream in ("ORDERS", "ORDERS_MIRROR", "FARSHORE_TAIL_ORDERS", "KV_FARSHORE_LOCK",
