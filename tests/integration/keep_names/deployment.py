@@ -272,6 +272,10 @@ class Deployment(SuperCluster):
             subjects = [config["subjects"][0].rstrip(">") for config in self.origins.values()]
             return all(wanted in text for wanted in (*subjects, *durables, *texts))
         retry("the observer's copy of the configs", stored)
+        # It saves its first sample at once, but only the second gives a write rate, and so a bound of the loss.
+        head = retry("the observer's start time", lambda: self.stored_lines("streams"))[0]
+        if head["at_ns"] - head["started_ns"] < 3 * 10**9:
+            time.sleep(max(0, head["at_ns"] / 10**9 + 2 - time.time()))
 
     def stored_lines(self, key):
         """The events that the observer has stored under this key."""

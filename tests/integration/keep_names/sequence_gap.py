@@ -259,7 +259,6 @@ def start_time_in_domains(farshore, _stop_at):
             site.add_consumer("KV_SMALL", name, deliver_policy="by_start_time", opt_start_time="2020-01-01T00:00:00Z", **config)
         site.wait_until_mirrored()
         site.wait_until_observed(*consumers)
-        site.wait_until_saving()  # one sample gives no bound of the loss
         site.lose("east")
         site.finish("failover", waive=WAIVE, retry_on=AFTER_LOSS)
         check("the bucket has a gap", last_seq(site, "KV_SMALL") > 1000, site.info("KV_SMALL"))
