@@ -124,7 +124,7 @@ def a_region_that_was_never_seen(scenario):
     check("it is DOWN without an observer", verdicts(status)["east"] == "DOWN", status["regions"])
     check("its stream is named", "ORDERS" in status["account_api"]["problem"], status["account_api"])
     words = ("--stream-config", saved)
-    done = scenario.execute(scenario.plan_once_dead(*words), *words, waive=["G4", "G13", "G25", "G33:*"])
+    done = scenario.execute(scenario.plan_once_dead(*words), *words, waive=["G4", "G5", "G13", "G25", "G33:*"])
     check("a saved config lets the failover finish", done.returncode == 0, done.stdout)
 
 

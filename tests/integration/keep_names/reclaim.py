@@ -3,9 +3,7 @@
 
 Usage: reclaim.py FARSHORE
 """
-import base64
 import json
-import re
 import sys
 import time
 
@@ -156,10 +154,12 @@ def refused(farshore):
         check("reconcile stops at the limit", result["result"] == "STOPPED" and "maximum messages" in result["text"], result)
         result = site.finish("failback", waive=["G13"], retry_on=AFTER_RESTART)
         check("the result mentions the refusal", "1 STREAM REFUSED" in result["text"], result)
-        with open(re.search(r"3 are saved in ([^\"]+)", json.dumps(result))[1], encoding="utf-8") as file:
-            saved = [json.loads(base64.b64decode(json.loads(line)["data"])) for line in file]
-        check("the file has what did not fit", saved == ["tail-1", "tail-2", "tail-3"], saved)
-        check("the stream has what did", json.loads(site.payloads("LOG")[-1]) == "tail-0" and site.region_of("LOG") == "east")
+        check("the run names the stream that keeps them", "3 are saved in the stream FARSHORE_REFUSED_LOG" in json.dumps(result), result)
+        check("the stream has what fitted", json.loads(site.payloads("LOG")[-1]) == "tail-0" and site.region_of("LOG") == "east")
+        site.ask("STREAM.UPDATE.LOG", {**site.info("LOG")["config"], "max_msgs": -1})
+        site.finish("reconcile", retry_on=AFTER_RESTART)
+        tail = [json.loads(text) for text in site.payloads("LOG")[4:]]
+        check("a reconcile adds the rest once the limit is gone", tail == [f"tail-{n}" for n in range(4)], tail)
 
 
 def returned(farshore):

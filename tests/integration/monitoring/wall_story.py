@@ -35,14 +35,15 @@ def new_board(lab, say):
     say.check(not other, "the wallboard sent only read requests %s" % other)
 
 
-def fail_over(lab, say):
+def fail_over(lab, say, waive):
     def farshore(*words):
         return subprocess.run([FARSHORE, "--config", lab.config, *words, "--json"], text=True, capture_output=True,
                               check=False, timeout=240, env={**os.environ, "XDG_STATE_HOME": lab.dir + "/state"})
 
-    def run(plan, _waivers):
-        return json.loads(farshore("run", "failover", "--confirm", plan["confirm"], "--reason", "wall_story.py").stdout.splitlines()[-1])
-    result = Retries("the failover", AFTER_LOSS).run(lambda: json.loads(farshore("plan", "failover").stdout), run)
+    def run(plan, waivers):
+        done = farshore("run", "failover", *waivers, "--confirm", plan["confirm"], "--reason", "wall_story.py")
+        return json.loads(done.stdout.splitlines()[-1])
+    result = Retries("the failover", AFTER_LOSS).run(lambda: json.loads(farshore("plan", "failover").stdout), run, waive)
     say.check(result["result"] == "DONE", "the failover is done: %s" % result["text"])
 
 
@@ -95,7 +96,7 @@ def play(name, server):
             watch.see(4)  # the loss is unknown until the observer has several samples of each origin
             lab.fault("kill", "rg1")
             check_outage(lab, say, watch, has_observer)
-        fail_over(lab, say)
+        fail_over(lab, say, [] if has_observer else ["G4", "G25"])  # only an observer knows the loss and the ack floors
         with new_board(lab, say) as board:
             say.wait("it shows the failover", lambda: "FAILED OVER TO rg2, UNPROTECTED" in board.screen(), 20)
             if name == "names":
