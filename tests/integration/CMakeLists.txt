@@ -231,7 +231,7 @@ fs_lab_test(no_system_account deployments/no_system_account.py 120 RUNS farshore
 fs_lab_test(approval failover/approval.py 60 RUNS farshore PARTS EXTENDED asan tsan)
 fs_lab_test(approval_console failover/approval_console.py 80 RUNS farshore PARTS EXTENDED asan tsan)
 fs_lab_test(permissions setup/permissions.py 120 RUNS farshore PARTS)
-fs_lab_test(canary drills/canary.py 240 RUNS farshore stop_at PARTS)
+fs_lab_test(canary drills/canary.py 80 RUNS farshore stop_at PARTS DEFAULT release:keeps_names-newest)
 fs_lab_test(keep_names_rehearsal keep_names/rehearsal.py 200 RUNS farshore)
 fs_lab_test(waivers deployments/waivers.py 70 RUNS farshore stop_at PARTS)
 

@@ -21,6 +21,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/account_tier.h"
+#include "farshore/core/canary.h"
 #include "farshore/core/move_copy.h"
 #include "farshore/core/plan_permissions.h"
 #include "farshore/core/rehearsal.h"
@@ -310,7 +311,9 @@ static void add_copy(struct plan_ctx *ctx, const struct plan_stream *stream,
 void plan_add_move_copies(struct plan_ctx *ctx, struct plan_stream *stream,
                           const struct copy_request *request, struct copy_budget *budget)
 {
-    if (request->placements[0] == NULL && request->placements[1] == NULL) {
+    /* The canary has only test messages, and its drill may create no third stream. */
+    if ((request->placements[0] == NULL && request->placements[1] == NULL) ||
+        canary_is_stream(stream->origin)) {
         return;
     }
     struct copy_budget taken = budget_for(budget, stream);
