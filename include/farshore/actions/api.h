@@ -126,6 +126,11 @@ enum fs_status api_list_consumers(struct api *api, const char *region, const cha
 enum fs_status api_probe(struct api *api, const char *region, const char *subject,
                          struct api_reply *reply, struct err *err);
 
+/* Probe a stream's new subject until it has reached this connection's server, for at most 15 s. Until
+ * then a publish gets "no responders". Returns ST_REFUSED if it is denied, or ST_TIMEOUT. */
+enum fs_status api_await_subject(struct api *api, const char *region, const char *subject,
+                                 struct api_reply *reply, struct err *err);
+
 /* Was the last request of this step's handle (api_for_step()) denied? If so, why gets the cause. */
 bool api_was_denied(struct api *api, char why[ERR_TEXT_BYTES]);
 

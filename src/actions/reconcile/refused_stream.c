@@ -126,6 +126,18 @@ static enum fs_status prepare(const struct saver *saver, const struct api_right 
     return status;
 }
 
+static enum fs_status await_subject(const struct saver *saver, struct err *err)
+{
+    const struct copying_options *options = &saver->copying->options;
+    char subject[SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    (void)snprintf(subject, sizeof(subject), SUBJECT_PREFIX "%s.head", options->successor);
+    enum fs_status status =
+        api_await_subject(options->api, options->successor_region, subject, &reply, err);
+    api_reply_end(&reply);
+    return status;
+}
+
 static enum fs_status publish(struct saver *saver, const char *kind, const char *bytes,
                               size_t length, struct err *err)
 {
@@ -142,7 +154,8 @@ static enum fs_status publish(struct saver *saver, const char *kind, const char 
          json_u64(json_span(ack->bytes, ack->length), "seq") == 0 ||
          !json_is_text(json_span(ack->bytes, ack->length), "stream", saver->name))) {
         api_parse_reply(&reply, ack->bytes, ack->length);
-        status = err_set(err, ST_REFUSED, "a message was not stored: %.300s", reply.text);
+        status = err_set(err, ST_REFUSED, "a message was not stored: %.300s",
+                         ack->status == NATS_STATUS_NO_RESPONDERS ? "no responders" : reply.text);
     }
     free(ack);
     return status;
@@ -247,6 +260,7 @@ enum fs_status refused_stream_save(struct copying *copying, const struct api_rig
     strbuf_init(&saver.headers, alloc_heap());
     enum fs_status status = prepare(&saver, right, bytes, &is_new, err);
     bool is_created = status == ST_OK && is_new;
+    status = status == ST_OK ? await_subject(&saver, err) : status;
     status = status == ST_OK
                  ? bulk_open_writer(options->api, options->successor_region,
                                     2 * (bytes / saver.part_bytes) + 8, &saver.writer, err)

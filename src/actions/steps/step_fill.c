@@ -18,7 +18,7 @@
 #include "actions/client/api_impl.h"
 #include "actions/client/bulk.h"
 #include "farshore/base/array.h"
-#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
@@ -36,8 +36,6 @@
 /* The year 2201: after a kill, the markers stay until a run continues. */
 #define PAUSED_UNTIL_MS INT64_C(7289654400000)
 #define ANSWER_NS (15 * NS_PER_S)
-#define READY_NS (15 * NS_PER_S)
-#define POLL_NS (50 * NS_PER_MS)
 #define IN_FLIGHT_BYTES ((size_t)1 << 20)
 
 struct attempts {
@@ -183,22 +181,12 @@ static enum fs_status open_stream(struct fill *fill, struct json_span info,
     return status;
 }
 
-/* Wait until the private subject has reached this connection's server. */
 static enum fs_status await_subject(struct fill *fill)
 {
-    struct step_ctx *ctx = fill->ctx;
     char subject[2 * STEP_SUBJECT_BYTES];
-    int64_t until_ns = clock_mono_ns() + READY_NS;
-    enum fs_status status = ST_OK;
     (void)snprintf(subject, sizeof(subject), "%s" MARKER, fill->prefix);
-    do {
-        status = api_probe(ctx->api, ctx->step->region, subject, fill->reply, fill->err);
-    } while (status == ST_OK && fill->reply->outcome != OUTCOME_OK && !fill->reply->is_denied &&
-             clock_mono_ns() < until_ns && clock_sleep_ns(POLL_NS));
-    return status != ST_OK || fill->reply->outcome == OUTCOME_OK
-               ? status
-               : err_set(fill->err, fill->reply->is_denied ? ST_REFUSED : ST_TIMEOUT,
-                         "cannot publish to %.200s: %.250s", subject, fill->reply->text);
+    return api_await_subject(fill->ctx->api, fill->ctx->step->region, subject, fill->reply,
+                             fill->err);
 }
 
 /* ---- publishing ---- */
