@@ -97,7 +97,8 @@ def bring_back(site, fenced=("ORDERS",)):
 
 
 def move(site, verb, *options, waive=()):
-    return site.finish(verb, *options, waive=[*WAIVED, *waive], retry_on=AFTER_RESTART + BEFORE_MOVE)
+    """G11: the phrase counts the streams, and a region that has just returned is still erasing some."""
+    return site.finish(verb, *options, waive=[*WAIVED, *waive], retry_on=(*AFTER_RESTART, *BEFORE_MOVE, "G11"))
 
 
 def created_in_outage(site):

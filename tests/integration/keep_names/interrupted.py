@@ -96,7 +96,7 @@ def stranger(farshore):
         site.act("failover", env=stopping(site, "erase.ORDERS", "outcome"), retry_on=AFTER_LOSS)
         site.add_stream("SHOP", "west", "ORDERS", subjects=["other.>"])
         result = resume(site)
-        check("the run stops, and deletes neither stream", result["result"] == "STOPPED" and "is not fenced" in result["text"]
+        check("the run stops, and deletes neither stream", result["result"] == "STOPPED" and "another client has created" in result["text"]
               and len(site.payloads("ORDERS_MIRROR")) == 5 and "ORDERS" in site.names(), result)
         site.ask("STREAM.DELETE.ORDERS")
         check("it finishes once that stream is gone", resume(site)["result"] == "DONE" and len(site.payloads("ORDERS")) == 5)
