@@ -226,13 +226,13 @@ static void open_incident(struct review *review, const struct model *model, stru
     review->calm_tally.count = 0;
 }
 
-/* Remove the newest lines, which the next incident takes as its lead-in. */
+/* Remove the lines with which the next incident begins. The rest of its lead-in may belong to either. */
 static void drop_lead_in(const struct review *review, struct review_incident *incident,
                          struct instant now)
 {
     while (incident->line_tally.count > 0 && review->calm_tally.count > 0) {
         struct review_line *last = &incident->lines[incident->line_tally.count - 1];
-        if (instant_after(now, last->when) > REVIEW_LEAD_NS ||
+        if (instant_after(now, last->when) > INCIDENT_APART_NS / 2 ||
             instant_after(last->when, review->calm[0].when) < 0) {
             break;
         }

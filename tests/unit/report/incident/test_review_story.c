@@ -147,6 +147,20 @@ static void a_region_that_fails_again_within_seconds_has_one_outage(void **state
     assert_int_equal(count_lines(&incidents[0], "-> OK"), 2);
 }
 
+/* Harm shows only after the return, and a failback may make a region DEGRADED for a second. */
+static void a_later_incident_leaves_an_outage_its_aftermath(void **state)
+{
+    (void)state;
+    outage(15, true, 60);
+    story_mark(&story, "a consumer has stopped");
+    story_run(&story, 45);
+    outage(12, false, 5);
+    const struct review_incident *incidents = finish();
+    assert_int_equal(story.review.incident_tally.count, 2);
+    assert_int_equal(count_lines(&incidents[0], "a consumer has stopped"), 1);
+    assert_int_equal(count_lines(&incidents[1], "a consumer has stopped"), 1);
+}
+
 static void later_recovery_runs_belong_to_their_failover(void **state)
 {
     (void)state;
@@ -266,6 +280,7 @@ int main(void)
         TEST(a_healthy_minute_separates_two_outages),
         TEST(a_recording_that_could_not_see_runs_says_so),
         TEST(a_region_that_fails_again_within_seconds_has_one_outage),
+        TEST(a_later_incident_leaves_an_outage_its_aftermath),
         TEST(later_recovery_runs_belong_to_their_failover),
         TEST(the_loss_is_that_of_the_moment_of_the_failover),
         TEST(the_loss_is_that_before_the_first_promotion),
