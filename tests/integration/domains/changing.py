@@ -71,7 +71,7 @@ def check_moved(site, names, region):
 
 
 def findings(plan, guard):
-    return "; ".join(f"{row['state']} {row['text']}" for row in plan["guards"] if row["id"] == guard)
+    return "; ".join(f"{row['state']} {row['text']}" for row in plan["guards"] if row["id"].partition(":")[0] == guard)
 
 
 def coverage(site):
@@ -190,6 +190,10 @@ def recreated_in_outage(site):
     create(site, "west", "GONE")
     site.publish("gone.a", [7])
     bring_back(site)
+    if site.suffix:  # the failover has given the deleted stream a mirror in west
+        retry("the STOP for the old mirror", lambda: "STOP GONE was deleted and created again" in findings(
+            {"guards": [], **site.json("plan", "failback")}, "G27"), 60)
+        site.ask("STREAM.DELETE.GONE" + site.suffix)
     move(site, "failback", waive=[] if site.suffix else ["G7"])
     check_pair(site, "GONE", "east")
     check("it has only the new message", site.payloads("GONE", "east") == ["7"], site.payloads("GONE", "east"))
@@ -208,7 +212,7 @@ def recreated_before(site):
     plan = site.plan("failover", retry_on=AFTER_LOSS)
     check("a failover needs a waiver", "WARN GONE was deleted and created again" in findings(plan, "G4"), plan["guards"])
     check("and counts what it deletes", not site.suffix or "up to 1 acknowledged" in findings(plan, "G33"), plan["guards"])
-    site.finish("failover", waive=[*WAIVED, "G4", "G33"], retry_on=AFTER_LOSS)
+    site.finish("failover", waive=[*WAIVED, "G4", "G33", "G33:GONE"], retry_on=AFTER_LOSS)
     bring_back(site)
     move(site, "failback")
     check("across domains, the new message is recovered", site.suffix or "7" in site.payloads("GONE", "east"))
