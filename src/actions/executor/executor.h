@@ -52,8 +52,8 @@ struct executor {
     size_t rescue;            /* the plan's rescue step; RUN_NONE */
     int64_t planned_ns;       /* as in struct api_right */
     atomic_bool has_sent;     /* this run sent a request, possibly before it was resumed */
-    atomic_bool
-        rereads_origins;       /* resumed run: reread origins' configs, until one does not reply */
+    /* A run that is resumed, or drains running origins, reads their configs until one does not reply. */
+    atomic_bool rereads_origins;
     _Atomic int64_t silent_ns; /* see struct step_ctx */
     atomic_int spare_threads;  /* see step_each.h */
 

@@ -289,6 +289,7 @@ static struct step_ctx ctx_of_copy(struct executor *exec, size_t fence,
 {
     struct step_ctx ctx = executor_step_ctx(exec, fence);
     ctx.api = api_for_step(ctx.api, copy->kind);
+    ctx.right.drop.claim = step_ops_of(copy->kind)->drops;
     ctx.step = copy;
     return ctx;
 }

@@ -69,7 +69,11 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
         exec->lanes[i].stopped = RUN_NONE;
     }
     for (size_t i = options->step_count; i-- > 0;) {
-        exec->rescue = options->steps[i].kind == DO_RESCUE ? i : exec->rescue;
+        const struct plan_step *step = &options->steps[i];
+        exec->rescue = step->kind == DO_RESCUE ? i : exec->rescue;
+        if (step->kind == DO_DRAIN && plan_step_value(step, PLAN_INTERIM) == NULL) {
+            exec->rereads_origins = true;
+        }
     }
     if (options->logged != NULL) {
         FS_ASSERT(options->logged->step_count == options->step_count);

@@ -26,6 +26,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/lifted_limits.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/move.h"
 #include "step_state.h"
@@ -283,7 +284,11 @@ static enum step_check query_held(struct step_ctx *ctx, enum side side, struct h
     }
     out->is_mirror = json_has(info, "config.mirror");
     out->is_reserving = move_is_reserving(json_get(info, "config"));
-    out->keeps_all = checked == STEP_CHECK_YES && json_is_text(info, "config.retention", "limits");
+    struct lifted lifted;
+    bool was_interest =
+        lifted_read(json_get(info, "config"), &lifted) && lifted.limits[LIFTED_INTEREST] > 0;
+    out->keeps_all = checked == STEP_CHECK_YES && !was_interest &&
+                     json_is_text(info, "config.retention", "limits");
     out->replaces = out->keeps_all && (json_u64(info, "config.max_msgs_per_subject") > 0 ||
                                        json_is_true(info, "config.allow_rollup_hdrs"));
     /* By its name, because a fenced object store has no subjects to tell by. */

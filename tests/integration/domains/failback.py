@@ -160,6 +160,11 @@ def lose_new_origin(farshore, _stop_at, **layout):
         check("the consumer is where it was", take(site, "ORDERS", "worker", 1, "east") == [2])
 
 
+def expire_locks(site):
+    for region in ("east", "west"):
+        site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"}, region)
+
+
 def open_queues(farshore, **layout):
     site = Domains(farshore, origins=QUEUES, consumers=CONSUMERS, **{**layout, "suffix": None})
     site.suffix = ""
@@ -179,6 +184,39 @@ def switch_queues(farshore, _stop_at, **layout):
         jobs = site.payloads("MAIL", "east")
         check("the work queue has only its open jobs again", jobs == ["7", "3", "5", "9"], jobs)
         check("the interest stream delivers only what was unread", take(site, "NEWS", "reader", 1, "east") == [9])
+
+
+def abort_queue(farshore, stop_at, **layout):
+    """A switchover of an interest stream is killed after its fence, given up, and run again."""
+    with open_queues(farshore, **layout) as site:
+        site.ask("CONSUMER.CREATE.NEWS.reader", {"stream_name": "NEWS", "config": {
+            **site.ask("CONSUMER.INFO.NEWS.reader", region="east")["config"], "filter_subject": "news.x"}}, "east")
+        for subject in ("news.x", "news.only_mirrored", "news.x"):
+            site.publish(subject, [1], "east")
+        retry("a gap that only the origin has",
+              lambda: [site.info("NEWS", region)["state"]["messages"] for region in ("east", "west")] == [2, 3])
+        site.wait_until_observed()
+        before = config_of(site, "NEWS", "east")
+
+        def kill_after_fence(folder):
+            """Then lifts the retention, as a fence does that cannot read its stream. Returns a function that resumes the run."""
+            env = state_folder(site, folder)
+            killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": '"kind":"outcome","step":"fence.NEWS"', "FS_STOP_WHERE": "behind"}
+            result = site.act("switchover", "--streams", "NEWS", env={**env, **killer}, waive=["G13", "G63"], retry_on=BEFORE_MOVE)
+            check("a run is killed after the fence", result["returncode"] == -9, result)
+            fenced.append(config_of(site, "NEWS", "east"))
+            site.ask("STREAM.UPDATE.NEWS",
+                     {**fenced[-1], "retention": "limits", "description": "farshore lifted the limits: at=1 retention=1; "}, "east")
+            expire_locks(site)
+            (journal,) = pathlib.Path(env["XDG_STATE_HOME"], "farshore", "runs").glob("*.jsonl")
+            return lambda *options: site.json("run", "--resume", journal.stem, *options, "--reason", "a test", env=env)
+
+        fenced = []
+        result = kill_after_fence("aborted")("--abort")
+        check("the origin has its subjects and its retention again", config_of(site, "NEWS", "east") == before, result)
+        result = kill_after_fence("resumed")()
+        check("the drain allows for consumed messages", result.get("result") == "DONE", result)
+        check("the fence of a running origin changes only its subjects", {**fenced[0], "subjects": before["subjects"]} == before, fenced)
 
 
 def undo_accident(farshore, _stop_at, **layout):
@@ -237,8 +275,7 @@ def kill_failbacks(farshore, stop_at, steps, is_resumed=False, **layout):
             killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f'"kind":"outcome","step":"{step}"', "FS_STOP_WHERE": "before"}
             result = site.act("failback", env={**env, **killer}, waive=["G13", "G37:*", "G63"], retry_on=AFTER_RESTART)
             check(f"a run is killed at {step}", result["returncode"] == -9, result)
-            for region in ("east", "west"):
-                site.ask("STREAM.PURGE.KV_FARSHORE_LOCK", {"filter": "$KV.FARSHORE_LOCK.lock"}, region)
+            expire_locks(site)
         if is_resumed:
             (journal,) = pathlib.Path(env["XDG_STATE_HOME"], "farshore", "runs").glob("*.jsonl")
             result = site.json("run", "--resume", journal.stem, "--reason", "a test", env=env)
@@ -258,6 +295,7 @@ PARTS = {
     "switchover": (switch_over, {}),
     "lost": (lose_new_origin, {}),
     "queues": (switch_queues, {}),
+    "aborted": (abort_queue, {}),
     "accident": (undo_accident, {}),
     "renamed": (rename, {}),
     "killed": (kill_failbacks, {"steps": ("copy.MAIL", "remove.MAIL", "mirror.MAIL", "fence.MAIL.back", "unmirror.MAIL.back",
