@@ -134,6 +134,9 @@ enum fs_status lock_follow_on(struct lock *lock, struct err *err);
 /* Is it a stream in each region of a super-cluster? */
 bool lock_is_regional(const struct lock *lock);
 
+/* The region whose lock stream this holder has deleted for its silence, except dead_region; or NULL. */
+const char *lock_dropped_region(struct lock *lock);
+
 /* Query whether a meta leader responds, which a lock that works_without_meta does not prove. */
 bool lock_has_meta_leader(struct lock *lock);
 

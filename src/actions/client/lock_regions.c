@@ -42,6 +42,7 @@ struct lock_regions {
     const struct permit *permit;
     char
         dead_stream[OWN_NAME_BYTES]; /* of the region that the caller knows to be dead; may be "" */
+    const char *dropped_region;      /* see lock_dropped_region() */
     bool works_without_meta;
     bool must_list, is_growing, was_held;
     size_t count;
@@ -281,6 +282,9 @@ static enum fs_status settle_silence(struct lock *whole, struct err *err)
         return status;
     }
     text_copy(stream, sizeof(stream), due->lock->key.stream);
+    if (strcmp(stream, whole->regions->dead_stream) != 0) {
+        whole->regions->dropped_region = lock_region_of(whole->api, stream);
+    }
     return delete_stream(whole, stream, err);
 }
 
@@ -414,6 +418,14 @@ enum fs_status lock_adopt_stream(struct lock *whole, const char *stream, struct 
     }
     pthread_mutex_unlock(&whole->mutex);
     return status;
+}
+
+const char *lock_dropped_region(struct lock *lock)
+{
+    pthread_mutex_lock(&lock->mutex);
+    const char *region = lock->regions != NULL ? lock->regions->dropped_region : NULL;
+    pthread_mutex_unlock(&lock->mutex);
+    return region;
 }
 
 bool lock_has_meta_leader(struct lock *lock)

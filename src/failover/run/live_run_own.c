@@ -59,18 +59,15 @@ static void restore(struct live_run *live)
     }
 }
 
-static void spread(struct live_run *live)
+static void spread_to(struct live_run *live, const char *name)
 {
     struct live_run_own *own = &live->own;
-    const char *const names[OWN_SPREAD_REGIONS] = {live->plan->from, live->plan->to};
-    for (size_t i = 0; i < OWN_SPREAD_REGIONS; i++) {
-        const struct own_streams_options region = options_in(live, names[i]);
-        struct err err = {0};
-        if (own_spread_to(&region, own->permit, own->lock, &err) != ST_OK) {
-            (void)snprintf(own->note, sizeof(own->note),
-                           "%.64s lacks farshore's lock or a copy, so run `farshore setup`: %.250s",
-                           region.region, err.text);
-        }
+    const struct own_streams_options region = options_in(live, name);
+    struct err err = {0};
+    if (own_spread_to(&region, own->permit, own->lock, &err) != ST_OK) {
+        (void)snprintf(own->note, sizeof(own->note),
+                       "%.64s lacks farshore's lock or a copy, so run `farshore setup`: %.250s",
+                       name, err.text);
     }
 }
 
@@ -84,7 +81,8 @@ void live_run_own_begin(struct live_run *live, const struct permit *permit, stru
         return;
     }
     if (verb_has(verb, VERB_MOVES_LIVE | VERB_AFTER_FAILOVER)) {
-        spread(live);
+        spread_to(live, live->plan->from);
+        spread_to(live, live->plan->to);
     } else if (verb_has(verb, VERB_NEEDS_DEATH) &&
                own_needs_restore(
                    &(struct own_streams_options){.api = live->api, .region = live->plan->to})) {
@@ -106,6 +104,12 @@ void live_run_own_restore(struct live_run *live)
 
 void live_run_own_end(struct live_run *live)
 {
+    /* After a stop the region may be dead, and a failover must not wait for the lock. */
+    const char *dropped = lock_dropped_region(live->own.lock);
+    if (dropped != NULL && live->report.result == RESULT_DONE &&
+        options_in(live, dropped).servers > 0) {
+        spread_to(live, dropped);
+    }
     size_t length = strlen(live->report.text);
     if (live->own.note[0] != '\0') {
         (void)snprintf(live->report.text + length, sizeof(live->report.text) - length, "; %s",

@@ -138,7 +138,22 @@ def exclude(site):
     check("it has not written the lock again", value["run"] == second.last_run(), value)
 
 
-PARTS = {"lose_own_streams": lose_own_streams, "migrate": migrate, "exclude": exclude}
+def brief_silence(site):
+    """A region is silent for so long that a run deletes its lock stream, and returns before the run ends."""
+    site.wait_until_mirrored()
+    site.wait_until_observed()
+    hold, before = Hold(site, "leader"), site.regional_names()
+    run = move_leader(site, site.machine(), hold)
+    site.kill("east")
+    retry("the deletion of the silent lock stream", lambda: "FARSHORE_LOCK_east" not in site.regional_names(), 60)
+    site.start("east")
+    retry("east's return", lambda: {row["verdict"] for row in site.json("status")["regions"]} == {"OK"}, 90)
+    hold.release()
+    check("the run is DONE", run.wait().code == DONE, run.text)
+    check("both regions have their lock streams again", site.regional_names() == before, run.text)
+
+
+PARTS = {"lose_own_streams": lose_own_streams, "migrate": migrate, "exclude": exclude, "brief_silence": brief_silence}
 
 
 def main():
