@@ -150,12 +150,14 @@ static void read_apps(struct json_span audit, struct drill_apps *out)
 static enum fs_status check_bucket(const char *title, const struct drill_bucket *bucket,
                                    int64_t accepted, struct err *err)
 {
-    return bucket->lost <= accepted && bucket->stale_reads + bucket->corrupt_reads == 0
+    if (bucket->lost > accepted) {
+        return err_set(err, ST_CORRUPT, "the %s lost %lld%s writes", title,
+                       (long long)(bucket->lost - accepted), accepted > 0 ? " more" : "");
+    }
+    return bucket->stale_reads + bucket->corrupt_reads == 0
                ? ST_OK
-               : err_set(err, ST_CORRUPT,
-                         "the %s lost %lld writes; %lld reads were stale and %lld corrupt", title,
-                         (long long)bucket->lost, (long long)bucket->stale_reads,
-                         (long long)bucket->corrupt_reads);
+               : err_set(err, ST_CORRUPT, "%lld reads of the %s were stale and %lld corrupt",
+                         (long long)bucket->stale_reads, title, (long long)bucket->corrupt_reads);
 }
 
 static enum fs_status check_apps(const struct drill *drill, struct json_span audit, struct err *err)
