@@ -14,6 +14,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/lifted_limits.h"
 
 #define READ_BACK_NS (30 * NS_PER_S)
 #define NAME_BYTES 256
@@ -46,9 +47,13 @@ static enum owner read_owner(struct api *api, const char *stream)
     enum owner owner = OWNER_UNKNOWN;
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", stream);
     if (query(api, subject, NULL, &reply)) {
-        owner = json_is_text(json_span_buf(&reply.body), "config.description", CANARY_DESCRIPTION)
-                    ? OWNER_CANARY
-                    : OWNER_OTHER;
+        struct strbuf restored;
+        strbuf_init(&restored, alloc_heap());
+        struct json_span config =
+            lifted_restore(json_get(json_span_buf(&reply.body), "config"), 0, &restored);
+        owner =
+            json_is_text(config, "description", CANARY_DESCRIPTION) ? OWNER_CANARY : OWNER_OTHER;
+        strbuf_destroy(&restored);
     } else if (reply.code == API_NO_STREAM) {
         owner = OWNER_NONE;
     }
