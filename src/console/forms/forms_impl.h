@@ -147,7 +147,8 @@ struct fact_query {
     struct worker *worker; /* NULL if no fetch is in progress */
     struct plan *plan;     /* the worker's private plan */
     struct plan_live_facts received, next;
-    struct plan_here here, next_here;
+    struct plan_here local[2]; /* the facts point into these, so they take turns and never move */
+    size_t current;            /* index of the one that `facts` use */
     struct plan_facts facts, next_facts;
     struct dns_records *records; /* opened on first use; a running worker owns it */
     struct dns_readings reported, next_readings;

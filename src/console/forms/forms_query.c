@@ -17,6 +17,11 @@
 
 #define KUBE_AGAIN_NS (15 * INT64_C(1000000000)) /* interval between Kubernetes dry runs */
 
+static struct plan_here *next_local(struct fact_query *query)
+{
+    return &query->local[1 - query->current];
+}
+
 static void fetch_facts(void *context)
 {
     static const struct options none; /* the request may change meanwhile; the loop adds it */
@@ -27,7 +32,7 @@ static void fetch_facts(void *context)
     struct plan_kube_query *kube =
         query->wants_kube ? plan_kube_begin(forms->host.config, query->plan) : NULL;
 
-    plan_take_facts(&none, &nothing, clock_wall_ns(), &query->next_here, &query->next_facts);
+    plan_take_facts(&none, &nothing, clock_wall_ns(), next_local(query), &query->next_facts);
     plan_fetch(operator_api(forms->arming.link), query->plan, region != NULL ? region->name : NULL,
                NULL, NULL, &query->next);
     if (query->wants_records &&
@@ -35,8 +40,8 @@ static void fetch_facts(void *context)
          dns_records_open(&query->records, forms->host.config, &query->is_over, NULL) == ST_OK)) {
         dns_records_read(query->records, dns_wait_ns(query->plan->verb), &query->next_readings);
         dns_records_recall(query->records, operator_api(forms->arming.link),
-                           region != NULL ? region->name : NULL, query->next_here.past.runs,
-                           query->next_here.past.run_count, &query->next_readings);
+                           region != NULL ? region->name : NULL, next_local(query)->past.runs,
+                           next_local(query)->past.run_count, &query->next_readings);
         if (dns_wants_warnings(query->plan->verb)) {
             dns_records_warning(query->records, &query->next_readings);
         }
@@ -62,7 +67,7 @@ static bool wants_records(const struct forms *forms)
 static void forget_last(struct fact_query *query)
 {
     plan_live_facts_end(&query->received);
-    plan_here_end(&query->here);
+    plan_here_end(&query->local[query->current]);
 }
 
 /* Replace the current results with the worker's. The facts point into the other results, so all are
@@ -78,17 +83,14 @@ static void take_results(struct fact_query *query)
     }
     forget_last(query);
     query->received = query->next;
-    query->here = query->next_here;
+    query->current = 1 - query->current;
     memset(&query->next, 0, sizeof(query->next));
-    memset(&query->next_here, 0, sizeof(query->next_here));
     if (query->next_readings.read_mono_ns != 0) {
         dns_readings_end(&query->reported);
         query->reported = query->next_readings;
         query->next_readings = (struct dns_readings){0};
     }
     query->facts = query->next_facts;
-    query->facts.originals = query->here.past.originals;
-    query->facts.journal.why = query->here.journal.why[0] != '\0' ? query->here.journal.why : NULL;
     plan_take_live_facts(&query->received, &query->facts);
     dns_take_readings(&query->reported, &query->facts);
     query->has_responded = true;
@@ -104,7 +106,8 @@ static void on_facts_fetched(void *context)
     plan_destroy(query->plan);
     query->plan = NULL;
     take_results(query);
-    plan_past_publish_successors(&query->here.past, session_bus(forms->host.session));
+    plan_past_publish_successors(&query->local[query->current].past,
+                                 session_bus(forms->host.session));
     query->has_responded = query->made_mono_ns == forms->made_mono_ns;
     query->received_mono_ns = clock_mono_ns();
     if (!query->has_responded && forms->form == OPEN_FORM_PLAN) {
@@ -131,7 +134,7 @@ void fact_query_start(struct forms *forms)
                         clock_mono_ns() - query->facts.kube->read_mono_ns > KUBE_AGAIN_NS;
     query->wants_records = wants_records(forms);
     query->made_mono_ns = forms->made_mono_ns;
-    plan_past_cluster(session_model(forms->host.session), query->next_here.cluster);
+    plan_past_cluster(session_model(forms->host.session), next_local(query)->cluster);
     query->plan = plan_make(session_model(forms->host.session), &query->facts,
                             &forms->ask.asked.request, alloc_heap());
     if (query->plan != NULL &&
@@ -150,7 +153,7 @@ void fact_query_finish(struct forms *forms)
         worker_join(query->worker);
         query->worker = NULL;
         plan_live_facts_end(&query->next);
-        plan_here_end(&query->next_here);
+        plan_here_end(next_local(query));
     }
     plan_destroy(query->plan);
     query->plan = NULL;
