@@ -209,6 +209,12 @@ const struct plan_stream *plan_find_sorted(const struct plan *plan, uint32_t cou
     return NULL;
 }
 
+/* An earlier run has ended the mirroring, so the stream only seems to have no mirror. */
+static bool is_loss_settled(const struct plan_stream *stream)
+{
+    return plan_continues(stream) && (stream->is_promoted || stream->state == LIFE_UNOPENED);
+}
+
 static void take_fates(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
@@ -222,7 +228,7 @@ static void take_fates(struct plan_ctx *ctx)
             continue;
         }
         const struct plan_stream *stream = plan_find_sorted(plan, plan->stream_count, row);
-        if (stream != NULL ? plan_continues(stream) && stream->is_promoted : !is_all) {
+        if (stream != NULL ? is_loss_settled(stream) : !is_all) {
             continue;
         }
         const struct fate_options options = plan_fate_options(ctx, row->stream);
