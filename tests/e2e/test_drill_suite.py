@@ -62,7 +62,9 @@ class Suite(unittest.TestCase):
         comparison = report["comparison"]
         self.assertEqual([(row["name"], row["change"]) for row in comparison["measurements"] if row["before"] is not None],
                          [("worst RPO", "worse")])
-        self.assertRegex(" ".join(comparison["warnings"]), r"^The nats-server version differs: 2\.0\.0 before, \S+ now\.$")
+        self.assertRegex(comparison["warnings"][0], r"^The nats-server version differs: 2\.0\.0 before, \S+ now\.$")
+        self.assertEqual(comparison["warnings"][1:],
+                         ["The handling of stream names differs: not kept before, kept now."] * report["keep_names"])
 
     def test_quick_all_skips_what_cannot_run_and_does_not_pass(self) -> None:
         drills = json.loads(self.drill(0, "list", "--json").stdout)["drills"]

@@ -20,6 +20,7 @@ RENAMED = ("names/renamed",)
 NO_MIRROR = ("coverage/no-mirror", "coverage/only-sourced")
 LEFT_OUT = ("names/stays-down", "G7/cannot-move", "G7/no-steps", *NO_MIRROR,
             *(f"coverage/{reason}" for reason in ("sealed", "aggregate", "chained", "local-mirror")))
+NOT_MIRRORING = "complete/not-mirroring"  # it says that any message may be missing
 LACKS = ("complete/lacks-messages", "complete/lacks-newest")
 KEEPS_REMOVED = ("complete/keeps-removed", "copies/keeps-removed")
 # Maps a kind of difference to the warnings that announce it. Nothing excuses a kind that is not listed.
@@ -30,8 +31,8 @@ EXCUSES = {
     "mirror": (*RENAMED, *LEFT_OUT),
     "left-out-of-failback": ("retention/other-retention", "names/no-failback"),
     "write-refused": (*LEFT_OUT, "names/loses-counters"),
-    "messages-missing": LACKS,
-    "last-seq": LACKS,
+    "messages-missing": (*LACKS, NOT_MIRRORING),
+    "last-seq": (*LACKS, NOT_MIRRORING),
     "messages-extra": (*KEEPS_REMOVED, "complete/lacks-newest"),  # a message that it lacks would have replaced them
     "limit-raised": (*KEEPS_REMOVED, "names/raises-limits"),  # to what it holds
     "config-of-renamed": ("names/loses-settings",),
@@ -218,4 +219,4 @@ class Announcements:
 
         found = {name: amount for item in self.items[stream] for name, amount in item["ids"].items()
                  if name in EXCUSES.get(difference.kind, ()) and is_about_consumer(item, name)}
-        return sorted(found) if sum(filter(None, found.values())) >= (difference.count or 0) else []
+        return sorted(found) if NOT_MIRRORING in found or sum(filter(None, found.values())) >= (difference.count or 0) else []

@@ -3,7 +3,6 @@
 usage: move.py FARSHORE
 """
 import json
-import re
 import subprocess
 import sys
 import time
@@ -225,20 +224,24 @@ def result_of(process):
     return result
 
 
+def survive_in_mid_move(site, dead, survivor):
+    """The stream may keep its quorum. Otherwise NEXT must name the failover."""
+    def write_or_follow_next():
+        if "plan failover" in (site.json("status")["next"]["command"] or ""):
+            site.finish("failover", "--from", dead, "--to", survivor, waive=["G4", "G13"],
+                        retry_on=(*AFTER_LOSS, *AFTER_KILLED_RUN, NO_GUARD))
+        return site.request("orders.new", region=survivor).get("seq")
+
+    process, last = die_in_mid_move(site, dead)
+    check("the run names the outage", result_of(process)["text"].startswith(f"{dead} is DOWN; "))
+    retry(f"a write in {survivor}", write_or_follow_next, 120)
+    state = site.info("ORDERS", survivor)["state"]
+    check(f"{survivor} takes the writes, and has every message", state["messages"] == state["last_seq"] > last, state)
+
+
 def source_dies(farshore):
     with Deployment(farshore, servers=3, origins=ORDERS) as site:
-        process, last = die_in_mid_move(site, "east")
-        check("the move was cancelled", "was cancelled" in result_of(process)["text"])
-        site.finish("failover", waive=["G4", "G13"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
-        check("west takes the writes, and has every message", site.publish("orders.new", [{}])["seq"] == last + 1)
-
-
-def cancel_as_advised(site, region, advice):
-    command = re.search(r"nats request '(\S+)' ''", advice)
-    check("farshore names the request that cancels the move", command, advice)
-    client = site.client("SYS", region)
-    client.request(command[1], {})
-    client.close()
+        survive_in_mid_move(site, "east", "west")
 
 
 def source_dies_after_the_run(farshore):
@@ -252,14 +255,7 @@ def source_dies_after_the_run(farshore):
 def target_dies(farshore):
     with Deployment(farshore, servers=3, origins=ORDERS) as site:
         configs = configs_of(site)
-        process, last = die_in_mid_move(site, "west")
-        try:
-            process.wait(60)
-            cancel_as_advised(site, "east", result_of(process)["text"])  # the lock died with west
-        except subprocess.TimeoutExpired:
-            print("the stream has kept its leader, and the run waits")
-        check("east takes the writes, and has every message", site.publish("orders.new", [{}], "east")["seq"] == last + 1)
-        process.kill()
+        survive_in_mid_move(site, "west", "east")
         site.start("west")
         site.finish("switchover", waive=["G13"], retry_on=AFTER_RESTART + BEFORE_MOVE)
         check_end(site, "west", configs)

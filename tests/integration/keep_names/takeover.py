@@ -32,12 +32,12 @@ DIRECTION = {"switchover": ("--from", "east", "--to", "west")}  # once all strea
 ALARMED = ("erase.JOBS", "delete-mirror.JOBS")  # after which the work queue is gone, or has no mirror
 
 
-def next_stop(plan, killed):
+def next_stop(plan, killed, spared=()):
     """The first step of a kind that no run was killed at, and the line of its journal; or None. Adds it to killed.
 
     The steps of a mirror are kinds of their own, and so are those of the work queue, which takes another path.
     """
-    for step in (step["id"] for step in plan["steps"]):
+    for step in (step["id"] for step in plan["steps"] if step["id"] not in spared):
         kind = step.partition(".")[0]
         for line in ("intent", "outcome") if kind in DESTRUCTIVE else ("outcome",):
             if (key := (kind, step.endswith("_MIRROR"), "JOBS" in step, line)) not in killed:
@@ -84,6 +84,8 @@ def by_resume(site, verb, _goal):
 def by_plan(site, verb, goal):
     """After each kill a new machine plans the verb again, without a journal and without an observer."""
     options, killed = DIRECTION.get(verb, ()), set()
+    # A new plan has no nudge for a stream that has moved, so only by_resume() kills between a move and its nudge.
+    spared = ("wake-clients.ORDERS", "nudge-copy.ORDERS") if "nudge" in KINDS[verb] else ()
 
     def runnable_plan():
         plan = machine.plan(verb, *options)
@@ -98,7 +100,7 @@ def by_plan(site, verb, goal):
         plan = retry(f"a plan for the rest of the {verb}", runnable_plan, 60)
         if not plan["steps"]:
             return killed
-        if not (stop := next_stop(plan, killed)):
+        if not (stop := next_stop(plan, killed, spared)):
             break
         command = machine.begin(verb, *options, **GUARDS[verb], more=IN_ORDER, stop=site.killed_at(*stop))
         run = machine.last_run()
