@@ -93,7 +93,7 @@ class Tier:
         self.presets = ("release",) if name == QUICK else PRESETS
         self.has_labs = bool(self.labels & SERVER_LABELS)
         self.servers = dict.fromkeys(("FARSHORE_NATS_SERVERS", "FARSHORE_DNS_SERVERS", "FARSHORE_KUBERNETES", "FARSHORE_MOTO",
-                                      "FARSHORE_PROMTOOL", "FARSHORE_OPERATORS", "FARSHORE_CLIENTS",
+                                      "FARSHORE_PROMTOOL", "FARSHORE_NSC", "FARSHORE_OPERATORS", "FARSHORE_CLIENTS",
                                       "FARSHORE_STATIC", "FARSHORE_STATIC_ARM64"), "")
         self.idle = [str(ROOT / "scripts/idle")] if self.has_labs else []  # labs must not wait for a compiler
         self.without_aslr = without_aslr()
@@ -120,6 +120,7 @@ class Tier:
             if self.name != DEFAULT:
                 found.append(self.find_server("moto", "FARSHORE_MOTO", "scripts/moto"))
                 found.append(self.find_server("promtool", "FARSHORE_PROMTOOL", "scripts/promtool"))
+                found.append(self.find_server("nsc", "FARSHORE_NSC", "scripts/nsc"))
                 found.append(self.find_server("client libraries", "FARSHORE_CLIENTS", "scripts/clients"))
             if self.name == FULL:
                 found.append(self.find_server("operators", "FARSHORE_OPERATORS", "scripts/operators", "all"))
