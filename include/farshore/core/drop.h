@@ -72,4 +72,7 @@ enum fs_status drop_check_update(const struct drop *drop, const char *name,
                                  const struct drop_stream *stream, struct json_span config,
                                  int64_t now_ns, struct err *err);
 
+/* True if the config sets a new first_seq above the stream's first message or, without one, its next. */
+bool drop_starts_too_late(const struct drop_stream *stream, struct json_span config);
+
 #endif

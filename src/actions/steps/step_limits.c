@@ -115,6 +115,13 @@ static bool must_keep_all(struct json_span config)
            json_is_text(config, "retention", "workqueue");
 }
 
+/* A mirror that never reached its origin begins at sequence 1, whatever the origin's first_seq. */
+static bool is_before_first_seq(struct json_span wanted, struct json_span info)
+{
+    struct drop_stream stream;
+    return drop_read_stream(info, &stream) && drop_starts_too_late(&stream, wanted);
+}
+
 /* How the limits of a config are adapted to the stream that gets it. */
 enum fit {
     FIT_PRESENT, /* keep the stream's current limits */
@@ -122,14 +129,14 @@ enum fit {
     FIT_WRITING, /* as FIT_HELD, but never below the current limit: clients are writing */
 };
 
-/* is_edited, unless NULL, receives whether the request differs from the planned config. */
+/* is_edited, unless NULL, receives whether the request has other limits than the plan. */
 static enum fs_status send_limits(struct step_ctx *ctx, struct json_span info, enum fit fit,
                                   bool *is_edited, struct api_reply *reply, struct err *err)
 {
     const char *planned = ctx->body;
     struct json_span wanted = json_span_text(planned);
     char numbers[LIMITS][NUMBER_TEXT_BYTES];
-    struct edit edits[LIMITS + 1];
+    struct edit edits[LIMITS + 2];
     struct strbuf body;
     size_t count = 0;
     for (size_t i = 0; i < LIMITS; i++) {
@@ -143,14 +150,17 @@ static enum fs_status send_limits(struct step_ctx *ctx, struct json_span info, e
     if (fit == FIT_PRESENT) {
         edits[count++] = (struct edit){"sealed", NULL};
     }
+    if (is_edited != NULL) {
+        *is_edited = count > 0;
+    }
+    if (is_before_first_seq(wanted, info)) {
+        edits[count++] = (struct edit){"first_seq", NULL};
+    }
     strbuf_init(&body, alloc_heap());
     enum fs_status status = edit_object(wanted.text, wanted.length, edits, count, &body, err);
     ctx->body = body.text;
     status = status == ST_OK ? step_send(ctx, reply, err) : status;
     ctx->body = planned;
-    if (is_edited != NULL) {
-        *is_edited = count > 0;
-    }
     strbuf_destroy(&body);
     return status;
 }
@@ -175,11 +185,13 @@ static enum step_check evaluate_config(struct step_ctx *ctx, struct json_span in
     char retention[32] = "limits";
     struct json_span wanted = json_span_text(ctx->body), config = json_get(info, "config");
     (void)json_get_text(wanted, "retention", retention, sizeof(retention));
-    bool is_so = json_is_text(config, "retention", retention) &&
-                 json_is_true(config, "sealed") == json_is_true(wanted, "sealed") &&
-                 json_is_true(config, "deny_purge") == json_is_true(wanted, "deny_purge") &&
-                 json_u64(config, "first_seq") == json_u64(wanted, "first_seq") &&
-                 json_has(config, "placement") == json_has(wanted, "placement");
+    bool lacks_first_seq = is_before_first_seq(wanted, info);
+    bool is_so =
+        json_is_text(config, "retention", retention) &&
+        json_is_true(config, "sealed") == json_is_true(wanted, "sealed") &&
+        json_is_true(config, "deny_purge") == json_is_true(wanted, "deny_purge") &&
+        (lacks_first_seq || json_u64(config, "first_seq") == json_u64(wanted, "first_seq")) &&
+        json_has(config, "placement") == json_has(wanted, "placement");
     bool is_provisional = json_member(json_get(config, "metadata"), PLAN_PROVISIONAL).length > 0;
     if (!is_provisional && plan_step_value(ctx->step, PLAN_PROVISIONAL) != NULL &&
         !state_of(ctx)->has_sent) {
@@ -199,6 +211,11 @@ static enum step_check evaluate_config(struct step_ctx *ctx, struct json_span in
                            limits[i].name, has, most);
         }
         is_so = is_so && (has == most || is_raised);
+    }
+    if (lacks_first_seq) {
+        text_copy(ctx->text, sizeof(ctx->text),
+                  "IT HAS NO first_seq, because its sequences are lower: remove that setting from "
+                  "its application, or the servers will delete its messages");
     }
     if (!is_so) {
         text_copy(ctx->text, sizeof(ctx->text),

@@ -180,15 +180,24 @@ static const char *find_cutting(const struct drop_stream *stream, struct json_sp
                                                                                  : NULL;
 }
 
+bool drop_starts_too_late(const struct drop_stream *stream, struct json_span config)
+{
+    uint64_t first_seq = json_u64(config, "first_seq");
+    return first_seq != stream->configured_first_seq &&
+           first_seq > (stream->messages > 0 ? stream->first_seq : stream->last_seq + 1);
+}
+
 enum fs_status drop_check_update(const struct drop *drop, const char *name,
                                  const struct drop_stream *stream, struct json_span config,
                                  int64_t now_ns, struct err *err)
 {
-    uint64_t first_seq = json_u64(config, "first_seq");
-    const char *member = drop->claim != DROP_ACCEPTED ? find_cutting(stream, config, now_ns) : NULL;
-    if (first_seq > stream->first_seq && first_seq != stream->configured_first_seq) {
-        member = "first_seq";
+    if (drop_starts_too_late(stream, config)) {
+        return err_set(err, ST_REFUSED,
+                       "%.200s is not updated: with the planned first_seq, a restart or a move "
+                       "would remove its messages",
+                       name);
     }
+    const char *member = drop->claim != DROP_ACCEPTED ? find_cutting(stream, config, now_ns) : NULL;
     return member == NULL || stream->messages == 0
                ? ST_OK
                : err_set(

@@ -134,6 +134,8 @@ static void an_update_removes_messages_only_by_accepted_limits(void **state)
     assert_true(may_update(&none, info, "{\"max_msgs\":9,\"max_age\":101000000000}"));
     assert_true(may_update(&none, INFO("X", WRITING ",\"max_msgs\":5", 9, 9), "{\"max_msgs\":5}"));
     assert_false(may_update(&accepted, info, "{\"first_seq\":2}"));
+    assert_false(may_update(&accepted, INFO("X", WRITING, 0, 0), "{\"first_seq\":2}"));
+    assert_true(may_update(&accepted, INFO("X", WRITING, 0, 1), "{\"first_seq\":2}"));
 }
 
 int main(void)
