@@ -5,7 +5,7 @@
  * How:   every request passes api_change(). The origin is read again under the lock, because the
  *        confirmation may have taken minutes. STREAM.INFO of the mirror decides the outcome.
  * Rules: the journal names no cluster, so that plans do not take it for a run that moved streams.
- * See:   setup_create.h; src/actions/steps/step_mirror.c for why some mirrors start with one replica
+ * See:   setup_create.h; src/actions/steps/mirror_start.c for why some mirrors start with one replica
  */
 #include "setup_create.h"
 
@@ -18,6 +18,7 @@
 
 #include "config/state_folder.h"
 #include "farshore/actions/lock.h"
+#include "farshore/actions/mirror_direct.h"
 #include "farshore/actions/mirror_link.h"
 #include "farshore/actions/pair_store.h"
 #include "farshore/actions/run_copy.h"
@@ -105,7 +106,7 @@ static const char *origin_route(const struct mirror_ctx *ctx)
 }
 
 /* Is the origin still what was confirmed? */
-static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped, bool *is_empty)
+static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *starts_single, bool *is_empty)
 {
     struct ready_stream origin =
         read_in(ctx, ctx->origin_api, origin_route(ctx), ctx->mirror->origin->name);
@@ -118,7 +119,10 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *has_dropped, bool 
                    setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
                    setup_put_limit(&config, ctx->mirror->max_bytes) &&
                    strcmp(config.text, ctx->mirror->config.text) == 0;
-    *has_dropped = origin.first_seq > 1;
+    *starts_single = origin.first_seq > 1 ||
+                     (ctx->facts->far == NULL &&
+                      mirror_direct_copies_alone(json_span_text(origin.config),
+                                                 (uint64_t)origin.msgs, (uint64_t)origin.bytes));
     *is_empty = origin.msgs == 0;
     strbuf_destroy(&config);
     return is_same;
@@ -246,8 +250,32 @@ static void await_skip(struct mirror_ctx *ctx)
     }
 }
 
-/* Create it with one replica, and add the others once it has its first message. The tier for
- * one replica may be missing or full. */
+static bool is_uninterrupted(void *context, struct json_span info)
+{
+    (void)context;
+    (void)info;
+    sigset_t pending;
+    return sigpending(&pending) != 0 ||
+           !(sigismember(&pending, SIGINT) || sigismember(&pending, SIGTERM) ||
+             sigismember(&pending, SIGHUP));
+}
+
+/* After a signal the mirror is deleted, because the next setup would leave it with one replica. */
+static enum fs_status await_copy(struct mirror_ctx *ctx, struct err *err)
+{
+    const struct setup_mirror *mirror = ctx->mirror;
+    if (ctx->facts->far != NULL ||
+        mirror_direct_await(ctx->api, mirror->region, mirror->name, is_uninterrupted, NULL)) {
+        return ST_OK;
+    }
+    ctx->right.drop = (struct drop){DROP_COPY, mirror->origin->name, mirror->region};
+    (void)change(ctx, "DELETE", NULL, NULL);
+    return err_set(err, ST_REFUSED, "interrupted while %.255s caught up with one replica",
+                   mirror->name);
+}
+
+/* Create it with one replica, and add the others once that is safe. The tier for one replica may be
+ * missing or full. */
 static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, bool is_empty, struct err *err)
 {
     const struct strbuf *config = &ctx->mirror->config;
@@ -274,7 +302,8 @@ static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, bool is_empty,
     } else {
         (void)read_back(ctx, 1, 1); /* the origin may have become empty */
     }
-    status = change(ctx, "UPDATE", config->text, err);
+    status = await_copy(ctx, err);
+    status = status == ST_OK ? change(ctx, "UPDATE", config->text, err) : status;
     return status == ST_OK && ctx->reply.outcome != OUTCOME_REFUSED
                ? mirror_link_restore(ctx->api, &ctx->right, ctx->mirror->region, ctx->mirror->name,
                                      err)
@@ -316,12 +345,12 @@ static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
 {
     struct setup_mirror *mirror = ctx->mirror;
     int64_t replicas = (int64_t)json_u64(json_span_buf(&mirror->config), "num_replicas");
-    bool has_dropped = false, is_empty = false;
-    if (!is_origin_unchanged(ctx, &has_dropped, &is_empty)) {
+    bool starts_single = false, is_empty = false;
+    if (!is_origin_unchanged(ctx, &starts_single, &is_empty)) {
         set_state(mirror, SETUP_MIRROR_FAILED, ORIGIN_CHANGED);
         return ST_OK;
     }
-    enum fs_status status = has_dropped && replicas > 1
+    enum fs_status status = starts_single && replicas > 1
                                 ? create_in_two_steps(ctx, is_empty, err)
                                 : change(ctx, "CREATE", mirror->config.text, err);
     if (status != ST_OK || ctx->is_cut_off) {

@@ -1,0 +1,25 @@
+/*
+ * mirror_direct.h - keep a new mirror from answering direct gets before it has the messages.
+ *
+ * A mirror also answers its origin's direct gets. Its leader waits until it has caught up, but a follower
+ * begins after 2 s, and then reports every message that is not copied yet as missing.
+ *
+ * Thread  any that may block.
+ */
+#ifndef FARSHORE_ACTIONS_MIRROR_DIRECT_H
+#define FARSHORE_ACTIONS_MIRROR_DIRECT_H
+
+#include "farshore/actions/api.h"
+#include "farshore/core/json_decode.h"
+
+/* True if a mirror in the domain of this origin must have only one replica until it has caught up. */
+bool mirror_direct_copies_alone(struct json_span origin_config, uint64_t messages, uint64_t bytes);
+
+/*
+ * Wait until the mirror has caught up, has stalled for 30 s, or turns out to answer no direct gets.
+ * goes_on() receives each STREAM.INFO, which is empty without a response. False if it ended the wait.
+ */
+bool mirror_direct_await(struct api *api, const char *region, const char *mirror,
+                         bool (*goes_on)(void *context, struct json_span info), void *context);
+
+#endif
