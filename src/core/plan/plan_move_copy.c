@@ -114,7 +114,7 @@ static bool fits_servers(const struct plan_ctx *ctx, const char *region,
             fitting += server_space_free(&servers.rows[i].space[need->is_in_memory]) >= bytes;
         }
     }
-    return reported == 0 || fitting >= need->replicas;
+    return fitting == reported || fitting >= need->replicas;
 }
 
 static bool fits_account(const struct plan_ctx *ctx, const char *account,

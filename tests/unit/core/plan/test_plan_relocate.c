@@ -835,6 +835,17 @@ static void expect_no_copy(const struct plan_facts *facts, const char *reason)
     guard_report_end(&report);
 }
 
+static void a_server_that_has_not_reported_is_not_full(void **state)
+{
+    (void)state;
+    struct plan_facts facts = plan_world_told;
+    struct server_store store = {"rg1", NULL, {{.limit_bytes = 1000000}}};
+    put_pair(RG1, JOBS("\"num_replicas\":3," IN_RG1), RG2, COPY("\"num_replicas\":3," IN_RG2));
+    facts.room = (struct plan_room){.servers = {&store, 1}};
+    make_from(&(struct plan_request){.verb = VERB_SWITCHOVER, .keeps_names = true}, &facts);
+    assert_non_null(strstr(plan_world_ids(plan), "move-copy.JOBS"));
+}
+
 static void a_switchover_says_why_a_stream_gets_no_copy(void **state)
 {
     (void)state;
@@ -952,6 +963,7 @@ int main(void)
         TEST(a_failback_moves_a_new_queue_that_already_has_its_mirror),
         TEST(a_failback_leaves_an_origin_that_its_placement_binds_to_the_standby),
         TEST(a_new_plan_deletes_the_copy_of_an_interrupted_run),
+        TEST(a_server_that_has_not_reported_is_not_full),
         TEST(a_switchover_says_why_a_stream_gets_no_copy),
         TEST(a_failover_promotes_the_copy_and_creates_the_permanent_mirror),
         TEST(a_failover_prefers_the_permanent_mirror_unless_that_is_still_moving),
