@@ -141,6 +141,18 @@ static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *orig
          "; CreateStream and CreateOrUpdateStream fail for its old name");
 }
 
+/* What keeps a stream from moving between running domains; NULL if nothing does. */
+static const char *find_return_obstacle(const struct ready_ctx *ctx,
+                                        const struct ready_stream *origin)
+{
+    if (origin->has_schedules && ready_is_before(ctx, 2, 15)) {
+        return "allows message schedules, at which a mirror stalls before nats-server 2.15";
+    }
+    return text_equal(origin->retention, "workqueue") && origin->denies_purge
+               ? "is a work queue with deny_purge, whose finished jobs a move would deliver again"
+               : NULL;
+}
+
 static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origin,
                          const struct ready_stream *mirror, struct name_counts *counts)
 {
@@ -164,12 +176,11 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origi
              "has reached its max_consumers, so a server older than 2.12 refuses a new mirror: "
              "it is unprotected after a failover");
     }
-    if (strategy_is_across_domains(ctx->strategy) && origin->has_schedules &&
-        ready_is_before(ctx, 2, 15)) {
+    const char *obstacle =
+        strategy_is_across_domains(ctx->strategy) ? find_return_obstacle(ctx, origin) : NULL;
+    if (obstacle != NULL) {
         ready_add_effect(ctx, "no-failback", -1);
-        ITEM(ctx, READY_WARN, name,
-             "allows message schedules, at which a mirror stalls before nats-server 2.15: it "
-             "cannot fail back");
+        ITEM(ctx, READY_WARN, name, obstacle, ": it cannot fail back");
     }
     judge_consumers(ctx, origin, mirror, counts);
 }

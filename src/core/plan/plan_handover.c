@@ -78,7 +78,12 @@ static const char *find_obstacle(const struct plan_ctx *ctx, const struct plan_s
          json_is_true(json_span_text(raws->copy), "deny_purge"))) {
         return "it is a work queue with deny_purge, so every finished job would be delivered again";
     }
-    if (json_u64(json_span_text(raws->copy), "consumer_limits.max_ack_pending") > 0) {
+    /* From 2.15 on a queue's mirror acknowledges, so the limit applies to its consumer too. */
+    const char *writer = stream->is_promoted ? raws->copy : raws->now;
+    bool mirror_acks = (has_retention(writer, "interest") || has_retention(writer, "workqueue")) &&
+                       versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) == TRI_YES;
+    if (!mirror_acks &&
+        json_u64(json_span_text(raws->copy), "consumer_limits.max_ack_pending") > 0) {
         return JOIN(ctx->plan, "the consumer_limits of ", stream->mirror, " in ", ctx->plan->to,
                     " set max_ack_pending, so the servers would leave its mirror empty: ",
                     "first remove that limit");

@@ -113,6 +113,7 @@ static const struct json_field limit_fields[] = {
     {"first_seq", JSON_AS_I64(struct ready_stream, config_first_seq)},
     {"allow_msg_counter", JSON_AS_BOOL(struct ready_stream, has_counters)},
     {"allow_msg_schedules", JSON_AS_BOOL(struct ready_stream, has_schedules)},
+    {"deny_purge", JSON_AS_BOOL(struct ready_stream, denies_purge)},
     {0},
 };
 
