@@ -107,14 +107,13 @@ class Trial:
             waive = self.waivers(verb, plan)
             stops = [guard for guard in plan.get("guards", ()) if guard["state"] == "STOP" and not guard["waived"]]
             by_stream = {guard["id"] for guard in stops if ":" in guard["id"] and guards.is_listed(guard["id"], waive)}
-            unmovable = {(guard.get("reason") or {}).get("subject") or "" for guard in stops if guard["id"] == "G7"}
-            announced = {name for stream in unmovable if self.announced.excuse(name := stream.removesuffix("_MIRROR"),
-                                                                               Difference(f"left-out-of-{verb}", ""))}
+            unmovable = {stream.removesuffix("_MIRROR"): guard["text"] for guard in stops
+                         if verb == "failback" and guard["id"] == "G7" and (stream := (guard.get("reason") or {}).get("subject"))}
             if new := by_stream - set(options):
                 options += [word for guard in sorted(new) for word in ("--waive", guard)]  # such as G23:JOBS
-            elif new := announced - self.left_out:
+            elif new := set(unmovable) - self.left_out:  # the other streams go on, also if `check` has not named this one
                 for stream in new:
-                    self.judge(verb, stream, [Difference(f"left-out-of-{verb}", "")])
+                    self.judge(verb, stream, [Difference("left-out-of-failback", unmovable[stream])])
                 self.left_out |= new
             elif not retries.are_needed(guards.obstacles(plan, waive)):
                 return plan, [*options, *chosen, *guards.waivers(plan, waive)]

@@ -35,7 +35,7 @@ EXCUSES = {
     "last-seq": (*LACKS, NOT_MIRRORING),
     "messages-extra": (*KEEPS_REMOVED, "complete/lacks-newest"),  # a message that it lacks would have replaced them
     "limit-raised": (*KEEPS_REMOVED, "names/raises-limits"),  # to what it holds
-    "config-of-renamed": ("names/loses-settings",),
+    "config-of-renamed": ("names/loses-settings", NOT_MIRRORING),  # sequences that begin at 1 rule out a first_seq
     "consumer-missing": tuple(f"G25/{kind}" for kind in ("bad-name", "no-config", "needs-acks", "overlaps", "over-limit")),
     "consumer-policy": ("names/deliver-policy", *RENAMED),
     "consumer-gets-replaced-values": ("fit/replaced-values",),
@@ -158,9 +158,12 @@ def compare(before, after, region):
     for field, kind in (("num_replicas", "replicas"), ("sources", "sources")):
         if field in fields:
             yield Difference(kind, describe({field: fields.pop(field)}))
+    # The stream was a mirror, which cannot have these.
+    if lost := {field: fields.pop(field) for field in ("allow_msg_counter", "first_seq") if field in fields}:
+        yield Difference("config-of-renamed", describe(lost))
     if fields:
         is_raised = all(field in ("max_msgs", "max_bytes") and new > old > 0 for field, (old, new) in fields.items())
-        is_renamed = set(fields) <= {"allow_msg_counter", "duplicate_window", "max_msg_size", "first_seq"}  # it was a mirror
+        is_renamed = set(fields) <= {"duplicate_window", "max_msg_size"}
         kind = "limit-raised" if is_raised else "config-of-renamed" if is_renamed else "limits" if set(fields) <= LIMITS else "config"
         yield Difference(kind, describe(fields))
     yield from compare_messages(before, after)

@@ -197,7 +197,7 @@ def unobserved(farshore):
     with Deployment(farshore, servers=2, origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False, keeps_names=False) as site:
         fail_over(site)
         site.observer.kill()
-        site.finish("retire", waive=["G52"], retry_on=["G1"])  # until the observer's last verdict has expired
+        site.finish("retire", waive=["G52"], retry_on=AFTER_LOSS)  # while the observer still counts as alive
         retry("the end of the watchdog", lambda: not site.keepers())
         build(site, "north", "north-n")
         replace_in_config(site, "north", "primary", "standby")

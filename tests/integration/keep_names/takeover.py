@@ -136,6 +136,13 @@ def bring_back(site):
     site.machine().follow_next(FAILED_OVER, needs_regions=True)
 
 
+def check_end(site, goal):
+    if site.observer.poll() is not None:  # or `status` warns of it
+        site.start_observer()
+    site.check_goal(goal)
+    site.check_ledger()
+
+
 def outage(start, take_over):
     with start() as site:
         site.start_load()
@@ -144,16 +151,14 @@ def outage(start, take_over):
         site.check_working()
         bring_back(site)
         kill_at_each_kind(site, take_over, "failback", HOME)
-        site.check_goal(HOME)
-        site.check_ledger()
+        check_end(site, HOME)
 
 
 def switchover(start, take_over):
     with start() as site:
         site.start_load()
         kill_at_each_kind(site, take_over, "switchover", SWITCHED)
-        site.check_goal(SWITCHED)
-        site.check_ledger()
+        check_end(site, SWITCHED)
 
 
 def custom_steps(start):
