@@ -547,6 +547,30 @@ static void note_false_acks(struct guard_ctx *ctx)
     }
 }
 
+/* A consumer in memory that is still before sequence 1 has no state, so its next leader applies the
+ * deliver policy again (2.15.3). */
+static void find_unstarted(struct guard_ctx *ctx, const struct plan_stream *stream,
+                           const struct stream_row *origin)
+{
+    const struct consumer_row *rows = ctx->model->consumers;
+    for (uint32_t i = origin->first_consumer; i != ROW_NONE; i = rows[i].next) {
+        struct json_span config = json_span_text(rows[i].raw);
+        if (rows[i].delivered_seq == 0 && rows[i].pending > 0 &&
+            (json_is_text(config, "deliver_policy", "new") ||
+             json_is_text(config, "deliver_policy", "last")) &&
+            (json_is_true(config, "mem_storage") ||
+             json_is_text(json_span_text(origin->raw_config), "storage", "memory"))) {
+            FIND_BY_STREAM(ctx, "unstarted-consumer", stream, GUARD_WARN, "the consumer ",
+                           rows[i].name, " of ", stream->origin,
+                           " may skip its waiting messages in the move: it is in memory, and has "
+                           "delivered none yet");
+            SET_REMEDY(
+                ctx,
+                "Let its client fetch one message first, or accept it with --waive G37:STREAM.");
+        }
+    }
+}
+
 static void check_detached(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -555,8 +579,12 @@ static void check_detached(struct guard_ctx *ctx)
         const struct plan_stream *stream = &plan->streams[i];
         const struct stream_row *rows = ctx->model->streams;
         uint32_t origin = plan_origin_row(ctx->model, stream);
-        bool is_single = stream->is_relocated && stream->lack == NULL && origin != ROW_NONE &&
-                         json_u64(json_span_text(rows[origin].raw_config), "num_replicas") == 1;
+        bool moves = stream->is_relocated && stream->lack == NULL && origin != ROW_NONE;
+        if (moves) {
+            find_unstarted(ctx, stream, &rows[origin]);
+        }
+        bool is_single =
+            moves && json_u64(json_span_text(rows[origin].raw_config), "num_replicas") == 1;
         bool is_fragile = is_old && is_single;
         const char *risk = " has one replica, and a server before 2.15 can lose all of its "
                            "messages if a client writes to it or updates it as it starts to move";
@@ -606,7 +634,8 @@ const struct guard guard_detached = {
     .go = "No mirror is deleted for a move, and no stream with one replica moves while a server "
           "reports a version before 2.15.",
     .warn = "A work queue or interest stream moves without any mirror. Or a stream with one "
-            "replica moves while a server is older than 2.15.",
+            "replica moves while a server is older than 2.15. Or a `new` or `last` consumer in "
+            "memory has not begun its backlog, and may skip it.",
     .note =
         "A work queue or interest stream has only a paused mirror while it moves, so a failover "
         "meanwhile loses its newer messages. Or a stream moves without a "

@@ -64,6 +64,7 @@ class Trial:
         self.announced = None
         self.reread = set()  # the streams that the failback is to leave as they were after the failover
         self.left_out = set()  # of the latest plan, by --streams
+        self.warnings = ""  # of the latest plan
 
     def keep(self, name, report):
         if folder := os.environ.get("FARSHORE_MATRIX_KEEP"):
@@ -82,6 +83,8 @@ class Trial:
             is_spent = difference.count is not None and name in self.reread  # `check` has stated the messages of the failover
             if not is_spent and (excuse := self.announced.excuse(name, difference)):
                 self.excused[f"{difference.kind}, by {' and '.join(excuse)}"].add(name)
+            elif difference.kind == "consumer-skips" and f"consumer {difference.consumer} of {name} may skip" in self.warnings:
+                self.excused["consumer-skips, by the failback's G37"].add(name)
             else:
                 consumer = f" ({difference.consumer})" if difference.consumer else ""
                 self.findings[name].append((verb, difference.kind, f"{verb}: {difference.kind}{consumer}: {difference.text}"))
@@ -121,6 +124,7 @@ class Trial:
     def attempt(self, verb, retries):
         plan, options = self.plan(verb, retries)
         log(f"{verb}: {plan['confirm']}")
+        self.warnings = "\n".join(guard["text"] for guard in plan["guards"] if guard["state"] == "WARN")
         try:
             result = self.lab.json("run", verb, *options, *RUN_OPTIONS[verb], "--confirm", plan["confirm"], "--reason", "a test")
         except subprocess.TimeoutExpired as error:
