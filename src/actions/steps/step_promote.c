@@ -314,11 +314,19 @@ static enum step_check check_promotion(struct step_ctx *ctx)
 static enum fs_status send_settings(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span config = config_of(ctx);
-    struct strbuf renewed, stripped;
+    struct drop_stream stream;
+    struct strbuf wanted, renewed, stripped;
+    strbuf_init(&wanted, alloc_heap());
     strbuf_init(&renewed, alloc_heap());
     strbuf_init(&stripped, alloc_heap());
-    enum fs_status status = plan_renew_settings(config.text, config.length, ctx->body,
-                                                strlen(ctx->body), &renewed, err);
+    bool is_too_late = drop_read_stream(json_span_buf(&ctx->info.body), &stream) &&
+                       drop_starts_too_late(&stream, json_span_text(ctx->body));
+    enum fs_status status =
+        edit_object(ctx->body, strlen(ctx->body), &(struct edit){"first_seq", NULL},
+                    is_too_late ? 1 : 0, &wanted, err);
+    status = status == ST_OK ? plan_renew_settings(config.text, config.length, wanted.text,
+                                                   wanted.length, &renewed, err)
+                             : status;
     status = status == ST_OK ? promoted_strip(json_span_buf(&renewed), &stripped, err) : status;
     status = status == ST_OK
                  ? step_send_renewed(ctx, plan_renew, json_span_buf(&stripped), reply, err)
@@ -338,6 +346,7 @@ static enum fs_status send_settings(struct step_ctx *ctx, struct api_reply *repl
     }
     strbuf_destroy(&stripped);
     strbuf_destroy(&renewed);
+    strbuf_destroy(&wanted);
     return status;
 }
 

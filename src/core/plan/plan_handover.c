@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "ack_limit.h"
 #include "core/model/wiring.h"
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
@@ -78,12 +79,10 @@ static const char *find_obstacle(const struct plan_ctx *ctx, const struct plan_s
          json_is_true(json_span_text(raws->copy), "deny_purge"))) {
         return "it is a work queue with deny_purge, so every finished job would be delivered again";
     }
-    /* From 2.15 on a queue's mirror acknowledges, so the limit applies to its consumer too. */
     const char *writer = stream->is_promoted ? raws->copy : raws->now;
     bool mirror_acks = (has_retention(writer, "interest") || has_retention(writer, "workqueue")) &&
                        versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) == TRI_YES;
-    if (!mirror_acks &&
-        json_u64(json_span_text(raws->copy), "consumer_limits.max_ack_pending") > 0) {
+    if (!mirror_acks && ack_limit_is_set(json_span_text(raws->copy))) {
         return JOIN(ctx->plan, "the consumer_limits of ", stream->mirror, " in ", ctx->plan->to,
                     " set max_ack_pending, so the servers would leave its mirror empty: ",
                     "first remove that limit");

@@ -15,6 +15,7 @@
 
 #include <string.h>
 
+#include "ack_limit.h"
 #include "core/health/stream_life.h"
 #include "core/model/stream_traits.h"
 #include "core/util/versions.h"
@@ -192,6 +193,9 @@ static const char *find_config_obstacle(const struct plan_ctx *ctx,
     }
     if (json_has(mirror, "retention") && !json_is_text(mirror, "retention", "limits")) {
         return "the retention of its mirror is not limits";
+    }
+    if (ack_limit_is_set(mirror)) {
+        return ACK_LIMIT_OBSTACLE;
     }
     return json_is_true(json_span_text(request->config), "allow_msg_schedules") &&
                    versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) != TRI_YES

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "ack_limit.h"
 #include "core/health/loss.h"
 #include "core/health/origin_break.h"
 #include "core/health/stream_quorum.h"
@@ -126,6 +127,12 @@ static const char *name_consumers(struct plan_ctx *ctx, const struct plan_stream
 
 /* ---- obstacles ---- */
 
+static bool refuses_copies(const char *config)
+{
+    return ack_limit_is_set(json_span_text(config)) &&
+           json_is_text(json_span_text(config), "retention", "limits");
+}
+
 static const char *find_obstacle(struct plan_ctx *ctx, const struct plan_stream *stream,
                                  const struct plan_raws *raws)
 {
@@ -138,6 +145,10 @@ static const char *find_obstacle(struct plan_ctx *ctx, const struct plan_stream 
     }
     if (stream->is_partial) {
         return "its mirror is filtered, so the origin has the only copy of the other messages";
+    }
+    if (stream->is_promoted &&
+        refuses_copies(raws->copy)) { /* else its promotion removes the limit */
+        return ACK_LIMIT_OBSTACLE;
     }
     if (plan_is_set(raws->own, length, "allow_msg_counter")) {
         return "it has counters, which a mirror cannot have";
@@ -458,6 +469,9 @@ static const char *find_copy_obstacle(struct plan_ctx *ctx, const struct plan_st
     }
     if (stream->is_partial) {
         return "its mirror is filtered, so the origin has the only copy of the other messages";
+    }
+    if (refuses_copies(raws->copy)) {
+        return ACK_LIMIT_OBSTACLE;
     }
     return plan_is_set(raws->own, strlen(raws->own), "allow_msg_schedules") &&
                    versions_all_from(ctx->model, ctx->from, 2, 15, 0) != TRI_YES

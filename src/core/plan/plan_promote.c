@@ -12,6 +12,7 @@
  */
 #include <string.h>
 
+#include "ack_limit.h"
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/core/canary.h"
@@ -65,11 +66,15 @@ const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream 
                                  const char *subjects, const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
-    struct edit edits[4 + PLAN_PRIMARY_MEMBERS] = {{"mirror", NULL},
+    struct edit edits[5 + PLAN_PRIMARY_MEMBERS] = {{"mirror", NULL},
                                                    {"subjects", subjects},
                                                    {"duplicate_window", window_of(plan, raws)},
                                                    {"mirror_direct", "false"}};
     size_t count = 4;
+    if (ctx->raws == NULL && plan_reclaims(stream) &&
+        ack_limit_is_set(json_span_text(raws->copy))) {
+        edits[count++] = (struct edit){"consumer_limits", NULL}; /* its copy gets the origin's */
+    }
     for (size_t i = 0; i < PLAN_PRIMARY_MEMBERS; i++) {
         const char *name = plan_primary_members[i];
         const char *value = plan_read_set(plan, raws->own, name);
