@@ -563,7 +563,10 @@ static void find_unstarted(struct guard_ctx *ctx, const struct plan_stream *stre
             FIND_BY_STREAM(ctx, "unstarted-consumer", stream, GUARD_WARN, "the consumer ",
                            rows[i].name, " of ", stream->origin,
                            " may skip its waiting messages in the move: it is in memory, and has "
-                           "delivered none yet");
+                           "delivered none yet",
+                           json_is_text(json_span_text(origin->raw_config), "retention", "interest")
+                               ? "; the stream then deletes them"
+                               : "");
             SET_REMEDY(
                 ctx,
                 "Let its client fetch one message first, or accept it with --waive G37:STREAM.");

@@ -669,6 +669,7 @@ const struct guard guard_both = {
     .before = STEP_FENCES | STEP_NEEDS_OLD_REGION,
     .waiver = WAIVE_WARN,
     .accepts = "that a region is not fully healthy",
+    .retry = GUARD_RETRY_ALWAYS,
     .is_root_cause = true, /* explains unknown configs, consumers and mirrors */
     .remedy =
         "Wait until `farshore status` shows the region as OK. If the region is dead, use `farshore "

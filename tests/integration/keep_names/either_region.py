@@ -153,7 +153,23 @@ def brief_silence(site):
     check("both regions have their lock streams again", site.regional_names() == before, run.text)
 
 
-PARTS = {"lose_own_streams": lose_own_streams, "migrate": migrate, "exclude": exclude, "brief_silence": brief_silence}
+def late_server(site):
+    """A server of the old region is silent for a few seconds of a switchover."""
+    site.wait_until_mirrored()
+    site.wait_until_observed()
+    hold = Hold(site, "move-copy.ORDERS")
+    run = site.machine().begin("switchover", hold=hold, retry_on=guards.BEFORE_MOVE)
+    meta_leader = site.wait_for_meta_leader()
+    server = next(name for name in site.regions["east"] if name != meta_leader)
+    site.servers.running[server].send_signal(signal.SIGSTOP)
+    site.pause(5)
+    hold.release()
+    site.pause(3)
+    site.servers.running[server].send_signal(signal.SIGCONT)
+    check("the run waits for it, and is DONE", run.wait().code == DONE, run.text)
+
+
+PARTS = {part.__name__: part for part in (lose_own_streams, migrate, exclude, brief_silence, late_server)}
 
 
 def main():

@@ -78,13 +78,19 @@ class Trial:
         log("FAIL", text)
         self.failures.append(text)
 
+    def has_plan_warned(self, name, difference):
+        """Whether a consumer has begun its backlog depends on the moment, so `check` cannot say."""
+        pattern = {"consumer-skips": f"consumer {difference.consumer} of {name} may skip",
+                   "messages-missing": f" of {name} may skip .* deletes them"}.get(difference.kind)
+        return pattern and re.search(pattern, self.warnings)
+
     def judge(self, verb, name, differences):
         for difference in differences:
             is_spent = difference.count is not None and name in self.reread  # `check` has stated the messages of the failover
             if not is_spent and (excuse := self.announced.excuse(name, difference)):
                 self.excused[f"{difference.kind}, by {' and '.join(excuse)}"].add(name)
-            elif difference.kind == "consumer-skips" and f"consumer {difference.consumer} of {name} may skip" in self.warnings:
-                self.excused["consumer-skips, by the failback's G37"].add(name)
+            elif self.has_plan_warned(name, difference):
+                self.excused[f"{difference.kind}, by the failback's G37"].add(name)
             else:
                 consumer = f" ({difference.consumer})" if difference.consumer else ""
                 self.findings[name].append((verb, difference.kind, f"{verb}: {difference.kind}{consumer}: {difference.text}"))
