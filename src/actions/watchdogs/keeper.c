@@ -26,12 +26,15 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/jsz.h"
+#include "farshore/core/lifted_limits.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/strategy.h"
 
 #define GATHER_NS (300 * NS_PER_MS)
 #define RESEND_NS (200 * NS_PER_MS) /* plus GATHER_NS: resend every half second */
 #define QUIET_NS NS_PER_S
+#define ALONE_NS                                                                                   \
+    (5 * NS_PER_S) /* without another server's return, after which a minority gets its fences */
 #define UNSETTLED_NS NS_PER_MINUTE   /* every poll reads configs for this long after a change */
 #define COUNT_NS (5 * NS_PER_MINUTE) /* time limit for finding the split-brain writes */
 #define QUIET_POLLS 30               /* otherwise only every Nth poll reads the large configs */
@@ -323,19 +326,28 @@ static bool is_shown_by_all(const struct keeper *keeper)
     return true;
 }
 
-/* Resend a fence with the stream's present config. False if no more should be sent now. */
+static bool is_config_known(const struct keeper *keeper, size_t index)
+{
+    return keeper->shown[index].current > replicas_of(&keeper->options->fences[index]) / 2;
+}
+
+/* Resend a fence with the stream's present config. A minority of the replicas may have missed a higher
+ * limit, so theirs are lifted. False if no more should be sent now. */
 static bool send_fence(struct keeper *keeper, size_t index)
 {
     const struct plan_step *fence = &keeper->options->fences[index];
     struct fence_status *shown = &keeper->shown[index];
     struct api_reply reply = {0};
     struct api_right right = *keeper->options->right;
-    struct strbuf body;
+    struct strbuf config, body;
     enum fs_status status = ST_OK;
+    unsigned kept = is_config_known(keeper, index) ? ~0U : LIFTED_BIT(LIFTED_INTEREST);
+    strbuf_init(&config, alloc_heap());
     strbuf_init(&body, alloc_heap());
     right.step = fence->id;
-    if (plan_renew_subjects(shown->config.text, shown->config.length, fence->body,
-                            strlen(fence->body), &body, NULL) == ST_OK) {
+    if (lifted_put(json_span_buf(&shown->config), clock_wall_ns(), kept, &config, NULL) == ST_OK &&
+        plan_renew_subjects(config.text, config.length, fence->body, strlen(fence->body), &body,
+                            NULL) == ST_OK) {
         const struct api_request request = {.region = fence->region,
                                             .subject = fence->subject,
                                             .body = body.text,
@@ -346,13 +358,14 @@ static bool send_fence(struct keeper *keeper, size_t index)
     shown->is_gone = reply.is_namesake;
     api_reply_end(&reply);
     strbuf_destroy(&body);
+    strbuf_destroy(&config);
     return status == ST_OK || shown->is_gone;
 }
 
 /*
- * Resend each fence that a server still lacks after it has caught up. The config must be known from a
- * majority of the replicas; with fewer, the stream accepts no writes. Returns true if any server lacks
- * a fence. A refusal shows at the next poll.
+ * Resend each fence that a server still lacks after it has caught up. A minority of the replicas accepts
+ * no writes, so it can wait a moment for the others' configs; but a return without gates starts each
+ * server alone. Returns true if any server lacks a fence. A refusal shows at the next poll.
  */
 static bool fence_again(struct keeper *keeper)
 {
@@ -362,7 +375,7 @@ static bool fence_again(struct keeper *keeper)
         const struct fence_status *shown = &keeper->shown[i];
         is_any_open = is_any_open || (!shown->is_gone && shown->open > 0);
         if (!may_send || shown->is_gone || shown->current_open == 0 ||
-            shown->current <= replicas_of(&options->fences[i]) / 2) {
+            (!is_config_known(keeper, i) && clock_mono_ns() - keeper->changed_ns < ALONE_NS)) {
             continue;
         }
         may_send = !is_first || has_quorum(keeper);
