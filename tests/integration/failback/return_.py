@@ -191,7 +191,8 @@ def play(server, load, is_killed):
         released.check_output("status", *farshore(lab, "status")[1])
         check_elsewhere(lab, say)
         plan = check_plan(lab, say, "READY")
-        say.check([row["name"] for row in plan["servers"]] == lab.names("rg1"), "with the servers' names")
+        names = [row["name"] for row in plan["servers"]]
+        say.check(names == lab.names("rg1"), "with the servers' names: %s" % names)
         since = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
         with busy(loops):
             if is_killed:
