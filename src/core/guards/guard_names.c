@@ -553,20 +553,21 @@ static void find_unstarted(struct guard_ctx *ctx, const struct plan_stream *stre
                            const struct stream_row *origin)
 {
     const struct consumer_row *rows = ctx->model->consumers;
+    struct json_span stream_config = json_span_text(origin->raw_config);
+    const char *deletion = json_is_text(stream_config, "retention", "interest")
+                               ? "; the stream then deletes them"
+                               : "";
     for (uint32_t i = origin->first_consumer; i != ROW_NONE; i = rows[i].next) {
         struct json_span config = json_span_text(rows[i].raw);
         if (rows[i].delivered_seq == 0 && rows[i].pending > 0 &&
             (json_is_text(config, "deliver_policy", "new") ||
              json_is_text(config, "deliver_policy", "last")) &&
             (json_is_true(config, "mem_storage") ||
-             json_is_text(json_span_text(origin->raw_config), "storage", "memory"))) {
+             json_is_text(stream_config, "storage", "memory"))) {
             FIND_BY_STREAM(ctx, "unstarted-consumer", stream, GUARD_WARN, "the consumer ",
                            rows[i].name, " of ", stream->origin,
-                           " may skip its waiting messages in the move: it is in memory, and has "
-                           "delivered none yet",
-                           json_is_text(json_span_text(origin->raw_config), "retention", "interest")
-                               ? "; the stream then deletes them"
-                               : "");
+                           " may skip its waiting messages in the move:",
+                           " it is in memory, and has delivered none yet", deletion);
             SET_REMEDY(
                 ctx,
                 "Let its client fetch one message first, or accept it with --waive G37:STREAM.");

@@ -80,6 +80,7 @@ static void a_run_waits_only_for_these_guards(void **state)
                                                [8] = GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN,
                                                [21] = GUARD_RETRY_ALWAYS,
                                                [22] = GUARD_RETRY_ALWAYS,
+                                               [26] = GUARD_RETRY_ALWAYS,
                                                [27] = GUARD_RETRY_ALWAYS,
                                                [29] = GUARD_RETRY_ALWAYS,
                                                [32] = GUARD_RETRY_ALWAYS};
