@@ -9,7 +9,7 @@
 #   QUICK builds…      release or release:PATTERN: it is part of the main journey, and runs in every tier.
 #                      With --quick it gets the nats-server of `scripts/servers lab`, DNS servers, and nothing else.
 #   DEFAULT builds…    where it runs in the default tier: release, asan or tsan. BUILD:PATTERN runs only
-#                      the parts that match. That tier has 15 minutes: add only what no other test covers.
+#                      the parts that match. That tier has 30 minutes: add only what no other test covers.
 #                      CPU time is the limit: a lab with a workload takes up to a whole core.
 #   EXTENDED builds…   where else it runs with --extended, besides release
 #   FULL_ONLY          it runs only with --full, which runs every test in all three builds
