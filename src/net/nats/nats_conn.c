@@ -584,7 +584,10 @@ static natsStatus subscribe(struct nats_conn *conn)
     return NATS_OK;
 }
 
-/* Wait for what nats.c still runs, then free its objects; leaves them alone when it hangs. */
+/*
+ * Wait for what nats.c still runs, then free its objects; leaves them alone when it hangs. A slow
+ * callback looks the same, so this waits for as long as nats_conn_close() does.
+ */
 static void tear_down(struct nats_conn *conn)
 {
     const struct timespec until = clock_after_ns(TEARDOWN_NS);
@@ -597,7 +600,9 @@ static void tear_down(struct nats_conn *conn)
     pthread_mutex_lock(&conn->mutex);
     int timed_out = 0;
     while (timed_out == 0 && (!conn->is_closed || conn->attempt->open_subscriptions > 0)) {
-        timed_out = pthread_cond_timedwait(&conn->wake, &conn->mutex, &until);
+        timed_out = atomic_load(&conn->is_stopping) && !conn->is_orphan
+                        ? pthread_cond_wait(&conn->wake, &conn->mutex)
+                        : pthread_cond_timedwait(&conn->wake, &conn->mutex, &until);
     }
     spent_messages_destroy(&conn->spent);
     conn->has_abandoned = conn->has_abandoned || timed_out != 0;
@@ -926,6 +931,7 @@ enum fs_status nats_conn_close(struct nats_conn *conn, int wait_ms)
     }
     bool is_done = conn->is_done;
     conn->is_orphan = !is_done; /* an orphan may free conn as soon as the mutex is released */
+    pthread_cond_broadcast(&conn->wake);
     pthread_mutex_unlock(&conn->mutex);
     if (!is_done) {
         return ST_TIMEOUT;

@@ -106,6 +106,7 @@ static void *swallow(void *context)
     const struct sink *sink = context;
     static const char info[] = "INFO {\"server_id\":\"S\",\"version\":\"2.10.0\",\"headers\":true,"
                                "\"max_payload\":1048576,\"proto\":1}\r\n";
+    static const char slow[] = "MSG slow 1 0\r\n\r\n";
     char heard[4096];
     int client = accept(sink->listener, NULL, NULL);
     (void)!send(client, info, sizeof(info) - 1, MSG_NOSIGNAL);
@@ -114,6 +115,9 @@ static void *swallow(void *context)
         heard[count > 0 ? count : 0] = '\0';
         if (strstr(heard, "PING") != NULL) {
             (void)!send(client, "PONG\r\n", 6, MSG_NOSIGNAL);
+        }
+        if (strstr(heard, "PUB slow") != NULL) {
+            (void)!send(client, slow, sizeof(slow) - 1, MSG_NOSIGNAL);
         }
     }
     close(client);
@@ -136,7 +140,7 @@ static void sink_open(struct sink *sink)
 struct received {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
-    bool is_up;
+    bool is_up, is_decoding;
     char sent[64], reason[256];
 };
 
@@ -196,6 +200,54 @@ static void what_left_is_told_with_its_reply(void **state)
     close(sink.listener);
 }
 
+static void decode_slowly(void *context, size_t subscription, const struct nats_message *message)
+{
+    struct received *heard = context;
+    (void)subscription;
+    (void)message;
+    pthread_mutex_lock(&heard->mutex);
+    heard->is_decoding = true;
+    pthread_cond_broadcast(&heard->changed);
+    pthread_mutex_unlock(&heard->mutex);
+    clock_sleep_ns(2500 * NS_PER_MS); /* longer than a teardown waits by itself */
+}
+
+static void a_slow_callback_within_the_wait_is_no_timeout(void **state)
+{
+    (void)state;
+    struct sink sink;
+    struct received heard = {.mutex = PTHREAD_MUTEX_INITIALIZER,
+                             .changed = PTHREAD_COND_INITIALIZER};
+    struct nats_conn *conn = NULL;
+    char url[64];
+    const char *urls[] = {url};
+    sink_open(&sink);
+    (void)snprintf(url, sizeof(url), "nats://127.0.0.1:%d", sink.port);
+    const struct nats_subscription slow = {"slow", 1, 1024};
+    struct nats_conn_options options = {.name = "test",
+                                        .urls = urls,
+                                        .url_count = 1,
+                                        .subscriptions = &slow,
+                                        .subscription_count = 1,
+                                        .handler = {.context = &heard,
+                                                    .on_state = hear_state,
+                                                    .on_message = decode_slowly,
+                                                    .on_trouble = on_trouble}};
+    assert_int_equal(nats_conn_open(&conn, &options, &(struct err){0}), ST_OK);
+    pthread_mutex_lock(&heard.mutex);
+    while (!heard.is_up) {
+        pthread_cond_wait(&heard.changed, &heard.mutex);
+    }
+    assert_int_equal(nats_conn_publish(conn, &(struct nats_outgoing){.subject = "slow"}), ST_OK);
+    while (!heard.is_decoding) {
+        pthread_cond_wait(&heard.changed, &heard.mutex);
+    }
+    pthread_mutex_unlock(&heard.mutex);
+    assert_int_equal(nats_conn_close(conn, 30000), ST_OK);
+    pthread_join(sink.thread, NULL);
+    close(sink.listener);
+}
+
 static void expect_reason(const char *first, const char *second, const char *wanted)
 {
     struct received heard = {.mutex = PTHREAD_MUTEX_INITIALIZER,
@@ -243,6 +295,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_close_that_leaves_a_thread_behind_leaves_no_call_behind),
         cmocka_unit_test(what_left_is_told_with_its_reply),
+        cmocka_unit_test(a_slow_callback_within_the_wait_is_no_timeout),
         cmocka_unit_test(a_host_name_that_does_not_resolve_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
