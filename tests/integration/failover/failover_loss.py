@@ -159,8 +159,9 @@ def deliveries(scene, load, journal):
                     and line["step"] == "consumer.%s.%s" % (step_name(scene, flow), name))
         start = json.loads(made["body"])["config"].get("opt_start_seq", 1)
         last = scene.ask("STREAM.INFO." + heir, user=flow.user)["state"]["last_seq"]
-        scene.say.wait("%s has read all of %s" % (name, heir), lambda one=consumer, to=last, of=heir: max(
-            (row[1] for row in one.of(of)), default=0) >= to, 60)
+        wanted = set(range(start, last + 1))  # what went to a connection that the client has left returns after ack_wait
+        scene.say.wait("%s has read all of %s" % (name, heir), lambda one=consumer, all_=wanted, of=heir: all_ <= {
+            row[1] for row in one.of(of)}, 90)
         consumer.end()
         before = {row[1] for row in consumer.of(origin)}
         after = [row[1] for row in consumer.of(heir)]
@@ -169,7 +170,9 @@ def deliveries(scene, load, journal):
             name, acked, start, len(before & set(after))))
         scene.say.check(start > 1, "%s: its floor was known" % name)
         scene.say.check(start <= acked + 1 and set(range(1, start)) <= before, "%s: nothing is left out" % name)
-        scene.say.check(sorted(after) == list(range(start, last + 1)), "%s: each from its floor on, once" % name)
+        firsts = collections.Counter(row[1] for row in consumer.of(heir) if row[4] == 1)  # a consumer that is reset counts anew
+        wrong = sorted(set(after) - wanted | {seq for seq, times in firsts.items() if times > 1})
+        scene.say.check(not wrong, "%s: each from its floor on, and only one first delivery %s" % (name, wrong[:5]))
 
 
 def play(scene, die):

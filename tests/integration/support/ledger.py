@@ -182,7 +182,7 @@ class Publisher(Roamer):
 
 
 class Consumer(Roamer):
-    """Pulls from a durable of whichever stream has the subject; keeps each delivery: (stream, seq, id, when)."""
+    """Pulls from a durable of whichever stream has the subject; keeps each delivery: (stream, seq, id, when, attempt)."""
 
     def __init__(self, ports, subject, durable, user="app"):
         super().__init__(ports, user)
@@ -205,7 +205,7 @@ class Consumer(Roamer):
                 if reply.startswith("$JS.ACK."):
                     got += 1
                     tokens = reply.split(".")
-                    self.deliveries.append((tokens[2], int(tokens[5]), header(headers, "Nats-Msg-Id"), time.time()))
+                    self.deliveries.append((tokens[2], int(tokens[5]), header(headers, "Nats-Msg-Id"), time.time(), int(tokens[4])))
                     wire.publish(reply, "", "+ACK")
                 elif headers.startswith("NATS/1.0 503"):
                     return
