@@ -3,14 +3,18 @@
  *
  * Facts: if an origin has dropped old messages, and more expire before the mirror has its first one, the
  *        servers stop the mirror's followers for good (2.15.3: "expected sequence does not match store").
+ *        Only the leader of an empty mirror skips to its origin's first sequence.
  * See:   farshore/actions/mirror_direct.h; step_clone.c; step_mirror.c; tests/integration/keep_names/bridge.py
  */
 #include <stdio.h>
 
 #include "farshore/actions/mirror_direct.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "step.h"
+
+#define POLL_NS (20 * NS_PER_MS)
 
 bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum mirror_start *start)
 {
@@ -25,6 +29,24 @@ bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum 
     }
     api_reply_end(&reply);
     return is_read;
+}
+
+static bool has_started(struct step_ctx *ctx)
+{
+    struct stream_state origin = {0}, copy = {0};
+    return step_query_expected_state(ctx, &origin) == STEP_CHECK_YES &&
+           step_query_state(ctx, ctx->step->stream, &copy) == STEP_CHECK_YES &&
+           (copy.messages > 0 || copy.last_seq >= origin.last_seq ||
+            (copy.last_seq > 0 &&
+             step_has_copied_expected(ctx, copy.last_seq, origin.last_seq) == STEP_CHECK_YES));
+}
+
+void step_await_mirror_start(struct step_ctx *ctx, int64_t wait_ns)
+{
+    int64_t until_ns = clock_mono_ns() + wait_ns;
+    while (!has_started(ctx) && clock_mono_ns() < until_ns) {
+        clock_sleep_ns(POLL_NS);
+    }
 }
 
 static void report_progress(struct step_ctx *ctx, struct json_span info)

@@ -288,6 +288,8 @@ enum mirror_start {
 /* Read the state of `expect`, and how a new mirror of it must begin. */
 bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state,
                          enum mirror_start *start);
+/* Wait until the step's mirror has its first message, or has skipped to the end of `expect`. */
+void step_await_mirror_start(struct step_ctx *ctx, int64_t wait_ns);
 /* Before the step's mirror gets more replicas: if it answers direct gets, wait until it has caught up. */
 enum fs_status step_await_direct_copy(struct step_ctx *ctx, struct err *err);
 

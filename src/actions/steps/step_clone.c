@@ -348,22 +348,6 @@ static enum step_check check_cloned(struct step_ctx *ctx)
 
 /* ---- creating ---- */
 
-/* Wait until the clone has its first message, or has skipped to its origin's end. */
-static void wait_begun(struct step_ctx *ctx)
-{
-    for (int64_t until_ns = clock_mono_ns() + BEGIN_NS; clock_mono_ns() < until_ns;) {
-        struct stream_state origin = {0}, clone = {0};
-        if (step_query_state(ctx, ctx->step->expect, &origin) == STEP_CHECK_YES &&
-            step_query_state(ctx, ctx->step->stream, &clone) == STEP_CHECK_YES &&
-            (clone.messages > 0 || clone.last_seq >= origin.last_seq ||
-             (clone.last_seq > 0 && step_has_copied(ctx, ctx->step->expect, clone.last_seq,
-                                                    origin.last_seq) == STEP_CHECK_YES))) {
-            return;
-        }
-        clock_sleep_ns(POLL_NS);
-    }
-}
-
 /* No later step depends on a mirror that catches up in the background, and `status` shows if it does not. */
 static enum fs_status restore_link(struct step_ctx *ctx, struct err *err)
 {
@@ -384,7 +368,7 @@ static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", ctx->step->stream);
-    wait_begun(ctx);
+    step_await_mirror_start(ctx, BEGIN_NS);
     bool is_quick = state_of(ctx)->has_origin && state_of(ctx)->start != MIRROR_COPIES_SINGLE;
     enum fs_status status = is_quick ? ST_OK : step_await_direct_copy(ctx, err);
     status = status == ST_OK ? put_config(ctx, first_seq, false, &body, err) : status;

@@ -159,23 +159,11 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
     return status;
 }
 
-/* True if the mirror has its first message or its origin is empty, so replicas can be added. */
-static bool has_begun(struct step_ctx *ctx)
-{
-    struct stream_state successor = {0}, copy = {0};
-    return step_query_expected_state(ctx, &successor) == STEP_CHECK_YES &&
-           step_query_state(ctx, ctx->step->stream, &copy) == STEP_CHECK_YES &&
-           (copy.messages > 0 || successor.messages == 0);
-}
-
 /* Scale the mirror from one replica to the planned number. */
 static enum fs_status add_replicas(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    int64_t until_ns = clock_mono_ns() + RETRY_MOST_NS;
     char subject[STEP_SUBJECT_BYTES];
-    while (!has_begun(ctx) && clock_mono_ns() < until_ns) {
-        clock_sleep_ns(RETRY_NS / 5);
-    }
+    step_await_mirror_start(ctx, RETRY_MOST_NS);
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", ctx->step->stream);
     const struct api_request request = {
         .region = ctx->step->region, .subject = subject, .body = ctx->body};
@@ -231,14 +219,11 @@ static void wait_gone(struct step_ctx *ctx)
 static bool has_gap(struct step_ctx *ctx)
 {
     struct stream_state copy = {0};
-    int64_t until_ns = clock_mono_ns() + BEGIN_NS;
-    while (!has_begun(ctx) && clock_mono_ns() < until_ns) {
-        clock_sleep_ns(RETRY_NS / 5);
-    }
+    step_await_mirror_start(ctx, BEGIN_NS);
     if (step_query_state(ctx, ctx->step->stream, &copy) != STEP_CHECK_YES || copy.messages == 0) {
         return false;
     }
-    until_ns = clock_mono_ns() + DROP_NS;
+    int64_t until_ns = clock_mono_ns() + DROP_NS;
     bool starts_late = keeps_older(ctx, copy.first_seq);
     while (starts_late && clock_mono_ns() < until_ns) {
         clock_sleep_ns(RETRY_NS / 5);

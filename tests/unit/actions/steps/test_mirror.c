@@ -24,6 +24,9 @@ static struct world {
     int64_t listed_ns;  /* until then a server lists the old one */
     bool is_heir_quiet; /* nobody tells what M has */
     bool has_no_quorum; /* the meta group takes no harmless write */
+    bool is_empty;      /* M has dropped all of them */
+    int64_t skip_ns;    /* the mirror of the empty M then skips to its end */
+    int64_t scaled_ns;  /* when it got its replicas */
     unsigned made, deleted;
     int64_t made_ns; /* when first */
 } world;
@@ -68,6 +71,15 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
         strbuf_put(&reply->body, "{\"config\":{\"name\":\"KV\"}}");
     } else if (strstr(request->subject, "INFO.M") != NULL && world.is_heir_quiet) {
         reply->outcome = OUTCOME_UNKNOWN;
+    } else if (world.is_empty && (world.is_there || strstr(request->subject, "INFO.M") != NULL)) {
+        bool is_at_end =
+            strstr(request->subject, "INFO.M") != NULL || world.now_ns >= world.skip_ns;
+        strbuf_printf(&reply->body,
+                      "{\"config\":{\"num_replicas\":3,\"mirror\":{\"name\":\"M\"}},\"state\":{"
+                      "\"messages\":0,\"bytes\":0,\"first_seq\":%d,\"last_seq\":%d},"
+                      "\"mirror\":{\"active\":0},"
+                      "\"cluster\":{\"leader\":\"a\",\"replicas\":[{\"current\":true}]}}",
+                      is_at_end ? 10 : 0, is_at_end ? 9 : 0);
     } else if (strstr(request->subject, "INFO.M") != NULL && world.has_dropped) {
         strbuf_put(&reply->body, "{\"config\":{\"subjects\":[\"a\"]},\"state\":{\"messages\":8,"
                                  "\"bytes\":1,\"first_seq\":2,\"last_seq\":9}}");
@@ -103,6 +115,8 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     } else if (strstr(request->subject, "UPDATE.A") != NULL && !world.is_there) {
         reply->outcome = OUTCOME_REFUSED;
         reply->code = 10059;
+    } else if (strstr(request->subject, "UPDATE.A") != NULL) {
+        world.scaled_ns = world.now_ns;
     } else if (strstr(request->subject, "DELETE.A") != NULL) {
         world.is_there = false;
         world.deleted++;
@@ -215,6 +229,14 @@ static void one_that_lacks_messages_is_not_done(void **state)
     assert_int_equal(make(&(struct world){.remembered = 9}), STEP_CHECK_NO);
 }
 
+static void the_mirror_of_an_empty_stream_gets_replicas_after_its_skip(void **state)
+{
+    (void)state;
+    assert_int_equal(make(&(struct world){.is_empty = true, .skip_ns = 4 * NS_PER_S}),
+                     STEP_CHECK_YES);
+    assert_true(world.scaled_ns >= world.skip_ns);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -226,6 +248,7 @@ int main(void)
         cmocka_unit_test(a_silent_successor_costs_no_mirror),
         cmocka_unit_test(none_is_deleted_without_a_quorum),
         cmocka_unit_test(one_that_lacks_messages_is_not_done),
+        cmocka_unit_test(the_mirror_of_an_empty_stream_gets_replicas_after_its_skip),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
