@@ -164,4 +164,5 @@ def narrow_logins_change_nothing(scenario):
     check("a login that only hides its permissions fails over", result.returncode == 0, result.stdout)
 
 
-run(check_notices_each_missing_subject, verbs_run_with_the_printed_permissions, narrow_logins_change_nothing)
+# A switchover moves farshore's own streams, which 2.9 can stall for minutes (SERVERS.md) whatever the permissions are.
+run(check_notices_each_missing_subject, narrow_logins_change_nothing, since_2_10=(verbs_run_with_the_printed_permissions,))
