@@ -127,7 +127,8 @@ def play(options, lab, config, screens):
         except Failure:
             print(*(screens.text(name) for name in ("first", "second", "wall")), sep="\n")
             raise
-        say.check(range_of(watch.see(1)[-1]) == range_of(watched), "the figure has not changed")
+        last = watch.see(1)[-1]
+        say.check(range_of(last) == range_of(watched), f"the figure has not changed: rg1 is {verdict(last, 'rg1')}, loss {last['loss']}")
         if options.against:
             say("ok", f"upper end {range_of(watched)[1]}; of {options.against}: {range_of(other.see(1)[-1])[1]}")
 
