@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <ev.h>
 
@@ -410,6 +412,71 @@ static void worker_completes_without_memory(void **state)
     close_bridge(&fixture);
 }
 
+struct reuser {
+    int pair[2];
+    atomic_bool is_done; /* relaxed, so that the two threads stay unordered */
+};
+
+static void *reuse_number(void *context)
+{
+    struct reuser *reuser = context;
+    int pair[2] = {-1, -1};
+    if (socketpair(AF_UNIX, SOCK_STREAM, 0, pair) == 0 && write(pair[1], "x", 1) == 1) {
+        memcpy(reuser->pair, pair, sizeof(pair));
+    }
+    atomic_store_explicit(&reuser->is_done, true, memory_order_relaxed);
+    return NULL;
+}
+
+static void count_call(struct ev_loop *loop, ev_io *io, int events)
+{
+    (void)loop;
+    (void)events;
+    (*(int *)io->data)++;
+}
+
+/*
+ * Between fork() and exec(), a child holds copies of the loop's sockets, as `copy` does here. epoll then
+ * reports a socket that the loop has closed, and libev passes its number to epoll_ctl(), although another
+ * thread may have reused it. That call changes nothing, so tests/tsan.supp allows it.
+ */
+static void a_closed_socket_that_a_child_holds_disturbs_no_thread(void **state)
+{
+    (void)state;
+    struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
+    int pair[2];
+    int calls = 0;
+    char byte = 0;
+    ev_io io = {.data = &calls};
+    pthread_t thread;
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
+    ev_io_init(&io, count_call, pair[0], EV_READ);
+    ev_io_start(loop, &io);
+    ev_run(loop, EVRUN_NOWAIT);
+    int copy = dup(pair[0]);
+    ev_io_stop(loop, &io);
+    close(pair[0]);
+
+    struct reuser reuser = {.pair = {-1, -1}};
+    assert_int_equal(thread_start(&thread, reuse_number, &reuser, NULL), ST_OK);
+    while (!atomic_load_explicit(&reuser.is_done, memory_order_relaxed)) {
+    }
+    assert_int_equal(write(pair[1], "y", 1), 1);
+    ev_run(loop, EVRUN_NOWAIT);
+    ev_run(loop, EVRUN_NOWAIT);
+    pthread_join(thread, NULL);
+
+    assert_int_equal(reuser.pair[0], pair[0]);
+    assert_int_equal(calls, 0);
+    assert_int_equal(read(reuser.pair[0], &byte, 1), 1);
+    assert_int_equal(byte, 'x');
+    close(reuser.pair[0]);
+    close(reuser.pair[1]);
+    close(pair[1]);
+    close(copy);
+    ev_loop_destroy(loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -423,6 +490,7 @@ int main(void)
         cmocka_unit_test(dropped_writer_posts_nothing),
         cmocka_unit_test(worker_completes_on_the_loop),
         cmocka_unit_test(worker_completes_without_memory),
+        cmocka_unit_test(a_closed_socket_that_a_child_holds_disturbs_no_thread),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
