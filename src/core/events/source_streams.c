@@ -37,6 +37,7 @@
 #define UNMIRRORED_CONFIGS_MOST 2000 /* streams in the model */
 #define PAUSES_A_PERIOD 5
 #define PEAK_WINDOW_NS (60 * NS_PER_S)
+#define REPLY_MOST_NS (2 * NS_PER_S)    /* requests time out after this */
 #define SAMPLES_APART_NS (NS_PER_S / 4) /* closer samples reply to the same request */
 
 /* Is this the first sample after a silence? */
@@ -457,6 +458,20 @@ static void note_pause(const struct model *model, struct mirror_row *row, int64_
     row->pause_ns = wide_later(row->pause_ns, row->active_ns);
 }
 
+/*
+ * Call it before the report is applied. A report gives the age of the last contact, so one that arrives late
+ * dates the contact too late, and would count as a new sign of life. A silence that has grown, and that
+ * began well before the previous report, is the one that we know already.
+ */
+static int64_t date_contact(const struct model *model, const struct mirror_row *row,
+                            int64_t active_ns)
+{
+    int64_t contact_ns = model->mono_ns - active_ns;
+    bool is_same = row->active_ns >= 0 && active_ns >= row->active_ns &&
+                   contact_ns + REPLY_MOST_NS < row->report_mono_ns;
+    return is_same && row->contact_mono_ns < contact_ns ? row->contact_mono_ns : contact_ns;
+}
+
 static void apply_mirror(struct model *model, const struct event *any)
 {
     const struct evt_mirror *event = &any->u.mirror;
@@ -471,13 +486,13 @@ static void apply_mirror(struct model *model, const struct event *any)
     }
     struct mirror_row *row = &model->mirrors[mirror];
     note_pause(model, row, event->active_ns);
+    if (event->active_ns >= 0 && event->active_ns < MONO_MAX_NS) {
+        row->contact_mono_ns = date_contact(model, row, event->active_ns);
+    }
     row->report_mono_ns = model->mono_ns;
     row->lag = wide_count(event->lag);
     row->held_seq = model->streams[row->stream].last_seq;
     row->active_ns = event->active_ns < 0 ? -1 : event->active_ns;
-    if (row->active_ns >= 0 && row->active_ns < MONO_MAX_NS) {
-        row->contact_mono_ns = model->mono_ns - row->active_ns;
-    }
     note_contact(model, row);
     moved_note_mirror(model, row);
     model_set_text(model, &row->external, event->external);

@@ -407,6 +407,42 @@ static void a_process_that_saw_the_region_live_on_raises_the_figure_of_all(void 
     assert_true(mirror().loss.high >= 13 * RATE);
 }
 
+/* The process or its link stalls, and then a report arrives that was made before the stall. */
+static void a_late_report_of_the_same_silence_changes_no_figure(void **state)
+{
+    (void)state;
+    for (int64_t stall_ms = 1600; stall_ms <= 6400; stall_ms *= 2) {
+        play(&crash);
+        write_record();
+        (void)read_record();
+        watch(&crash, 10);
+        int64_t high = mirror().loss.high;
+        int64_t silent_ns = world.now_ns - died_ns;
+        world_pass(&world, stall_ms * WORLD_MS);
+        mirror_is_at(mirrored, silent_ns);
+        mirror_is_at(mirrored, silent_ns + WORLD_MS);
+        for (int i = 0; i < 5; i++) {
+            watch(&crash, 1);
+            assert_int_equal(read_record(), OUTAGE_NEEDS_NOTHING);
+        }
+        assert_true(mirror().loss.is_shared);
+        assert_int_equal(mirror().loss.high, high);
+    }
+}
+
+/* For example, the mirror has a new leader, which could reach the origin for longer. */
+static void a_report_of_a_shorter_silence_contradicts_the_record(void **state)
+{
+    (void)state;
+    play(&crash);
+    write_record();
+    (void)read_record();
+    watch(&crash, 20);
+    watch(&(struct process){.cut_ms = -10000}, 2);
+    assert_false(mirror().loss.is_shared);
+    assert_int_equal(read_record(), OUTAGE_NEEDS_WRITE);
+}
+
 static void a_second_outage_gets_its_own_record(void **state)
 {
     (void)state;
@@ -479,6 +515,8 @@ int main(void)
         TEST(a_process_that_cannot_read_the_record_marks_its_figure_before_down),
         TEST(a_mirror_that_received_more_is_estimated_again),
         TEST(a_process_that_saw_the_region_live_on_raises_the_figure_of_all),
+        TEST(a_late_report_of_the_same_silence_changes_no_figure),
+        TEST(a_report_of_a_shorter_silence_contradicts_the_record),
         TEST(a_second_outage_gets_its_own_record),
         TEST(the_newest_ack_floor_of_any_process_counts),
     };
