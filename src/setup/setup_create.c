@@ -119,10 +119,10 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *starts_single, boo
                    setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
                    setup_put_limit(&config, ctx->mirror->max_bytes) &&
                    strcmp(config.text, ctx->mirror->config.text) == 0;
-    *starts_single = origin.first_seq > 1 ||
-                     (ctx->facts->far == NULL &&
-                      mirror_direct_copies_alone(json_span_text(origin.config),
-                                                 (uint64_t)origin.msgs, (uint64_t)origin.bytes));
+    *starts_single =
+        origin.first_seq > 1 ||
+        (ctx->facts->far == NULL &&
+         mirror_direct_copies_alone(json_span_text(origin.config), (uint64_t)origin.msgs));
     *is_empty = origin.msgs == 0;
     strbuf_destroy(&config);
     return is_same;

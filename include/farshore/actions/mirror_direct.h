@@ -1,8 +1,9 @@
 /*
  * mirror_direct.h - keep a new mirror from answering direct gets before it has the messages.
  *
- * A mirror also answers its origin's direct gets. Its leader waits until it has caught up, but a follower
- * begins after 2 s, and then reports every message that is not copied yet as missing.
+ * A mirror also answers its origin's direct gets, and reports every message that it has not stored yet as
+ * missing. A follower begins after 2 s. A leader begins when it has received all but ten messages, but with
+ * followers it stores them only later, so even a small mirror needs this.
  *
  * Thread  any that may block.
  */
@@ -13,7 +14,7 @@
 #include "farshore/core/json_decode.h"
 
 /* True if a mirror in the domain of this origin must have only one replica until it has caught up. */
-bool mirror_direct_copies_alone(struct json_span origin_config, uint64_t messages, uint64_t bytes);
+bool mirror_direct_copies_alone(struct json_span origin_config, uint64_t messages);
 
 /*
  * Wait until the mirror has caught up, has stalled for 30 s, or turns out to answer no direct gets.

@@ -23,8 +23,8 @@ bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum 
                    stream_state_read(json_get(json_span_buf(&reply.body), "state"), state);
     *start = state->first_seq > 1 ? MIRROR_STARTS_SINGLE : MIRROR_STARTS_WHOLE;
     if (ctx->step->expect_region == NULL &&
-        mirror_direct_copies_alone(json_get(json_span_buf(&reply.body), "config"), state->messages,
-                                   state->bytes)) {
+        mirror_direct_copies_alone(json_get(json_span_buf(&reply.body), "config"),
+                                   state->messages)) {
         *start = MIRROR_COPIES_SINGLE;
     }
     api_reply_end(&reply);

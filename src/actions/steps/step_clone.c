@@ -259,7 +259,7 @@ static enum step_check check_catch_up(struct step_ctx *ctx, struct json_span inf
 
 /*
  * True if the clone has all planned replicas, and a majority (with the leader) is current. A follower
- * answers direct gets from the promotion on, so those of a large stream are awaited while they advance.
+ * answers direct gets from the promotion on, so such followers are awaited while they advance.
  */
 static bool is_replicated(struct step_ctx *ctx, struct json_span info)
 {

@@ -10,17 +10,13 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 
-/* Even a busy server copies this much before a follower begins to answer. */
-#define QUICK_MESSAGES 10000
-#define QUICK_BYTES (10 * UINT64_C(1000000))
 #define CAUGHT_UP_LAG 100
 #define STALLED_NS (30 * NS_PER_S)
 #define POLL_NS (100 * NS_PER_MS)
 
-bool mirror_direct_copies_alone(struct json_span origin_config, uint64_t messages, uint64_t bytes)
+bool mirror_direct_copies_alone(struct json_span origin_config, uint64_t messages)
 {
-    return json_is_true(origin_config, "allow_direct") &&
-           (messages > QUICK_MESSAGES || bytes > QUICK_BYTES);
+    return json_is_true(origin_config, "allow_direct") && messages > 0;
 }
 
 bool mirror_direct_await(struct api *api, const char *region, const char *mirror,

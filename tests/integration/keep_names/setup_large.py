@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`setup --mirrors` for a large stream with direct gets, which its mirror's followers would answer before they have the messages.
+"""`setup --mirrors` for streams with direct gets, which a replicated mirror would answer before it has the messages.
 
 Usage: setup_large.py FARSHORE STOP_AT
 """
@@ -12,10 +12,10 @@ from on_call import DONE, STREAMS, Hold, Incident, skip_old_servers
 COUNT, BYTES = 2000, 60_000
 
 
-def hold_setup(site, verb):
+def hold_setup(site, verb, mirror="CACHE_MIRROR"):
     """Returns the command and its hold, just before it sends that request for the mirror."""
     hold = Hold(site, "mirror.1")
-    place = {"FS_STOP_TEXT": f"STREAM.{verb}.CACHE_MIRROR", "FS_STOP_SKIP": "1" if verb == "CREATE" else "0"}  # the plan has one too
+    place = {"FS_STOP_TEXT": f"STREAM.{verb}.{mirror}", "FS_STOP_SKIP": "1" if verb == "CREATE" else "0"}  # the plan has one too
     command = site.machine().start("setup", "--mirrors", "--yes", env={**hold.env, **place})
     check(f"setup sends a STREAM.{verb}", hold.catches(command), command.text)
     return command, hold
@@ -24,6 +24,13 @@ def hold_setup(site, verb):
 def main():
     skip_old_servers()
     with Incident(*sys.argv[1:], servers=2, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
+        site.add_stream(ACCOUNT, "east", "FLAGS", subjects=["flags.>"], num_replicas=2, allow_direct=True)
+        site.fill("flags.{}", 20, 10)
+        command, hold = hold_setup(site, "UPDATE", "FLAGS_MIRROR")
+        check("a small stream's mirror also begins without a follower", site.info("FLAGS_MIRROR")["config"]["num_replicas"] == 1)
+        hold.release()
+        check("and gets its replicas", command.wait().code == DONE and site.info("FLAGS_MIRROR")["config"]["num_replicas"] == 2)
+
         site.add_stream(ACCOUNT, "east", "CACHE", subjects=["cache.>"], num_replicas=2, allow_direct=True)
         site.fill("cache.{}", COUNT, BYTES)
         command, hold = hold_setup(site, "UPDATE")
