@@ -21,6 +21,7 @@
 #include "discovery.h"
 #include "discovery_decode.h"
 #include "discovery_domains.h"
+#include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
@@ -346,6 +347,7 @@ static void look_up_account(struct discovery_ctx *ctx, size_t index)
     struct account_id *account = &ctx->found->logins[index].account;
     const struct nats_link_status *state = &ctx->states[index];
     struct discovery_link *system = ctx->links[ctx->system];
+    FS_ASSERT(system != NULL); /* it has answered */
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     account_connz_request(state->client_id, &body);

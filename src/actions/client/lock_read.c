@@ -123,7 +123,7 @@ static bool read_streams(struct api *api, const struct lock_streams *streams, co
                          const char *run, struct lock_view *out)
 {
     for (size_t turn = 0; turn < 2 * streams->count; turn++) {
-        const char *stream = streams->names[turn % streams->count];
+        const char *stream = streams->names[turn < streams->count ? turn : turn - streams->count];
         const char *own = lock_region_of(api, stream);
         const struct lock_key key = lock_key_of(stream);
         if (text_equal(own, region) == (turn < streams->count) &&

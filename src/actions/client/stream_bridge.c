@@ -315,9 +315,12 @@ static enum fs_status connect_bridge(struct stream_bridge *bridge, struct err *e
     struct nats_subscription *subscriptions = calloc(count, sizeof(*subscriptions));
     char(*subjects)[NATS_SUBJECT_BYTES] = calloc(count, sizeof(*subjects));
     struct nats_conn *conn = NULL;
-    enum fs_status status = subscriptions != NULL && subjects != NULL
-                                ? api_name_inbox(options->api, options->region, bridge->inbox, err)
-                                : err_set(err, ST_NO_MEMORY, "out of memory");
+    if (subscriptions == NULL || subjects == NULL) {
+        free(subscriptions);
+        free(subjects);
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    enum fs_status status = api_name_inbox(options->api, options->region, bridge->inbox, err);
     for (size_t i = 0; status == ST_OK && i < count; i++) {
         if (i == SUB_REPLIES) {
             (void)snprintf(subjects[i], NATS_SUBJECT_BYTES, "%s.*", bridge->inbox);

@@ -144,9 +144,10 @@ static bool parse(struct route *route)
 {
     char *tokens[TOKENS_MOST] = {0};
     route->token_count = cut(route->source, ".", route->tokens);
-    route->part_count = cut(route->destination, ".", tokens);
-    bool is_valid = route->token_count > 0 && route->part_count > 0;
-    for (size_t i = 0; is_valid && i < route->part_count; i++) {
+    size_t count = cut(route->destination, ".", tokens);
+    route->part_count = count;
+    bool is_valid = route->token_count > 0 && count > 0;
+    for (size_t i = 0; is_valid && i < count; i++) {
         is_valid = parse_part(route, tokens[i], &route->parts[i]);
     }
     return is_valid;

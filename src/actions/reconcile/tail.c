@@ -134,7 +134,7 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
         out->finished = state.finished;
         count_subjects(copying, counter);
     }
-    while (status != ST_OK && out->subject_count > 0) {
+    while (status != ST_OK && out->subjects != NULL && out->subject_count > 0) {
         free(out->subjects[--out->subject_count].subject);
     }
     uint64_t unfetched = plan_import_unfetched(plan_step_value(step, PLAN_IMPORTS));

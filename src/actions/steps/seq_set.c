@@ -11,7 +11,7 @@ void seq_set_add(struct seq_set *set, struct seq_range range)
 {
     struct seq_range *last = set->count > 0 ? &set->ranges[set->count - 1] : NULL;
     set->total += range.last - range.first + 1;
-    if (last != NULL && last->last + 1 == range.first &&
+    if (set->count > 0 && last->last + 1 == range.first &&
         last->origin_first + (range.first - last->first) == range.origin_first) {
         last->last = range.last;
         return;

@@ -374,8 +374,9 @@ static void apply_past_incident(struct model *model, const struct event *any)
     int64_t sent_at_ns = wide_add(model->at_ns, -event->age_ns);
     int64_t began_at_ns =
         event->elapsed_ns >= 0 ? wide_count(wide_add(sent_at_ns, -event->elapsed_ns)) : 0;
-    struct incident_row *row = model->incident_count > 0 ? &model->incidents[0] : NULL;
-    row = row == NULL && is_young ? new_incident(model, event->region) : row;
+    struct incident_row *row = model->incident_count > 0 ? &model->incidents[0]
+                               : is_young                ? new_incident(model, event->region)
+                                                         : NULL;
     if (row == NULL || !is_same_outage(row, event->region, began_at_ns)) {
         return;
     }

@@ -36,7 +36,7 @@ static bool find_drift(const struct ready_ctx *ctx, uint32_t record, struct dns_
 
 static const char *or_nothing(const char *values)
 {
-    return values[0] != '\0' ? values : "nothing";
+    return values != NULL && values[0] != '\0' ? values : "nothing";
 }
 
 /* ---- what the survey learned from the providers ---- */

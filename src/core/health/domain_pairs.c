@@ -361,7 +361,7 @@ bool pairs_find_deleted_successor(const struct model *model, const struct stream
     uint32_t notes = is_plain(row) ? model_find_across(model, row, PAIR_NOTES) : ROW_NONE;
     uint32_t at = model_find_across(model, row, name);
     const struct stream_row *other = at != ROW_NONE ? &model->streams[at] : NULL;
-    bool is_gone = other == NULL || is_unlisted(model, other);
+    bool is_gone = at == ROW_NONE || is_unlisted(model, other);
     struct promoted record;
     if (notes == ROW_NONE || (!is_gone && (!is_plain(other) || has_copied(other, row))) ||
         !promoted_read_note(

@@ -13,6 +13,7 @@
 #include "core/health/loss.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
+#include "farshore/base/assert.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
 #include "farshore/core/home_marker.h"
@@ -315,6 +316,7 @@ static void add_lone_stream(struct plan_ctx *ctx, const struct stream_row *row)
     stream->account = plan_keep(plan, row->account);
     stream->account_key = plan_keep(plan, view_account_key(ctx->model, row->account));
     stream->origin = stream->mirror = stream->successor = plan_keep(plan, row->stream);
+    FS_ASSERT(stream->origin != NULL);
     stream->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1, .rpo_ns = -1};
     plan_set_state(plan, stream, LIFE_IN_SNAPSHOT);
     const struct plan_raws raws = plan_raws_of(ctx, stream);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/assert.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 
@@ -249,6 +250,7 @@ void listing_draw(const struct listing_kind *kind, const struct screen *screen,
     struct list_window window = list_window(list.count, selected, area->rows - y - 2);
     struct column at[LISTING_COLUMNS];
 
+    FS_ASSERT(window.end <= list.count);
     draw_header(kind, screen, area, &list);
     size_t measured = list.count < MEASURED_MOST ? list.count : MEASURED_MOST;
     listing_sort_range(list.entries, list.count, 0, measured);
