@@ -47,7 +47,7 @@ static bool is_client_inbox(const char *inbox)
     while (inbox[length] > ' ' && inbox[length] < 0x7f && strchr("*>\\", inbox[length]) == NULL) {
         length++;
     }
-    return inbox[length] == '\0' && length < PULL_INBOX_BYTES &&
+    return length < PULL_INBOX_BYTES && inbox[length] == '\0' &&
            strncmp(inbox, INBOX_PREFIX, strlen(INBOX_PREFIX)) == 0 && !pull_is_own_inbox(inbox);
 }
 
