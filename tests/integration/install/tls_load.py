@@ -199,7 +199,9 @@ def copy(program):
     os.environ["FS_NATS_SERVER"] = [*os.environ.get("FARSHORE_NATS_SERVERS", "").split(), ""][0]
     if server_version() >= (2, 12):
         skip("the oldest nats-server promotes a mirror without a snapshot")
-    with Proxied(str(program), origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False) as site:
+    keeps_names = server_version() >= (2, 10)
+    promoted = "ORDERS" if keeps_names else "ORDERS_MIRROR"
+    with Proxied(str(program), origins={"ORDERS": ORIGINS["ORDERS"]}, has_tails=False, keeps_names=keeps_names) as site:
         bodies = [base64.b64encode(os.urandom(MESSAGE_BYTES)).decode() for _ in range(MESSAGES)]
         site.publish("orders.old", bodies, "east")
         site.wait_until_mirrored()
@@ -211,7 +213,8 @@ def copy(program):
             print(dict(site.proxy.counts), dict(site.proxy.faults))
         site.proxy.check_faults()
         check("the failover is DONE", result.get("result") == "DONE", result)
-        check("ORDERS is whole in west", site.region_of("ORDERS") == "west" and list(map(json.loads, site.payloads("ORDERS"))) == bodies)
+        check(f"{promoted} is whole in west",
+              site.region_of(promoted) == "west" and list(map(json.loads, site.payloads(promoted))) == bodies)
         crossed = min(site.proxy.counts["bytes_up"], site.proxy.counts["bytes_down"])
         check("its data crossed the proxy both ways", crossed > MESSAGES * MESSAGE_BYTES, crossed)
 
