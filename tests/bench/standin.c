@@ -8,6 +8,8 @@
  *        streams, config and stream_leader_only as the real one does.
  *        standin URL USER SERVERS STREAMS SECONDS ; clusters are named big1 and big2.
  * Rules: the nats-server beside it needs max_payload 64MB (real replies are not bound by it).
+ *        On a machine that needs over a second for a listing, it ignores the listings that were requested
+ *        meanwhile. It would otherwise fall further behind with each poll.
  * See:   tests/integration/monitoring/feed.py, which checks the feed against both
  */
 #include <stdio.h>
@@ -29,6 +31,14 @@ struct standin {
     int streams;
     int64_t start_ns; /* UTC */
     natsConnection *connection;
+};
+
+/* One subscription. Each has its own thread, so that neither cluster waits for the other. */
+struct responder {
+    const struct standin *standin;
+    natsSubscription *subscription;
+    int cluster;
+    int overtaken; /* queued requests that arrived during a slow listing */
 };
 
 enum endpoint {
@@ -309,23 +319,25 @@ static void answer_as(const struct standin *standin, enum endpoint endpoint, con
 static void on_question(natsConnection *connection, natsSubscription *subscription, natsMsg *msg,
                         void *closure)
 {
-    const struct standin *standin = closure;
+    struct responder *responder = closure;
+    const struct standin *standin = responder->standin;
     static const char *const names[] = {"JSZ", "GATEWAYZ", "STATSZ", "VARZ"};
     const char *name = strrchr(natsMsg_GetSubject(msg), '.') + 1;
     struct question question;
+    int64_t began_ns = clock_mono_ns();
     (void)connection;
-    (void)subscription;
     read_question(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg), &question);
-    for (int endpoint = 0; endpoint < 4 && natsMsg_GetReply(msg) != NULL; endpoint++) {
-        if (strcmp(name, names[endpoint]) != 0) {
-            continue;
+    bool is_answered = natsMsg_GetReply(msg) != NULL && is_asked(&question, responder->cluster) &&
+                       !(question.has_streams && responder->overtaken > 0);
+    responder->overtaken -= responder->overtaken > 0 ? 1 : 0;
+    for (int endpoint = 0; endpoint < 4 && is_answered; endpoint++) {
+        for (int i = 0; strcmp(name, names[endpoint]) == 0 && i < standin->servers; i++) {
+            answer_as(standin, (enum endpoint)endpoint, natsMsg_GetReply(msg), responder->cluster,
+                      i, &question);
         }
-        for (int cluster = 0; cluster < CLUSTERS; cluster++) {
-            for (int i = 0; is_asked(&question, cluster) && i < standin->servers; i++) {
-                answer_as(standin, (enum endpoint)endpoint, natsMsg_GetReply(msg), cluster, i,
-                          &question);
-            }
-        }
+    }
+    if (question.has_streams && clock_mono_ns() - began_ns > NS_PER_S) {
+        (void)natsSubscription_GetPending(subscription, &responder->overtaken, NULL);
     }
     natsMsg_Destroy(msg);
 }
@@ -353,7 +365,7 @@ int main(int argc, char **argv)
         "$SYS.REQ.SERVER.PING.JSZ", "$SYS.REQ.SERVER.PING.GATEWAYZ", "$SYS.REQ.SERVER.PING.STATSZ",
         "$SYS.REQ.SERVER.PING.VARZ"};
     struct standin standin = {.start_ns = clock_wall_ns()};
-    natsSubscription *subscriptions[4] = {NULL};
+    struct responder responders[4 * CLUSTERS] = {0};
     if (argc != 6) {
         fputs("usage: standin URL USER SERVERS STREAMS SECONDS\n", stderr);
         return 64;
@@ -361,9 +373,10 @@ int main(int argc, char **argv)
     standin.servers = (int)strtol(argv[3], NULL, 10);
     standin.streams = (int)strtol(argv[4], NULL, 10);
     natsStatus status = connect_to(&standin, argv[1], argv[2]);
-    for (int i = 0; i < 4 && status == NATS_OK; i++) {
-        status = natsConnection_Subscribe(&subscriptions[i], standin.connection, subjects[i],
-                                          on_question, &standin);
+    for (int i = 0; i < 4 * CLUSTERS && status == NATS_OK; i++) {
+        responders[i] = (struct responder){.standin = &standin, .cluster = i / 4};
+        status = natsConnection_Subscribe(&responders[i].subscription, standin.connection,
+                                          subjects[i % 4], on_question, &responders[i]);
     }
     if (status != NATS_OK) {
         fprintf(stderr, "standin: %s\n", natsStatus_GetText(status));
@@ -372,8 +385,8 @@ int main(int argc, char **argv)
     puts("ready");
     fflush(stdout);
     sleep((unsigned)strtoul(argv[5], NULL, 10));
-    for (int i = 0; i < 4; i++) {
-        natsSubscription_Destroy(subscriptions[i]);
+    for (int i = 0; i < 4 * CLUSTERS; i++) {
+        natsSubscription_Destroy(responders[i].subscription);
     }
     natsConnection_Destroy(standin.connection);
     nats_CloseAndWait(2000);
