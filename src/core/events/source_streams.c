@@ -37,6 +37,7 @@
 #define UNMIRRORED_CONFIGS_MOST 2000 /* streams in the model */
 #define PAUSES_A_PERIOD 5
 #define PEAK_WINDOW_NS (60 * NS_PER_S)
+#define JITTER_NS (NS_PER_S / 4)        /* between two timely reports of the same contact */
 #define REPLY_MOST_NS (2 * NS_PER_S)    /* requests time out after this */
 #define SAMPLES_APART_NS (NS_PER_S / 4) /* closer samples reply to the same request */
 
@@ -469,7 +470,8 @@ static int64_t date_contact(const struct model *model, const struct mirror_row *
     int64_t contact_ns = model->mono_ns - active_ns;
     bool is_same = row->active_ns >= 0 && active_ns >= row->active_ns &&
                    contact_ns + REPLY_MOST_NS < row->report_mono_ns;
-    return is_same && row->contact_mono_ns < contact_ns ? row->contact_mono_ns : contact_ns;
+    bool is_late = row->contact_mono_ns < contact_ns - JITTER_NS;
+    return is_same && is_late ? row->contact_mono_ns : contact_ns;
 }
 
 static void apply_mirror(struct model *model, const struct event *any)
