@@ -90,7 +90,8 @@ def by_plan(site, verb, goal):
     def runnable_plan():
         plan = machine.plan(verb, *options)
         if plan.get("exit_code") not in (0, 1) or not plan.get("steps"):
-            if killed and not site.problems(goal):  # the last kill left only steps that change nothing
+            is_waiting = any(guard["id"] == "G26" and guard["state"] == "STOP" for guard in plan.get("guards", ()))
+            if killed and not is_waiting and not site.problems(goal):  # the last kill left only steps that change nothing
                 return {"steps": []}
             raise ApiError([plan.get("lack"), *(guard["text"] for guard in plan.get("guards", ()) if guard["state"] == "STOP")])
         return plan
