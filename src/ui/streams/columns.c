@@ -21,6 +21,13 @@ void column_widen(struct column *column, int text_cols, int least, int most)
     column->want = larger(column->want, text_cols < most ? text_cols : most);
 }
 
+void column_widen_for(struct column *column, const struct name_set *names, int least, bool is_ascii)
+{
+    int widest = name_set_cols(names, is_ascii);
+
+    column_widen(column, widest, least, widest);
+}
+
 static int width_of(const struct column *columns, size_t count, bool is_wanted)
 {
     int width = MARGINS - GAP;
@@ -91,6 +98,16 @@ void column_text(const struct line *row, const struct column *column, enum theme
 
     if (column->cols > 0) {
         (column->is_right ? line_field_right : line_field)(&cell, role, column->cols, text);
+    }
+}
+
+void column_name(const struct line *row, const struct column *column, enum theme_role role,
+                 const char *name, const struct name_set *others)
+{
+    struct line cell = column_cell(row, column);
+
+    if (column->cols > 0) {
+        line_name(&cell, role, column->cols, name, others);
     }
 }
 

@@ -27,6 +27,10 @@ void columns_place(struct column *columns, size_t count, int cols);
  */
 void column_widen(struct column *column, int text_cols, int least, int most);
 
+/* Let a column want its widest name, however wide, and need at most `least` columns of that. */
+void column_widen_for(struct column *column, const struct name_set *names, int least,
+                      bool is_ascii);
+
 void columns_draw_heads(const struct column *columns, size_t count, const struct area *area, int y);
 
 /* The part of a row that is the column's; what is written beyond it is clipped. */
@@ -34,6 +38,9 @@ struct line column_cell(const struct line *row, const struct column *column);
 
 void column_text(const struct line *row, const struct column *column, enum theme_role role,
                  const char *text);
+/* A name that must still differ from the others in its column, which may be NULL. */
+void column_name(const struct line *row, const struct column *column, enum theme_role role,
+                 const char *name, const struct name_set *others);
 void column_value(const struct line *row, const struct column *column, enum value_form form,
                   const struct value *value);
 

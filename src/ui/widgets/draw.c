@@ -79,6 +79,45 @@ void line_field(struct line *line, enum theme_role role, int cols, const char *t
     line->at = end;
 }
 
+const char *name_in_cols(const struct area *area, const char *name, const struct name_set *others,
+                         int cols, char out[NAME_FIT_BYTES])
+{
+    const char *more = glyph_text(area, GLYPH_MORE);
+    bool is_ascii = area->grid->is_ascii;
+
+    if (grid_text_cols(name, is_ascii) <= cols) {
+        text_copy(out, NAME_FIT_BYTES, name);
+        return out;
+    }
+    int chars = cols;
+    int width = grid_text_cols(name_fit(name, others, chars, more, out), is_ascii);
+    while (width > cols && chars > 0) { /* some characters take several columns */
+        chars -= width > 2 * cols ? (chars + 3) / 4 : 1;
+        width = grid_text_cols(name_fit(name, others, chars, more, out), is_ascii);
+    }
+    return out;
+}
+
+void line_name(struct line *line, enum theme_role role, int cols, const char *name,
+               const struct name_set *others)
+{
+    char fitted[NAME_FIT_BYTES];
+
+    line_field(line, role, cols, name_in_cols(&line->area, name, others, cols, fitted));
+}
+
+int name_set_cols(const struct name_set *names, bool is_ascii)
+{
+    int widest = 0;
+
+    for (size_t i = 0; i < names->count; i++) {
+        const char *name = name_set_at(names, i);
+        int cols = name == NULL ? 0 : grid_text_cols(name, is_ascii);
+        widest = cols > widest ? cols : widest;
+    }
+    return widest;
+}
+
 size_t words_that_fit(const char *text, int cols, bool is_ascii)
 {
     char part[512];

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "farshore/core/name_fit.h"
 #include "farshore/core/view.h"
 
 #include "ui/term/grid.h"
@@ -55,6 +56,17 @@ int line_left(const struct line *line);
 
 /* Text in exactly cols columns: cut with the `more` glyph, or filled with blanks. */
 void line_field(struct line *line, enum theme_role role, int cols, const char *text);
+
+/* A name in at most cols columns of this area, shortened by name_fit(). Returns out. */
+const char *name_in_cols(const struct area *area, const char *name, const struct name_set *others,
+                         int cols, char out[NAME_FIT_BYTES]);
+
+/* As line_field(), for a name that must still differ from the others, which may be NULL. */
+void line_name(struct line *line, enum theme_role role, int cols, const char *name,
+               const struct name_set *others);
+
+/* The columns of the widest name. */
+int name_set_cols(const struct name_set *names, bool is_ascii);
 
 /* As line_field(), but what is too long ends after a whole word. */
 void line_words(struct line *line, enum theme_role role, int cols, const char *text);
