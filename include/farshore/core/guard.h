@@ -80,19 +80,22 @@ struct guard_finding {
     enum guard_retry retry;
     struct guard_day day;
     bool is_root_cause;
-    bool is_uncheckable; /* NOT_CHECKED, and no plan could: only --verbose and JSON list it */
-    bool is_note;        /* a GO that people should read, with a remedy; it needs no waiver */
-    bool is_waivable;    /* not GO, and the operator may waive it */
-    bool is_waived;      /* the operator waived it (plan_facts.waivers) */
-    bool is_new;         /* the guard was waived, but for another reason (guard_accepted.h) */
-    bool has_risk;       /* failover.accept can accept it, as `risk` */
+    bool is_uncheckable;      /* NOT_CHECKED, and no plan could: only --verbose and JSON list it */
+    bool is_note;             /* a GO that people should read, with a remedy; it needs no waiver */
+    bool is_waivable;         /* not GO, and the operator may waive it */
+    bool is_waived;           /* the operator waived it (plan_facts.waivers, short_phrase.h) */
+    bool is_waived_by_phrase; /* with is_waived: only the short phrase did, as a WARN */
+    bool is_new;              /* the guard was waived, but for another reason (guard_accepted.h) */
+    bool has_risk;            /* failover.accept can accept it, as `risk` */
     enum accept_risk risk;
     int64_t amount;                      /* of a counted risk, in messages; -1 if unknown */
     const struct accept_entry *accepted; /* the entry that has made it a GO, or NULL */
     const char *step;                /* id of the next step that evaluates this guard, or NULL */
     const char *text;                /* the evidence, one line of any length */
     char remedy[GUARD_REMEDY_BYTES]; /* what the operator can do; "" for a plain GO */
-    int64_t age_ns;                  /* age of the oldest evidence, or -1 if there is none */
+    const char *
+        console_remedy; /* static; replaces `remedy` in a form, or NULL. It may have {verb} and {from}. */
+    int64_t age_ns; /* age of the oldest evidence, or -1 if there is none */
 };
 
 struct text_chunk;
@@ -135,9 +138,6 @@ const struct guard_finding *guard_first_obstacle(const struct guard_report *repo
 
 /* List the ids of all waivable WARNs, and return their number. `out` borrows from report. */
 size_t guard_waivable(const struct guard_report *report, struct plan_waiver *out, size_t most);
-/* Like guard_waivable(), but if worst is GUARD_STOP, waivable STOPs are listed too. */
-size_t guard_waivable_up_to(const struct guard_report *report, enum guard_state worst,
-                            struct plan_waiver *out, size_t most);
 
 bool guard_refuses_phrase(const struct guard_report *report);
 

@@ -41,8 +41,9 @@ uint32_t guard_accepted_apply(const struct guard_accepted *accepted, const struc
                               struct guard_report *report);
 
 /*
- * Once a run is confirmed: waive each risk that failover.accept covered then, although its number may
- * have grown, or this machine's configuration may lack the entry.
+ * Once a run is confirmed: waive each reason that was accepted then, although its number may have
+ * grown, or this machine's configuration may lack the entry of failover.accept. What the short
+ * phrase accepted stays waived only while it is a WARN.
  */
 void guard_accepted_keep_risks(const struct guard_accepted *accepted, const struct model *model,
                                struct guard_report *report);

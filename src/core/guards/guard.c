@@ -16,6 +16,7 @@
 #include "core/plan/plan_select.h"
 #include "core/util/store.h"
 #include "farshore/base/array.h"
+#include "farshore/core/short_phrase.h"
 #include "guard_impl.h"
 
 #define GUARD(name) &guard_##name,
@@ -83,7 +84,7 @@ static const char *store_text(struct guard_report *report, const char *text)
     return copy != NULL ? copy : "";
 }
 
-static const char *store_parts(struct guard_report *report, const char *const *parts)
+const char *guard_store_parts(struct guard_report *report, const char *const *parts)
 {
     struct strbuf text;
     strbuf_init(&text, report->alloc);
@@ -124,7 +125,8 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_
                      is_listed(ctx->plan, ctx->facts->waivers, ctx->facts->waiver_count, row->id);
     row->step = ctx->next_step;
     row->age_ns = age_ns;
-    row->text = store_parts(report, parts);
+    row->console_remedy = ctx->guard->console_remedy;
+    row->text = guard_store_parts(report, parts);
     line_set(row->remedy, sizeof(row->remedy), state != GUARD_GO ? ctx->guard->remedy : "");
 }
 
@@ -155,10 +157,12 @@ void guard_set_risk(struct guard_ctx *ctx, enum accept_risk risk, int64_t amount
         row->state = GUARD_GO;
         row->is_waivable = row->is_waived = false;
         row->remedy[0] = '\0';
-        row->text = store_parts(report, TEXT_PARTS(row->text, " (accepted: ", entry->reason, ")"));
+        row->text =
+            guard_store_parts(report, TEXT_PARTS(row->text, " (accepted: ", entry->reason, ")"));
     } else if (entry != NULL) {
-        row->text = store_parts(report, TEXT_PARTS(row->text, " (failover.accept covers at most ",
-                                                   ready_print(&limit, entry->limit), ")"));
+        row->text =
+            guard_store_parts(report, TEXT_PARTS(row->text, " (failover.accept covers at most ",
+                                                 ready_print(&limit, entry->limit), ")"));
     }
 }
 
@@ -174,6 +178,7 @@ void guard_set_ordinary_risk(struct guard_ctx *ctx, enum accept_risk risk, int64
         row->is_note = true;
         row->is_waivable = row->is_waived = false;
         line_set(row->remedy, sizeof(row->remedy), advice);
+        row->console_remedy = NULL;
     }
 }
 
@@ -245,8 +250,16 @@ void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts)
     }
     char *remedy = last->remedy;
     remedy[0] = '\0';
+    last->console_remedy = NULL;
     for (; *parts != NULL; parts++) {
         line_add(remedy, GUARD_REMEDY_BYTES, *parts);
+    }
+}
+
+void guard_set_console_remedy(struct guard_ctx *ctx, const char *text)
+{
+    if (!ctx->report->has_failed) {
+        ctx->report->rows[ctx->report->count - 1].console_remedy = text;
     }
 }
 
@@ -366,6 +379,9 @@ static void evaluate(const struct model *model, const struct plan_facts *facts,
         }
     }
     guard_find_worst(out);
+    if (step == GUARD_ALL) {
+        short_phrase_confirm(plan, out, facts->typed);
+    }
 }
 
 void guard_evaluate(const struct model *model, const struct plan_facts *facts,
@@ -442,17 +458,11 @@ const struct guard_finding *guard_first_obstacle(const struct guard_report *repo
 
 size_t guard_waivable(const struct guard_report *report, struct plan_waiver *out, size_t most)
 {
-    return guard_waivable_up_to(report, GUARD_WARN, out, most);
-}
-
-size_t guard_waivable_up_to(const struct guard_report *report, enum guard_state worst,
-                            struct plan_waiver *out, size_t most)
-{
     size_t count = 0;
     const char *last = "";
     for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
-        if (!row->is_waivable || (!row->is_waived && row->state > worst) ||
+        if (!row->is_waivable || (!row->is_waived && row->state > GUARD_WARN) ||
             strcmp(row->id, last) == 0) {
             continue;
         }

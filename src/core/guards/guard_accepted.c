@@ -13,15 +13,19 @@
 #include "farshore/core/view_account.h"
 #include "guard_impl.h"
 
+/* Begins the key of a reason that is accepted only while it is a WARN. */
+#define ONLY_WARN "WARN "
+
 /* Omit the stream in an id such as "G23:JOBS": its spelling depends on the other streams. */
 static void build_key(const struct model *model, const struct guard_finding *finding,
-                      struct strbuf *out)
+                      const char *prefix, struct strbuf *out)
 {
     const struct guard_reason *reason = &finding->reason;
     const char *const parts[] = {reason->kind, view_account_key(model, reason->account),
                                  reason->subject};
     const char *colon = strchr(finding->id, ':');
     strbuf_reset(out);
+    strbuf_put(out, prefix);
     strbuf_put_bytes(out, finding->id,
                      colon != NULL ? (size_t)(colon - finding->id) : strlen(finding->id));
     for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
@@ -43,6 +47,15 @@ static bool has_key(const struct guard_accepted *accepted, const char *key)
         high = order < 0 ? high : middle;
     }
     return false;
+}
+
+/* `key` is a buffer to work in. */
+static bool covers(const struct guard_accepted *accepted, const struct model *model,
+                   const struct guard_finding *row, struct strbuf *key)
+{
+    build_key(model, row, ONLY_WARN, key);
+    return !key->has_failed && (has_key(accepted, key->text + strlen(ONLY_WARN)) ||
+                                (row->state == GUARD_WARN && has_key(accepted, key->text)));
 }
 
 static void append_key(struct guard_accepted *accepted, const char *key, size_t length)
@@ -84,7 +97,7 @@ void guard_accepted_add(struct guard_accepted *accepted, const struct model *mod
     for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
         if (row->is_waived || (row->has_risk && row->state == GUARD_GO)) {
-            build_key(model, row, &key);
+            build_key(model, row, row->is_waived_by_phrase ? ONLY_WARN : "", &key);
             accepted->has_failed = accepted->has_failed || key.has_failed;
             append_key(accepted, key.text, key.length);
         }
@@ -119,12 +132,8 @@ uint32_t guard_accepted_apply(const struct guard_accepted *accepted, const struc
     strbuf_init(&key, accepted->alloc);
     for (uint32_t i = 0; i < report->count; i++) {
         struct guard_finding *row = &report->rows[i];
-        if (!row->is_waived) {
-            continue;
-        }
-        build_key(model, row, &key);
-        if (key.has_failed || !has_key(accepted, key.text)) {
-            row->is_waived = false;
+        if (row->is_waived && !covers(accepted, model, row, &key)) {
+            row->is_waived = row->is_waived_by_phrase = false;
             row->is_new = true;
             report->worst = row->state > report->worst ? row->state : report->worst;
             count++;
@@ -142,9 +151,8 @@ void guard_accepted_keep_risks(const struct guard_accepted *accepted, const stru
     strbuf_init(&key, accepted->alloc);
     for (uint32_t i = 0; i < report->count; i++) {
         struct guard_finding *row = &report->rows[i];
-        if (row->has_risk && row->is_waivable && !row->is_waived) {
-            build_key(model, row, &key);
-            row->is_waived = !key.has_failed && has_key(accepted, key.text);
+        if (row->is_waivable && !row->is_waived) {
+            row->is_waived = covers(accepted, model, row, &key);
             has_changed = has_changed || row->is_waived;
         }
     }

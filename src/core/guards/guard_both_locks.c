@@ -47,6 +47,7 @@ static void check_both_locks(struct guard_ctx *ctx)
 
 const struct guard guard_both_locks = {
     .id = LOCK_SPLIT_GUARD,
+    .risk = "two-runs",
     .title = "Both locks",
     .variant = {&strategy_domains, .judge = check_both_locks},
     .day = {.outlook = OUTLOOK_MOMENTARY},

@@ -59,6 +59,7 @@ static void check_clients(struct guard_ctx *ctx)
 
 const struct guard guard_clients = {
     .id = "G63",
+    .risk = "clients",
     .title = "Clients of the old side",
     .variant = {&strategy_domains, .judge = check_clients},
     .verbs = VERB_MOVES_LIVE,

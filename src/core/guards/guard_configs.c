@@ -205,6 +205,7 @@ static void check_configs(struct guard_ctx *ctx)
 
 const struct guard guard_configs = {
     .id = "G7",
+    .risk = "configs",
     .title = "Stream configs",
     .judge = check_configs,
     .day = {.check = "coverage", .remedy = "remove what keeps the stream out of the plan"},

@@ -210,6 +210,7 @@ static void check_consumers(struct guard_ctx *ctx)
 
 const struct guard guard_consumers = {
     .id = "G25",
+    .risk = "consumers",
     .title = "Consumer positions",
     .judge = check_consumers,
     .day = {.check = "fit",

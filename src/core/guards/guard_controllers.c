@@ -111,6 +111,7 @@ static void check_controllers(struct guard_ctx *ctx)
 
 const struct guard guard_controllers = {
     .id = "G45",
+    .risk = "controller",
     .title = "NACK and external-dns",
     .judge = check_controllers,
     .day = {.check = "controllers",

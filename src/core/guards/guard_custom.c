@@ -28,6 +28,7 @@ static void check_programs(struct guard_ctx *ctx)
 
 const struct guard guard_custom_programs = {
     .id = "G46",
+    .risk = "step-start",
     .title = "Custom steps",
     .judge = check_programs,
     .day = {.check = "custom_steps",
@@ -72,6 +73,7 @@ static void check_repeats(struct guard_ctx *ctx)
 
 const struct guard guard_custom_repeats = {
     .id = "G47",
+    .risk = "step-twice",
     .title = "Repeated custom steps",
     .consequence = "A failover may run its custom steps a second time.",
     .judge = check_repeats,

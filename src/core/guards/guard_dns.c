@@ -155,6 +155,7 @@ static void check_steering(struct guard_ctx *ctx)
 
 const struct guard guard_steering = {
     .id = "G18",
+    .risk = "dns-revert",
     .title = "Risk that DNS is reverted",
     .consequence = "After a failover, DNS may be changed back to {primary} automatically.",
     .judge = check_steering,
@@ -327,6 +328,7 @@ static void check_records(struct guard_ctx *ctx)
 
 const struct guard guard_records = {
     .id = "G30",
+    .risk = "records",
     .title = "DNS records and targets",
     .judge = check_records,
     .day = {.check = "dns",
@@ -406,6 +408,7 @@ static void check_ttl(struct guard_ctx *ctx)
 
 const struct guard guard_ttl = {
     .id = "G31",
+    .risk = "ttl",
     .title = "DNS TTL",
     .consequence = "After a failover, clients may keep using {primary} for longer than a minute.",
     .judge = check_ttl,
@@ -491,6 +494,7 @@ static void check_reached(struct guard_ctx *ctx)
 
 const struct guard guard_reached = {
     .id = "G32",
+    .risk = "endpoint",
     .title = "Public names in the target",
     .consequence = "After a failover, clients may not reach {standby} under its public name.",
     .judge = check_reached,

@@ -56,6 +56,7 @@ static void check_emptied(struct guard_ctx *ctx)
 
 const struct guard guard_emptied = {
     .id = "G54",
+    .risk = "empty",
     .title = "Streams created empty",
     .consequence = READY_OVER_LIMIT,
     .judge = check_emptied,
@@ -103,6 +104,7 @@ static void check_mqtt(struct guard_ctx *ctx)
 
 const struct guard guard_mqtt = {
     .id = "G55",
+    .risk = "mqtt",
     .title = "MQTT",
     .consequence = READY_MQTT_DOWN,
     .judge = check_mqtt,

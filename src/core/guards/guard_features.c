@@ -211,6 +211,7 @@ static void check_features(struct guard_ctx *ctx)
 
 const struct guard guard_features = {
     .id = "G57",
+    .risk = "features",
     .title = "Server features",
     .consequence = "If {primary} fails, streams or consumers may not work, because a server lacks "
                    "a feature that they use.",

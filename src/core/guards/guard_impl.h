@@ -30,7 +30,8 @@ enum guard_waiver {
 struct guard_ctx;
 
 struct guard {
-    const char *id; /* stored in journals and typed in waivers: never change or reuse one */
+    const char *id;   /* stored in journals and typed in waivers: never change or reuse one */
+    const char *risk; /* its word in a short phrase, if it can be waived; stored like the id */
     const char *title;
     void (*judge)(struct guard_ctx *ctx); /* NULL: it exists only in the strategy of `variant` */
     struct {
@@ -53,6 +54,7 @@ struct guard {
     bool is_root_cause;    /* reported before other findings of the same state */
     /* Default advice, shorter than GUARD_REMEDY_BYTES. SET_REMEDY() overrides it. */
     const char *remedy;
+    const char *console_remedy; /* for a remedy that names options or commands of the shell */
     const char *go, *warn, *stop,
         /* for the manual; NULL if never reported */
         *not_checked, *note;
@@ -203,6 +205,9 @@ void guard_set_risk(struct guard_ctx *ctx, enum accept_risk risk, int64_t amount
 void guard_set_ordinary_risk(struct guard_ctx *ctx, enum accept_risk risk, int64_t amount,
                              const char *advice);
 
+/* Join the parts into a text that lives as long as the report. */
+const char *guard_store_parts(struct guard_report *report, const char *const *parts);
+
 /* Set report->worst again, after a finding's state or waiver has changed. */
 void guard_find_worst(struct guard_report *report);
 
@@ -211,6 +216,9 @@ struct guard_day *guard_day(struct guard_ctx *ctx);
 
 /* True if the current guard has added a finding. */
 bool guard_has_found(const struct guard_ctx *ctx);
+
+/* Call after SET_REMEDY(). The text is static. */
+void guard_set_console_remedy(struct guard_ctx *ctx, const char *text);
 
 /* Replace the remedy of the last finding. */
 void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts);

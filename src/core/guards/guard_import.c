@@ -25,6 +25,7 @@ static void check_imported(struct guard_ctx *ctx)
 
 const struct guard guard_imported = {
     .id = "G48",
+    .risk = "unimported",
     .title = "Folders set aside by gates",
     .judge = check_imported,
     .verbs = VERB_DEMOTES,

@@ -249,6 +249,7 @@ static void check_cluster(struct guard_ctx *ctx)
 
 const struct guard guard_kube_cluster = {
     .id = "G39",
+    .risk = "kubernetes",
     .title = "Kubernetes cluster",
     .judge = check_cluster,
     .day =
@@ -338,6 +339,7 @@ static void check_access(struct guard_ctx *ctx)
 
 const struct guard guard_kube_access = {
     .id = "G40",
+    .risk = "rbac",
     .title = "Kubernetes permissions",
     .judge = check_access,
     .day = {.check = "kubernetes",
@@ -365,6 +367,7 @@ static void check_dry_run(struct guard_ctx *ctx)
 
 const struct guard guard_kube_dry_run = {
     .id = "G41",
+    .risk = "dry-run",
     .title = "Kubernetes dry run",
     .judge = check_dry_run,
     .day = {.check = "kubernetes",
@@ -423,6 +426,7 @@ static void check_workloads(struct guard_ctx *ctx)
 
 const struct guard guard_kube_workloads = {
     .id = "G42",
+    .risk = "workloads",
     .title = "Standby workloads",
     .judge = check_workloads,
     .day = {.check = "workloads",
@@ -463,6 +467,7 @@ static void check_backup(struct guard_ctx *ctx)
 
 const struct guard guard_kube_backup = {
     .id = "G43",
+    .risk = "backup",
     .title = "Velero backup",
     .judge = check_backup,
     .day = {.check = "velero", .remedy = "repair the Velero schedule or its storage location"},
@@ -528,6 +533,7 @@ static void check_argocd(struct guard_ctx *ctx)
 
 const struct guard guard_kube_argocd = {
     .id = "G44",
+    .risk = "gitops",
     .title = "Argo CD, Flux and autoscalers",
     .consequence = "After a failover, a Kubernetes controller may undo or refuse a step.",
     .judge = check_argocd,

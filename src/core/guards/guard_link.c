@@ -70,6 +70,7 @@ static void check_closed_link(struct guard_ctx *ctx)
 
 const struct guard guard_closed_link = {
     .id = "G60",
+    .risk = "open-link",
     .title = "Closed link",
     .variant = {&strategy_domains, .judge = check_closed_link},
     .day =

@@ -127,6 +127,7 @@ static void check_loss(struct guard_ctx *ctx)
 
 const struct guard guard_loss = {
     .id = "G4",
+    .risk = "loss",
     .title = "Data loss",
     .judge = check_loss,
     .day = {.check = "lag", .remedy = "find out what slows the gateway or the mirror"},

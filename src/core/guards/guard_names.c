@@ -118,6 +118,7 @@ static void check_tails(struct guard_ctx *ctx)
 
 const struct guard guard_tails = {
     .id = "G33",
+    .risk = "unrecoverable",
     .title = "Unrecoverable messages",
     .judge = check_tails,
     .day = {.check = "tails",
@@ -330,6 +331,7 @@ static void check_second_copy(struct guard_ctx *ctx)
 
 const struct guard guard_second_copy = {
     .id = "G34",
+    .risk = "space",
     .title = "Space for the second copy",
     .judge = check_second_copy,
     .day = {.check = "reclaim",
@@ -432,6 +434,7 @@ static void check_ahead(struct guard_ctx *ctx)
 
 const struct guard guard_ahead = {
     .id = "G35",
+    .risk = "copies",
     .title = "Copies ahead of the mirror",
     .consequence =
         "After a failover, readers or other copies of {streams} may skip or repeat messages.",
@@ -501,6 +504,7 @@ static void check_names(struct guard_ctx *ctx)
 
 const struct guard guard_names = {
     .id = "G36",
+    .risk = "renamed",
     .title = "Stream names",
     .judge = check_names,
     .day = {.check = "names",
@@ -627,6 +631,7 @@ static void check_detached(struct guard_ctx *ctx)
 
 const struct guard guard_detached = {
     .id = "G37",
+    .risk = "unmirrored",
     .title = "Mirroring during the move",
     .judge = check_detached,
     .verbs = VERB_MOVES_LIVE,

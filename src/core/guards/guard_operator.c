@@ -388,6 +388,7 @@ static void check_cooldown(struct guard_ctx *ctx)
 
 const struct guard guard_cooldown = {
     .id = "G13",
+    .risk = "rerun",
     .title = "Earlier runs",
     .consequence = "A failover will need a waiver, because an earlier run is unfinished.",
     .judge = check_cooldown,
@@ -427,6 +428,7 @@ static void check_readiness(struct guard_ctx *ctx)
 
 const struct guard guard_readiness = {
     .id = "G14",
+    .risk = "readiness",
     .title = "Standby readiness",
     .judge = check_readiness,
     .day = {.outlook = OUTLOOK_MOMENTARY},
@@ -485,6 +487,7 @@ static void check_journal(struct guard_ctx *ctx)
 
 const struct guard guard_journal = {
     .id = "G15",
+    .risk = "journal",
     .title = "Journal",
     .judge = check_journal,
     .day =

@@ -96,6 +96,7 @@ static void check_permissions(struct guard_ctx *ctx)
 
 const struct guard guard_permissions = {
     .id = "G38",
+    .risk = "permission",
     .title = "Permissions",
     .judge = check_permissions,
     .day = {.check = "logins",

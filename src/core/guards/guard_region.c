@@ -610,6 +610,7 @@ static void check_standby(struct guard_ctx *ctx)
 
 const struct guard guard_standby = {
     .id = "G22",
+    .risk = "standby",
     .title = "Standby server health",
     .judge = check_standby,
     .day = {.check = "regions",
@@ -663,6 +664,7 @@ static void check_both(struct guard_ctx *ctx)
 
 const struct guard guard_both = {
     .id = "G26",
+    .risk = "health",
     .title = "Health of both regions",
     .judge = check_both,
     .verbs = VERB_MOVES_LIVE | VERB_AFTER_FAILOVER,

@@ -22,6 +22,7 @@ static void check_repairable(struct guard_ctx *ctx)
 
 const struct guard guard_repairable = {
     .id = "G58",
+    .risk = "unrepaired",
     .title = "Copies left out",
     .judge = check_repairable,
     .verbs = VERB_REPAIRS,

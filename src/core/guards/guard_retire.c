@@ -114,6 +114,7 @@ static void check_dead_peers(struct guard_ctx *ctx)
 
 const struct guard guard_dead_peers = {
     .id = "G51",
+    .risk = "peers",
     .title = "Peers to remove",
     .judge = check_dead_peers,
     .verbs = VERB_RETIRES,
@@ -151,6 +152,7 @@ static void check_final_loss(struct guard_ctx *ctx)
 
 const struct guard guard_final_loss = {
     .id = "G52",
+    .risk = "final-loss",
     .title = "Final loss",
     .judge = check_final_loss,
     .verbs = VERB_RETIRES,
@@ -200,6 +202,7 @@ static void check_joined(struct guard_ctx *ctx)
 
 const struct guard guard_joined = {
     .id = "G53",
+    .risk = "unjoined",
     .title = "New servers have joined",
     .judge = check_joined,
     .variant = {&strategy_domains, NULL,

@@ -230,6 +230,7 @@ static void check_fence(struct guard_ctx *ctx)
 
 const struct guard guard_fence = {
     .id = "G5",
+    .risk = "fence",
     .title = "Fence of the origins",
     .judge = check_fence,
     .variant = {&strategy_domains, NULL, "across JetStream domains, a dead region is not fenced"},
@@ -487,6 +488,7 @@ static void check_retention(struct guard_ctx *ctx)
 
 const struct guard guard_retention = {
     .id = "G23",
+    .risk = "redelivery",
     .title = "Redelivery",
     .consequence = "If {primary} fails, consumers of {streams} may get messages again that they "
                    "have acknowledged.",
@@ -558,6 +560,7 @@ static void check_room(struct guard_ctx *ctx)
 
 const struct guard guard_room = {
     .id = "G24",
+    .risk = "snapshots",
     .title = "Disk space for snapshots",
     .judge = check_room,
     .day = {.check = "places",
@@ -612,6 +615,7 @@ static void check_verify(struct guard_ctx *ctx)
 
 const struct guard guard_verify = {
     .id = "G16",
+    .risk = "unverified",
     .title = "Write verification",
     .consequence = "After a failover, farshore cannot verify that {streams} will accept writes.",
     .judge = check_verify,
@@ -710,6 +714,7 @@ static void check_readers(struct guard_ctx *ctx)
 
 const struct guard guard_readers = {
     .id = "G28",
+    .risk = "readers",
     .title = "Consumers on mirrors",
     .judge = check_readers,
     .verbs = VERB_MOVES_LIVE,

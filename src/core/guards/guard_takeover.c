@@ -86,6 +86,7 @@ static void check_other_side(struct guard_ctx *ctx)
 
 const struct guard guard_other_side = {
     .id = "G61",
+    .risk = "writers",
     .title = "One writer across domains",
     .variant = {&strategy_domains, .judge = check_other_side},
     .verbs = VERB_ONLY_FENCES | VERB_ONLY_UNFENCES,
@@ -173,6 +174,7 @@ static void check_in_place(struct guard_ctx *ctx)
 
 const struct guard guard_in_place = {
     .id = "G62",
+    .risk = "promotion",
     .title = "Promotion across domains",
     .consequence =
         "If {primary} fails, {streams} cannot take over with every setting of the origin.",

@@ -12,6 +12,7 @@
 #include "farshore/core/guard.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/plan.h"
+#include "plan_phrase.h"
 #include "plan_select.h"
 
 static void put_part(struct strbuf *out, const char *text)
@@ -116,24 +117,33 @@ static bool deletes_origins(const struct plan *plan)
     return false;
 }
 
-void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
-                 struct strbuf *out)
+bool plan_may_lose_unknown(const struct plan *plan)
 {
-    bool is_lossy = verb_has(plan->verb, VERB_LOSES_MESSAGES);
+    return verb_has(plan->verb, VERB_LOSES_MESSAGES) && plan->loss.unknown > 0;
+}
+
+void plan_phrase_start(const struct plan *plan, struct plan_phrase_omits omits, struct strbuf *out)
+{
     const char *target = verb_has(plan->verb, VERB_NAMES_FROM) ? plan->from : plan->to;
     strbuf_put(out, name_of(&names_plan_verb, plan->verb));
     strbuf_put_char(out, ' ');
     strbuf_put(out, target != NULL ? target : "");
     strbuf_put_char(out, ' ');
     strbuf_put_u64(out, count_of(plan));
-    strbuf_put(out, is_lossy && plan->loss.unknown > 0 ? " accept-unknown" : "");
-    strbuf_put(out, deletes_origins(plan) ? " delete-origins" : "");
+    strbuf_put(out, !omits.unknown && plan_may_lose_unknown(plan) ? " accept-unknown" : "");
+    strbuf_put(out, !omits.deletion && deletes_origins(plan) ? " delete-origins" : "");
     strbuf_put(out, verb_has(plan->verb, VERB_RETIRES) ? " accept-data-loss" : "");
     if (plan->repair.limit > 0) {
         strbuf_put(out, " erase-up-to ");
         strbuf_put_i64(out, plan->repair.limit);
     }
+}
+
+void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
+                 struct strbuf *out)
+{
     char id[GUARD_ID_BYTES] = "";
+    plan_phrase_start(plan, (struct plan_phrase_omits){0}, out);
     for (const char *before = " waive "; next_waiver(plan, waivers, waiver_count, id);
          before = ",") {
         strbuf_put(out, before);

@@ -195,6 +195,7 @@ void live_run_free(struct live_run *live)
     free(live->unfinished);
     guard_accepted_end(&live->accepted);
     strbuf_destroy(&live->risks);
+    strbuf_destroy(&live->short_phrase);
     pthread_cond_destroy(&live->moved);
     pthread_mutex_destroy(&live->mutex);
     free(live);

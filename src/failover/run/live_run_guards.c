@@ -198,6 +198,7 @@ static void evaluate_plan(struct live_run *live, void *context)
         guard_report_end(&report);
         guard_evaluate(model, &live->facts, live->plan, GUARD_ALL, alloc_heap(), &report);
     }
+    live_run_accept_phrase(live, &report);
     report_obstacle(live, guard_ctx, &report);
     if (report.worst == GUARD_GO) {
         live_run_record_risks(live, &report);

@@ -72,6 +72,7 @@ struct live_run {
     struct plan_waiver waivers[OPTIONS_LIST]; /* those of --waive and of the phrase */
     char *waived;                             /* storage for the ids of the phrase */
     struct guard_accepted accepted;           /* the reasons that the waivers cover */
+    struct strbuf short_phrase;               /* of a new run's plan */
     struct strbuf risks; /* a line for each finding that failover.accept covers, for the journal */
     bool has_resumed;    /* the guards of a resumed run's first step were evaluated */
     bool has_resumed_kube; /* the same for its first Kubernetes step */
@@ -149,6 +150,8 @@ void live_run_follow_phrase(struct live_run *live, const struct guard_report *re
 /* Call before each guard evaluation. At the start or resume of a run, it records the current
  * findings that --waive covers as accepted. */
 void live_run_accept(struct live_run *live, const struct plan *plan, size_t step);
+/* Call with a new run's report of all guards: record what a typed short phrase has waived. */
+void live_run_accept_phrase(struct live_run *live, const struct guard_report *report);
 /* Call after each guard evaluation, to un-waive the findings that were never accepted, and to waive
  * the risks that were. */
 void live_run_limit_waivers(const struct live_run *live, size_t step, struct guard_report *report);

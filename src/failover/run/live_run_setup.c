@@ -18,6 +18,7 @@
 #include "farshore/core/view.h"
 #include "farshore/core/view_account_api.h"
 #include "live_run_impl.h"
+#include "report/plan/guard_words.h"
 
 void live_run_count_servers(struct live_run *live, void *context)
 {
@@ -160,5 +161,6 @@ bool live_run_acknowledges_split(const struct live_run *live)
             return true;
         }
     }
-    return false;
+    return live->order.logged == NULL &&
+           phrase_names_guard(live->order.options->confirm, LOCK_SPLIT_GUARD);
 }

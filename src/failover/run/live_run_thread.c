@@ -79,6 +79,9 @@ static enum fs_status make_permit(const struct live_run *live, struct permit **o
     if (live->order.logged != NULL) {
         strbuf_put(sentence, live->order.logged->head.sentence);
         grounds.typed = sentence->text;
+    } else if (text_equal(options->confirm, live->short_phrase.text)) {
+        strbuf_put(sentence, live->short_phrase.text);
+        grounds.typed = options->confirm;
     } else {
         plan_phrase(live->plan, live->facts.waivers, live->facts.waiver_count, sentence);
         grounds.typed = options->confirm;

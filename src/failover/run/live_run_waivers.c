@@ -7,6 +7,8 @@
  */
 #include <string.h>
 
+#include "farshore/base/text.h"
+#include "farshore/core/short_phrase.h"
 #include "live_run_impl.h"
 #include "report/plan/guard_words.h"
 
@@ -36,6 +38,7 @@ void live_run_take_waivers(struct live_run *live)
     const char *accepted = logged != NULL ? logged->head.accepted : live->order.shown;
     live->accepted.alloc = alloc_heap();
     strbuf_init(&live->risks, alloc_heap());
+    strbuf_init(&live->short_phrase, alloc_heap());
     if (accepted != NULL) {
         guard_accepted_parse(&live->accepted, accepted);
     }
@@ -81,6 +84,7 @@ static void accept_present(struct live_run *live, const struct plan *plan, size_
     struct plan_facts facts = live->facts;
     struct guard_report report;
     facts.waiver_count = live->order.options->waive.count; /* --waive's ids are first in the list */
+    facts.typed = NULL; /* live_run_accept_phrase() takes what the short phrase waives */
     guard_evaluate(model, &facts, plan, step, alloc_heap(), &report);
     (void)guard_accepted_apply(&live->accepted, model, &report);
     for (uint32_t i = 0; i < report.count; i++) {
@@ -114,6 +118,30 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
     }
     *has_resumed = true;
     accept_present(live, plan, step); /* some findings appear only for a single step */
+}
+
+static void notify_accepted(void *context, const char *text)
+{
+    const struct live_run_hooks *hooks = context;
+    struct strbuf line;
+    strbuf_init(&line, alloc_heap());
+    STRBUF_PUT(&line, "accepted: ", text);
+    if (hooks->waiting != NULL) {
+        hooks->waiting(hooks->context, line.text);
+    }
+    strbuf_destroy(&line);
+}
+
+void live_run_accept_phrase(struct live_run *live, const struct guard_report *report)
+{
+    const char *typed = live->facts.typed;
+    strbuf_reset(&live->short_phrase);
+    short_phrase(live->plan, report, GUARD_WARN, &live->short_phrase);
+    if (live->order.shown == NULL && text_equal(typed, live->short_phrase.text) &&
+        strstr(typed, SHORT_PHRASE_ACCEPT) != NULL) {
+        guard_accepted_add(&live->accepted, session_model(live->order.session), report);
+        phrase_explain(typed, notify_accepted, &live->order.hooks);
+    }
 }
 
 void live_run_limit_waivers(const struct live_run *live, size_t step, struct guard_report *report)

@@ -294,18 +294,27 @@ static void put_action(struct json_out *out, const struct review_action *action)
     json_close(out, '}');
 }
 
+static void put_waiver(struct json_out *out, const struct review_action *action, const char *id)
+{
+    json_open(out, NULL, '{');
+    json_text(out, "run", action->run);
+    json_text(out, "guard", id);
+    json_text(out, "reason", action->reason);
+    json_close(out, '}');
+}
+
 static void put_waivers(struct json_out *out, const struct review_action *action)
 {
+    struct phrase_risk risk;
+    for (const char *list = phrase_risks(action->sentence); phrase_next_risk(&list, &risk);) {
+        put_waiver(out, action, risk.guard);
+    }
     const char *ids = review_waived(action);
     while (ids != NULL && *ids != '\0') {
         char id[GUARD_ID_BYTES];
         size_t length = phrase_waiver_bytes(ids);
         text_copy(id, length < sizeof(id) ? length + 1 : sizeof(id), ids);
-        json_open(out, NULL, '{');
-        json_text(out, "run", action->run);
-        json_text(out, "guard", id);
-        json_text(out, "reason", action->reason);
-        json_close(out, '}');
+        put_waiver(out, action, id);
         ids += length + (ids[length] == ',' ? 1 : 0);
     }
 }

@@ -9,10 +9,11 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/core/guard.h"
+#include "farshore/core/short_phrase.h"
 
 #define WAIVE " waive "
 #define ERASE " erase-up-to "
+#define UNKNOWN_LOSS "the loss of an UNKNOWN number of messages"
 
 /* The length of "G23" at the start of the text if one of `ends` or the text's end follows; else 0. */
 static size_t number_bytes(const char *text, const char *ends)
@@ -75,12 +76,52 @@ static const char *put_waivers(const char *list, struct strbuf *out)
     return rest;
 }
 
+const char *phrase_risks(const char *phrase)
+{
+    const char *accept = phrase != NULL ? strstr(phrase, SHORT_PHRASE_ACCEPT) : NULL;
+    return accept != NULL ? accept + strlen(SHORT_PHRASE_ACCEPT) : "";
+}
+
+bool phrase_next_risk(const char **list, struct phrase_risk *out)
+{
+    if (**list == '\0' || **list == ' ') {
+        return false;
+    }
+    out->word = *list;
+    out->length = strcspn(*list, ", ");
+    out->guard = short_phrase_guard(out->word, out->length);
+    *list += out->length + (out->word[out->length] == ',' ? 1 : 0);
+    return true;
+}
+
+bool phrase_names_guard(const char *phrase, const char *id)
+{
+    struct phrase_risk risk;
+    for (const char *list = phrase_risks(phrase); phrase_next_risk(&list, &risk);) {
+        if (risk.guard != NULL && strcmp(risk.guard, id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void put_risk(const struct phrase_risk *risk, struct strbuf *out)
+{
+    const char *accepts = "the finding of a guard";
+    if (risk->guard != NULL) {
+        bool is_unknown = strncmp(risk->word, SHORT_PHRASE_UNKNOWN_LOSS, risk->length) == 0;
+        accepts =
+            is_unknown ? UNKNOWN_LOSS : guard_waiver_accepts(risk->guard, strlen(risk->guard));
+    }
+    strbuf_printf(out, "%s (%.*s)", accepts, (int)risk->length, risk->word);
+}
+
 void phrase_explain(const char *phrase, phrase_token_fn *add, void *context)
 {
     static const struct {
         const char *token, *text;
     } tokens[] = {
-        {" accept-unknown", "the loss of an UNKNOWN number of messages"},
+        {" accept-unknown", UNKNOWN_LOSS},
         {" delete-origins", "that the old origin streams are DELETED"},
         {" accept-data-loss", "that all data left in the region is LOST"},
     };
@@ -108,6 +149,12 @@ void phrase_explain(const char *phrase, phrase_token_fn *add, void *context)
     for (const char *list = waive != NULL ? waive + strlen(WAIVE) : ""; list[0] != '\0';) {
         strbuf_reset(&text);
         list = put_waivers(list, &text);
+        add(context, text.text);
+    }
+    struct phrase_risk risk;
+    for (const char *list = phrase_risks(phrase); phrase_next_risk(&list, &risk);) {
+        strbuf_reset(&text);
+        put_risk(&risk, &text);
         add(context, text.text);
     }
     strbuf_destroy(&text);

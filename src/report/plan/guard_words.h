@@ -17,6 +17,20 @@ void guard_put_number_last(const char *text, struct strbuf *out);
 /* The length of the first waiver of a list like "G4,G23:JOBS". A stream's name may contain commas. */
 size_t phrase_waiver_bytes(const char *list);
 
+/* A word of a short phrase (core/short_phrase.h). */
+struct phrase_risk {
+    const char *word; /* points into the phrase */
+    size_t length;
+    const char *guard; /* its id; NULL if this version does not know the word */
+};
+
+/* Where the words of a short phrase begin; "" for any other phrase, and for NULL. */
+const char *phrase_risks(const char *phrase);
+/* Read the word at *list, and advance *list. Returns false after the last one. */
+bool phrase_next_risk(const char **list, struct phrase_risk *out);
+/* True if a short phrase, which may be NULL, has the word of the guard with this id. */
+bool phrase_names_guard(const char *phrase, const char *id);
+
 /* `text` is like "that messages may be delivered again (G23:JOBS)", and valid during the call. */
 typedef void phrase_token_fn(void *context, const char *text);
 

@@ -10,6 +10,7 @@
 
 #include "config/options.h"
 #include "farshore/core/plan_kube_facts.h"
+#include "farshore/core/short_phrase.h"
 
 static void put_option(const char *name, const char *value, struct strbuf *out)
 {
@@ -33,9 +34,24 @@ static void put_records(const struct plan *plan, struct strbuf *out)
 void plan_command_phrase(const struct plan *plan, const struct guard_report *report,
                          struct strbuf *out)
 {
-    struct plan_waiver waivers[OPTIONS_LIST];
-    size_t count = guard_waivable_up_to(report, GUARD_STOP, waivers, OPTIONS_LIST);
-    plan_phrase(plan, waivers, count < OPTIONS_LIST ? count : OPTIONS_LIST, out);
+    short_phrase(plan, report, GUARD_STOP, out);
+}
+
+size_t plan_command_waivers(const struct guard_report *report, struct plan_waiver *out, size_t most)
+{
+    size_t count = 0;
+    const char *last = "";
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct guard_finding *row = &report->rows[i];
+        if (row->is_waivable && row->state == GUARD_STOP && strcmp(row->id, last) != 0) {
+            last = row->id; /* the findings of one id are adjacent */
+            if (count < most) {
+                out[count].id = row->id;
+            }
+            count++;
+        }
+    }
+    return count;
 }
 
 void plan_put_command(const struct plan *plan, const struct guard_report *report,
@@ -64,7 +80,7 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
     }
     strbuf_put(out, plan->options != NULL ? plan->options : "");
     struct plan_waiver waivers[OPTIONS_LIST];
-    size_t count = guard_waivable_up_to(report, GUARD_STOP, waivers, OPTIONS_LIST);
+    size_t count = plan_command_waivers(report, waivers, OPTIONS_LIST);
     count = count < OPTIONS_LIST ? count : OPTIONS_LIST;
     for (size_t i = 0; i < count; i++) {
         put_option("--waive", waivers[i].id, out);

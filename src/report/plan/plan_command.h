@@ -6,12 +6,17 @@
 
 #include "farshore/core/guard.h"
 
-/* Append the command without a newline. It waives each finding of the report that can be waived. */
+/* Append the command without a newline. Its phrase accepts each WARN that can be waived, and it has
+ * --waive for each such STOP. */
 void plan_put_command(const struct plan *plan, const struct guard_report *report,
                       struct strbuf *out);
 
 /* Append the confirmation phrase of that command. */
 void plan_command_phrase(const struct plan *plan, const struct guard_report *report,
                          struct strbuf *out);
+
+/* List the ids that the command gives to --waive, and return their number. `out` borrows from report. */
+size_t plan_command_waivers(const struct guard_report *report, struct plan_waiver *out,
+                            size_t most);
 
 #endif

@@ -6,6 +6,7 @@
  */
 #include "farshore/actions/plan_hash.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/short_phrase.h"
 #include "plan_estimate.h"
 #include "plan_out.h"
 #include "report/status/status_inventory.h"
@@ -219,6 +220,9 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
     json_text(&out, "hash", is_there ? hash : NULL);
     json_time(&out, "expires", is_there ? plan->made_ns + PLAN_EXPIRES_NS : 0);
     json_text(&out, "confirm", is_there ? confirm.text : NULL);
+    strbuf_reset(&confirm);
+    short_phrase(plan, report, GUARD_WARN, &confirm);
+    json_text(&out, "confirm_short", is_there ? confirm.text : NULL);
     json_int(&out, "exit_code", guard_exit_code(plan, report));
     json_text(&out, "lack", plan->lack);
     json_text_if_any(&out, "priority_unmatched", plan->unmatched);

@@ -392,7 +392,7 @@ static void print_run_command(const struct plan *plan, const struct guard_report
 {
     char until[DURATION_TEXT_BYTES];
     struct strbuf phrase, accepted;
-    if (guard_waivable_up_to(report, GUARD_STOP, NULL, 0) > OPTIONS_LIST) {
+    if (plan_command_waivers(report, NULL, 0) > OPTIONS_LIST) {
         strbuf_printf(out, "\nA run takes at most %d waivers: split the plan with --streams.\n",
                       OPTIONS_LIST);
         return;

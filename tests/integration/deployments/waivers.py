@@ -33,13 +33,14 @@ def lose_a_standby_server(site):
     retry("a WARN of G22", lambda: (plan := site.json("plan", "failover"))["exit_code"] == 1 and scenario.state_of(plan, "G22") == "WARN")
 
 
-def interrupt(site, plan, *words):
+def interrupt(site, plan, *words, phrase=None):
     """Runs the plan until the fence is done. Returns the process and the first line of its journal."""
     before = site.env
     site.env = {**before, "LD_PRELOAD": os.path.abspath(sys.argv[2]), "FS_STOP_TEXT": '"outcome","step":"fence.ORDERS"',
                 "FS_STOP_WHERE": "behind",
                 "ASAN_OPTIONS": before.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
-    process = site.execute(plan, *words, waive=["G22"])
+    process = (site.farshore("run", "failover", "--confirm", phrase, "--reason", "a test") if phrase
+               else site.execute(plan, *words, waive=["G22"]))
     site.env = before
     paths = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "runs", "*.jsonl"))
     check("the run was killed after the fence", process.returncode == -KILL and len(paths) == 1, process.stdout)
@@ -64,6 +65,22 @@ def shown_reason_stays_waived(site):
     check("the journal has that reason", "G22 " in head["accepted"], head["accepted"])
     process = resume(site, head["run"])
     check("the resumed run needs no new waiver", process.returncode == 0, process.stdout)
+
+
+def short_phrase_needs_no_option(site):
+    prepare(site)
+    site.plan_once_dead()
+    lose_a_standby_server(site)
+    plan = site.plan_once_dead()
+    check("the plan has both phrases", (plan["confirm"], plan["confirm_short"]) ==
+          ("failover west 1 waive G22", "failover west 1 accept standby"), plan["confirm"], plan["confirm_short"])
+    process = site.farshore("run", "failover", "--confirm", "failover west 1 accept space", "--reason", "a test")
+    check("a phrase for another risk is refused", process.returncode != 0 and "G11" in process.stdout, process.stdout)
+    process, head = interrupt(site, plan, phrase=plan["confirm_short"])
+    check("the run prints the risk that it accepts", "accepted: that the standby is not fully healthy" in process.stdout, process.stdout)
+    check("the journal has the phrase and its reason", head["sentence"] == plan["confirm_short"] and "WARN G22 " in head["accepted"], head)
+    process = resume(site, head["run"])
+    check("the resumed run needs no waiver", process.returncode == 0, process.stdout)
 
 
 def new_reason_stops_the_run(site):
@@ -99,4 +116,4 @@ def a_note_needs_no_waiver(site):
     check("the stream has stayed", east.must("$JS.API.STREAM.NAMES", {"subject": "orders.a"})["streams"] == ["ORDERS_MIRROR"])
 
 
-scenario.run(shown_reason_stays_waived, new_reason_stops_the_run, a_note_needs_no_waiver)
+scenario.run(shown_reason_stays_waived, short_phrase_needs_no_option, new_reason_stops_the_run, a_note_needs_no_waiver)

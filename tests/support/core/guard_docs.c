@@ -28,9 +28,9 @@ static const char intro[] =
     "waiver. |\n"
     "| NOT CHECKED | The guard could not check. That stops no run, and changes no exit code. |\n"
     "\n"
-    "Waive a WARN by its id, as in `--waive G4`, or for one stream, as in `--waive G23:JOBS`. The "
-    "id\n"
-    "becomes part of the confirmation phrase. No option waives all guards at once.\n"
+    "The [confirmation phrase](OPERATIONS.md#the-confirmation-phrase) waives each WARN by the\n"
+    "guard's word, which is listed below. A STOP that can be waived also needs `--waive` with its\n"
+    "id and stream, as in `--waive G23:JOBS`. No option waives all guards at once.\n"
     "\n"
     "A waiver covers the reasons that were shown at the confirmation. Another kind of reason, or "
     "a\n"
@@ -77,7 +77,11 @@ static void put_guard(struct strbuf *out, const struct guard *guard)
     STRBUF_PUT(out, "\n## ", guard->id, ": ", guard->title, "\n\n");
     put_verbs(out, guard);
     STRBUF_PUT(out, guard->before != 0 ? ". It is evaluated again during the run." : ".",
-               waiver_text(guard), "\n\n");
+               waiver_text(guard));
+    if (guard->risk != NULL) {
+        STRBUF_PUT(out, " Its word is `", guard->risk, "`.");
+    }
+    strbuf_put(out, "\n\n");
     for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         if (texts[i] != NULL) {
             STRBUF_PUT(out, "- ", names[i], ": ", texts[i], "\n");

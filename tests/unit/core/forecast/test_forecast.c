@@ -208,7 +208,7 @@ static void the_night_needs_the_phrase_that_the_day_has_shown(void **state)
     struct plan *plan = plan_make(world.model, &night_facts, &request, alloc_heap());
     guard_evaluate(world.model, &night_facts, plan, GUARD_ALL, alloc_heap(), &guards);
     strbuf_init(&phrase, alloc_heap());
-    plan_phrase(plan, waivers, guard_waivable_up_to(&guards, GUARD_STOP, waivers, 16), &phrase);
+    plan_phrase(plan, waivers, guard_waivable(&guards, waivers, 16), &phrase);
     assert_non_null(strstr(phrase.text, "G4,G33:AGENTESE"));
     assert_non_null(report.confirm);
     assert_string_equal(report.confirm, phrase.text);

@@ -8,6 +8,7 @@
 
 #include "core/guards/guard_impl.h"
 #include "farshore/base/number.h"
+#include "farshore/core/short_phrase.h"
 
 static void every_guard_has_a_remedy_that_is_printed_whole(void **state)
 {
@@ -48,6 +49,20 @@ static void every_waiver_says_what_it_accepts(void **state)
         const char *accepts = guard_waiver_accepts(guard_table[i]->id, strlen(guard_table[i]->id));
         assert_int_equal(accepts != NULL, guard_table[i]->waiver != WAIVE_NEVER);
         assert_true(accepts == NULL || strlen(accepts) <= 56); /* one row at 80 columns */
+    }
+}
+
+static void every_waiver_has_a_short_word_of_its_own(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < guard_count; i++) {
+        const char *word = guard_table[i]->risk != NULL ? guard_table[i]->risk : "";
+        assert_int_equal(word[0] != '\0', guard_table[i]->waiver != WAIVE_NEVER);
+        if (word[0] != '\0') {
+            assert_string_equal(short_phrase_guard(word, strlen(word)), guard_table[i]->id);
+            assert_int_equal(strspn(word, "abcdefghijklmnopqrstuvwxyz-"), strlen(word));
+            assert_true(strlen(word) <= 10 || guard_table[i] == &guard_tails);
+        }
     }
 }
 
@@ -95,6 +110,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_waiver_says_what_it_accepts),
+        cmocka_unit_test(every_waiver_has_a_short_word_of_its_own),
         cmocka_unit_test(ids_ascend_and_every_guard_is_documented),
         cmocka_unit_test(a_run_waits_only_for_these_guards),
         cmocka_unit_test(every_guard_has_a_remedy_that_is_printed_whole),

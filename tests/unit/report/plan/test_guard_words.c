@@ -78,6 +78,18 @@ static void a_guard_has_one_line_for_all_of_its_streams(void **state)
     expect_explained("flip rg2 1 waive ,x,", "the finding of a guard (,x,)\n");
 }
 
+static void each_word_of_a_short_phrase_is_explained(void **state)
+{
+    (void)state;
+    expect_explained("failover rg2 201 accept unknown-loss,unrecoverable,later 7k3m9",
+                     "the loss of an UNKNOWN number of messages (unknown-loss)\n"
+                     "the PERMANENT loss of unreplicated messages (unrecoverable)\n"
+                     "the finding of a guard (later)\n");
+    assert_true(phrase_names_guard("failover rg2 5 accept loss,two-runs", "G65"));
+    assert_false(phrase_names_guard("failover rg2 5 accept loss space", "G34")); /* a digest */
+    assert_false(phrase_names_guard(NULL, "G65"));
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -85,6 +97,7 @@ int main(void)
         cmocka_unit_test(other_texts_stay_as_they_are),
         cmocka_unit_test(each_token_is_explained),
         cmocka_unit_test(a_guard_has_one_line_for_all_of_its_streams),
+        cmocka_unit_test(each_word_of_a_short_phrase_is_explained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -47,7 +47,7 @@ static void names_come_through_a_shell_unchanged(void **state)
 {
     (void)state;
     static struct plan_asked asked;
-    struct guard_finding finding = {.id = "G23:" NAME, .is_waivable = true, .is_waived = true};
+    struct guard_finding finding = {.id = "G23:" NAME, .state = GUARD_STOP, .is_waivable = true};
     const struct guard_report report = {.rows = &finding, .count = 1};
     const struct plan plan = {
         .verb = VERB_FAILOVER, .from = "rg1", .to = "rg2", .asked = NAME ",a\\,b"};
@@ -60,7 +60,7 @@ static void names_come_through_a_shell_unchanged(void **state)
     assert_string_equal(asked.streams[0], NAME);
     assert_string_equal(asked.streams[1], "a,b");
     assert_string_equal(options.waive.rows[0], "G23:" NAME);
-    assert_string_equal(options.confirm, "failover rg2 0 waive G23:" NAME);
+    assert_non_null(strstr(options.confirm, "failover rg2 0 accept redelivery "));
     plan_ask_end(&asked);
     strbuf_destroy(&command);
 }

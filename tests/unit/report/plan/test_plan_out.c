@@ -258,7 +258,7 @@ static void each_stream_is_listed_and_a_shared_remedy_is_printed_once(void **sta
     assert_non_null(strstr(out.text, "Data loss: a partial mirror (G4)\n"));
     assert_non_null(strstr(out.text, "\nWHAT TO DO\nWARN  Data loss: Accept the loss. (G4)\n"));
     assert_int_equal(count_of(out.text, "Accept the loss."), 1);
-    assert_int_equal(count_of(out.text, "--waive G4"), 1);
+    assert_int_equal(count_of(out.text, "failover rg2 0 accept loss "), 1);
     strbuf_destroy(&out);
 }
 
