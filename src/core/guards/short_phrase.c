@@ -179,9 +179,10 @@ void short_phrase_confirm(const struct plan *plan, struct guard_report *report, 
         refusal->remedy[0] = '\0';
         waive_warnings(report);
     } else if (strstr(typed, SHORT_PHRASE_ACCEPT) != NULL) {
-        refusal->text = guard_store_parts(
-            report, TEXT_PARTS("the phrase does not name the risks that this plan has now; "
-                               "review the plan again"));
+        refusal->text =
+            guard_store_parts(report, TEXT_PARTS("the plan now has other risks than the phrase "
+                                                 "names; to accept them, confirm with: ",
+                                                 phrase.text));
     }
     guard_find_worst(report);
     strbuf_destroy(&phrase);

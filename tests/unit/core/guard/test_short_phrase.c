@@ -124,7 +124,7 @@ static void it_covers_no_other_stream_account_or_reason(void **state)
     row->reason = shown;
     add("G33", GUARD_WARN, names[1]);
     assert_false(confirms(phrase));
-    assert_non_null(strstr(rows[0].text, "review the plan again"));
+    assert_non_null(strstr(rows[0].text, "other risks than the phrase names"));
     report.count--;
     assert_true(confirms(phrase));
 }
