@@ -165,7 +165,6 @@ static void on_key(void *context, const char *key, const char *action)
     struct console *console = context;
     struct event event = {.type = EVT_KEY, .u.key = {.key = key, .action = action}};
     bus_put(session_bus(console->session), &event);
-    forms_on_key(console->forms);
 }
 
 static void on_danger(void *context, enum action action, const char *words)

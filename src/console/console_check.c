@@ -1,7 +1,7 @@
 /*
  * console_check.c - `:check`: the readiness checks on a page of the console.
  *
- * How:   a worker surveys the servers; the loop then evaluates its facts with the live model.
+ * How:   a worker surveys the servers; a second one then evaluates its facts with a copy of the model.
  * Rules: the operator's logins are never opened here, so what needs them is NOT CHECKED.
  *        Only one survey runs at a time, and the last report stays until the next is ready.
  * See:   docs/SETUP.md "Check readiness"
@@ -11,6 +11,7 @@
 
 #include "console_impl.h"
 #include "farshore/base/system.h"
+#include "farshore/core/model_copy.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/worker.h"
 
@@ -29,7 +30,15 @@ static void run_survey(void *context)
                                job->cancel_fd, &job->inputs, &job->err);
 }
 
-static void forget_survey(struct check_job *job)
+static void run_checks(void *context)
+{
+    struct console *console = context;
+    struct check_job *job = &console->check_job;
+    check_evaluate(console->options->config, job->model, &job->inputs, &job->next);
+}
+
+/* Wait for the worker, and free all but the last report. */
+static void end_job(struct check_job *job)
 {
     worker_join(job->worker);
     job->worker = NULL;
@@ -37,26 +46,50 @@ static void forget_survey(struct check_job *job)
     if (job->cancel_fd >= 0) {
         close(job->cancel_fd);
     }
+    check_inputs_end(&job->inputs);
+    model_copy_free(job->model);
+    job->model = NULL;
+}
+
+static void show_result(struct console *console)
+{
+    show_report(console, NULL);
+    if (console->check_job.status != ST_OK) {
+        ui_show_message(console->ui, SEV_WARN, console->check_job.err.text);
+    }
+    console->wants_draw = true;
+    console->is_urgent = true;
+}
+
+static void checks_done(void *context)
+{
+    struct console *console = context;
+    struct check_job *job = &console->check_job;
+    end_job(job);
+    if (job->has_report) {
+        ready_report_end(&job->report);
+    }
+    job->report = job->next;
+    job->has_report = true;
+    show_result(console);
 }
 
 static void survey_done(void *context)
 {
     struct console *console = context;
     struct check_job *job = &console->check_job;
-    forget_survey(job);
-    if (job->has_report) {
-        ready_report_end(&job->report);
+    const struct worker_job work = {run_checks, checks_done, console};
+    worker_join(job->worker);
+    job->worker = NULL;
+    job->model = model_copy(session_model(console->session), alloc_heap());
+    enum fs_status status = job->model != NULL
+                                ? worker_start(&job->worker, console->bridge, &work, &job->err)
+                                : err_set(&job->err, ST_NO_MEMORY, "out of memory for the checks");
+    if (status != ST_OK) {
+        job->status = status;
+        end_job(job);
+        show_result(console);
     }
-    check_evaluate(console->options->config, session_model(console->session), &job->inputs,
-                   &job->report);
-    job->has_report = true;
-    check_inputs_end(&job->inputs);
-    show_report(console, NULL);
-    if (job->status != ST_OK) {
-        ui_show_message(console->ui, SEV_WARN, job->err.text);
-    }
-    console->wants_draw = true;
-    console->is_urgent = true;
 }
 
 void console_check(struct console *console)
@@ -78,8 +111,7 @@ void console_check(struct console *console)
     }
     if (status != ST_OK) {
         if (job->is_running) {
-            forget_survey(job);
-            check_inputs_end(&job->inputs);
+            end_job(job);
         }
         ui_show_message(console->ui, SEV_WARN, job->err.text);
     }
@@ -94,8 +126,11 @@ void console_check_end(struct console *console)
         if (job->cancel_fd >= 0) {
             system_event_raise(job->cancel_fd);
         }
-        forget_survey(job);
-        check_inputs_end(&job->inputs);
+        bool is_evaluating = job->model != NULL;
+        end_job(job);
+        if (is_evaluating) {
+            ready_report_end(&job->next);
+        }
     }
     if (job->has_report) {
         ready_report_end(&job->report);

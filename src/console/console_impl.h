@@ -41,6 +41,8 @@ struct lab_job {
 struct check_job {
     struct check_inputs inputs;
     struct ready_report report;
+    const struct model *model; /* a copy, while the worker evaluates the checks into `next` */
+    struct ready_report next;
     struct err err;
     enum fs_status status;
     atomic_bool is_stopping;

@@ -1,24 +1,21 @@
 /*
- * forms.c - handle the keys that may change the deployment, and keep a plan's form up to date.
+ * forms.c - handle the keys that may change the deployment, and refresh the open form.
  *
- * Why:   the situation may change between opening a form and confirming it.
- * How:   every second the plan is rebuilt and its guards are evaluated, with the latest facts from
- *        forms_query.c. The confirmation phrase names each waivable WARN by its id.
  * Rules: a single key never sends a change. If the console is not armed, the arming form opens
- *        first. A form closes 60 s after the last key, or at the latest 5 minutes after it opened.
- * See:   plan_form.c; docs/CONSOLE.md "Acting from the console"
+ *        first. A form stays open until it is answered; a plan's form also closes when arming expires.
+ * See:   forms_plan.c; docs/CONSOLE.md "Acting from the console"
  */
 #include "forms.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
-#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/guard_accepted.h"
 #include "forms_impl.h"
-#include "report/plan/plan_summary.h"
+
+#define COUNTDOWN_NS (2 * NS_PER_MINUTE) /* a plan's form shows this much of arming's end */
+#define RUN_PAUSE_S 0.1                  /* between two refreshes of a running run's form */
 
 /* ---- open and close ---- */
 
@@ -34,8 +31,8 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
     (void)events;
     arm_second(forms);
     run_find_unfinished(forms);
-    if (forms->form == OPEN_FORM_PLAN) {
-        fact_query_start(forms);
+    if (forms->form == OPEN_FORM_PLAN && !fact_query_start(forms)) {
+        planning_start(forms); /* otherwise the fetched facts start it */
     }
     forms_refresh(forms);
     if (!needs_timer(forms)) {
@@ -63,183 +60,53 @@ void forms_dismiss(struct forms *forms, enum severity severity, const char *why)
     }
 }
 
-static void begin_plan(struct forms *forms)
+/* ---- refresh ---- */
+
+static void on_run_pause(struct ev_loop *loop, ev_timer *timer, int events)
 {
-    forms->form = OPEN_FORM_PLAN;
-    forms->touched_mono_ns = forms->made_mono_ns = clock_mono_ns();
-    forms->query.has_responded = false;
-    forms->page = PLAN_PAGE_SUMMARY;
-    memset(&forms->shown, 0, sizeof(forms->shown));
-    ui_open_form(forms->host.ui, &forms->shown, "");
-    forms_watch(forms);
-    fact_query_start(forms);
-    forms_refresh(forms);
+    struct forms *forms = timer->data;
+    (void)loop;
+    (void)events;
+    if (forms->is_run_refresh_due) {
+        forms_refresh(forms);
+    }
 }
 
-void forms_open_plan(struct forms *forms, enum action action, const char *words)
+/* A large run reports hundreds of steps a second, and its form reads all of its steps. */
+static void refresh_run(struct forms *forms)
 {
-    unsigned verb = 0;
-
-    if (!name_value(&names_plan_verb, action_name(action), &verb)) {
+    forms->is_run_refresh_due = forms->current.live != NULL && ev_is_active(&forms->run_pause);
+    if (forms->is_run_refresh_due) {
         return;
     }
-    ask_words(&forms->ask, (enum plan_verb)verb, session_model(forms->host.session), words);
-    forms->ask.asked.request.keeps_names =
-        plan_wants_names((enum plan_verb)verb, forms->host.config, &(struct options){0});
-    forms->ask.asked.request.priority = plan_priority_of(forms->host.config);
-    forms->ask.asked.request.accept = config_accept_list(forms->host.config);
-    forms->ask.asked.request.self_fence_ns = forms->host.config->gate.self_fence_ns;
-    forms->ask.asked.request.max_sequence_gap = forms->host.config->failover.max_sequence_gap;
-    forms->ask.asked.request.kube = plan_kube_settings_of(forms->host.config);
-    forms->ask.asked.request.custom =
-        custom_steps_check(forms->host.config, (enum plan_verb)verb, &forms->ask.asked.problems);
-    begin_plan(forms);
-}
-
-/* Toggling keep_names changes the plan, so the typed text and the fetched facts are discarded. */
-static void toggle_names(struct forms *forms)
-{
-    struct plan_request *request = &forms->ask.asked.request;
-    if (plan_offers_names(request->verb)) {
-        request->keeps_names = !request->keeps_names;
-        begin_plan(forms);
-    }
-}
-
-/* ---- each second ---- */
-
-static void take_facts(struct forms *forms, char *unrecorded, size_t bytes, struct plan_facts *out)
-{
-    *out = forms->query.has_responded
-               ? forms->query.facts
-               : (struct plan_facts){.lock = {.age_ns = -1}, .last_run = {.age_ns = -1}};
-    out->is_armed = forms->arming.state == ARM_ON;
-    out->armed_left_ns = arm_left_ns(forms);
-    out->reason = forms->arming.reason;
-    out->death_reason = forms->ask.death;
-    bool is_kept = session_keeps_record(forms->host.session, unrecorded, bytes);
-    out->journal.is_recorded = is_kept ? TRI_YES : TRI_NO;
-    out->journal.unrecorded = unrecorded;
-}
-
-/* Add the waivers that the operator typed, even unknown ids, so that G10 can report those. */
-static void add_waived(const struct ask *ask, struct plan_facts *facts, struct plan_waiver *out)
-{
-    for (size_t i = 0; i < ask->waived_count && facts->waiver_count < OPTIONS_LIST; i++) {
-        size_t at = 0;
-        while (at < facts->waiver_count && strcmp(out[at].id, ask->waived[i]) != 0) {
-            at++;
-        }
-        if (at == facts->waiver_count) {
-            out[facts->waiver_count++].id = ask->waived[i];
-        }
-    }
-}
-
-static void remember_reasons(struct forms *forms, const struct guard_report *report)
-{
-    struct guard_accepted accepted = {.alloc = alloc_heap()};
-    guard_accepted_add(&accepted, session_model(forms->host.session), report);
-    strbuf_reset(&forms->reasons);
-    guard_accepted_print(&accepted, &forms->reasons);
-    guard_accepted_end(&accepted);
-}
-
-/* Evaluate the guards twice. The first pass finds the waivable findings, which go into the
- * confirmation phrase. The second applies those waivers, to find what still blocks the plan. */
-static void make_form(struct forms *forms, struct plan *plan, struct plan_facts *facts)
-{
-    struct plan_waiver *waivers = forms->ask.asked.waivers;
-    const struct model *model = session_model(forms->host.session);
-    struct guard_report first;
-    struct guard_report report;
-    struct strbuf sentence;
-
-    facts->waivers = waivers;
-    facts->waiver_count = 0;
-    add_waived(&forms->ask, facts, waivers);
-    guard_evaluate(model, facts, plan, GUARD_ALL, alloc_heap(), &first);
-    size_t count = guard_waivable(&first, waivers, OPTIONS_LIST);
-    facts->waiver_count = count < OPTIONS_LIST ? count : OPTIONS_LIST;
-    add_waived(&forms->ask, facts, waivers);
-    strbuf_init(&sentence, alloc_heap());
-    plan_phrase(plan, facts->waivers, facts->waiver_count, &sentence);
-    facts->typed = sentence.text;
-    forms->waiver_count = facts->waiver_count;
-    for (size_t i = 0; i < forms->waiver_count; i++) {
-        text_copy(forms->waived[i], sizeof(forms->waived[i]), facts->waivers[i].id);
-    }
-    guard_evaluate(model, facts, plan, GUARD_ALL, alloc_heap(), &report);
-    remember_reasons(forms, &report);
-    tail_query_attach(forms, plan);
-    plan_form(plan, &report, sentence.has_failed ? "" : sentence.text, forms->page, &forms->shown);
-    tail_lines_add(forms, plan, &forms->shown);
-    guard_report_end(&report);
-    guard_report_end(&first);
-    strbuf_destroy(&sentence);
-}
-
-static void refresh_plan(struct forms *forms)
-{
-    struct plan_facts facts;
-    char unrecorded[256];
-
-    take_facts(forms, unrecorded, sizeof(unrecorded), &facts);
-    struct plan *plan = plan_make(session_model(forms->host.session), &facts,
-                                  &forms->ask.asked.request, alloc_heap());
-    if (plan == NULL) {
-        forms_dismiss(forms, SEV_WARN, "out of memory for the plan");
-        return;
-    }
-    plan_hash(plan, forms->hash);
-    make_form(forms, plan, &facts);
-    tail_query_start(forms, plan);
-    plan_destroy(plan);
-    if (!forms->query.has_responded) { /* without its facts, the plan has false STOPs */
-        forms->shown.line_count = forms->shown.pinned = forms->shown.footer = 0;
-        ui_form_add(&forms->shown, SEV_INFO, "", "", -1, "Reading the servers to make the plan.");
-    }
-    if (tail_query_awaits_files(forms)) {
-        text_copy(forms->shown.locked, sizeof(forms->shown.locked), "reading the imported files");
-    } else if (!forms->query.has_responded) {
-        text_copy(forms->shown.locked, sizeof(forms->shown.locked),
-                  "waiting for the servers to respond");
-    } else if (clock_mono_ns() - forms->query.received_mono_ns > FORMS_OLD_NS) {
-        text_copy(forms->shown.locked, sizeof(forms->shown.locked),
-                  "the servers have not responded for more than 5 seconds");
+    run_refresh(forms);
+    forms->host.redraw(forms->host.context);
+    if (forms->current.live != NULL) {
+        ev_timer_init(&forms->run_pause, on_run_pause, RUN_PAUSE_S, 0.);
+        forms->run_pause.data = forms;
+        ev_timer_start(forms->host.loop, &forms->run_pause);
     }
 }
 
 void forms_refresh(struct forms *forms)
 {
-    int64_t now = clock_mono_ns();
-    int64_t left_ns = forms->touched_mono_ns + FORMS_CLOSES_NS - now;
-    int64_t plan_left_ns = forms->made_mono_ns + PLAN_EXPIRES_NS - now;
+    int64_t armed_ns = arm_left_ns(forms);
 
     if (forms->form == OPEN_FORM_RUN) {
-        run_refresh(forms);
-        forms->host.redraw(forms->host.context);
+        refresh_run(forms);
         return;
     }
     if (forms->form == OPEN_FORM_NONE || forms->arming.state == ARM_OPENING) {
         return;
     }
-    left_ns = left_ns < plan_left_ns ? left_ns : plan_left_ns;
-    if (left_ns <= 0 && !approval_form_is_sending(forms)) {
-        forms_dismiss(forms, SEV_WARN, "the form timed out; nothing was sent");
-        return;
-    }
     if (forms->form == OPEN_FORM_PLAN) {
-        refresh_plan(forms);
-        if (forms->form != OPEN_FORM_PLAN) {
-            return; /* refresh_plan() ran out of memory and closed the form */
-        }
+        (void)planning_fill(forms);
     } else if (forms->form == OPEN_FORM_APPROVAL) {
         approval_form_fill(forms);
     } else {
         arm_fill(forms);
     }
-    forms->shown.left_ns = left_ns;
+    forms->shown.left_ns = forms->form == OPEN_FORM_PLAN && armed_ns < COUNTDOWN_NS ? armed_ns : -1;
     ui_set_form(forms->host.ui, &forms->shown);
     forms->host.redraw(forms->host.context);
 }
@@ -295,13 +162,24 @@ static void copy_plan(struct forms *forms)
 static void choose_in_plan(struct forms *forms, char key)
 {
     if (key == FORM_KEY_NAMES) {
-        toggle_names(forms);
+        planning_toggle_names(forms);
     } else if (key == FORM_KEY_COPY) {
         copy_plan(forms);
     } else {
         enum plan_page page = key == FORM_KEY_CHECKS ? PLAN_PAGE_CHECKS : PLAN_PAGE_STEPS;
         forms->page = forms->page == page ? PLAN_PAGE_SUMMARY : page;
         forms_refresh(forms);
+    }
+}
+
+/* The form on the screen is up to a second old, and older after a suspension. */
+static void confirm_plan(struct forms *forms, const char *phrase)
+{
+    if (planning_fill(forms)) {
+        run_confirmed(forms, phrase);
+    } else {
+        forms_refresh(forms);
+        ui_show_message(forms->host.ui, SEV_WARN, "nothing was done: the form is out of date");
     }
 }
 
@@ -327,16 +205,9 @@ void forms_on_answer(struct forms *forms, enum ui_form_answer answer, const char
     } else if (answer == FORM_ACT && forms->form == OPEN_FORM_ARM) {
         arm_answer(forms, text);
     } else if (answer == FORM_ACT && forms->form == OPEN_FORM_PLAN) {
-        run_confirmed(forms, text);
+        confirm_plan(forms, text);
     } else if (answer == FORM_ACT && forms->form == OPEN_FORM_APPROVAL) {
         approval_form_answer(forms, text);
-    }
-}
-
-void forms_on_key(struct forms *forms)
-{
-    if (forms != NULL) {
-        forms->touched_mono_ns = clock_mono_ns();
     }
 }
 
@@ -350,6 +221,7 @@ enum fs_status forms_open(struct forms **out, const struct forms_host *host, str
     }
     forms->host = *host;
     strbuf_init(&forms->reasons, alloc_heap());
+    strbuf_init(&forms->planning.job.reasons, alloc_heap());
     forms->arming.cancel_fd = -1;
     forms->unfinished.is_wanted = true;
     forms_watch(forms);
@@ -361,6 +233,8 @@ void forms_close(struct forms *forms)
     if (forms != NULL) {
         ev_timer_stop(forms->host.loop, &forms->second);
         run_finish(forms);
+        ev_timer_stop(forms->host.loop, &forms->run_pause);
+        planning_finish(forms);
         fact_query_finish(forms);
         tail_query_finish(forms);
         approval_form_finish(forms);

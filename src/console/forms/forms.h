@@ -44,9 +44,6 @@ void forms_close(struct forms *forms);
 void forms_on_danger(struct forms *forms, enum action action, const char *words);
 void forms_on_answer(struct forms *forms, enum ui_form_answer answer, const char *text);
 
-/* Restart the open form's inactivity timeout. Accepts NULL. */
-void forms_on_key(struct forms *forms);
-
 /* True if this console is executing a run. Accepts NULL. */
 bool forms_is_running(const struct forms *forms);
 

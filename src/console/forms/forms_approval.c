@@ -191,7 +191,7 @@ bool approval_form_open(struct forms *forms, char key, const char *reason)
     text_copy(approval->decision.reason, sizeof(approval->decision.reason), reason);
     approval->has_request = approval->is_sending = false;
     forms->form = OPEN_FORM_APPROVAL;
-    forms->touched_mono_ns = forms->made_mono_ns = clock_mono_ns();
+    forms->made_mono_ns = clock_mono_ns();
     approval_form_fill(forms);
     ui_open_form(forms->host.ui, &forms->shown, "");
     forms_watch(forms);

@@ -28,23 +28,25 @@
 #include "farshore/ui/form.h"
 #include "forms.h"
 #include "plan_form.h"
+#include "plan_job.h"
 #include "run_form.h"
 #include "run_skips.h"
 #include "session/run_history.h"
 
 #define ARM_NS (1800 * INT64_C(1000000000))
-#define FORMS_OLD_NS (5 * INT64_C(1000000000))  /* older facts lock the plan's form */
+#define FORMS_OLD_NS (5 * INT64_C(1000000000))  /* an older plan or facts lock the form */
 #define FORMS_DNS_NS (10 * INT64_C(1000000000)) /* least time between DNS provider reads */
 #define FORMS_SLOW_TIMES 20 /* extend that time by this multiple of the last read's duration */
 #define FORMS_CLOSES_NS (60 * INT64_C(1000000000)) /* inactivity timeout of a form */
 
 #define ARM_REASON_BYTES 256
+#define ASK_WORDS_BYTES (128 * 1024) /* a typed line, after the list of marked streams */
 
 /* A plan request, parsed from a verb and the arguments that the operator typed after it. */
 struct ask {
     struct plan_asked asked;
-    char given[FORM_TEXT_BYTES];      /* the arguments as typed */
-    char words[FORM_TEXT_BYTES];      /* a tokenised copy, which `asked` points into */
+    char given[ASK_WORDS_BYTES];      /* the arguments as typed */
+    char words[ASK_WORDS_BYTES];      /* a tokenised copy, which `asked` points into */
     const char *death;                /* the reason after "dead"; NULL if death is not asserted */
     const char *waived[OPTIONS_LIST]; /* guard ids after "waive", accepted even on STOP */
     size_t waived_count;
@@ -145,7 +147,10 @@ struct arming {
 /* The facts for the open plan form, fetched repeatedly. The worker fills the `next` members. */
 struct fact_query {
     struct worker *worker; /* NULL if no fetch is in progress */
-    struct plan *plan;     /* the worker's private plan */
+    struct plan *plan;     /* says what to fetch; a running worker owns it */
+    struct plan *newer;    /* replaces `plan` at the next fetch; may be NULL */
+    int64_t newer_mono_ns; /* identifies the form that the newest plan is for */
+    bool has_results;      /* a fetch is complete, but the planning worker still reads `facts` */
     struct plan_live_facts received, next;
     struct plan_here local[2]; /* the facts point into these, so they take turns and never move */
     size_t current;            /* index of the one that `facts` use */
@@ -156,7 +161,8 @@ struct fact_query {
     bool wants_kube;          /* this fetch also queries the Kubernetes API servers */
     bool wants_records;       /* this fetch also queries the DNS providers */
     int64_t made_mono_ns;     /* identifies the form that this fetch is for */
-    int64_t received_mono_ns; /* when the last fetch completed */
+    int64_t fetched_boot_ns;  /* when the last fetch completed */
+    int64_t received_boot_ns; /* the same for the fetch that `facts` are from */
     bool has_responded;       /* a fetch has completed for the open form */
 };
 
@@ -175,6 +181,20 @@ struct tail_query {
     char hash[PLAN_HASH_BYTES];
 };
 
+/* The open plan form, and the worker that builds it again and again. */
+struct planning {
+    enum plan_verb verb; /* with the next two, the request; `ask` follows once the worker is idle */
+    char words[ASK_WORDS_BYTES];
+    bool keeps_names;
+    struct worker *worker; /* NULL if idle */
+    int64_t made_mono_ns;  /* identifies the form that `ask` and the job are for */
+    struct plan_job job;   /* a running worker owns it, and reads the next two */
+    char reason[ARM_REASON_BYTES], unrecorded[256];
+    int64_t inputs_boot_ns, shown_boot_ns; /* when the facts of the job, and of `pages`, arrived */
+    struct ui_form pages[PLAN_PAGES];
+    bool has_pages;
+};
+
 struct forms {
     struct forms_host host;
     struct arming arming;
@@ -182,17 +202,19 @@ struct forms {
     int64_t touched_mono_ns;          /* time of the last key press */
     int64_t made_mono_ns;             /* when the form was opened */
     enum action next;                 /* the form to open after arming; ACTION_NONE if none */
-    char next_words[FORM_TEXT_BYTES]; /* its arguments; for ACTION_RUN, the chosen key */
-    ev_timer second;
-    struct ask ask; /* the request of the plan on screen */
+    char next_words[ASK_WORDS_BYTES]; /* its arguments; for ACTION_RUN, the chosen key */
+    ev_timer second, run_pause;
+    bool is_run_refresh_due; /* when run_pause ends */
+    struct ask ask;          /* the request of the plan on screen */
     enum plan_page page;
     char hash[PLAN_HASH_BYTES];
-    char waived[OPTIONS_LIST][GUARD_ID_BYTES]; /* ids in the confirmation phrase */
+    char waived[OPTIONS_LIST][GUARD_ID_BYTES]; /* the ids that were typed after "waive" */
     size_t waiver_count;
-    struct strbuf reasons; /* the findings that those waivers cover, as shown */
+    struct strbuf reasons; /* the findings that the phrase accepts, as shown */
     struct console_run current;
     struct journal_job journal_job;
     struct unfinished unfinished;
+    struct planning planning;
     struct fact_query query;
     struct tail_query tails;
     struct approval_form approval;
@@ -211,15 +233,22 @@ void arm_close(struct forms *forms);  /* deferred while a worker uses the link *
 void arm_finish(struct forms *forms); /* call at exit; blocks */
 
 /* forms.c */
-void forms_open_plan(struct forms *forms, enum action action, const char *words);
 void forms_dismiss(struct forms *forms, enum severity severity, const char *why);
 void forms_refresh(struct forms *forms); /* rebuild the open form */
 void forms_watch(struct forms *forms);   /* start the one-second timer if it is stopped */
 
+/* forms_plan.c */
+void forms_open_plan(struct forms *forms, enum action action, const char *words);
+void planning_toggle_names(struct forms *forms); /* discards the typed text and the facts */
+void planning_start(struct forms *forms);        /* plan again, unless the worker is busy */
+bool planning_fill(struct forms *forms);         /* set forms->shown; true if it can be confirmed */
+void planning_finish(struct forms *forms);       /* waits for the worker */
+
 /*
  * forms_words.c: parse the arguments of a verb into a plan request. "waive G23:JOBS" waives a guard
  * for one stream. A region's name chooses the direction. Then follows either "dead REASON", which
- * asserts that the region is dead, or a comma-separated list of streams.
+ * asserts that the region is dead, or a comma-separated list of streams. A leading "marked LIST"
+ * gives the streams, unless the arguments name some or the verb takes none.
  *
  * model  supplies the region names; if NULL, no argument is taken for a region.
  */
@@ -248,15 +277,19 @@ void run_answer(struct forms *forms, const char *sentence); /* confirms the pend
 void run_stopped_finish(struct forms *forms);               /* waits for the journal workers */
 void run_find_unfinished(struct forms *forms);              /* call each second */
 
-/* forms_tails.c */
-void tail_query_start(struct forms *forms, const struct plan *shown); /* call on each refresh */
+/* forms_tails.c. Call the first two only while the planning worker is idle. */
+void tail_query_read_files(struct forms *forms);
+/* Count the messages of the plan that is shown, if that is due. If true, the count owns the plan. */
+bool tail_query_start(struct forms *forms, struct plan *shown);
 bool tail_query_awaits_files(const struct forms *forms);
-void tail_query_attach(const struct forms *forms, struct plan *plan); /* lends it the counts */
-void tail_query_finish(struct forms *forms);                          /* waits for the worker */
-void tail_lines_add(const struct forms *forms, const struct plan *plan, struct ui_form *form);
+const struct plan *tail_query_counted(const struct forms *forms); /* NULL without counts */
+void tail_query_finish(struct forms *forms);                      /* waits for the worker */
 
 /* forms_query.c: fetches facts while a plan's form is open. */
-void fact_query_start(struct forms *forms);
+void fact_query_offer(struct forms *forms, struct plan *plan); /* takes the newest plan over */
+bool fact_query_start(struct forms *forms);                    /* true if a fetch has begun */
+bool fact_query_take_results(struct forms *forms);             /* true if there were any */
+void fact_query_facts(const struct forms *forms, struct plan_facts *out);
 void fact_query_finish(struct forms *forms); /* waits for the worker */
 
 #endif

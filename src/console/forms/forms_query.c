@@ -2,10 +2,10 @@
  * forms_query.c - fetch facts from the servers and the local disk for the open plan form.
  *
  * Why:   the lock and the subjects' owners are not in the model, and guards need fresh values.
- * How:   while the form is open, a worker fetches once a second, using its own plan built from the
- *        same model. The loop then takes over the results and records their time.
+ * How:   while the form is open, a worker fetches once a second what the newest plan needs.
+ *        The loop then takes over the results, and has the plan made again.
  * Rules: only reads are sent, over the logins that arming opened.
- * See:   plan_query.h; forms.c
+ * See:   plan_query.h; forms_plan.c
  */
 #include <string.h>
 
@@ -93,7 +93,31 @@ static void take_results(struct fact_query *query)
     query->facts = query->next_facts;
     plan_take_live_facts(&query->received, &query->facts);
     dns_take_readings(&query->reported, &query->facts);
-    query->has_responded = true;
+}
+
+bool fact_query_take_results(struct forms *forms)
+{
+    struct fact_query *query = &forms->query;
+
+    if (!query->has_results || forms->planning.worker != NULL) {
+        return false;
+    }
+    query->has_results = false;
+    query->received_boot_ns = query->fetched_boot_ns;
+    take_results(query);
+    plan_past_publish_successors(&query->local[query->current].past,
+                                 session_bus(forms->host.session));
+    query->has_responded = query->made_mono_ns == forms->made_mono_ns;
+    return true;
+}
+
+void fact_query_facts(const struct forms *forms, struct plan_facts *out)
+{
+    *out = forms->query.facts;
+    if (!forms->query.has_responded) { /* those of another form may be about other streams */
+        out->config_count = out->consumer_count = 0;
+        out->kube = NULL;
+    }
 }
 
 static void on_facts_fetched(void *context)
@@ -103,27 +127,27 @@ static void on_facts_fetched(void *context)
 
     worker_join(query->worker);
     query->worker = NULL;
-    plan_destroy(query->plan);
-    query->plan = NULL;
-    take_results(query);
-    plan_past_publish_successors(&query->local[query->current].past,
-                                 session_bus(forms->host.session));
-    query->has_responded = query->made_mono_ns == forms->made_mono_ns;
-    query->received_mono_ns = clock_mono_ns();
-    if (!query->has_responded && forms->form == OPEN_FORM_PLAN) {
-        fact_query_start(forms); /* a different form was opened during the fetch */
+    query->has_results = true;
+    query->fetched_boot_ns = clock_boot_ns();
+    if (fact_query_take_results(forms)) {
+        planning_start(forms);
     }
-    forms_refresh(forms);
     arm_close(forms); /* finishes a disarm that waited for this worker */
 }
 
-void fact_query_start(struct forms *forms)
+bool fact_query_start(struct forms *forms)
 {
     struct fact_query *query = &forms->query;
     struct worker_job job = {fetch_facts, on_facts_fetched, forms};
 
-    if (query->worker != NULL || forms->arming.state != ARM_ON || tail_query_awaits_files(forms)) {
-        return;
+    if (query->worker != NULL || query->has_results || forms->arming.state != ARM_ON ||
+        query->newer_mono_ns != forms->made_mono_ns) {
+        return false;
+    }
+    if (query->newer != NULL) {
+        plan_destroy(query->plan);
+        query->plan = query->newer;
+        query->newer = NULL;
     }
     if (query->made_mono_ns != forms->made_mono_ns) { /* a new form: fetch everything again */
         query->facts.config_count = 0;
@@ -135,12 +159,18 @@ void fact_query_start(struct forms *forms)
     query->wants_records = wants_records(forms);
     query->made_mono_ns = forms->made_mono_ns;
     plan_past_cluster(session_model(forms->host.session), next_local(query)->cluster);
-    query->plan = plan_make(session_model(forms->host.session), &query->facts,
-                            &forms->ask.asked.request, alloc_heap());
-    if (query->plan != NULL &&
-        worker_start(&query->worker, forms->host.bridge, &job, NULL) != ST_OK) {
-        plan_destroy(query->plan);
-        query->plan = NULL;
+    return worker_start(&query->worker, forms->host.bridge, &job, NULL) == ST_OK;
+}
+
+void fact_query_offer(struct forms *forms, struct plan *plan)
+{
+    struct fact_query *query = &forms->query;
+
+    plan_destroy(query->newer);
+    query->newer = plan;
+    query->newer_mono_ns = forms->made_mono_ns;
+    if (!query->has_responded) { /* the form is still empty, so do not wait for the timer */
+        (void)fact_query_start(forms);
     }
 }
 
@@ -149,14 +179,15 @@ void fact_query_finish(struct forms *forms)
     struct fact_query *query = &forms->query;
 
     atomic_store(&query->is_over, true);
-    if (query->worker != NULL) {
+    if (query->worker != NULL || query->has_results) {
         worker_join(query->worker);
         query->worker = NULL;
         plan_live_facts_end(&query->next);
         plan_here_end(next_local(query));
     }
     plan_destroy(query->plan);
-    query->plan = NULL;
+    plan_destroy(query->newer);
+    query->plan = query->newer = NULL;
     forget_last(query);
     dns_readings_end(&query->reported);
     dns_readings_end(&query->next_readings);

@@ -55,13 +55,30 @@ static void on_files_read(void *context)
         if (query->has_files) {
             forms->ask.asked.request.imports = query->imports.rows;
             forms->ask.asked.request.import_count = query->imports.count;
-            fact_query_start(forms);
+            planning_start(forms);
         } else {
             forms_dismiss(forms, SEV_WARN, query->err.text);
         }
     }
     arm_close(forms); /* finishes a disarm that waited for this worker */
     forms_refresh(forms);
+}
+
+void tail_query_read_files(struct forms *forms)
+{
+    struct tail_query *query = &forms->tails;
+    const struct worker_job job = {read_files, on_files_read, forms};
+
+    if (query->worker != NULL || forms->query.worker != NULL || forms->arming.state != ARM_ON) {
+        return; /* tried again in a second */
+    }
+    forget_counts(query);
+    forms->ask.asked.request.import_count = 0;
+    tail_imports_end(&query->imports);
+    query->has_files = false;
+    ask_words(&query->ask, forms->ask.asked.request.verb, NULL, forms->ask.given);
+    query->made_mono_ns = forms->made_mono_ns;
+    (void)worker_start(&query->worker, forms->host.bridge, &job, NULL);
 }
 
 bool tail_query_awaits_files(const struct forms *forms)
@@ -87,7 +104,7 @@ static void on_tails_counted(void *context)
     worker_join(forms->tails.worker);
     forms->tails.worker = NULL;
     arm_close(forms);
-    forms_refresh(forms);
+    planning_start(forms);
 }
 
 static bool copies_messages(const struct plan *plan)
@@ -100,51 +117,30 @@ static bool copies_messages(const struct plan *plan)
     return false;
 }
 
-static bool has_counts(const struct forms *forms)
+const struct plan *tail_query_counted(const struct forms *forms)
 {
     const struct tail_query *query = &forms->tails;
-    return query->worker == NULL && query->plan != NULL &&
-           query->made_mono_ns == forms->made_mono_ns && strcmp(query->hash, forms->hash) == 0;
+    return query->worker == NULL && query->made_mono_ns == forms->made_mono_ns ? query->plan : NULL;
 }
 
-void tail_query_start(struct forms *forms, const struct plan *shown)
+bool tail_query_start(struct forms *forms, struct plan *shown)
 {
     struct tail_query *query = &forms->tails;
-    struct worker_job job = {count_tails, on_tails_counted, forms};
+    const struct worker_job job = {count_tails, on_tails_counted, forms};
 
-    if (query->worker != NULL || forms->arming.state != ARM_ON) {
-        return;
+    if (query->worker != NULL || forms->arming.state != ARM_ON || !forms->planning.has_pages ||
+        !copies_messages(shown) ||
+        (tail_query_counted(forms) != NULL && strcmp(query->hash, forms->hash) == 0)) {
+        return false;
     }
-    if (tail_query_awaits_files(forms) && forms->query.worker == NULL) {
-        job = (struct worker_job){read_files, on_files_read, forms};
-        forget_counts(query);
-        forms->ask.asked.request.import_count = 0;
-        tail_imports_end(&query->imports);
-        query->has_files = false;
-        ask_words(&query->ask, forms->ask.asked.request.verb, NULL, forms->ask.given);
-    } else if (forms->query.has_responded && copies_messages(shown) && !has_counts(forms)) {
-        forget_counts(query);
-        text_copy(query->hash, sizeof(query->hash), forms->hash);
-        query->plan = plan_make(session_model(forms->host.session), &forms->query.facts,
-                                &forms->ask.asked.request, alloc_heap());
-        if (query->plan == NULL) {
-            return;
-        }
-    } else {
-        return;
-    }
+    forget_counts(query);
+    text_copy(query->hash, sizeof(query->hash), forms->hash);
+    query->plan = shown;
     query->made_mono_ns = forms->made_mono_ns;
     if (worker_start(&query->worker, forms->host.bridge, &job, NULL) != ST_OK) {
         forget_counts(query); /* tried again in a second */
     }
-}
-
-void tail_query_attach(const struct forms *forms, struct plan *plan)
-{
-    if (has_counts(forms)) {
-        plan->tails = forms->tails.plan->tails;
-        plan->tail_count = forms->tails.plan->tail_count;
-    }
+    return true;
 }
 
 void tail_query_finish(struct forms *forms)
@@ -229,9 +225,9 @@ static void add_details(const struct plan *plan, struct ui_form *form)
     strbuf_destroy(&text);
 }
 
-void tail_lines_add(const struct forms *forms, const struct plan *plan, struct ui_form *form)
+void tail_lines_add(const struct tail_progress *progress, const struct plan *plan,
+                    enum plan_page page, struct ui_form *form)
 {
-    enum plan_page page = forms->page;
     char text[160];
 
     if (page == PLAN_PAGE_STEPS) {
@@ -247,6 +243,6 @@ void tail_lines_add(const struct forms *forms, const struct plan *plan, struct u
         insert_line(form, SEV_WARN, "Import", text);
     }
     if (copies_messages(plan)) {
-        add_total(&forms->tails.progress, plan, form);
+        add_total(progress, plan, form);
     }
 }

@@ -1,0 +1,255 @@
+/*
+ * forms_plan.c - open a plan's form, and keep it up to date without holding up the event loop.
+ *
+ * Why:   the situation may change between opening a form and confirming it, and a large plan takes
+ *        too long to build between two frames.
+ * How:   about once a second, a worker runs plan_job.c on a copy of the model, with the latest facts
+ *        from forms_query.c. Its plan then tells the next fetch what to query.
+ * Rules: the worker reads the request, the facts and the message counts in place, so changes to those wait
+ *        until it is done. A form whose model or facts are older than FORMS_OLD_NS cannot be confirmed.
+ * See:   plan_form.c; docs/CONSOLE.md "Acting from the console"
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "config/config.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/text.h"
+#include "farshore/core/model_copy.h"
+#include "farshore/net/worker.h"
+#include "forms_impl.h"
+#include "report/plan/plan_summary.h"
+
+/* ---- the form ---- */
+
+/* Why the form cannot be confirmed now, apart from its guards; NULL if it can. */
+static const char *find_delay(const struct forms *forms)
+{
+    const struct planning *planning = &forms->planning;
+    int64_t oldest_ns = clock_boot_ns() - FORMS_OLD_NS;
+
+    if (!planning->has_pages) {
+        return tail_query_awaits_files(forms) ? "reading the imported files"
+                                              : "waiting for the servers to respond";
+    }
+    if (forms->query.fetched_boot_ns < oldest_ns) {
+        return "out of date: the servers have not responded for more than 5 seconds";
+    }
+    return planning->shown_boot_ns < oldest_ns ? "out of date: the plan is being made again" : NULL;
+}
+
+static void fill_placeholder(struct forms *forms)
+{
+    struct ui_form *form = &forms->shown;
+
+    memset(form, 0, sizeof(*form));
+    (void)snprintf(form->title, sizeof(form->title), "PLAN: %s",
+                   name_of(&names_plan_verb, forms->planning.verb));
+    text_copy(form->cancel, sizeof(form->cancel), "Cancel");
+    ui_form_add(form, SEV_INFO, "", "", -1, "Reading the servers to make the plan.");
+}
+
+bool planning_fill(struct forms *forms)
+{
+    const char *delay = find_delay(forms);
+
+    if (forms->planning.has_pages) {
+        forms->shown = forms->planning.pages[forms->page];
+    } else {
+        fill_placeholder(forms);
+    }
+    if (delay != NULL) {
+        text_copy(forms->shown.locked, sizeof(forms->shown.locked), delay);
+    }
+    return forms->shown.locked[0] == '\0';
+}
+
+/* ---- the request ---- */
+
+/* The ids that the operator typed, each once. Unknown ones count too, so that G10 can report them. */
+static void take_waivers(struct forms *forms)
+{
+    struct ask *ask = &forms->ask;
+
+    forms->waiver_count = 0;
+    for (size_t i = 0; i < ask->waived_count; i++) {
+        size_t at = 0;
+        while (at < forms->waiver_count && strcmp(forms->waived[at], ask->waived[i]) != 0) {
+            at++;
+        }
+        if (at == forms->waiver_count) {
+            text_copy(forms->waived[at], sizeof(forms->waived[at]), ask->waived[i]);
+            ask->asked.waivers[forms->waiver_count++].id = forms->waived[at];
+        }
+    }
+}
+
+static void take_request(struct forms *forms)
+{
+    const struct config *config = forms->host.config;
+    struct plan_request *request = &forms->ask.asked.request;
+    enum plan_verb verb = forms->planning.verb;
+
+    ask_words(&forms->ask, verb, session_model(forms->host.session), forms->planning.words);
+    request->keeps_names = forms->planning.keeps_names;
+    request->priority = plan_priority_of(config);
+    request->accept = config_accept_list(config);
+    request->self_fence_ns = config->gate.self_fence_ns;
+    request->max_sequence_gap = config->failover.max_sequence_gap;
+    request->kube = plan_kube_settings_of(config);
+    request->custom = custom_steps_check(config, verb, &forms->ask.asked.problems);
+    take_waivers(forms);
+}
+
+static void begin_form(struct forms *forms)
+{
+    forms->form = OPEN_FORM_PLAN;
+    forms->made_mono_ns = clock_mono_ns();
+    forms->query.has_responded = false;
+    forms->planning.has_pages = false;
+    forms->page = PLAN_PAGE_SUMMARY;
+    planning_start(forms);
+    if (forms->form == OPEN_FORM_PLAN) {
+        fill_placeholder(forms);
+        ui_open_form(forms->host.ui, &forms->shown, "");
+        forms_watch(forms);
+        forms_refresh(forms);
+    }
+}
+
+void forms_open_plan(struct forms *forms, enum action action, const char *words)
+{
+    struct planning *planning = &forms->planning;
+    unsigned verb = 0;
+
+    if (name_value(&names_plan_verb, action_name(action), &verb)) {
+        planning->verb = (enum plan_verb)verb;
+        planning->keeps_names =
+            plan_wants_names(planning->verb, forms->host.config, &(struct options){0});
+        text_copy(planning->words, sizeof(planning->words), words);
+        begin_form(forms);
+    }
+}
+
+void planning_toggle_names(struct forms *forms)
+{
+    if (plan_offers_names(forms->planning.verb)) {
+        forms->planning.keeps_names = !forms->planning.keeps_names;
+        begin_form(forms);
+    }
+}
+
+/* ---- the worker ---- */
+
+static void take_inputs(struct forms *forms)
+{
+    struct planning *planning = &forms->planning;
+    struct plan_job *job = &planning->job;
+    struct plan_facts *facts = &job->facts;
+
+    job->request = forms->ask.asked.request;
+    job->is_draft = !forms->query.has_responded;
+    job->counted = tail_query_counted(forms);
+    job->counted_hash = forms->tails.hash;
+    job->progress = &forms->tails.progress;
+    fact_query_facts(forms, facts);
+    text_copy(planning->reason, sizeof(planning->reason), forms->arming.reason);
+    facts->is_armed = forms->arming.state == ARM_ON;
+    facts->armed_left_ns = arm_left_ns(forms);
+    facts->reason = planning->reason;
+    facts->waivers = forms->ask.asked.waivers;
+    facts->waiver_count = forms->waiver_count;
+    facts->death_reason = forms->ask.death;
+    bool is_kept = session_keeps_record(forms->host.session, planning->unrecorded,
+                                        sizeof(planning->unrecorded));
+    facts->journal.is_recorded = is_kept ? TRI_YES : TRI_NO;
+    facts->journal.unrecorded = planning->unrecorded;
+    planning->inputs_boot_ns = forms->query.received_boot_ns; /* the model is newer */
+}
+
+static void run_job(void *context)
+{
+    struct plan_job *job = &((struct forms *)context)->planning.job;
+
+    plan_job_run(job);
+    model_copy_free(job->model);
+    job->model = NULL;
+}
+
+/* The pages and what a confirmation passes to the run change together. */
+static void take_pages(struct forms *forms)
+{
+    struct planning *planning = &forms->planning;
+    struct plan_job *job = &planning->job;
+    const struct strbuf spare = forms->reasons;
+
+    memcpy(planning->pages, job->pages, sizeof(planning->pages));
+    memcpy(forms->hash, job->hash, sizeof(forms->hash));
+    forms->reasons = job->reasons;
+    job->reasons = spare;
+    planning->has_pages = true;
+    planning->shown_boot_ns = planning->inputs_boot_ns;
+}
+
+static void on_job_done(void *context)
+{
+    struct forms *forms = context;
+    struct planning *planning = &forms->planning;
+    struct plan *plan = planning->job.plan;
+    bool is_current =
+        forms->form == OPEN_FORM_PLAN && planning->made_mono_ns == forms->made_mono_ns;
+
+    worker_join(planning->worker);
+    planning->worker = NULL;
+    planning->job.plan = NULL;
+    if (is_current && plan != NULL && !planning->job.is_draft) {
+        take_pages(forms);
+    }
+    bool has_new_facts = fact_query_take_results(forms);
+    if (!is_current) {
+        plan_destroy(plan);
+    } else if (plan == NULL) {
+        forms_dismiss(forms, SEV_WARN, "out of memory for the plan");
+    } else if (!tail_query_start(forms, plan)) {
+        fact_query_offer(forms, plan);
+    }
+    if (!is_current || has_new_facts) {
+        planning_start(forms);
+    }
+    forms_refresh(forms);
+}
+
+void planning_start(struct forms *forms)
+{
+    struct planning *planning = &forms->planning;
+    const struct worker_job job = {run_job, on_job_done, forms};
+    struct err err = {0};
+
+    if (forms->form != OPEN_FORM_PLAN || planning->worker != NULL) {
+        return;
+    }
+    if (planning->made_mono_ns != forms->made_mono_ns) {
+        planning->made_mono_ns = forms->made_mono_ns;
+        take_request(forms);
+    }
+    if (tail_query_awaits_files(forms)) {
+        tail_query_read_files(forms);
+        return;
+    }
+    take_inputs(forms);
+    planning->job.model = model_copy(session_model(forms->host.session), alloc_heap());
+    if (planning->job.model == NULL) {
+        forms_dismiss(forms, SEV_WARN, "out of memory for the plan");
+    } else if (worker_start(&planning->worker, forms->host.bridge, &job, &err) != ST_OK) {
+        model_copy_free(planning->job.model);
+        forms_dismiss(forms, SEV_WARN, err.text);
+    }
+}
+
+void planning_finish(struct forms *forms)
+{
+    worker_join(forms->planning.worker);
+    forms->planning.worker = NULL;
+    plan_destroy(forms->planning.job.plan);
+    strbuf_destroy(&forms->planning.job.reasons);
+}

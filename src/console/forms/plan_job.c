@@ -1,0 +1,59 @@
+/*
+ * plan_job.c - build a plan, evaluate its guards, and write the pages of its form.
+ *
+ * See:   forms_plan.c, which runs the job on a copy of the model
+ */
+#include "plan_job.h"
+
+#include <string.h>
+
+#include "farshore/core/guard_accepted.h"
+#include "farshore/core/short_phrase.h"
+
+static void remember_reasons(struct plan_job *job, const struct guard_report *report)
+{
+    struct guard_accepted accepted = {.alloc = alloc_heap()};
+    guard_accepted_add(&accepted, job->model, report);
+    strbuf_reset(&job->reasons);
+    guard_accepted_print(&accepted, &job->reasons);
+    guard_accepted_end(&accepted);
+}
+
+static void write_pages(struct plan_job *job, const struct guard_report *report, const char *phrase)
+{
+    struct plan plan = *job->plan; /* only this copy borrows the counts */
+
+    if (job->counted != NULL && strcmp(job->counted_hash, job->hash) == 0) {
+        plan.tails = job->counted->tails;
+        plan.tail_count = job->counted->tail_count;
+    }
+    for (enum plan_page page = 0; page < PLAN_PAGES; page++) {
+        plan_form(&plan, report, phrase, page, &job->pages[page]);
+        tail_lines_add(job->progress, &plan, page, &job->pages[page]);
+    }
+}
+
+/* The guards are shown as they will be once the phrase is typed, so only what else blocks the plan remains. */
+static void make_form(struct plan_job *job)
+{
+    struct guard_report report;
+    struct strbuf phrase;
+
+    strbuf_init(&phrase, alloc_heap());
+    guard_evaluate(job->model, &job->facts, job->plan, GUARD_ALL, alloc_heap(), &report);
+    short_phrase(job->plan, &report, GUARD_WARN, &phrase);
+    short_phrase_confirm(job->plan, &report, phrase.text);
+    remember_reasons(job, &report);
+    write_pages(job, &report, phrase.has_failed ? "" : phrase.text);
+    guard_report_end(&report);
+    strbuf_destroy(&phrase);
+}
+
+void plan_job_run(struct plan_job *job)
+{
+    job->plan = plan_make(job->model, &job->facts, &job->request, alloc_heap());
+    if (job->plan != NULL && !job->is_draft) {
+        plan_hash(job->plan, job->hash);
+        make_form(job);
+    }
+}
