@@ -2,7 +2,7 @@
  * preview.h - build the plan of the command that NEXT would name, and find what stops it.
  *
  * A session puts the result on its bus as EVT_PREVIEW. While NEXT's rules choose that command,
- * view_step() then names the obstacle instead. Both functions are pure.
+ * view_step() then names the obstacle instead. All functions are pure.
  */
 #ifndef FARSHORE_CORE_PREVIEW_H
 #define FARSHORE_CORE_PREVIEW_H
@@ -18,6 +18,9 @@ struct preview {
 
 /* The step that the rules choose, whatever an earlier preview has found. */
 void preview_choose(const struct model *model, struct step_view *out);
+
+/* False if preview_make() would find nothing, because the step has no plan that can be checked. */
+bool preview_has_plan(const struct model *model, const struct step_view *step);
 
 /* accept is failover.accept. This takes as long as building the plan. */
 void preview_make(const struct model *model, const struct step_view *step,

@@ -50,11 +50,6 @@ static bool is_second_press(int64_t *first_mono_ns)
 
 /* ---- the form ---- */
 
-static int64_t confirmation_left_ns(const struct forms *forms)
-{
-    return forms->touched_mono_ns + FORMS_CLOSES_NS - clock_mono_ns();
-}
-
 /* True if another console has resumed the run that stopped here. */
 static bool was_resumed_elsewhere(const struct forms *forms)
 {
@@ -139,7 +134,6 @@ static void fill_run_form(struct forms *forms)
                 run_skips_show(&current->skips, run.run, stream, &forms->shown);
             }
             run_form_confirm(&run, current->choice, stream, &forms->shown);
-            forms->shown.left_ns = confirmation_left_ns(forms);
         } else {
             run_form_choices(&run, stream, current->live != NULL, current->is_stopping,
                              &forms->shown);
@@ -162,7 +156,6 @@ void run_open_form(struct forms *forms, enum run_key choice)
     forms->form = OPEN_FORM_RUN;
     forms->current.choice = choice;
     forms->current.place = choose_place(forms);
-    forms->touched_mono_ns = clock_mono_ns();
     fill_run_form(forms);
     ui_open_form(forms->host.ui, &forms->shown, "");
     forms_watch(forms);
@@ -172,12 +165,6 @@ void run_refresh(struct forms *forms)
 {
     enum run_key choice = forms->current.choice;
 
-    if (choice != RUN_KEY_NONE && confirmation_left_ns(forms) <= 0) {
-        run_open_form(forms, RUN_KEY_NONE);
-        ui_show_message(forms->host.ui, SEV_WARN,
-                        "the confirmation phrase was not typed in time; nothing was sent");
-        return;
-    }
     fill_run_form(forms);
     if (choice == forms->current.choice) {
         ui_set_form(forms->host.ui, &forms->shown);

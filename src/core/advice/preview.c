@@ -19,7 +19,7 @@
 #include "farshore/core/plan_pending.h"
 #include "farshore/core/verb.h"
 
-#define MIRRORS_MOST 1000 /* a larger plan would hold up the event loop for too long */
+#define MIRRORS_MOST 5000 /* copying a larger model would hold up the event loop */
 
 /* What differs between machines is assumed to be in order. */
 static const struct plan_facts assumed = {.is_dry = true,
@@ -140,6 +140,12 @@ static bool find_verb(const struct model *model, const struct step_view *step, u
            name_value(&names_plan_verb, name, verb) &&
            !verb_has(*verb, VERB_ONLY_DNS | VERB_ONLY_KUBERNETES) &&
            (model->move_count == 0 || !verb_has(*verb, VERB_CHANGES_ROLES));
+}
+
+bool preview_has_plan(const struct model *model, const struct step_view *step)
+{
+    unsigned verb = 0;
+    return model->shown_count <= MIRRORS_MOST && find_verb(model, step, &verb);
 }
 
 void preview_make(const struct model *model, const struct step_view *step,
