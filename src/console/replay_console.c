@@ -19,6 +19,7 @@
 #include "console_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/ui/message.h"
 #include "replay/assets.h"
 #include "replay/replay.h"
 
@@ -31,7 +32,7 @@ struct replay_console {
     struct theme theme;
     struct keymap keymap;
     struct screen_loop tty;
-    ev_timer run;
+    ev_timer run, message;
     ev_prepare before_sleep;
     bool wants_draw;
 };
@@ -39,6 +40,12 @@ struct replay_console {
 static void draw(struct replay_console *console)
 {
     replay_show(console->replay, console->ui, NULL);
+    int64_t message_ns = ui_age_message(console->ui, clock_mono_ns());
+    ev_timer_stop(console->loop, &console->message);
+    if (message_ns >= 0) {
+        ev_timer_set(&console->message, (double)message_ns / (double)NS_PER_S, 0.);
+        ev_timer_start(console->loop, &console->message);
+    }
     bool differs = ui_draw(console->ui, replay_model(console->replay));
     console->wants_draw = differs && !ui_present(console->ui);
     screen_loop_sent(&console->tty);
@@ -70,6 +77,13 @@ static void on_run(struct ev_loop *loop, ev_timer *timer, int events)
     (void)loop;
     (void)events;
     console->wants_draw = replay_advance(console->replay, clock_mono_ns()) || console->wants_draw;
+}
+
+static void on_message_due(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    (void)loop;
+    (void)events;
+    ((struct replay_console *)timer->data)->wants_draw = true;
 }
 
 static void on_quit(void *context)
@@ -156,8 +170,9 @@ static void start(struct replay_console *console)
     console->tty.term = console->term;
     console->tty.ui = console->ui;
     ev_init(&console->run, on_run);
+    ev_init(&console->message, on_message_due);
     ev_prepare_init(&console->before_sleep, on_before_sleep);
-    console->run.data = console->before_sleep.data = console;
+    console->run.data = console->message.data = console->before_sleep.data = console;
     ev_prepare_start(console->loop, &console->before_sleep);
     screen_loop_start(&console->tty);
     replay_greet(console->replay, console->options->is_newest);

@@ -16,6 +16,10 @@ enum action_class {
     ACTION_DANGER /* opens the form of an operation on the deployment */
 };
 
+/* Limits of the arguments that a verb's action passes to its form, with the marked streams. */
+#define ACTION_STREAMS_MOST 1024
+#define ACTION_WORDS_BYTES (128 * 1024)
+
 #define ACTION_OF_PAGE(NAME, descriptor) ACTION_##NAME,
 
 /* The numbers are part of a hash in recordings (saved.c): a new order makes old frames unverifiable. */
@@ -27,12 +31,17 @@ enum action {
     ACTION_PANEL_NEXT,
     ACTION_PANEL_PREV,
     ACTION_DETAIL,
+    ACTION_DESCRIBE,
     ACTION_BACK,
     ACTION_ZOOM,
     ACTION_SORT,
     ACTION_UNFOLD,
+    ACTION_CHART_SPAN,
     UI_PAGE_LIST(ACTION_OF_PAGE) /* each opens its page */
     ACTION_YANK,
+    ACTION_YANK_COMMAND,
+    ACTION_MARK_ROW,
+    ACTION_MARK_ALL,
     ACTION_REDRAW,
     ACTION_SUSPEND,
     ACTION_QUIT,

@@ -2,7 +2,8 @@
  * keymap.h - which key means what, from line files: `bind <table> <key> <action>`.
  *
  * Actions and their classes are a table in C; a keymap can move a key and never change what an
- * action may do. Keys are looked up in the table of what is open, then in `generic`. Bad lines are
+ * action may do. Keys are looked up in the table of what is open, then in `generic`. The main
+ * page's keys for filter and sort also work on other pages, unless they are bound there. Bad lines are
  * reported with file:line and the nearest valid name, and skipped. Pure functions over text.
  */
 #ifndef FARSHORE_UI_KEYMAP_H
@@ -26,7 +27,7 @@ enum keymap_table {
 };
 
 #define KEY_NAME_BYTES 16
-#define KEYMAP_BINDINGS 288 /* grows with the default keys, so that a full keymap still loads */
+#define KEYMAP_BINDINGS 296 /* grows with the default keys, so that a full keymap still loads */
 
 struct key_binding {
     enum keymap_table table;

@@ -4,6 +4,7 @@
  * How:   [waive IDS] [create-empty STREAMS] [import FILES] [[from] REGION] [without-kubernetes]
  *        [without-steps] [dead REASON | STREAMS | OBJECTS | BACKUP].
  *        Without "from", REGION is the one that the confirmation phrase names.
+ *        Before all that may come the marked streams, ended by a line feed.
  * See:   docs/CONSOLE.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
  */
 #include <string.h>
@@ -12,6 +13,9 @@
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view.h"
 #include "forms_impl.h"
+
+_Static_assert(ACTION_WORDS_BYTES <= ASK_WORDS_BYTES, "the marked streams must fit");
+_Static_assert(ACTION_STREAMS_MOST <= PLAN_STREAMS_MOST, "a plan must take every marked stream");
 
 /* Parse a leading "WORD A,B " in place, if there is one. Returns the remaining text. */
 static char *take_list(const char *word, const char **rows, size_t *count, char *words)
@@ -93,30 +97,46 @@ static char *take_flags(struct plan_request *request, char *words)
     return words;
 }
 
+/* The others act on DNS records, Kubernetes objects, servers or a whole region. */
+static bool takes_streams(enum plan_verb verb)
+{
+    return !verb_has(verb, VERB_ONLY_DNS | VERB_ONLY_KUBERNETES | VERB_ONLY_FLAGS | VERB_RETIRES) &&
+           (!verb_has(verb, VERB_ONLY_ELECTS) || verb_has(verb, VERB_LISTS_MIRRORS));
+}
+
+/* `list` may be NULL. */
+static void take_streams(struct plan_asked *out, char *list, const char *separators)
+{
+    for (char *word = stream_ref_next(&list, separators); word != NULL;
+         word = stream_ref_next(&list, separators)) {
+        if (word[0] != '\0' && out->request.stream_count < PLAN_STREAMS_MOST) {
+            out->streams[out->request.stream_count++] = word;
+        }
+    }
+}
+
 void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, const char *words)
 {
     struct plan_request *request = &out->asked.request;
+    char *rest = out->words;
 
     memmove(out->given, words, strlen(words) + 1);
     memset(&out->asked, 0, sizeof(out->asked));
     text_copy(out->words, sizeof(out->words), out->given);
-    char *rest = take_lists(out, verb, out->words);
+    char *marked = strchr(rest, '\n') != NULL ? strsep(&rest, "\n") : NULL;
+    rest = take_lists(out, verb, rest);
     out->death = NULL;
     request->verb = verb;
     request->streams = out->asked.streams;
     rest = take_flags(request, take_region(request, model, rest));
     if (verb == VERB_RESTORE) {
         request->backup = rest[0] != '\0' ? strsep(&rest, " ") : NULL;
-        return;
-    }
-    if (strncmp(rest, "dead ", 5) == 0) {
+    } else if (strncmp(rest, "dead ", 5) == 0) {
         out->death = rest + 5;
-        return;
+    } else {
+        take_streams(&out->asked, rest, ", ");
     }
-    for (char *word = stream_ref_next(&rest, ", "); word != NULL;
-         word = stream_ref_next(&rest, ", ")) {
-        if (word[0] != '\0' && request->stream_count < PLAN_STREAMS_MOST) {
-            out->asked.streams[request->stream_count++] = word;
-        }
+    if (request->stream_count == 0 && takes_streams(verb)) {
+        take_streams(&out->asked, marked, ",");
     }
 }

@@ -94,7 +94,7 @@ static void count_row(void *context, const struct kube_row *row)
     const struct ui_state *state = list->screen->state;
 
     list->all++;
-    if (!matches(row, state->filter)) {
+    if (!matches(row, state_filter(state))) {
         return;
     }
     if (!list->has_selected && is_row(row, &state->selected[PANEL_KUBERNETES])) {
@@ -154,7 +154,7 @@ static void take_row(void *context, const struct kube_row *row)
     struct range *range = context;
 
     if (range->next[row->severity] < range->end &&
-        matches(row, range->list->screen->state->filter)) {
+        matches(row, state_filter(range->list->screen->state))) {
         size_t position = range->next[row->severity]++;
         if (position >= range->first) {
             range->take(range, row, position);
@@ -224,7 +224,7 @@ static void place_columns(const struct listing *list, int cols, struct table *ta
 static void draw_list_header(const struct listing *list, const struct area *area)
 {
     const struct screen *screen = list->screen;
-    const char *filter = screen->state->filter;
+    const char *filter = state_filter(screen->state);
     const char *key = key_hint(screen, ACTION_FILTER);
     char pretty[KEY_NAME_BYTES];
     char shown[48] = "";
@@ -346,5 +346,5 @@ const struct page page_kubernetes = {
     .key_rank = 1,
     .panel = PANEL_KUBERNETES,
     .is_offered = is_configured,
-    .filter_hint = "part of a name, namespace, kind or state; ENTER applies, ESC clears",
+    .filter_hint = "name, namespace, kind or state",
 };

@@ -1,8 +1,8 @@
 /*
  * key_bar.c - the last line: keys, a message, or the prompt.
  *
- * How:   the prompt when one is open, else the message until the next key, else as many keys as
- *        fit: the actions that apply now, details, the pages, help and quit.
+ * How:   the prompt when one is open, else a new message, else as many keys as fit: the actions
+ *        that apply now, the list's keys, the pages, help and quit. An older warning is one row higher.
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -14,7 +14,7 @@
 #include "ui/widgets/screen.h"
 #include "ui/widgets/top.h"
 
-#define BAR_KEYS_MOST (UI_PAGES + 16)
+#define BAR_KEYS_MOST (UI_PAGES + 24)
 
 struct bar {
     const struct screen *screen;
@@ -67,6 +67,33 @@ static void add_actions(struct bar *bar)
     }
 }
 
+/* On a list's own page its keys outrank those of the other pages. */
+static void add_list_keys(struct bar *bar)
+{
+    const struct ui_state *state = bar->screen->state;
+    const struct panel *panel = panel_by_id(state->focus);
+    bool is_list = page_list(state->page) != UI_PANELS;
+    bool is_main = state->page == PAGE_MAIN;
+    bool has_streams = is_list && (panel->lists_streams || state->focus == PANEL_MIRRORS);
+
+    if (!state->has_detail && is_list) {
+        add_key(bar, ACTION_DETAIL, "details", 4);
+    }
+    if (!state->has_detail && page_by_id(state->page)->filter_hint != NULL) {
+        add_key(bar, ACTION_FILTER, "filter", is_main ? 11 : 2);
+    }
+    if (!state->has_detail && is_list) {
+        add_key(bar, ACTION_SORT, "sort", is_main ? 15 : 3);
+    }
+    if (!state->has_detail && has_streams) {
+        add_key(bar, ACTION_MARK_ROW, "mark", is_main ? 15 : 5);
+    }
+    if (is_list && panel->refer != NULL) {
+        add_key(bar, ACTION_YANK, "copy", is_main && !state->has_detail ? 17 : 4);
+        add_key(bar, ACTION_YANK_COMMAND, "copy command", is_main && !state->has_detail ? 19 : 5);
+    }
+}
+
 static void draw_keys(const struct screen *screen, struct line *line)
 {
     const struct ui_state *state = screen->state;
@@ -74,9 +101,7 @@ static void draw_keys(const struct screen *screen, struct line *line)
     struct bar bar = {.screen = screen};
 
     add_actions(&bar);
-    if (!state->has_detail && page_by_id(state->page)->draw == NULL) {
-        add_key(&bar, ACTION_DETAIL, "details", 4);
-    }
+    add_list_keys(&bar);
     add_key(&bar, ACTION_PANEL_NEXT, "panel", 12);
     for (enum ui_page page = 0; page < UI_PAGES; page++) {
         if (page_by_id(page)->help != NULL && page_is_offered(page, screen)) {
@@ -196,7 +221,7 @@ static const struct {
     const char *before, *hint;
 } prompts[UI_PROMPTS] = {
     [PROMPT_COMMAND] = {":", "TAB completes, ENTER runs, ESC cancels"},
-    [PROMPT_FILTER] = {"/", "part of a stream or account name; ENTER applies, ESC clears"},
+    [PROMPT_FILTER] = {"/", "; !word excludes; ENTER applies, ESC clears"},
     [PROMPT_GO_TO] = {"go to ", "a time: 03:12, 03:12:44, -5m, +90s, start, end"},
     [PROMPT_DIFFER] = {"what changed since or until ", "a time: 03:12, -5m, +90s"},
     [PROMPT_FIND] = {"find events with ", "text to find; ENTER alone shows the last results"},
@@ -213,10 +238,11 @@ static void draw_prompt_hint(const struct screen *screen, struct line *line)
         line_severity(line, state->flash_severity);
         line_field(line, ROLE_TEXT, line_left(line), state->flash);
     } else if (state->prompt.count == 0) {
-        const char *own =
+        const char *fields =
             state->prompt.kind == PROMPT_FILTER ? page_by_id(state->page)->filter_hint : NULL;
         line_to(line, line->at + 2);
-        line_put(line, ROLE_DIM, own != NULL ? own : prompts[state->prompt.kind].hint);
+        line_put(line, ROLE_DIM, fields != NULL ? fields : "");
+        line_put(line, ROLE_DIM, prompts[state->prompt.kind].hint);
     }
 }
 
@@ -254,6 +280,16 @@ static void draw_prompt(const struct screen *screen, struct line *line)
     draw_prompt_hint(screen, &text);
 }
 
+static void draw_message(const struct screen *screen, int row)
+{
+    struct line line = line_begin(&screen->root, row);
+
+    area_fill(&screen->root, 0, row, screen->root.cols, 1, ROLE_TEXT);
+    line_severity(&line, screen->state->flash_severity);
+    line.at++;
+    line_field(&line, ROLE_TEXT, screen->root.cols - line.at, screen->state->flash);
+}
+
 void keys_draw(const struct screen *screen)
 {
     int row = screen->root.rows - 1;
@@ -265,13 +301,16 @@ void keys_draw(const struct screen *screen)
     if (!has_room || !(has_prompt || has_flash || screen->layout.has_keys)) {
         return;
     }
+    if (has_flash && screen->state->is_flash_raised && screen->layout.has_keys &&
+        row > screen->layout.top_rows) {
+        draw_message(screen, row - 1);
+        has_flash = false;
+    }
     area_fill(&screen->root, 0, row, screen->root.cols, 1, ROLE_TEXT);
     if (has_prompt) {
         draw_prompt(screen, &line);
     } else if (has_flash) {
-        line_severity(&line, screen->state->flash_severity);
-        line.at++;
-        line_field(&line, ROLE_TEXT, screen->root.cols - line.at, screen->state->flash);
+        draw_message(screen, row);
     } else if (screen->form != NULL) {
         draw_form_keys(screen, &line);
     } else if (screen->replay != NULL) {

@@ -10,6 +10,7 @@
 
 #include "farshore/base/text.h"
 
+#include "ui/widgets/list_page.h"
 #include "ui_impl.h"
 
 static bool is_continuation(char c)
@@ -31,7 +32,7 @@ static void prompt_changed(struct ui *ui)
 
     prompt->complete_index = 0;
     if (prompt->kind == PROMPT_FILTER) {
-        text_copy(ui->state.filter, sizeof(ui->state.filter), prompt->text);
+        list_set_filter(ui, prompt->text);
     }
 }
 
@@ -40,7 +41,7 @@ void prompt_open(struct ui *ui, enum ui_prompt_kind kind)
     memset(&ui->state.prompt, 0, sizeof(ui->state.prompt));
     ui->state.prompt.kind = kind;
     if (kind == PROMPT_FILTER) {
-        prompt_set(&ui->state.prompt, ui->state.filter);
+        prompt_set(&ui->state.prompt, state_filter(&ui->state));
     }
 }
 
@@ -193,8 +194,7 @@ static const char *argument_candidate(const struct ui *ui, const char *line, con
     const char *candidate;
 
     if (word == 4 && strncmp(line, "sort", 4) == 0) {
-        for (int i = 0; i < UI_SORTS; i++) {
-            candidate = sort_name((enum ui_sort)i);
+        for (size_t i = 0; (candidate = list_sort_name(ui->state.page, i)) != NULL; i++) {
             if (strncmp(candidate, stem, count) == 0 && n-- == 0) {
                 return candidate;
             }
@@ -313,7 +313,7 @@ void prompt_act(struct ui *ui, enum action action)
         prompt_accept(ui);
     } else if (action == ACTION_CANCEL) {
         if (prompt->kind == PROMPT_FILTER) {
-            ui->state.filter[0] = '\0';
+            list_set_filter(ui, "");
         }
         prompt_close(ui);
     } else if (action == ACTION_COMPLETE || action == ACTION_COMPLETE_PREV) {

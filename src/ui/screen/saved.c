@@ -17,6 +17,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 
+#include "ui/widgets/list_page.h"
 #include "ui_impl.h"
 
 #define SIDE_MOST 2000 /* limits on the screen size in an untrusted file */
@@ -95,6 +96,41 @@ static void put_selected(struct json_out *out, const struct ui_state *state)
     json_close(out, '}');
 }
 
+/* The pages whose filter or sort order is not the default: {"raft":{"sort":"name"}}. */
+static void put_lists(struct json_out *out, const struct ui_state *state)
+{
+    json_open(out, "lists", '{');
+    for (enum ui_page page = 0; page < UI_PAGES; page++) {
+        const struct ui_list *list = &state->lists[page];
+        if (list->filter[0] != '\0' || list->sort != 0) {
+            json_open(out, page_by_id(page)->name, '{');
+            json_text_if_any(out, "filter", list->filter);
+            json_text_if_any(out, "sort", list_sort_name(page, list->sort));
+            json_close(out, '}');
+        }
+    }
+    json_close(out, '}');
+    if (state->scope.is_set) {
+        json_open(out, "scope", '{');
+        json_text(out, "from", page_by_id(state->scope.from)->name);
+        json_text(out, "account", state->scope.account);
+        json_text(out, "stream", state->scope.stream);
+        json_close(out, '}');
+    }
+}
+
+/* Only their keys, which are short, because the state is written again after each key press. */
+static void put_marks(struct json_out *out, const struct marks *marks)
+{
+    if (marks->count > 0) {
+        json_open(out, "marks", '[');
+        for (size_t i = 0; i < marks->count; i++) {
+            json_uint(out, NULL, marks->rows[i].key);
+        }
+        json_close(out, ']');
+    }
+}
+
 /* The keys of its lines are one letter long, because an open form is written each second. */
 static void put_form(struct json_out *out, const struct ui_form *form, const struct form_view *view)
 {
@@ -163,6 +199,11 @@ void ui_save(const struct ui *ui, struct strbuf *out)
     put_flag(&json, "unfolded", state->is_unfolded);
     json_text(&json, "sort", sort_name(state->sort));
     json_text_if_any(&json, "filter", state->filter);
+    put_lists(&json, state);
+    put_marks(&json, &ui->marks);
+    if (state->chart_span != SPAN_MINUTE) {
+        json_text(&json, "span", chart_span_name(state->chart_span));
+    }
     put_flag(&json, "detail", state->has_detail);
     if (state->scroll != 0) {
         json_int(&json, "scroll", state->scroll);
@@ -171,6 +212,7 @@ void ui_save(const struct ui *ui, struct strbuf *out)
     json_text_if_any(&json, "typed", state->prompt.text);
     json_text(&json, "severity", name_of(&names_severity, state->flash_severity));
     json_text_if_any(&json, "flash", state->flash);
+    put_flag(&json, "raised", state->is_flash_raised && state->flash[0] != '\0');
     if (state->prompt.kind != PROMPT_NONE) {
         json_uint(&json, "cursor", state->prompt.cursor);
     }
@@ -318,6 +360,7 @@ static void read_commands(struct json_reader *in, void *target)
 READ_ENUM(read_page, ui_page, UI_PAGES, page_by_id(value)->name)
 READ_ENUM(read_focus, ui_panel, UI_PANELS, panel_by_id(value)->name)
 READ_ENUM(read_sort, ui_sort, UI_SORTS, sort_name(value))
+READ_ENUM(read_span, ui_chart_span, UI_CHART_SPANS, chart_span_name(value))
 READ_ENUM(read_prompt, ui_prompt_kind, UI_PROMPTS, prompt_words[value])
 READ_ENUM(read_severity, severity, names_severity.count, name_of(&names_severity, value))
 
@@ -342,6 +385,36 @@ static void read_selected(struct json_reader *in, void *target)
     in->has_failed = in->has_failed || !is_good;
 }
 
+/* Unknown pages and sort orders are ignored, because a newer version may have written them. */
+static void read_lists(struct json_reader *in, void *target)
+{
+    struct ui_list *lists = ((struct ui *)target)->state.lists;
+    struct json_span all = json_read_span(in);
+
+    in->has_failed = in->has_failed || json_type(all, "") != JSON_OBJECT;
+    for (enum ui_page page = PAGE_MAIN + 1; page < UI_PAGES && !in->has_failed; page++) {
+        struct json_span list = json_member(all, page_by_id(page)->name);
+        char sort[32] = "";
+        (void)json_get_text(list, "filter", lists[page].filter, sizeof(lists[page].filter));
+        (void)json_get_text(list, "sort", sort, sizeof(sort));
+        (void)list_sort_find(page, sort, &lists[page].sort);
+    }
+}
+
+static void read_mark(struct json_reader *in, void *target)
+{
+    uint64_t key = read_up_to(in, UINT64_MAX);
+
+    in->has_failed = in->has_failed || !marks_add_key(target, key);
+}
+
+static const struct json_field scope_fields[] = {
+    {"from", JSON_AS_CALL(read_page), JSON_IN(struct ui_scope, from)},
+    {"account", JSON_AS_TEXT(struct ui_scope, account)},
+    {"stream", JSON_AS_TEXT(struct ui_scope, stream), JSON_SEEN(struct ui_scope, is_set)},
+    {0},
+};
+
 static const struct json_field fields[] = {
     {"cols", JSON_AS_CALL(read_int), JSON_IN(struct ui, cols)},
     {"rows", JSON_AS_CALL(read_int), JSON_IN(struct ui, rows)},
@@ -356,12 +429,17 @@ static const struct json_field fields[] = {
     {"unfolded", JSON_AS_BOOL(struct ui, state.is_unfolded)},
     {"sort", JSON_AS_CALL(read_sort), JSON_IN(struct ui, state.sort)},
     {"filter", JSON_AS_TEXT(struct ui, state.filter)},
+    {"lists", JSON_AS_CALL(read_lists)},
+    {"scope", JSON_AS_OBJECT(scope_fields), JSON_IN(struct ui, state.scope)},
+    {"marks", JSON_AS_EACH(read_mark), JSON_IN(struct ui, marks)},
+    {"span", JSON_AS_CALL(read_span), JSON_IN(struct ui, state.chart_span)},
     {"detail", JSON_AS_BOOL(struct ui, state.has_detail)},
     {"scroll", JSON_AS_CALL(read_int), JSON_IN(struct ui, state.scroll)},
     {"prompt", JSON_AS_CALL(read_prompt), JSON_IN(struct ui, state.prompt.kind)},
     {"typed", JSON_AS_TEXT(struct ui, state.prompt.text)},
     {"severity", JSON_AS_CALL(read_severity), JSON_IN(struct ui, state.flash_severity)},
     {"flash", JSON_AS_TEXT(struct ui, state.flash)},
+    {"raised", JSON_AS_BOOL(struct ui, state.is_flash_raised)},
     {"cursor", JSON_AS_CALL(read_cursor)},
     {"selected", JSON_AS_CALL(read_selected)},
     {"commands", JSON_AS_CALL(read_commands)},
@@ -385,9 +463,19 @@ static void clamp_cursor(struct ui_prompt *prompt)
     }
 }
 
+/* A state without "lists" has a single filter, which applied to the open page too. */
+static void share_old_filter(struct ui_state *state, const char *text)
+{
+    if (text != NULL && state->page != PAGE_MAIN && page_list(state->page) != UI_PANELS &&
+        !json_has(json_span_text(text), "lists")) {
+        text_copy(state->lists[state->page].filter, UI_LINE_BYTES, state->filter);
+    }
+}
+
 static void reset_state(struct ui *ui)
 {
     memset(&ui->state, 0, sizeof(ui->state));
+    marks_clear(&ui->marks);
     ui->state.focus = PANEL_MIRRORS;
     ui->grid.is_ascii = ui->is_wall = ui->top.is_writable = ui->has_form = false;
     ui->mode[0] = ui->on_call[0] = '\0';
@@ -401,6 +489,7 @@ enum fs_status ui_load(struct ui *ui, const char *state, struct err *err)
     reset_state(ui);
     bool is_good = state == NULL || json_decode_strict(json_span_text(state), fields, ui);
     clamp_cursor(&ui->state.prompt);
+    share_old_filter(&ui->state, state);
     bool is_size = ui->cols >= 1 && ui->rows >= 1 && ui->cols <= SIDE_MOST &&
                    ui->rows <= SIDE_MOST && ui->cols * ui->rows <= CELLS_MOST;
     int cols = is_size ? ui->cols : 80;

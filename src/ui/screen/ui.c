@@ -12,11 +12,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/ui/message.h"
 
 #include "ui/wallboard/wall.h"
 #include "ui/widgets/top.h"
 #include "ui_impl.h"
+
+#define MESSAGE_NS (4 * NS_PER_S) /* how long a message hides the key bar */
 
 /* The wallboard's keys are fixed, so that a passer-by cannot change what it shows. */
 static void on_wall_key(struct ui *ui, const char *key)
@@ -161,6 +165,7 @@ enum fs_status ui_create(const struct ui_options *options, struct ui **out, stru
     ui->has_one_model = options->has_one_model;
     ui->term = options->term;
     ui->state.focus = PANEL_FIRST_FOCUS;
+    marks_init(&ui->marks, alloc);
     input_init(&ui->input);
     mirror_rows_init(&ui->mirrors, alloc);
     grid_init(&ui->grid, alloc);
@@ -181,6 +186,7 @@ enum fs_status ui_create(const struct ui_options *options, struct ui **out, stru
 void ui_destroy(struct ui *ui)
 {
     if (ui != NULL) {
+        marks_clear(&ui->marks);
         mirror_rows_destroy(&ui->mirrors);
         grid_destroy(&ui->grid);
         grid_destroy(&ui->presented);
@@ -236,6 +242,7 @@ struct screen ui_screen(struct ui *ui, const struct model *model)
         .root = grid_area(&ui->grid, &ui->theme),
         .model = model,
         .state = &ui->state,
+        .marks = &ui->marks,
         .top = &ui->top,
         .check = ui->check,
         .connections = ui->connections,
@@ -325,10 +332,35 @@ void ui_input_timeout(struct ui *ui, const struct model *model)
 void ui_show_message(struct ui *ui, enum severity severity, const char *text)
 {
     ui->state.flash_severity = severity;
+    ui->state.is_flash_raised = ui->is_flash_timed = false;
     text_copy(ui->state.flash, sizeof(ui->state.flash), text);
     if (ui->requests.redraw != NULL) {
         ui->requests.redraw(ui->requests.context);
     }
+}
+
+int64_t ui_age_message(struct ui *ui, int64_t mono_ns)
+{
+    struct ui_state *state = &ui->state;
+
+    /* A prompt shows its error beside the text, and the wallboard has no key bar. */
+    if (state->flash[0] == '\0' || state->is_flash_raised || state->prompt.kind != PROMPT_NONE ||
+        ui->is_wall) {
+        return -1;
+    }
+    if (!ui->is_flash_timed) {
+        ui->is_flash_timed = true;
+        ui->flash_mono_ns = mono_ns;
+    }
+    if (mono_ns - ui->flash_mono_ns < MESSAGE_NS) {
+        return ui->flash_mono_ns + MESSAGE_NS - mono_ns;
+    }
+    if (state->flash_severity >= SEV_WARN) {
+        state->is_flash_raised = true;
+    } else {
+        state->flash[0] = '\0';
+    }
+    return -1;
 }
 
 /*

@@ -42,6 +42,9 @@ struct ui {
     struct ui_requests requests;
     struct term *term;
     struct ui_state state;
+    struct marks marks;
+    bool is_flash_timed;   /* ui_age_message() has seen the message... */
+    int64_t flash_mono_ns; /* ...first at this time */
     struct input input;
     struct ui_bell bell;
     struct mirror_rows mirrors;
@@ -112,6 +115,20 @@ void ui_mouse(struct ui *ui, enum input_mouse what, int x, int y);
 /* The table of what is open, and what a key means now. */
 enum keymap_table ui_key_table(const struct ui *ui);
 enum action ui_key_action(const struct ui *ui, const char *key);
+
+/* Send text to the terminal's clipboard. On false, a message says why that failed. */
+bool ui_send_to_clipboard(struct ui *ui, const char *text);
+
+/* list_keys.c: the actions on the open list; words as for ui_act(). */
+void list_filter(struct ui *ui, const char *words);
+void list_set_filter(struct ui *ui, const char *text);
+void list_sort(struct ui *ui, const char *words);
+bool list_open_consumers(struct ui *ui); /* false: the selected row is no stream with consumers */
+bool list_copy_name(struct ui *ui);      /* false: no list with names has the focus */
+void list_copy_command(struct ui *ui);
+void list_mark_row(struct ui *ui);
+void list_mark_all(struct ui *ui);
+void list_unmark(struct ui *ui);
 
 void prompt_open(struct ui *ui, enum ui_prompt_kind kind);
 void prompt_act(struct ui *ui, enum action action);

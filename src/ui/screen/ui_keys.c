@@ -38,21 +38,15 @@ enum action ui_key_action(const struct ui *ui, const char *key)
         keymap_binds(&ui->keymap, KEYS_REPLAY, key, &action)) {
         return action;
     }
-    action = keymap_lookup(&ui->keymap, table, key);
-    if (action == ACTION_NONE && table == KEYS_PAGE &&
-        page_by_id(ui->state.page)->filter_hint != NULL &&
-        keymap_lookup(&ui->keymap, KEYS_MAIN, key) == ACTION_FILTER) {
-        return ACTION_FILTER;
-    }
-    return action;
+    return keymap_lookup(&ui->keymap, table, key);
 }
 
 /* The focus never stays on a panel that only its page shows. */
 void ui_set_page(struct ui_state *state, enum ui_page page)
 {
-    if (page != state->page &&
-        (page_by_id(page)->filter_hint != NULL || page_by_id(state->page)->filter_hint != NULL)) {
-        state->filter[0] = '\0';
+    if (state->scope.is_set) { /* its filter was meant for one stream's consumers */
+        state->scope = (struct ui_scope){.is_set = false};
+        state->lists[PAGE_CONSUMERS].filter[0] = '\0';
     }
     state->page = page;
     if (page != PAGE_MAIN && page_by_id(page)->draw == NULL) {
@@ -72,7 +66,7 @@ void ui_show_page(struct ui *ui, enum ui_page page)
 
 static void toggle_page(struct ui *ui, enum ui_page page)
 {
-    ui_show_page(ui, ui->state.page == page ? PAGE_MAIN : page);
+    ui_show_page(ui, ui->state.page == page && !ui->state.scope.is_set ? PAGE_MAIN : page);
 }
 
 static void go_back(struct ui *ui)
@@ -85,17 +79,21 @@ static void go_back(struct ui *ui)
     if (state->has_detail) {
         state->has_detail = false;
         state->scroll = 0;
-    } else if (state->filter[0] != '\0' && page_by_id(state->page)->filter_hint != NULL) {
-        state->filter[0] = '\0';
+    } else if (state->page != PAGE_MAIN && state_filter(state)[0] != '\0') {
+        list_set_filter(ui, "");
     } else if (state->page != PAGE_MAIN) {
-        ui_show_page(ui, PAGE_MAIN);
+        ui_show_page(ui, state->scope.is_set ? state->scope.from : PAGE_MAIN);
     } else if (state->is_zoomed) {
         state->is_zoomed = false;
     } else if (state->filter[0] != '\0') {
         state->filter[0] = '\0';
     } else if (state->is_unfolded) {
         state->is_unfolded = false;
-    } else if (!ui_replay_leave(ui)) {
+    } else if (ui_replay_leave(ui)) {
+        return;
+    } else if (ui->marks.count > 0) {
+        list_unmark(ui);
+    } else {
         state->selected[state->focus].is_set = false;
     }
 }
@@ -190,17 +188,16 @@ static void move(struct ui *ui, enum action action)
     }
 }
 
-static void open_detail(struct ui *ui)
+static void open_detail(struct ui *ui, bool is_enter)
 {
     enum ui_panel focus = ui->state.focus;
     const struct panel *panel = panel_by_id(focus);
     struct screen screen = ui_screen(ui, ui->model);
     struct ui_identity *selected = &ui->state.selected[focus];
 
-    if (ui_replay_choose(ui)) {
-        return;
-    }
-    if (panel->detail == NULL) {
+    if (page_by_id(ui->state.page)->draw != NULL && !is_enter) {
+        ui_show_message(ui, SEV_INFO, "no details: this page has no rows");
+    } else if (panel->detail == NULL) {
         toggle_page(ui, panel->page);
     } else if (panel->count(&screen) == 0 && !selected->is_set) {
         ui_show_message(ui, SEV_INFO, "no details: this panel has no rows");
@@ -213,24 +210,23 @@ static void open_detail(struct ui *ui)
     }
 }
 
-static void set_sort(struct ui *ui, const char *words)
+static void set_chart_span(struct ui *ui, const char *words)
 {
+    enum ui_chart_span span = (enum ui_chart_span)((ui->state.chart_span + 1) % UI_CHART_SPANS);
     char text[64];
 
-    if (words[0] == '\0') {
-        ui->state.sort = (enum ui_sort)((ui->state.sort + 1) % UI_SORTS);
-    } else {
-        int sort = 0;
-        while (sort < UI_SORTS && strcmp(sort_name((enum ui_sort)sort), words) != 0) {
-            sort++;
+    if (words[0] != '\0') {
+        span = SPAN_MINUTE;
+        while (span < UI_CHART_SPANS && strcmp(chart_span_name(span), words) != 0) {
+            span++;
         }
-        if (sort == UI_SORTS) {
-            ui_show_message(ui, SEV_WARN, "sort by trouble, loss, lag or name");
-            return;
-        }
-        ui->state.sort = (enum ui_sort)sort;
     }
-    (void)snprintf(text, sizeof(text), "streams sorted by %s", sort_name(ui->state.sort));
+    if (span == UI_CHART_SPANS) {
+        ui_show_message(ui, SEV_WARN, "the charts can show 1m, 10m or 1h");
+        return;
+    }
+    ui->state.chart_span = span;
+    (void)snprintf(text, sizeof(text), "the charts show the last %s", chart_span_name(span));
     ui_show_message(ui, SEV_INFO, text);
 }
 
@@ -255,26 +251,35 @@ static void put_row(const struct grid *grid, int y, bool is_marked_only, struct 
     }
 }
 
-void ui_copy(struct ui *ui, const char *text)
+bool ui_send_to_clipboard(struct ui *ui, const char *text)
 {
     struct err err = {.status = ST_OK};
-    char message[64];
 
     if (ui->term == NULL) {
         ui_show_message(ui, SEV_WARN, "cannot copy: there is no terminal");
-    } else if (term_yank(ui->term, text, &err) != ST_OK) {
+        return false;
+    }
+    if (term_yank(ui->term, text, &err) != ST_OK) {
         ui_show_message(ui, SEV_WARN, err.text);
-    } else {
+        return false;
+    }
+    return true;
+}
+
+void ui_copy(struct ui *ui, const char *text)
+{
+    char message[64];
+
+    if (ui_send_to_clipboard(ui, text)) {
         (void)snprintf(message, sizeof(message), "%zu bytes sent to the terminal's clipboard",
                        strlen(text));
         ui_show_message(ui, SEV_INFO, message);
     }
 }
 
-/* Copy the headline and the selected row, or a whole page or popup. */
-static void yank(struct ui *ui)
+/* Copy the headline, and either the selected row or all that is below it. */
+static void copy_screen(struct ui *ui, bool is_whole)
 {
-    bool is_whole = ui->state.has_detail || ui->state.page != PAGE_MAIN;
     struct strbuf text;
 
     strbuf_init(&text, ui->alloc);
@@ -286,31 +291,63 @@ static void yank(struct ui *ui)
     strbuf_destroy(&text);
 }
 
+/* `:yank screen` copies the screen's text even where the key copies a name. */
+static void yank(struct ui *ui, const char *words)
+{
+    if (strcmp(words, "screen") == 0) {
+        copy_screen(ui, true);
+    } else if (!list_copy_name(ui)) {
+        copy_screen(ui, ui->state.has_detail || ui->state.page != PAGE_MAIN);
+    }
+}
+
+/* False unless the action is one that lists have. */
+static bool act_on_list(struct ui *ui, enum action action, const char *words)
+{
+    if (action == ACTION_FILTER) {
+        list_filter(ui, words);
+    } else if (action == ACTION_SORT) {
+        list_sort(ui, words);
+    } else if (action == ACTION_DETAIL) {
+        if (!ui_replay_choose(ui) && !list_open_consumers(ui)) {
+            open_detail(ui, true);
+        }
+    } else if (action == ACTION_DESCRIBE) {
+        open_detail(ui, false);
+    } else if (action == ACTION_YANK) {
+        yank(ui, words);
+    } else if (action == ACTION_YANK_COMMAND) {
+        list_copy_command(ui);
+    } else if (action == ACTION_MARK_ROW) {
+        list_mark_row(ui);
+    } else if (action == ACTION_MARK_ALL) {
+        list_mark_all(ui);
+    } else {
+        return false;
+    }
+    return true;
+}
+
 static void act_view(struct ui *ui, enum action action, const char *words)
 {
     struct ui_state *state = &ui->state;
 
+    if (act_on_list(ui, action, words)) {
+        return;
+    }
     if (page_of_action(action) != PAGE_MAIN) {
         toggle_page(ui, page_of_action(action));
     } else if (action == ACTION_COMMAND) {
         prompt_open(ui, PROMPT_COMMAND);
-    } else if (action == ACTION_FILTER && words[0] != '\0') {
-        text_copy(state->filter, sizeof(state->filter), words);
-    } else if (action == ACTION_FILTER) {
-        prompt_open(ui, PROMPT_FILTER);
-    } else if (action == ACTION_DETAIL) {
-        open_detail(ui);
     } else if (action == ACTION_BACK) {
         go_back(ui);
     } else if (action == ACTION_ZOOM) {
         ui_set_page(state, PAGE_MAIN);
         state->is_zoomed = !state->is_zoomed;
-    } else if (action == ACTION_SORT) {
-        set_sort(ui, words);
     } else if (action == ACTION_UNFOLD) {
         state->is_unfolded = !state->is_unfolded;
-    } else if (action == ACTION_YANK) {
-        yank(ui);
+    } else if (action == ACTION_CHART_SPAN) {
+        set_chart_span(ui, words);
     } else if (action == ACTION_REDRAW && ui->term != NULL) {
         term_invalidate(ui->term);
         ui->is_presented = false;
@@ -334,6 +371,23 @@ static void open_danger(struct ui *ui, enum action action, const char *words)
                        action_name(action));
         ui_show_message(ui, SEV_WARN, text);
     }
+}
+
+/* A verb's arguments follow the marked streams and a line feed, which cannot be typed. */
+static void open_for_marks(struct ui *ui, enum action action, const char *words)
+{
+    struct strbuf all;
+
+    strbuf_init(&all, ui->alloc);
+    bool is_whole = marks_put(&ui->marks, &all);
+    STRBUF_PUT(&all, "\n", words);
+    if (is_whole && !all.has_failed && all.length < ACTION_WORDS_BYTES) {
+        open_danger(ui, action, all.text);
+    } else {
+        ui_show_message(ui, SEV_WARN,
+                        "cannot open the form: the list of marked streams is too long");
+    }
+    strbuf_destroy(&all);
 }
 
 /* The arguments of the step's form, as they would be typed after its name. */
@@ -381,7 +435,10 @@ void ui_act(struct ui *ui, enum action action, const char *words)
     switch (action_describe(action).class) {
     case ACTION_DANGER:
         if (action == ACTION_NEXT && !ui->is_replay && ui->requests.danger != NULL) {
-            open_next(ui);
+            open_next(ui); /* NEXT advises on the whole deployment, so it ignores the marks */
+        } else if (action >= ACTION_FIRST_VERB && action <= ACTION_LAST_VERB &&
+                   ui->marks.count > 0 && !ui->is_replay) {
+            open_for_marks(ui, action, words);
         } else {
             open_danger(ui, action, words);
         }

@@ -57,7 +57,7 @@ static struct listing listing_read(const struct listing_kind *kind, const struct
         }
         entry->index = i;
         list.all++;
-        if (is_wanted(entry, screen->state->filter)) {
+        if (is_wanted(entry, state_filter(screen->state))) {
             list.has_accounts |= strcmp(entry->account, list.entries[0].account) != 0;
             list.count++;
         }
@@ -197,7 +197,7 @@ bool listing_find(const struct listing_kind *kind, const struct model *model,
 static void draw_header(const struct listing_kind *kind, const struct screen *screen,
                         const struct area *area, const struct listing *list)
 {
-    const char *filter = screen->state->filter;
+    const char *filter = state_filter(screen->state);
     char title[128];
     char shown[48] = "";
 

@@ -206,5 +206,5 @@ const struct page page_applications = {
     .key_rank = 2,
     .panel = PANEL_APPLICATIONS,
     .is_offered = has_move,
-    .filter_hint = "part of a consumer's, client's, stream's or account's name",
+    .filter_hint = "name, stream, state or ACCOUNT/NAME",
 };

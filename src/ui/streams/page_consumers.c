@@ -172,4 +172,5 @@ const struct page page_consumers = {
     .key = "C",
     .key_rank = 9,
     .panel = PANEL_CONSUMERS,
+    .filter_hint = "name, stream, state or ACCOUNT/NAME",
 };

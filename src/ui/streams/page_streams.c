@@ -353,4 +353,5 @@ const struct page page_streams = {
     .key = "S",
     .key_rank = 9,
     .panel = PANEL_STREAMS,
+    .filter_hint = "name, region, state or ACCOUNT/NAME",
 };

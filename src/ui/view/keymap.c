@@ -183,21 +183,16 @@ void keymap_init(struct keymap *keymap)
 
 enum action keymap_lookup(const struct keymap *keymap, enum keymap_table table, const char *key)
 {
-    enum action generic = ACTION_NONE;
+    enum action action = ACTION_NONE;
 
-    for (size_t i = 0; i < keymap->count; i++) {
-        const struct key_binding *binding = &keymap->bindings[i];
-        if (strcmp(binding->key, key) != 0) {
-            continue;
-        }
-        if (binding->table == table) {
-            return binding->action;
-        }
-        if (binding->table == KEYS_GENERIC && table != KEYS_PROMPT) {
-            generic = binding->action;
-        }
+    if (keymap_binds(keymap, table, key, &action) || table == KEYS_PROMPT ||
+        keymap_binds(keymap, KEYS_GENERIC, key, &action)) {
+        return action;
     }
-    return generic;
+    bool is_inherited = (table == KEYS_PAGE || table == KEYS_POPUP) &&
+                        keymap_binds(keymap, KEYS_MAIN, key, &action) &&
+                        (action == ACTION_FILTER || action == ACTION_SORT);
+    return is_inherited ? action : ACTION_NONE;
 }
 
 bool keymap_binds(const struct keymap *keymap, enum keymap_table table, const char *key,
@@ -217,10 +212,7 @@ const char *keymap_key_for(const struct keymap *keymap, enum keymap_table table,
 {
     for (size_t i = 0; i < keymap->count; i++) {
         const struct key_binding *binding = &keymap->bindings[i];
-        bool is_seen =
-            binding->table == table || (binding->table == KEYS_GENERIC && table != KEYS_PROMPT);
-        if (binding->action == action && is_seen &&
-            keymap_lookup(keymap, table, binding->key) == action) {
+        if (binding->action == action && keymap_lookup(keymap, table, binding->key) == action) {
             return binding->key;
         }
     }

@@ -12,7 +12,11 @@ UI_PAGE_LIST(DECLARE_PAGE)
 extern const struct page page_check;
 extern const struct page page_help;
 
-static const struct page page_main = {.name = "main"};
+static const struct page page_main = {
+    .name = "main",
+    .panel = PANEL_MIRRORS,
+    .filter_hint = "name, state or ACCOUNT/NAME",
+};
 
 #define PANEL_ROW(NAME, descriptor) [PANEL_##NAME] = &(descriptor),
 static const struct panel *const panels[UI_PANELS] = {UI_PANEL_LIST(PANEL_ROW)};
@@ -36,6 +40,11 @@ const struct page *page_by_id(enum ui_page page)
 {
     FS_ASSERT(page < UI_PAGES);
     return pages[page].page;
+}
+
+enum ui_panel page_list(enum ui_page page)
+{
+    return page_by_id(page)->draw == NULL ? page_by_id(page)->panel : UI_PANELS;
 }
 
 bool page_is_offered(enum ui_page page, const struct screen *screen)

@@ -18,6 +18,7 @@
 struct area;
 struct detail;
 struct screen;
+struct strbuf;
 
 enum screen_shape {
     SHAPE_WIDE,
@@ -36,6 +37,16 @@ struct shrink_step {
 };
 #define SHRINK_STEPS 4
 
+#define ROW_NAME_BYTES (2 * UI_NAME_BYTES)
+
+/* What a row stands for. The pointers are borrowed from the model, and may be NULL. */
+struct row_ref {
+    char name[ROW_NAME_BYTES]; /* whole */
+    const char *account;
+    const char *stream; /* the name that plans use: a mirror's origin. NULL: the row is no stream */
+    const char *region; /* of the stream called `name` */
+};
+
 struct panel {
     const char *name; /* in recordings; never renamed */
 
@@ -53,6 +64,17 @@ struct panel {
     size_t (*selected)(const struct screen *screen);
     /* Called after a key selected a row; rows is the panel's height. May be NULL. */
     void (*on_select)(struct ui_state *state, size_t row, size_t count, int rows);
+
+    /* The names of its sort orders, the default first, ending with NULL. Only for a page's panel. */
+    const char *const *sorts;
+    bool lists_streams; /* a page whose rows can be marked, like those of the main table */
+    /* For copying a row's name, marking it and opening its consumers. *out is zeroed. May be NULL. */
+    void (*refer)(const struct screen *screen, size_t row, struct row_ref *out);
+    /* The same for all rows, in any order. NULL: refer() is cheap enough to call for each. */
+    void (*refer_all)(const struct screen *screen,
+                      void (*visit)(void *context, const struct row_ref *ref), void *context);
+    /* Append the shell command that shows a row, if it has one. NULL: `nats stream info`. */
+    void (*command)(const struct screen *screen, size_t row, struct strbuf *out);
 
     /* ENTER opens a popup with the lines that this writes for the selected row... */
     void (*detail)(const struct screen *screen, const struct ui_identity *row, struct detail *out);
@@ -75,10 +97,7 @@ struct page {
 
     /* False leaves it out of the key bar and the help; it still opens. NULL: always offered. */
     bool (*is_offered)(const struct screen *screen);
-    /*
-     * Set when its rows are not streams: the filter then applies to this page alone, the main page's
-     * filter key works here too, and this is the prompt's hint.
-     */
+    /* What its filter matches, for the prompt's hint. NULL: the page has no filter. */
     const char *filter_hint;
 
     /* Set when it shows what no event carries: why a recording cannot reproduce it. */
@@ -87,6 +106,9 @@ struct page {
 
 const struct panel *panel_by_id(enum ui_panel panel);
 const struct page *page_by_id(enum ui_page page);
+
+/* The panel that a page's filter and sort order apply to; UI_PANELS for a page of text. */
+enum ui_panel page_list(enum ui_page page);
 
 bool page_is_offered(enum ui_page page, const struct screen *screen);
 

@@ -45,6 +45,14 @@ enum ui_sort {
     UI_SORTS
 };
 
+/* How much history the charts show. */
+enum ui_chart_span {
+    SPAN_MINUTE,
+    SPAN_TEN_MINUTES,
+    SPAN_HOUR,
+    UI_CHART_SPANS
+};
+
 /* Identifies a row: (region, server), (from, to) or (account, stream). */
 struct ui_identity {
     bool is_set;
@@ -75,19 +83,43 @@ struct ui_prompt {
     char pending[UI_LINE_BYTES];       /* the new line, while browsing the history */
 };
 
+/* How a page shows its list. */
+struct ui_list {
+    char filter[UI_LINE_BYTES];
+    size_t sort; /* an index into its panel's sorts */
+};
+
+/* Set while the page of consumers shows only those of the stream that ENTER opened. */
+struct ui_scope {
+    bool is_set;
+    enum ui_page from; /* where that stream's row is selected */
+    char account[UI_NAME_BYTES], stream[UI_NAME_BYTES];
+};
+
 struct ui_state {
     enum ui_page page;
     enum ui_panel focus;
     bool is_zoomed;
     bool is_unfolded;
-    enum ui_sort sort;
-    char filter[UI_LINE_BYTES];
+    enum ui_sort sort;              /* of the main page's table */
+    char filter[UI_LINE_BYTES];     /* the same */
+    struct ui_list lists[UI_PAGES]; /* of the other pages */
+    struct ui_scope scope;
+    enum ui_chart_span chart_span;
     struct ui_identity selected[UI_PANELS];
     bool has_detail; /* the popup of the selected row is open */
     int scroll;      /* of a page or popup: rows above the top; drawing clamps it */
     struct ui_prompt prompt;
     enum severity flash_severity;
     char flash[UI_LINE_BYTES]; /* the message line; "" none */
+    bool is_flash_raised;      /* it has moved above the key bar */
 };
+
+/* The filter and the sort order of the open page. */
+const char *state_filter(const struct ui_state *state);
+size_t state_sort(const struct ui_state *state);
+
+int64_t chart_span_ns(enum ui_chart_span span);
+const char *chart_span_name(enum ui_chart_span span); /* "10m"; also in recordings */
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * list_page.h - what the pages of Raft groups and connections share: rows that follow the selection.
+ * list_page.h - what lists share: rows that follow the selection, marks, and sort orders.
  */
 #ifndef FARSHORE_UI_PRIVATE_LIST_PAGE_H
 #define FARSHORE_UI_PRIVATE_LIST_PAGE_H
@@ -15,6 +15,13 @@ struct list_window list_window(size_t count, size_t selected, int rows);
 
 /* Start a row, as one bar when it is the selected one. */
 struct line list_row(const struct area *area, int y, bool is_selected_row);
+
+/* Show that a row is marked, in its first column. */
+void list_mark(const struct line *row);
+
+/* The name of one of a page's sort orders; NULL after the last. */
+const char *list_sort_name(enum ui_page page, size_t sort);
+bool list_sort_find(enum ui_page page, const char *name, size_t *sort);
 
 /* A column of text and the blank after it. NULL and "" show as "-"; 0 columns show nothing. */
 void list_text(struct line *line, enum theme_role role, int cols, const char *text);

@@ -13,6 +13,7 @@
 #include "rows.h"
 #include "ui/term/grid.h"
 #include "ui/view/layout.h"
+#include "ui/view/marks.h"
 #include "ui/view/state.h"
 
 /* The reviewer's view state in replay. The operator's is in struct ui_state. */
@@ -30,6 +31,7 @@ struct screen {
     struct area root;
     const struct model *model;
     const struct ui_state *state;
+    const struct marks *marks;
     const struct ui_top *top;
     struct ui_check check;
     const struct connections *connections; /* NULL: none were polled */
