@@ -53,19 +53,34 @@ static void describe_login(const struct config_login *login, char *out, size_t o
     } else if (login->user.source == SECRET_INLINE) {
         (void)snprintf(out, out_bytes, "user %s", login->user.text);
     } else if (login->creds.source == SECRET_FILE) {
-        (void)snprintf(out, out_bytes, "credentials file %s", login->creds.text);
+        (void)snprintf(out, out_bytes, "file %s", login->creds.text);
     } else {
         text_copy(out, out_bytes, "as configured");
     }
 }
 
+static void describe_logins(const struct config_operator *logins, char *out, size_t out_bytes)
+{
+    char app[160];
+    char sys[160];
+    char more[48] = "";
+
+    describe_login(config_first_login(&logins->app), app, sizeof(app));
+    describe_login(&logins->sys, sys, sizeof(sys));
+    if (logins->app.count > 1) {
+        (void)snprintf(more, sizeof(more), " and %zu more", logins->app.count - 1);
+    }
+    (void)snprintf(out, out_bytes, "%s%s; system account: %s", app, more, sys);
+}
+
+/* Regions are named only if their credentials differ. */
 static void add_logins(const struct forms *forms, struct ui_form *form)
 {
     const struct config *config = forms->host.config;
     const struct config_region *regions = config->regions.rows;
-    bool has_one = false;
-    char app[160];
-    char sys[160];
+    const size_t first = form->line_count;
+    bool has_one = false, are_same = true;
+    char first_text[400] = "";
     char text[400];
 
     for (size_t i = 0; i < config->regions.count; i++) {
@@ -73,15 +88,17 @@ static void add_logins(const struct forms *forms, struct ui_form *form)
         if (logins->app.count == 0 && logins->sys.place.line == 0) {
             continue;
         }
-        describe_login(config_first_login(&logins->app), app, sizeof(app));
-        describe_login(&logins->sys, sys, sizeof(sys));
-        char more[48] = "";
-        if (logins->app.count > 1) {
-            (void)snprintf(more, sizeof(more), " and %zu more", logins->app.count - 1);
+        describe_logins(logins, text, sizeof(text));
+        if (!has_one) {
+            text_copy(first_text, sizeof(first_text), text);
         }
-        (void)snprintf(text, sizeof(text), "%s%s; system account: %s", app, more, sys);
+        are_same = are_same && strcmp(text, first_text) == 0;
         ui_form_add(form, SEV_INFO, has_one ? "" : "Credentials", regions[i].name, -1, text);
         has_one = true;
+    }
+    if (has_one && are_same) {
+        form->line_count = first;
+        ui_form_add(form, SEV_INFO, "Credentials", "", -1, first_text);
     }
     if (!has_one) {
         text_copy(form->locked, sizeof(form->locked),
@@ -125,6 +142,8 @@ void arm_fill(struct forms *forms)
     text_copy(form->cancel, sizeof(form->cancel), "Cancel");
     text_copy(form->act, sizeof(form->act), forms->arming.state == ARM_ON ? "Renew" : "Arm");
     form->left_ns = -1;
+    ui_form_add(form, SEV_INFO, "This will", "", -1,
+                "allow changes; each still needs its confirmation phrase");
     add_person(forms, form);
     add_logins(forms, form);
     if (forms->arming.state == ARM_ON) {
@@ -144,10 +163,6 @@ void arm_fill(struct forms *forms)
                        forms->next == ACTION_RUN ? "stopped run's" : action_name(forms->next));
         ui_form_add(form, SEV_INFO, "Next", "", -1, text);
     }
-    ui_form_add(
-        form, SEV_INFO, "Note", "", -1,
-        "Arming changes nothing on the servers. It connects with the operator's credentials; "
-        "each action still needs its confirmation phrase.");
     struct recorder_view recorder;
     view_recorder(session_model(forms->host.session), &recorder);
     if (recorder.health == RECORDER_FAILING && forms->arming.state != ARM_ON) {
@@ -166,8 +181,7 @@ void arm_open_form(struct forms *forms, const char *reason)
 {
     arm_fill(forms);
     forms->form = OPEN_FORM_ARM;
-    forms->touched_mono_ns = forms->made_mono_ns = clock_mono_ns();
-    forms->shown.left_ns = FORMS_CLOSES_NS;
+    forms->made_mono_ns = clock_mono_ns();
     forms_watch(forms);
     ui_open_form(forms->host.ui, &forms->shown,
                  reason[0] != '\0' || forms->arming.state != ARM_ON ? reason

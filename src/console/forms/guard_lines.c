@@ -2,6 +2,7 @@
  * guard_lines.c - the findings of a plan's guards as lines of its form.
  *
  * Rules: every kind of reason comes before any long list of streams, and no text loses its end.
+ *        A remedy never names an option of the command line.
  * See:   tests/unit/console/forms/test_plan_form.c
  */
 #include "guard_lines.h"
@@ -9,93 +10,60 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "report/plan/guard_groups.h"
 #include "report/plan/guard_words.h"
 
-#define LINES_FOR_REST 50 /* form lines that long lists of streams must leave free */
+#define LINES_FOR_REST 24 /* form lines that long lists of streams must leave free */
+#define GROUP_SHOWN 3     /* a group of up to so many findings is shown in full */
 
-/* Copy a guard's text, replacing command-line options with the console's equivalent commands. */
-static void put_for_console(const struct plan *plan, const char *text, struct strbuf *out)
+/* Append a console remedy, with its placeholders filled in. */
+static void put_console_remedy(const struct plan *plan, const char *text, struct strbuf *out)
 {
-    static const struct {
-        const char *shell, *console;
-        bool has_verb;
-    } words[] = {{"--assert-death REASON", " dead REASON", true},
-                 {"--waive ", " waive ", true},
-                 {"--create-empty STREAM", " create-empty STREAM", true},
-                 {"`farshore plan offline`", ":offline", false},
-                 {"--no-keep-names", "^N", false},
-                 {"--keep-names", "^N", false},
-                 {"farshore run --resume", ":run", false}};
-    const size_t count = ARRAY_COUNT(words);
+    static const char verb[] = "{verb}", from[] = "{from}";
     while (text[0] != '\0') {
-        size_t i = 0;
-        while (i < count && strncmp(text, words[i].shell, strlen(words[i].shell)) != 0) {
-            i++;
-        }
-        if (i == count) {
+        if (strncmp(text, verb, strlen(verb)) == 0) {
+            strbuf_put(out, name_of(&names_plan_verb, plan->verb));
+            text += strlen(verb);
+        } else if (strncmp(text, from, strlen(from)) == 0) {
+            strbuf_put(out, plan->from);
+            text += strlen(from);
+        } else {
             strbuf_put_char(out, *text++);
-            continue;
         }
-        if (words[i].has_verb) {
-            strbuf_printf(out, ":%s", name_of(&names_plan_verb, plan->verb));
-        }
-        strbuf_put(out, words[i].console);
-        text += strlen(words[i].shell);
     }
 }
 
-/* Append the finding's text and " (G23", without the id's ":STREAM", which the text names. */
-static void put_finding(const struct plan *plan, const struct guard_finding *finding,
-                        struct strbuf *out)
+void guard_lines_remedy(const struct plan *plan, const struct guard_finding *finding,
+                        struct ui_form *out)
 {
-    put_for_console(plan, finding->text, out);
-    strbuf_printf(out, " (%.*s", (int)strcspn(finding->id, ":"), finding->id);
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    if (finding->console_remedy != NULL) {
+        put_console_remedy(plan, finding->console_remedy, &text);
+    } else if (strstr(finding->remedy, " --") == NULL) { /* else it only says how to waive a WARN */
+        strbuf_put(&text, finding->remedy);
+    }
+    if (text.length > 0) {
+        ui_form_add(out, SEV_INFO, "What to do", "", -1, text.text);
+    }
+    strbuf_destroy(&text);
 }
 
-static struct ui_form_line head_of(const struct guard_finding *finding, const char *label)
+static struct ui_form_line head_of(const struct guard_finding *finding)
 {
-    struct ui_form_line head = {.severity = plan_finding_severity(finding), .age_ns = -1};
-    text_copy(head.mark, sizeof(head.mark), label);
+    struct ui_form_line head = {.severity = guard_severity(finding), .age_ns = finding->age_ns};
+    text_copy(head.mark, sizeof(head.mark),
+              head.severity == SEV_OK ? "PASSED" : guard_result_name(finding));
     text_copy(head.title, sizeof(head.title), finding->title);
     return head;
 }
 
-static void add_remedy(const struct plan *plan, const struct guard_finding *finding,
-                       struct ui_form *out)
-{
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
-    put_for_console(plan, finding->remedy, &text);
-    if (text.length > 0) {
-        ui_form_add(out, SEV_INFO, " What to do", "", -1, text.text);
-    }
-    strbuf_destroy(&text);
-}
-
-void guard_lines_row(const struct plan *plan, const struct summary_row *row, struct ui_form *out)
-{
-    struct ui_form_line head = head_of(row->finding, row->label);
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
-    head.is_minor = row->severity == SEV_UNKNOWN || row->finding->is_note;
-    put_finding(plan, row->finding, &text);
-    if (row->more > 0) {
-        strbuf_printf(&text, ", and %u more like it: ^G lists them", row->more);
-    }
-    strbuf_put(&text, ")");
-    ui_form_add_text(out, &head, text.text);
-    strbuf_destroy(&text);
-    if (row->severity == SEV_CRIT) {
-        add_remedy(plan, row->finding, out);
-    }
-}
-
 /* List the group's streams, with their accounts only if they are in more than one account. */
-static void put_subjects(const struct guard_report *report, uint32_t first, struct strbuf *out)
+static void put_subjects(const struct guard_report *report, uint32_t first, size_t most_bytes,
+                         struct strbuf *out)
 {
+    uint32_t left_out = 0;
     bool has_several = false;
     for (uint32_t at = first; at < report->count; at = guard_group_next(report, at)) {
         const char *account = report->rows[at].reason.account;
@@ -105,57 +73,88 @@ static void put_subjects(const struct guard_report *report, uint32_t first, stru
     for (uint32_t at = first; at < report->count; at = guard_group_next(report, at)) {
         const struct guard_reason *reason = &report->rows[at].reason;
         bool has_account = has_several && reason->account != NULL;
+        if (out->length > most_bytes) {
+            left_out++;
+            continue;
+        }
         strbuf_printf(out, " %s%s%s", has_account ? reason->account : "", has_account ? "/" : "",
                       reason->subject);
     }
+    if (left_out > 0) {
+        strbuf_printf(out, " and %u more", left_out);
+    }
 }
 
+/* The id is shown without its ":STREAM", which the text names. */
 static void add_group(const struct plan *plan, const struct guard_report *report, uint32_t first,
                       struct ui_form *out)
 {
     uint32_t size = guard_group_size(report, first);
-    uint32_t shown = size > GUARD_GROUP_SHOWN ? 1 : size;
+    uint32_t shown = size > GROUP_SHOWN ? 1 : size;
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
     for (uint32_t i = 0, at = first; i < shown; i++, at = guard_group_next(report, at)) {
         const struct guard_finding *finding = &report->rows[at];
-        bool has_passed = plan_finding_severity(finding) == SEV_OK;
-        struct ui_form_line head =
-            head_of(finding, has_passed ? "PASSED" : guard_result_name(finding));
-        head.age_ns = finding->age_ns;
+        const struct ui_form_line head = head_of(finding);
         strbuf_reset(&text);
-        put_finding(plan, finding, &text);
-        strbuf_put(&text, ")");
+        strbuf_printf(&text, "%s (%.*s", finding->text, (int)strcspn(finding->id, ":"),
+                      finding->id);
         if (size > shown) {
-            strbuf_printf(&text, "; likewise for all of these %u:", size);
-            put_subjects(report, first, &text);
+            strbuf_printf(&text, ", and %u more like it", size - shown);
         }
-        size_t lines = text.length / (sizeof(head.text) / 2);
-        if (size > shown && out->line_count + lines > FORM_LINES - LINES_FOR_REST) {
-            strbuf_reset(&text);
-            put_finding(plan, finding, &text);
-            strbuf_printf(&text, ", and %u more like it: `farshore plan --verbose` lists them)",
-                          size - shown);
-        }
+        strbuf_put(&text, ")");
         ui_form_add_text(out, &head, text.text);
-        if (finding->state != GUARD_GO && i + 1 == shown) {
-            add_remedy(plan, finding, out);
+        if ((finding->state != GUARD_GO || finding->is_note) && i + 1 == shown) {
+            guard_lines_remedy(plan, finding, out);
         }
     }
     strbuf_destroy(&text);
 }
 
-void guard_lines_all(const struct plan *plan, const struct guard_report *report,
-                     struct ui_form *out)
+/* Name the streams of a group that add_group() has only counted. */
+static void add_subjects(const struct plan *plan, const struct guard_report *report, uint32_t first,
+                         struct ui_form *out)
+{
+    const struct guard_finding *finding = &report->rows[first];
+    struct ui_form_line head = head_of(finding);
+    uint32_t size = guard_group_size(report, first);
+    struct strbuf text;
+    (void)plan;
+    if (size <= GROUP_SHOWN || finding->reason.subject == NULL || head.severity == SEV_OK ||
+        out->line_count >= FORM_LINES - LINES_FOR_REST) {
+        return;
+    }
+    strbuf_init(&text, alloc_heap());
+    strbuf_printf(&text, "all %u:", size);
+    put_subjects(report, first,
+                 (FORM_LINES - LINES_FOR_REST - out->line_count) * (sizeof(head.text) * 3 / 4),
+                 &text);
+    head.age_ns = -1;
+    ui_form_add_text(out, &head, text.text);
+    strbuf_destroy(&text);
+}
+
+typedef void group_fn(const struct plan *plan, const struct guard_report *report, uint32_t first,
+                      struct ui_form *out);
+
+static void add_worst_first(const struct plan *plan, const struct guard_report *report,
+                            group_fn *add, struct ui_form *out)
 {
     for (int severity = SEV_CRIT; severity >= SEV_OK; severity--) {
         for (uint32_t i = 0; i < report->count; i++) {
-            if (plan_lists_finding(&report->rows[i]) &&
-                (int)plan_finding_severity(&report->rows[i]) == severity) {
-                add_group(plan, report, i, out);
+            if (guard_is_listed(&report->rows[i]) &&
+                (int)guard_severity(&report->rows[i]) == severity) {
+                add(plan, report, i, out);
             }
         }
     }
+}
+
+void guard_lines_all(const struct plan *plan, const struct guard_report *report,
+                     struct ui_form *out)
+{
+    add_worst_first(plan, report, add_group, out);
+    add_worst_first(plan, report, add_subjects, out);
 }
 
 static void add_accepted(void *context, const char *text)

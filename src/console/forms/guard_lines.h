@@ -4,14 +4,15 @@
 #ifndef FARSHORE_CONSOLE_GUARD_LINES_H
 #define FARSHORE_CONSOLE_GUARD_LINES_H
 
+#include "farshore/core/guard.h"
 #include "farshore/ui/form.h"
-#include "report/plan/plan_summary.h"
 
-/* Add one finding of the plan's summary to the form. A STOP is followed by its remedy. */
-void guard_lines_row(const struct plan *plan, const struct summary_row *row, struct ui_form *out);
+/* Add the finding's remedy, if it has one that does not need a shell's options. */
+void guard_lines_remedy(const struct plan *plan, const struct guard_finding *finding,
+                        struct ui_form *out);
 
 /* Add every finding in full with its age, worst first. A large group of similar findings is shown
- * once, with a list of its streams. */
+ * once, and its streams are listed at the end. */
 void guard_lines_all(const struct plan *plan, const struct guard_report *report,
                      struct ui_form *out);
 

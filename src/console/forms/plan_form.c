@@ -1,8 +1,8 @@
 /*
  * plan_form.c - a plan and its guards as the form that confirms it.
  *
- * Why:   the reader may just have been paged, so the form shows first what will happen and what is
- *        lost, then only the guards that need attention. Other pages have the details.
+ * Why:   the reader may just have been paged, so the first page has only the plan's summary. Guard
+ *        ids, streams and steps are on the other pages.
  * Rules: the form depends only on the arguments. A blocking guard locks it, whatever is typed.
  * See:   farshore/ui/form.h; plan_text.c prints the same for a terminal
  */
@@ -16,13 +16,15 @@
 #include "farshore/core/plan_kube_facts.h"
 #include "farshore/core/stream_ref.h"
 #include "guard_lines.h"
-#include "report/plan/plan_estimate.h"
 #include "report/plan/plan_out.h"
+#include "report/plan/plan_summary.h"
 
-#define STREAMS_SHOWN 24
+#define STREAMS_SHOWN 12
+#define TITLE_BYTES 24
 #define RECORDS_SHOWN 3 /* in the summary of a flip */
 #define OBJECTS_SHOWN 6 /* in the summary of a Kubernetes verb */
 #define REQUEST_BYTES 2048
+#define WAIVERS_BYTES 80 /* a longer list is not spelled out */
 
 static void describe_loss(const struct loss_view *loss, char *out, size_t out_bytes)
 {
@@ -160,41 +162,86 @@ static void describe_stream(const struct plan *plan, const struct plan_stream *s
     }
 }
 
+/* A name that is too long for the column of titles begins the text instead. */
+static void add_named(struct ui_form_line head, const char *name, const char *text,
+                      struct ui_form *out)
+{
+    struct strbuf line;
+
+    strbuf_init(&line, alloc_heap());
+    if (name != NULL && strlen(name) > TITLE_BYTES) {
+        STRBUF_PUT(&line, name, ": ");
+    } else {
+        text_copy(head.title, sizeof(head.title), name);
+    }
+    strbuf_put(&line, text);
+    ui_form_add_text(out, &head, line.text);
+    strbuf_destroy(&line);
+}
+
 static void add_stream(const struct plan *plan, const struct plan_stream *stream,
                        struct ui_form *out)
 {
     struct ui_form_line head = {.severity = SEV_INFO, .mark = "Stream", .age_ns = -1};
     char text[256];
 
-    text_copy(head.title, sizeof(head.title), stream->name);
     if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
         text_copy(head.mark, sizeof(head.mark), "Mirror");
-        text_copy(head.title, sizeof(head.title), stream->mirror);
-        ui_form_add_text(out, &head, stream->note != NULL ? stream->note : PLAN_NUDGED_TEXT);
+        add_named(head, stream->mirror, stream->note != NULL ? stream->note : PLAN_NUDGED_TEXT,
+                  out);
     } else if (stream->lack != NULL) {
         head.severity = SEV_CRIT;
-        ui_form_add_text(out, &head, stream->lack);
+        add_named(head, stream->name, stream->lack, out);
     } else {
         if (verb_has(plan->verb, VERB_LOSES_MESSAGES) && !stream->is_promoted) {
             head.severity = stream->loss.is_known ? SEV_INFO : SEV_UNKNOWN;
             head.age_ns = stream->loss.sample_age_ns;
         }
         describe_stream(plan, stream, text, sizeof(text));
-        ui_form_add_text(out, &head, text);
+        add_named(head, stream->name, text, out);
         add_naming(stream, out);
     }
 }
 
+/* How much a stream matters to the reader: a problem, then an unknown loss, then the loss. */
+static int64_t weight_of(const struct plan *plan, const struct plan_stream *stream)
+{
+    if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
+        return stream->note == NULL ? 1 : 0; /* it gets a step */
+    }
+    if (stream->lack != NULL) {
+        return INT64_MAX;
+    }
+    if (!verb_has(plan->verb, VERB_LOSES_MESSAGES) || stream->is_promoted) {
+        return 0;
+    }
+    return stream->loss.is_known && stream->loss.high >= 0 ? stream->loss.high : INT64_MAX - 1;
+}
+
+/* List the streams that matter most, and equal ones in the plan's order. */
 static void add_streams(const struct plan *plan, struct ui_form *out)
 {
+    int64_t last_weight = INT64_MAX;
+    int64_t last = -1;
     char text[96];
 
-    for (uint32_t i = 0; i < plan->stream_count && i < STREAMS_SHOWN; i++) {
-        add_stream(plan, &plan->streams[i], out);
+    for (uint32_t shown = 0; shown < plan->stream_count && shown < STREAMS_SHOWN; shown++) {
+        int64_t best_weight = INT64_MIN;
+        uint32_t best = 0;
+        for (uint32_t i = 0; i < plan->stream_count; i++) {
+            int64_t weight = weight_of(plan, &plan->streams[i]);
+            bool is_left = weight < last_weight || (weight == last_weight && i > last);
+            if (is_left && weight > best_weight) {
+                best_weight = weight;
+                best = i;
+            }
+        }
+        add_stream(plan, &plan->streams[best], out);
+        last_weight = best_weight;
+        last = best;
     }
     if (plan->stream_count > STREAMS_SHOWN) {
-        (void)snprintf(text, sizeof(text), "and %u more: `farshore plan --verbose` lists them",
-                       plan->stream_count - STREAMS_SHOWN);
+        (void)snprintf(text, sizeof(text), "and %u more", plan->stream_count - STREAMS_SHOWN);
         ui_form_add(out, SEV_INFO, "Stream", "", -1, text);
     }
 }
@@ -205,7 +252,8 @@ static void add_steps(const struct plan *plan, struct ui_form *out)
     struct strbuf text;
 
     strbuf_init(&text, alloc_heap());
-    for (uint32_t i = 0; i < plan->step_count; i++) {
+    /* One step beyond the form's end makes its last line say that there are more. */
+    for (uint32_t i = 0; i < plan->step_count && i <= FORM_LINES; i++) {
         const struct plan_step *step = &plan->steps[i];
         bool has_request =
             step_kind_has(step->kind, STEP_IN_KUBERNETES | STEP_CUSTOM) && step->request != NULL;
@@ -238,7 +286,7 @@ static void add_steps(const struct plan *plan, struct ui_form *out)
 struct summary_form {
     const struct plan *plan;
     struct ui_form *form;
-    bool has_checks; /* the last row added was a guard's row */
+    enum summary_kind last; /* of the row that was added last */
 };
 
 static void add_blank(struct ui_form *out)
@@ -246,77 +294,71 @@ static void add_blank(struct ui_form *out)
     ui_form_add(out, SEV_INFO, "", "", -1, "");
 }
 
-static bool offers_names(const struct plan *plan)
+/* The rows come in up to three blocks: STOPs, facts and the other checks. */
+static int block_of(enum summary_kind kind)
 {
-    return plan_offers_names(plan->verb) && !plan->is_virtual && plan_has_other_names(plan);
+    return kind == SUMMARY_STOP ? 0 : kind == SUMMARY_FACT || kind == SUMMARY_NAMES ? 1 : 2;
+}
+
+/* These verbs change no stream, so the form names what they do change. */
+static void add_targets(const struct plan *plan, struct ui_form *out)
+{
+    if (plan_is_only_dns(plan)) {
+        add_dns_records(plan, RECORDS_SHOWN, out);
+    }
+    if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
+        add_objects(plan, out);
+    }
 }
 
 static void add_summary_row(void *context, const struct summary_row *row)
 {
     struct summary_form *summary = context;
     const struct plan *plan = summary->plan;
-    bool is_check = row->kind == SUMMARY_FINDING || row->kind == SUMMARY_PASSED;
+    struct ui_form *form = summary->form;
+    struct ui_form_line head = {.severity = row->severity, .age_ns = -1};
     struct strbuf text;
 
-    /* 80x24 has no row to spare, but with gates the recovery of messages depends on this one. */
-    if ((row->kind == SUMMARY_AFTERWARDS && !plan->has_gates) || row->kind == SUMMARY_IN_PHRASE ||
-        (row->kind == SUMMARY_IF_ALIVE && plan->loss.may_grow_per_s == 0)) {
+    if (row->kind == SUMMARY_DETAIL) {
         return;
     }
-    if (is_check && !summary->has_checks && plan_is_only_dns(plan)) {
-        add_dns_records(plan, RECORDS_SHOWN, summary->form);
+    if (form->line_count > 0 && block_of(row->kind) != block_of(summary->last)) {
+        if (summary->last != SUMMARY_STOP) {
+            add_targets(plan, form);
+        }
+        add_blank(form);
     }
-    if (is_check && !summary->has_checks && verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
-        add_objects(plan, summary->form);
-    }
-    if (is_check != summary->has_checks) {
-        add_blank(summary->form);
-    }
-    summary->has_checks = is_check;
-    if (row->kind == SUMMARY_FINDING) {
-        guard_lines_row(plan, row, summary->form);
-        return;
-    }
+    summary->last = row->kind;
     strbuf_init(&text, alloc_heap());
-    if (row->kind == SUMMARY_NAMES && offers_names(plan)) {
-        strbuf_printf(&text, "[%c] keep names (^N toggles): ", plan->keeps_names ? 'x' : ' ');
+    if (row->kind == SUMMARY_NAMES && plan_has_names_choice(plan)) {
+        STRBUF_PUT(&text, plan->keeps_names ? "[x] " : "[ ] ", row->text, " (^N)");
+    } else {
+        STRBUF_PUT(&text, row->text, row->kind == SUMMARY_CHECKS ? " (^G)" : "");
     }
-    strbuf_printf(&text, "%s%s", row->text,
-                  row->kind == SUMMARY_PASSED  ? " (^G lists all checks)"
-                  : row->kind == SUMMARY_STEPS ? " (^R lists all)"
-                                               : "");
-    struct ui_form_line head = {.severity = row->severity,
-                                .age_ns = -1,
-                                .is_minor = row->kind >= SUMMARY_ESTIMATE,
-                                .is_optional = row->kind == SUMMARY_PASSED};
+    /* The key bar still offers ^N. */
+    head.is_optional = row->kind == SUMMARY_NAMES && row->severity == SEV_INFO && plan->keeps_names;
     text_copy(head.mark, sizeof(head.mark), row->label);
-    ui_form_add_text(summary->form, &head, text.text);
+    ui_form_add_text(form, &head, text.text);
     strbuf_destroy(&text);
+    if (row->kind == SUMMARY_STOP) {
+        guard_lines_remedy(plan, row->finding, form);
+    } else if (row->kind == SUMMARY_CHECKS) {
+        form->footer = 1; /* if warnings scroll, their number stays beside the phrase */
+    }
 }
 
-/* The summary has no space for each phase's time, and for the rates that were used. */
-static void add_estimate(const struct plan *plan, struct ui_form *out)
+static void add_detail_row(void *context, const struct summary_row *row)
 {
-    struct estimate estimate;
-    struct strbuf text;
-
-    strbuf_init(&text, alloc_heap());
-    plan_estimate(plan, &estimate);
-    if (estimate.phases.count > 0) {
-        plan_estimate_put_phases(&estimate, &text);
-        strbuf_printf(&text, "; %s", plan_estimate_basis(&estimate));
-        ui_form_add(out, SEV_INFO, "Estimate", "", -1, text.text);
+    if (row->kind == SUMMARY_DETAIL) {
+        ui_form_add(context, row->severity, row->label, "", -1, row->text);
     }
-    strbuf_destroy(&text);
 }
 
 static void add_page(const struct plan *plan, const struct guard_report *report,
                      enum plan_page page, struct ui_form *out)
 {
-    bool has_names = offers_names(plan);
-
     (void)snprintf(out->keys, sizeof(out->keys), "%s^G %s  ^R %s",
-                   has_names ? "^N keep names  " : "",
+                   plan_has_names_choice(plan) ? "^N keep names  " : "",
                    page == PLAN_PAGE_CHECKS ? "summary" : "all checks",
                    page == PLAN_PAGE_STEPS ? "summary" : "details");
     switch (page) {
@@ -332,7 +374,7 @@ static void add_page(const struct plan *plan, const struct guard_report *report,
             add_streams(plan, out);
         }
         add_dns_records(plan, UINT32_MAX, out);
-        add_estimate(plan, out);
+        plan_summarize(plan, report, add_detail_row, out);
         add_blank(out);
         add_steps(plan, out);
         break;
@@ -360,6 +402,9 @@ static void set_title(const struct plan *plan, struct ui_form *out)
     } else if (plan_is_only_dns(plan)) {
         (void)snprintf(rest, room, " -> %.24s  %u record%s", to, plan->lead_count,
                        plan->lead_count == 1 ? "" : "s");
+    } else if (verb_has(plan->verb, VERB_RETURNS_HOME)) {
+        (void)snprintf(rest, room, " of %.24s from %.24s  %u stream%s",
+                       plan->from != NULL ? plan->from : "?", to, plan->stream_count, many);
     } else {
         struct strbuf direction;
         strbuf_init(&direction, alloc_heap());
@@ -383,13 +428,22 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
             stream_ref_put(&ids, row->id);
         }
     }
-    if (!obstacle->is_waivable || obstacle->state != GUARD_STOP || ids.length > 80) {
-        (void)snprintf(out->locked, sizeof(out->locked), "%.40s says %s (%.40s)", obstacle->title,
-                       guard_result_name(obstacle), obstacle->id);
+    const char *verb = name_of(&names_plan_verb, plan->verb);
+    if (!obstacle->is_waivable || obstacle->state != GUARD_STOP) {
+        (void)snprintf(out->locked, sizeof(out->locked), "%.40s says %s", obstacle->title,
+                       guard_result_name(obstacle));
+    } else if (ids.length > WAIVERS_BYTES) {
+        char number[8];
+        text_copy(number, sizeof(number), obstacle->id);
+        number[strcspn(number, ":")] = '\0';
+        (void)snprintf(out->locked, sizeof(out->locked),
+                       "%.30s says STOP; to accept that, press ESC and type :%.12s waive "
+                       "%s:STREAM,... for each stream that ^G lists",
+                       obstacle->title, verb, number);
     } else {
         (void)snprintf(out->locked, sizeof(out->locked),
                        "%.30s says STOP; to accept that, press ESC and type :%.12s waive %.80s",
-                       obstacle->title, name_of(&names_plan_verb, plan->verb), ids.text);
+                       obstacle->title, verb, ids.text);
     }
     strbuf_destroy(&ids);
 }
@@ -419,8 +473,7 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
         set_locked(plan, report, obstacle, out);
     }
     add_page(plan, report, page, out);
-    guard_lines_accepted(phrase, out);
-    if (obstacle != NULL) { /* a blocked form needs its rows for the reasons */
-        out->footer = 0;
+    if (page == PLAN_PAGE_CHECKS && obstacle == NULL) {
+        guard_lines_accepted(phrase, out);
     }
 }

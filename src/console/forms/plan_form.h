@@ -15,10 +15,10 @@ enum plan_page {
 };
 
 /*
- * Overwrite `out` with the plan's form. It has no timeout until the caller sets `left_ns`.
+ * Overwrite `out` with the plan's form. It is pure, so any thread may call it.
  *
  * report    all guards, evaluated with the waivers that the phrase names.
- * phrase    the confirmation phrase, from plan_phrase().
+ * phrase    the confirmation phrase, from short_phrase().
  */
 void plan_form(const struct plan *plan, const struct guard_report *report, const char *phrase,
                enum plan_page page, struct ui_form *out);

@@ -67,6 +67,8 @@ const struct guard guard_clients = {
     .accepts = "that clients may stay in the old region",
     .remedy = "Configure `dns.records`, or a custom step before DNS that changes the clients' "
               "address. Or accept it with --waive G63, and move the clients yourself.",
+    .console_remedy = "Configure `dns.records`, or a custom step that changes the clients' "
+                      "address. Or move the clients yourself.",
     .go = "Across JetStream domains: DNS is changed, and the old side's clients are then "
           "disconnected.",
     .not_checked = "No DNS record changes, but a custom step runs before the clients are "

@@ -18,23 +18,37 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
     if (stream->unseen.is_assigned == TRI_NO) {
         SET_REMEDY(ctx, "The servers have no stream ", stream->origin,
                    ": delete its mirror, or name only the other streams with --streams.", or_else);
+        guard_set_console_remedy(
+            ctx, "Delete the mirror of the stream, which no longer exists. Or choose other "
+                 "streams: :{verb} NAME,NAME.");
     } else if (is_missing && judge_answers(ctx->model, ctx->from)) {
         SET_REMEDY(ctx, ctx->plan->from,
                    " is up, but has not reported the config yet: ", "try again with --for 15s.",
                    or_else);
+        guard_set_console_remedy(
+            ctx, "Wait until {from} has reported the config; this form updates itself.");
     } else if (is_missing && saved_config_is_replaceable(ctx->model)) {
         SET_REMEDY(ctx,
                    "Have the meta leader list the config now: `farshore plan offline`. Wait up to ",
                    "4 minutes otherwise, or add --stream-config FILE, the saved output of ",
                    "`nats stream info STREAM --json`.", or_else);
+        guard_set_console_remedy(
+            ctx, "Press ESC and type :offline, so that the meta leader lists the config now. "
+                 "Otherwise that takes up to 4 minutes.");
     } else if (is_missing && strategy_has_verb(ctx->plan->strategy, VERB_OFFLINE)) {
         SET_REMEDY(ctx, "Wait: the meta leader lists a dead stream's config within 4 minutes of ",
                    "the crash, and farshore waits for it unless --for is given. Or add ",
                    "--stream-config FILE, the saved output of `nats stream info STREAM --json`.",
                    or_else);
+        guard_set_console_remedy(
+            ctx, "Wait: the meta leader lists the config within 4 minutes of the crash, and this "
+                 "form updates itself.");
     } else if (is_missing || stream->subjects == NULL || stream->unseen.is_from_file) {
         SET_REMEDY(ctx, "Add --stream-config FILE with the stream's last config from before the ",
                    "outage, or name only the other streams with --streams.", or_else);
+        guard_set_console_remedy(
+            ctx, "A saved config can be given only in a shell: see `farshore help plan {verb}`. Or"
+                 " choose other streams: :{verb} NAME,NAME.");
     }
 }
 
@@ -106,6 +120,10 @@ static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, b
             "Otherwise wait for ", ctx->plan->from,
             may_continue ? ", and continue without the stream with --waive G7" : "",
             ". Or give up its messages with `farshore plan failover --create-empty STREAM`.");
+        guard_set_console_remedy(
+            ctx,
+            "After a disk fault, repair the disks and restart those servers. Otherwise wait "
+            "for {from}, or give up the stream's messages with :failover create-empty STREAM.");
     } else if (!stream->is_left_out) {
         remedy_config(ctx, stream, may_continue ? " Or continue without it: --waive G7." : "");
     }
@@ -123,6 +141,7 @@ static void find_outdated(struct guard_ctx *ctx, const struct plan_stream *strea
         "interest retention");
     SET_REMEDY(ctx, "Add --stream-config FILE with the stream's latest config. Or accept it with ",
                "--waive G7, and have the stream's owner update it after the run.");
+    guard_set_console_remedy(ctx, "Have the stream's owner update its config after the run.");
 }
 
 static void find_stay(struct guard_ctx *ctx, const struct plan_stay *stay)
@@ -215,6 +234,8 @@ const struct guard guard_configs = {
     .accepts = "that streams are left out, deleted or outdated",
     .remedy = "Correct what the plan lists for the stream, or name only the other streams with "
               "--streams.",
+    .console_remedy = "Correct what ^R lists for the stream. Or choose other streams: :{verb} "
+                      "NAME,NAME.",
     .go = "Each origin's config was observed until the outage, is listed by the meta leader, or is "
           "in a `--stream-config` file. A mirror's config is read again when it is promoted.",
     .warn = "A stream is left out, and the others can move: it is sealed or only has "

@@ -23,6 +23,9 @@ static void find_unlisted(struct guard_ctx *ctx, const struct plan_stream *strea
     SET_REMEDY(ctx, "Accept it with --waive G25 to restore writes now. Then run `farshore plan ",
                "consumers`, which waits until the meta leader lists them, within 4 minutes of the ",
                "crash.");
+    guard_set_console_remedy(
+        ctx, "After the run, `farshore plan consumers` creates them in a shell, within 4 minutes "
+             "of the crash.");
 }
 
 static void find_unknown_floors(struct guard_ctx *ctx, const struct plan_stream *stream,
@@ -61,6 +64,7 @@ static void find_unsampled(struct guard_ctx *ctx, const struct plan_stream *stre
         SET_REMEDY(ctx, "Accept it with --waive G25, and create the missing consumers after the ",
                    "run. `farshore observe` samples them, unless their list exceeds the servers' ",
                    "max_pending.");
+        guard_set_console_remedy(ctx, "Create the missing consumers after the run.");
         *guard_day(ctx) = (struct guard_day){OUTLOOK_UNOBSERVED, "consumers", NULL};
     } else {
         guard_set_check(ctx, GUARD_NOT_CHECKED);
@@ -138,6 +142,8 @@ static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
     if (is_warning && issue < CONSUMER_FIRST_CHANGED) {
         SET_REMEDY(ctx, "Accept it with --waive G25: the clients of these consumers stay down ",
                    "until you create the consumers with a compatible config.");
+        guard_set_console_remedy(ctx,
+                                 "Create these consumers with a compatible config after the run.");
     }
     if (is_warning) {
         guard_set_risk(ctx, RISK_CONSUMERS, -1);
@@ -220,6 +226,7 @@ const struct guard guard_consumers = {
     .accepts = "that consumers may be missing, skip or repeat messages",
     .remedy = "Accept it with --waive G25, and check these consumers after the run. `farshore "
               "check` names the cause beforehand.",
+    .console_remedy = "Check these consumers after the run.",
     .go = "Each consumer's leader reported its config and ack floor, and it fits its new stream. "
           "Further findings name what is changed to make it fit.",
     .note = "A setting is lowered, so that the servers refuse an application that declares the old "

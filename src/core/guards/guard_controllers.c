@@ -124,6 +124,9 @@ const struct guard guard_controllers = {
     .remedy = "Set kubernetes.nack, so that a move stops NACK, or change the DNSEndpoint. For a "
               "dead region use --waive G45. Unless its objects have preventUpdate, keep NACK from "
               "starting there until the watchdog has scaled it to 0.",
+    .console_remedy = "Set kubernetes.nack, so that a move stops NACK, or change the DNSEndpoint."
+                      " Keep a dead region's NACK from starting until the watchdog has scaled it "
+                      "to 0.",
     .go = "NACK is stopped, or none of its objects names a stream of the plan; and no DNSEndpoint "
           "names one of its "
           "records.",

@@ -41,6 +41,8 @@ const struct guard guard_custom_programs = {
     .remedy = "Install the program, provide the file or set the variable on this machine. "
               "--without-steps leaves all custom steps out; "
               "with --waive G46 the run stops when it reaches that step.",
+    .console_remedy = "Provide the program, file or variable on this machine. Or press ESC and "
+                      "type :{verb} without-steps.",
     .go = "This machine has each program, CA file, secret file and variable of the verb's `steps`.",
     .stop = "One of them is missing, or a program is not executable.",
     .not_checked = "The steps are left out, by --without-steps or --streams.",
@@ -83,6 +85,8 @@ const struct guard guard_custom_repeats = {
     .accepts = "that custom steps may run a second time",
     .remedy = "Resume the earlier run, or leave the steps out with --without-steps. With --waive "
               "G47 each step runs, unless its verify command reports that it is done.",
+    .console_remedy = "Continue the earlier run with :run, or leave the steps out with :{verb} "
+                      "without-steps.",
     .go = "No earlier run is known to have run the commands and HTTP calls of the verb's `steps`.",
     .warn = "This machine's latest runs went to the same region and started one of them, or a "
             "failover finds streams that were already failed over.",

@@ -108,6 +108,9 @@ static void find_owner(struct guard_ctx *ctx, const struct plan_lead *lead,
     SET_REMEDY(ctx, "Pause the external-dns with that --txt-owner-id: kubectl -n NAMESPACE scale "
                     "deployment external-dns --replicas=0. If its cluster is down, do so as soon "
                     "as it returns. The TXT record stays, so then pass --waive G18.");
+    guard_set_console_remedy(
+        ctx, "Scale the external-dns with that owner id to 0. If its cluster is down, do so as "
+             "soon as it returns.");
 }
 
 static void check_steering(struct guard_ctx *ctx)
@@ -168,6 +171,8 @@ const struct guard guard_steering = {
     .remedy =
         "Repair the target's endpoint, or detach the health check from the target's record. Do not "
         "disable a check: Route 53 then counts it as healthy. Or accept the risk with --waive G18.",
+    .console_remedy = "Repair the target's endpoint, or detach the health check from the target's"
+                      " record. Do not disable a check: Route 53 then counts it as healthy.",
     .go = "No health check of the provider controls the records, or the flip pins a failover pair "
           "or restores it for the primary. No TXT record of external-dns "
           "claims them. Other automation, such as Terraform, cannot be seen.",
@@ -288,6 +293,7 @@ const struct guard guard_served = {
     .retry = GUARD_RETRY_ALWAYS,
     .remedy = "Move the streams to that region first (`farshore plan failover` or `switchover`), "
               "or leave DNS as it is with --without-dns.",
+    .console_remedy = "Move the streams to that region first, with :failover or :switchover.",
     .go = "Each stream of the target region accepts writes, or will after the earlier steps. Write "
           "probes check that right before the flip.",
     .stop = "A stream there is still a mirror or is fenced, or the region has no stream.",
@@ -341,6 +347,8 @@ const struct guard guard_records = {
         "If the provider failed or did not respond, try again. Otherwise correct the record's "
         "targets or the provider's credentials (`farshore check`). A "
         "move of streams can go on without that record: --waive G30, or --without-dns.",
+    .console_remedy = "Wait for the provider, or correct the record's targets or the provider's "
+                      "credentials; :check tests them.",
     .go = "The provider returned each record. A record that changes afterwards is refused at its "
           "step, never overwritten.",
     .warn = "After a move of streams, a record is left unchanged because it could not be read, "
@@ -417,6 +425,7 @@ const struct guard guard_ttl = {
     .waiver = WAIVE_WARN,
     .accepts = "that clients follow DNS only after a long TTL",
     .remedy = "Accept the delay with --waive G31. Lower the TTL before the next move.",
+    .console_remedy = "Lower the TTL before the next move.",
     .go = "No TTL exceeds 60 s.",
     .not_checked = "The record is an alias, which has no TTL of its own, or its TTL is unknown.",
     .warn = "A TTL is longer: resolvers send clients to the old region for that long.",
@@ -505,6 +514,7 @@ const struct guard guard_reached = {
     .accepts = "that a public name fails in the target",
     .retry = GUARD_RETRY_ALWAYS,
     .remedy = "Repair the region's endpoint, or accept it with --waive G32.",
+    .console_remedy = "Repair the region's endpoint.",
     .go = "Each probe of a public name at a pinned address of the region succeeds.",
     .not_checked = "A record has no such probe.",
     .warn = "Such a probe fails.",

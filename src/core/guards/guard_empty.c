@@ -68,6 +68,8 @@ const struct guard guard_emptied = {
     .remedy = "Accept the loss for each stream with --waive G54:STREAM, or raise its limit in "
               "failover.accept. To keep the stream for its region's return, name only the other "
               "streams with --streams.",
+    .console_remedy = "To keep the stream for its region's return, choose only other streams: "
+                      ":{verb} NAME,NAME.",
     .go = "A stream is created empty by --create-empty, or within its limit in `failover.accept`. "
           "The finding counts the messages, and says whether they can be recovered.",
     .warn = "The stream has more messages than that limit, or their number is unknown.",
@@ -113,6 +115,7 @@ const struct guard guard_mqtt = {
     .waiver = WAIVE_WARN,
     .accepts = "that MQTT clients will be refused",
     .remedy = "Fail over with --keep-names, or accept it with --waive G55.",
+    .console_remedy = "Press ^N to keep the streams' names.",
     .go = "Every `$MQTT_` stream keeps its name, or is created empty. Nothing is printed.",
     .warn = "One does not, so the servers refuse every MQTT client of its account.",
 };

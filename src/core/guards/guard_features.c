@@ -222,6 +222,7 @@ const struct guard guard_features = {
     .accepts = "that a server lacks a feature in use",
     .remedy = "Upgrade the servers of the standby and the arbiter, or accept it with --waive G57: "
               "they drop or refuse a setting that they do not know.",
+    .console_remedy = "Upgrade the servers of the standby and the arbiter.",
     .go = "Every surviving server's version has the features that the streams and their consumers "
           "use.",
     .warn = "A stream or consumer uses a feature, or needs an API level, that a surviving server "

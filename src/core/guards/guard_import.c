@@ -35,6 +35,9 @@ const struct guard guard_imported = {
         "Start the watcher of each returned server, or give the file of its `farshore gate "
         "export` with --import. Or continue with --waive G48: `farshore run reconcile` can still "
         "import the folders, until the next failover.",
+    .console_remedy = "Start the watcher of each returned server, or type :{verb} import FILE "
+                      "with its export. :reconcile can still import the folders until the next "
+                      "failover.",
     .go = "No folder is left to import. Nothing is printed.",
     .warn = "The failover counted on gates, and the folders of a stream's replicas were not all "
             "imported.",

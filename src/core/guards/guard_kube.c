@@ -143,6 +143,8 @@ static void report_issue_in(struct guard_ctx *ctx, enum kube_issue issue, const 
     } else if (names.count > 0 && issue == KUBE_ISSUE_SELF_HEAL) {
         SET_REMEDY(ctx, "Pause it first with `farshore run freeze --to ", region,
                    "`, or leave the replicas out of Git. --waive G44 accepts the reset.");
+        guard_set_console_remedy(ctx,
+                                 "Pause it first with :freeze, or leave the replicas out of Git.");
     }
     strbuf_destroy(&names.text);
 }
@@ -262,6 +264,7 @@ const struct guard guard_kube_cluster = {
     .remedy = "Repair the cluster or the connection to it, and set its operate_context. To move "
               "the streams and DNS without it, use --waive G39; to move only the streams, add "
               "--without-dns.",
+    .console_remedy = "Repair the cluster or the connection to it, and set its operate_context.",
     .go = "The target's API server responds. For a scale, more than half of its nodes are Ready.",
     .warn = "Steps are left out because an API server does not respond or a cluster has no "
             "`operate_context`; a list of objects failed; or too few nodes are Ready.",
@@ -298,6 +301,9 @@ static struct tally tally_probes(struct guard_ctx *ctx, bool is_review)
             if (probe->is_wrong_cluster) {
                 SET_REMEDY(ctx, "Correct the contexts in kubernetes.clusters. No waiver sends "
                                 "these steps; in a move, --without-kubernetes leaves them out.");
+                guard_set_console_remedy(
+                    ctx, "Correct the contexts in kubernetes.clusters. A move can leave these "
+                         "steps out: add without-kubernetes to its command.");
             }
         } else if (result == TRI_UNKNOWN && probe != NULL && tally.unknown == NULL) {
             tally.unknown = probe->is_allowed == TRI_NO ? "see G40" : probe->text;
@@ -350,6 +356,8 @@ const struct guard guard_kube_access = {
     .remedy = "Give operate_context the roles that `farshore config rbac` prints. In a move, "
               "--without-kubernetes leaves these steps out; with --waive G40 the streams move, and "
               "DNS waits for the failed step.",
+    .console_remedy = "Give operate_context the roles that `farshore config rbac` prints. A move "
+                      "can leave these steps out: add without-kubernetes to its command.",
     .go = "A SelfSubjectAccessReview allows the operator's context each request of the plan.",
     .warn = "In a failover, switchover or failback: a request is denied, or the context cannot be "
             "loaded or is not of the region's cluster.",
@@ -378,6 +386,8 @@ const struct guard guard_kube_dry_run = {
     .remedy = "Correct what the API server or its admission webhook objects to. In a move, "
               "--without-kubernetes leaves these steps out; with --waive G41 the streams move, and "
               "DNS waits for the failed step.",
+    .console_remedy = "Correct what the API server or its admission webhook objects to. A move "
+                      "can leave these steps out: add without-kubernetes to its command.",
     .go = "The API server accepted each request with `dryRun=All`.",
     .warn = "In a failover, switchover or failback: it rejected one.",
     .stop = "The same, for a verb that only changes Kubernetes.",
@@ -438,6 +448,7 @@ const struct guard guard_kube_workloads = {
     .remedy =
         "Deploy them first, with `farshore run sync` or `farshore run restore`, or accept the "
         "difference with --waive G42.",
+    .console_remedy = "Deploy them first, with :sync or :restore.",
     .go = "The target has each workload of the other region with the same images, or an earlier "
           "step may create it.",
     .warn = "A workload is missing, has other images, or has no known number of planned replicas; "
@@ -475,6 +486,7 @@ const struct guard guard_kube_backup = {
     .waiver = WAIVE_WARN,
     .accepts = "an old, partial or missing backup",
     .remedy = "Choose another backup with --backup NAME, or accept it with --waive G43.",
+    .console_remedy = "To restore another backup, type :restore NAME.",
     .go = "The backup is Completed, covers `kubernetes.namespaces`, is younger than "
           "`kubernetes.velero.objective`, and its "
           "storage location is available.",
@@ -547,6 +559,7 @@ const struct guard guard_kube_argocd = {
     .remedy =
         "Freeze the owner too, or add it to kubernetes.argocd.applications. If it leaves the sync "
         "policy alone, accept it with --waive G44.",
+    .console_remedy = "Freeze the owner too, or add it to kubernetes.argocd.applications.",
     .go = "No controller would undo or refuse a step, or the plan pauses it.",
     .warn = "A sync is running; an automated sync that the plan cannot pause may undo a scale; an "
             "owner may undo a freeze; an autoscaler allows fewer replicas than planned; or an "

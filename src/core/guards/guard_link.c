@@ -82,6 +82,8 @@ const struct guard guard_closed_link = {
     .accepts = "that the link between the regions may be open",
     .remedy = "Before the old region returns, limit the leaf node's user to replication (`farshore "
               "setup link`), or keep the link down. Accept the risk with --waive G60.",
+    .console_remedy = "Before the old region returns, limit the leaf node's user to replication, "
+                      "or keep the link down.",
     .go = "Across JetStream domains: `farshore check` found the link closed within 30 days, for "
           "every subject of the plan.",
     .warn = "The link was open, or is not verified. `farshore check` reports an open link as STOP.",

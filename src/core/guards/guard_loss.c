@@ -31,9 +31,13 @@ static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
                        mqtt_is_stream(fate->stream) ? "no MQTT client of the account can connect"
                                                     : "its subjects accept no writes",
                        " until the region returns.");
+            guard_set_console_remedy(
+                ctx, "So that its applications work, create it without its messages: :failover "
+                     "create-empty STREAM.");
         } else if (reason == FATE_HAS_SOURCES || reason == FATE_IS_SOURCE) {
             SET_REMEDY(ctx, "Accept it with --waive G4, and correct the sources afterwards with ",
                        "`nats stream edit`.");
+            guard_set_console_remedy(ctx, "Correct the sources after the run.");
         } else if (reason == FATE_SOURCE_PARTIAL || reason == FATE_SOURCE_SKIPS) {
             SET_REMEDY(ctx, "Accept it with --waive G4. The messages stay in ", ctx->plan->from,
                        ".");
@@ -41,6 +45,7 @@ static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
             guard_day(ctx)->check = "logins";
             SET_REMEDY(ctx, "Add credentials for that account to operator.app, or accept it with ",
                        "--waive G4.");
+            guard_set_console_remedy(ctx, "Add credentials for that account to operator.app.");
         }
         /* A recreated or rolled-back origin is an accident, which cannot be accepted beforehand. */
         if (fate_level_of(fate, reason) == FATE_LOSS && reason != FATE_RECREATED &&

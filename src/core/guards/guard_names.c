@@ -78,6 +78,8 @@ static void find_skipped(struct guard_ctx *ctx, const struct plan_stream *stream
                 " acknowledged messages may be permanently deleted");
     SET_REMEDY(ctx, "Accept the loss with --waive G33. Or fail over with --no-keep-names, "
                     "which keeps the origins, and copy those messages once the region is back.");
+    guard_set_console_remedy(
+        ctx, "To keep the old streams, press ^N, and copy those messages once the region is back.");
     guard_day(ctx)->remedy = "create the mirror again while its origin is up";
 }
 
@@ -133,6 +135,8 @@ const struct guard guard_tails = {
     .remedy = "Accept the loss for each stream with --waive G33:STREAM. Or fail over with "
               "--no-keep-names, and run `reclaim` once the region is back: that loses nothing, but "
               "clients that name the stream stay down until then.",
+    .console_remedy = "To lose nothing, press ^N, and type :reclaim once the region is back. "
+                      "Clients that name the stream stay down until then.",
     .go = "Each origin that is deleted is stored in files in a region whose servers all have a "
           "gate, or has a tail mirror that was following it, or its region is "
           "back and it is reconciled first. A frozen or cut-off server also needs its watcher, "
@@ -253,6 +257,9 @@ static void find_unplaceable(struct guard_ctx *ctx, int64_t servers)
                        "Start the standby's servers, or fix the operator.sys credentials. Or fail "
                        "over with ",
                        "--no-keep-names now, and run `reclaim` later.");
+            guard_set_console_remedy(
+                ctx, "Start the standby's servers, or fix the operator.sys credentials. Or press "
+                     "^N to fail over without the names, and type :reclaim later.");
             guard_day(ctx)->remedy =
                 "start the standby's servers, or fix the operator.sys credentials";
         }
@@ -342,6 +349,8 @@ const struct guard guard_second_copy = {
     .accepts = "that space for the second copy may run out",
     .remedy = "Fail over with --no-keep-names now. Then raise the limit or free space, and run "
               "`reclaim`, for single streams with --streams.",
+    .console_remedy = "Press ^N to fail over without the names. Then raise the limit or free "
+                      "space, and type :reclaim.",
     .go = "The standby's servers and each account's limits have space for a second copy of every "
           "stream that keeps its name.",
     .warn = "The free space is unknown.",
@@ -377,6 +386,8 @@ static void report_gap(struct guard_ctx *ctx, const struct plan_stream *stream)
         SET_REMEDY(ctx,
                    "Raise failover.max_sequence_gap. Or accept it with --waive G35:STREAM, and "
                    "after the run restart those clients and create those copies again.");
+        guard_set_console_remedy(
+            ctx, "After the run, restart those clients and create those copies again.");
         guard_day(ctx)->remedy = "raise failover.max_sequence_gap";
         return;
     }
@@ -446,6 +457,8 @@ const struct guard guard_ahead = {
     .remedy = "Accept it for each stream with --waive G35:STREAM, and create that copy again "
               "afterwards. Or fail over with --no-keep-names. A sourcing stream that has a mirror "
               "in the standby is failed over too, and needs no waiver.",
+    .console_remedy = "Press ^N to fail over without the names. Or accept it, and create that "
+                      "copy again afterwards.",
     .go = "No other copy or known reader of an origin will skip a message.",
     .warn = "Known readers may be ahead by more than `failover.max_sequence_gap`.",
     .stop = "Another copy may be ahead, and the run cannot make up for it: the mirror was promoted "
@@ -477,6 +490,7 @@ static void find_renamed(struct guard_ctx *ctx)
         FIND(ctx, GUARD_WARN, 0, "nothing is promoted: ", plan->streams[0].origin,
              " is a bucket, which only works under its original name");
         SET_REMEDY(ctx, "Add --keep-names.");
+        guard_set_console_remedy(ctx, "Press ^N to keep the streams' names.");
     } else if (count_reclaimed(plan) > 0) {
         FIND(ctx, GUARD_GO, 0, ready_print(&number, count_reclaimed(plan)),
              count_reclaimed(plan) == 1 ? " stream keeps its name in "
@@ -531,6 +545,8 @@ static void note_uncopied(struct guard_ctx *ctx, const struct plan_stream *strea
     guard_set_note(ctx);
     SET_REMEDY(ctx, "Remove the cause, or move fewer streams in one run with --streams. "
                     "--parallel-moves limits how many streams are at risk at once.");
+    guard_set_console_remedy(
+        ctx, "Remove the cause, or move fewer streams at a time: :{verb} NAME,NAME.");
 }
 
 /* Every move elects a leader, and a new leader of 2.10.14 to 2.10.29 may drop its first messages. */
@@ -575,6 +591,7 @@ static void find_unstarted(struct guard_ctx *ctx, const struct plan_stream *stre
             SET_REMEDY(
                 ctx,
                 "Let its client fetch one message first, or accept it with --waive G37:STREAM.");
+            guard_set_console_remedy(ctx, "Let its client fetch one message first.");
         }
     }
 }
@@ -640,6 +657,8 @@ const struct guard guard_detached = {
     .remedy = "Accept it for each stream with --waive G37:STREAM. "
               "First pause the publishers of a stream with one replica, or save it with `nats "
               "stream backup`. Also save a mirror whose consumed messages you need.",
+    .console_remedy = "First pause the publishers of a stream with one replica, or back it up. "
+                      "Also back up a mirror whose consumed messages you need.",
     .go = "No mirror is deleted for a move, and no stream with one replica moves while a server "
           "reports a version before 2.15.",
     .warn = "A work queue or interest stream moves without any mirror. Or a stream with one "

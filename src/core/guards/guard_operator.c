@@ -187,6 +187,7 @@ const struct guard guard_arm = {
     .judge = check_arm,
     .day = {.outlook = OUTLOOK_MOMENTARY},
     .remedy = "Give the run a --reason TEXT. In the console, type :arm first.",
+    .console_remedy = "Press ESC and type :arm.",
     .go = "The console is armed, or `run` has a `--reason`.",
     .stop = "The console is read-only, or no reason was given.",
 };
@@ -256,6 +257,7 @@ const struct guard guard_waivers = {
     .judge = check_waivers,
     .day = {.outlook = OUTLOOK_MOMENTARY},
     .remedy = "Remove that waiver, or write it as `farshore plan` prints it.",
+    .console_remedy = "Press ESC, and type the command again without that waiver.",
     .go = "Each waiver names a guard that can be waived.",
     .stop = "A waiver names no guard, or one that cannot be waived.",
 };
@@ -287,6 +289,7 @@ const struct guard guard_phrase = {
     .day = {.outlook = OUTLOOK_MOMENTARY},
     .remedy =
         "Give --confirm the phrase exactly as `farshore plan` prints it, with the same waivers.",
+    .console_remedy = "Type the phrase exactly as shown.",
     .go = "The confirmation phrase matches the plan's exactly.",
     .stop = "The phrase differs.",
 };
@@ -310,6 +313,7 @@ const struct guard guard_hash = {
     .judge = check_hash,
     .day = {.outlook = OUTLOOK_MOMENTARY},
     .remedy = "Run `farshore plan` again, review what has changed, and use the new hash.",
+    .console_remedy = "Press ESC, and open the form again.",
     .go = "The plan has the hash that `--hash` gives.",
     .stop = "The plan has changed since it was shown.",
 };
@@ -367,8 +371,7 @@ static void check_cooldown(struct guard_ctx *ctx)
     }
     if (last->is_unfinished) {
         FIND_REASON(ctx, "unfinished", NULL, last->run, state, last->age_ns, last->run,
-                    " is unfinished (last active ", ago,
-                    " ago): continue it with farshore run --resume");
+                    " is unfinished (last active ", ago, " ago)");
     }
     if (is_reversal && last->needs_both_regions) {
         FIND(ctx, GUARD_GO, last->age_ns, last->run, " moved the streams to ", last->to, " ", ago,
@@ -400,6 +403,7 @@ const struct guard guard_cooldown = {
     .accepts = "a new run despite an unfinished or recent one",
     .remedy = "Finish the earlier run with `farshore run --resume RUN`, or accept a new run with "
               "--waive G13.",
+    .console_remedy = "To finish the earlier run, press ESC and type :run.",
     .go = "No run is unfinished, and no run of the last hour went in the opposite direction.",
     .note = "The plan reverses a switchover or failback, or is a failover that supersedes an "
             "unfinished one.",
@@ -436,6 +440,7 @@ const struct guard guard_readiness = {
     .waiver = WAIVE_WARN,
     .accepts = "that a readiness check failed",
     .remedy = "Correct what `farshore check` reports, or accept it with --waive G14.",
+    .console_remedy = "Correct what :check reports.",
     .go = "The checks of `farshore check` for clocks, limits, credentials, placement and versions "
           "passed.",
     .not_checked = "These checks were not run for this plan.",
@@ -499,6 +504,7 @@ const struct guard guard_journal = {
     .accepts = "an incomplete record of this run",
     .remedy = "Free disk space in the state directory, or point XDG_STATE_HOME at a writable one. "
               "If only the recording is missing, accept that with --waive G15.",
+    .console_remedy = "Free disk space in the state directory.",
     .go = "The journal is writable, and the session is recorded.",
     .warn = "The session is not recorded; or the plan deletes streams to keep their names, and the "
             "stream FARSHORE_JOURNAL cannot be read.",

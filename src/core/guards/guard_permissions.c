@@ -106,6 +106,8 @@ const struct guard guard_permissions = {
     .accepts = "that a step may lack a permission",
     .remedy = "Allow the user to publish to that subject; `farshore setup users` prints all that "
               "are needed. If a step only may need it, --waive G38 accepts the risk.",
+    .console_remedy = "Allow the user to publish to that subject; `farshore setup users` prints "
+                      "all that are needed.",
     .go = "The operator's users may publish to every subject that the plan's steps use.",
     .warn = "A user may not publish to a subject that a step needs only in some situations.",
     .stop = "A user may not publish to a subject that a step always needs.",

@@ -139,7 +139,7 @@ static const char *explain_not_dead(const struct guard_ctx *ctx)
     case VERDICT_FLAPPING:
     case VERDICT_BLIND:
     case VERDICT_UNKNOWN:
-        return "; if you know that it is dead, add --assert-death REASON";
+        return ", and not yet known to be dead";
     case VERDICT_DOWN:
     case VERDICT_RETIRED:
         break;
@@ -158,6 +158,9 @@ static void remedy_life(struct guard_ctx *ctx)
     } else if (is_up) {
         SET_REMEDY(ctx, "Move a region that is alive with `farshore plan switchover`, or stop ",
                    "all of its servers first.");
+        guard_set_console_remedy(
+            ctx, "To move a live region, press ESC and type :switchover. Or stop all servers of "
+                 "{from} first.");
     } else if (verdict == VERDICT_PARTITION) {
         SET_REMEDY(ctx, ctx->plan->strategy->words->repair_link, from_name(ctx),
                    ", or stop all of its servers, so that it accepts no more writes.");
@@ -167,6 +170,9 @@ static void remedy_life(struct guard_ctx *ctx)
                    "A JetStream domain that is only cut off goes on accepting writes. Confirm from "
                    "outside the link, such as in the provider's console, that the servers of ",
                    from_name(ctx), " are stopped. Then add --assert-death REASON.");
+        guard_set_console_remedy(
+            ctx, "A cut-off domain goes on accepting writes. Confirm with your provider that the "
+                 "servers of {from} are stopped. Then press ESC and type :{verb} dead REASON.");
     } else if (witness_is_draining(ctx->model, ctx->from)) {
         SET_REMEDY(ctx, "The servers of ", from_name(ctx), " seem to be in lame duck mode. ",
                    "Restart them, or stop them so that the region becomes DOWN.");
@@ -219,12 +225,21 @@ const struct guard guard_death = {
     .remedy = "If the region is alive, move it with `farshore plan switchover`, or stop its "
               "servers first. If you know that it is dead and its verdict is SUSPECT, FLAPPING, "
               "BLIND or UNKNOWN, add --assert-death REASON.",
+    .console_remedy = "Wait until {from} is DOWN; this form updates itself. If you know that "
+                      "{from} is dead, press ESC and type :{verb} dead REASON.",
     .go = "The verdict is DOWN; or it is SUSPECT and the meta leader has had no contact for the "
           "hold (G2); or death is asserted; or the region is fenced again after its streams were "
           "failed over; or `--streams` names only deleted origins.",
     .stop = "Any other verdict. `--assert-death REASON` overrides SUSPECT, FLAPPING, BLIND and "
             "UNKNOWN. Nothing overrides PARTITION and UNREACHABLE-FROM-HERE.",
 };
+
+/* A wait is never printed in microseconds, however short it is. */
+static const char *print_seconds(struct ready_number *room, int64_t ns)
+{
+    (void)duration_print_lag(room->text, ns);
+    return room->text;
+}
 
 static void check_hold(struct guard_ctx *ctx)
 {
@@ -249,7 +264,7 @@ static void check_hold(struct guard_ctx *ctx)
         FIND(ctx, GUARD_GO, 0, "the meta leader has had no contact with ", from_name(ctx),
              " for the hold of ", hold.text);
     } else if (view->hold_left_ns >= 0) {
-        FIND(ctx, GUARD_STOP, 0, ready_print_time(&time, view->hold_left_ns),
+        FIND(ctx, GUARD_STOP, 0, print_seconds(&time, view->hold_left_ns),
              " of the hold left: ", from_name(ctx), " may still recover");
     } else {
         FIND(ctx, GUARD_STOP, 0, "the hold of ", hold.text, " has not elapsed: ", from_name(ctx),
@@ -270,6 +285,8 @@ const struct guard guard_hold = {
     .remedy = "Wait until the region has been silent for the hold: without --for and without an "
               "observer, farshore waits by itself. If you know that the region is dead, add "
               "--assert-death REASON.",
+    .console_remedy = "Wait; this form updates itself. If you know that {from} is dead, press ESC"
+                      " and type :{verb} dead REASON.",
     .not_checked = "Death is asserted.",
     .go = "The hold has passed. For a region without URLs and probes, the "
           "time since the meta leader's last contact with its servers counts.",
@@ -296,7 +313,7 @@ static void check_life(struct guard_ctx *ctx)
     bool is_fresh = age_ns >= 0 && age_ns < fresh_ns;
     if (!is_fresh && verdict_of(ctx) != VERDICT_DOWN && observed_ns(ctx->model) < fresh_ns) {
         FIND(ctx, GUARD_STOP, age_ns, from_name(ctx), " has been observed for only ",
-             ready_print_time(&age, observed_ns(ctx->model)), "; it must show no sign of life for ",
+             print_seconds(&age, observed_ns(ctx->model)), "; it must show no sign of life for ",
              ready_print_time(&least, fresh_ns));
         return;
     }
@@ -322,6 +339,8 @@ const struct guard guard_life = {
     .is_about_origins = true,
     .remedy = "If the region has just died, try again in 10 s, and leave out a shorter --for. If "
               "it is alive, move it with `farshore plan switchover`.",
+    .console_remedy = "If {from} has just died, wait 10 s. If it is alive, press ESC and type "
+                      ":switchover.",
     .go = "The last sign of life is older than the hold or 10 s, whichever is shorter.",
     .stop = "There is a more recent sign of life, or farshore has not observed for that long. A "
             "live region needs a switchover.",
@@ -411,6 +430,8 @@ const struct guard guard_return = {
     .is_about_origins = true,
     .remedy = "Fence the returned region with `farshore plan fence`, then resume. If its streams "
               "have been failed back, give up this run in the console (:run).",
+    .console_remedy = "Press ESC, and type :fence to block writes in the returned region. :run "
+                      "then continues the run, or gives it up.",
     .go = "The old primary is silent, or its servers show the fence.",
     .stop = "The old primary is back, and an origin has the same subjects as its promoted stream.",
 };
@@ -569,6 +590,9 @@ const struct guard guard_quorum = {
     .remedy = "Start JetStream servers until more than half of the meta group is up. From "
               "nats-server 2.15 on, `farshore plan rescue` restores a quorum without them. During "
               "an election, try again in 20 s.",
+    .console_remedy = "Start JetStream servers until more than half of the meta group is up, or "
+                      "wait 20 s for an election. From nats-server 2.15 on, :rescue restores a "
+                      "quorum without them.",
     .go = "A meta leader reports a quorum. Across JetStream domains: in each region that the plan "
           "changes, unless it is a single server.",
     .not_checked =
@@ -622,6 +646,7 @@ const struct guard guard_standby = {
     .retry = GUARD_RETRY_ALWAYS,
     .remedy = "Start the region's servers, or repair your connection to them (`farshore status`). "
               "While most of them respond, you can accept it with --waive G22.",
+    .console_remedy = "Start the region's servers, or repair your connection to them.",
     .go = "All servers of the standby responded recently. For unfence: those of the fenced region.",
     .not_checked = "There is no system account, and every stream of the region has a leader.",
     .warn = "Some of these servers are silent. Without the system account: some streams have no "
@@ -676,6 +701,8 @@ const struct guard guard_both = {
     .remedy =
         "Wait until `farshore status` shows the region as OK. If the region is dead, use `farshore "
         "plan failover`. While most of its servers respond, you can accept it with --waive G26.",
+    .console_remedy = "Wait until the region is OK; this form updates itself. If it is dead, "
+                      "press ESC and type :failover.",
     .go = "The old region is OK, and all of its servers respond.",
     .not_checked = "There is no system account, and every stream of the region has a leader.",
     .warn =

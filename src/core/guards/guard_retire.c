@@ -37,6 +37,7 @@ static void find_unfinished(struct guard_ctx *ctx)
         FIND(ctx, GUARD_STOP, 0, "the ", name_of(&names_plan_verb, head->verb), " of ", name,
              " is unfinished");
         SET_REMEDY(ctx, "Finish the move first: `farshore status` names the command.");
+        guard_set_console_remedy(ctx, "Finish the move first: press ESC, and follow NEXT.");
     }
 }
 
@@ -72,6 +73,8 @@ const struct guard guard_failed_over = {
     .verbs = VERB_RETIRES,
     .remedy = "Run `farshore plan failover` first, or `farshore plan reclaim` for a bucket that a "
               "failover left behind.",
+    .console_remedy = "Press ESC and type :failover first, or :reclaim for a bucket that a "
+                      "failover left behind.",
     .go = "The region's streams were failed over, and no move is unfinished.",
     .stop = "No stream was failed over; a mirror can still take over; a move is unfinished; or one "
             "of farshore's own streams is in the region.",
@@ -161,6 +164,7 @@ const struct guard guard_final_loss = {
     .remedy =
         "If the region's disks can be read, recover its streams first. Otherwise accept their "
         "loss with --waive G52.",
+    .console_remedy = "If the region's disks can be read, recover its streams first.",
     .go = "Only messages that were not replicated are lost.",
     .warn = "A stream of the region was not failed over, or is in an account without a login.",
 };
@@ -212,6 +216,8 @@ const struct guard guard_joined = {
     .accepts = "that a new server has not joined yet",
     .remedy = "The servers ignore a removed name for 5 minutes (2.10: for good). Wait, or restart "
               "the arbiter and make it the meta leader: `farshore plan leader --to REGION`.",
+    .console_remedy = "The servers ignore a removed name for 5 minutes (2.10: for good). Wait, or"
+                      " restart the arbiter and type :leader ARBITER.",
     .go = "Every running JetStream server of the region is a peer of the meta group.",
     .warn = "A server of the region runs, but the meta leader does not list it.",
 };

@@ -117,6 +117,8 @@ static bool find_unopened(struct guard_ctx *ctx)
         SET_REMEDY(ctx, "Name the servers: add --stream-config FILE with the saved output of ",
                    "`nats stream info STREAM --json`, or with {\"config\": CONFIG, \"cluster\": ",
                    "{\"replicas\": [{\"name\": SERVER}]}}.");
+        guard_set_console_remedy(
+            ctx, "A saved config can be given only in a shell: see `farshore help plan {verb}`.");
     }
     return true;
 }
@@ -243,6 +245,7 @@ const struct guard guard_fence = {
     .is_about_origins = true,
     .remedy = "Fence the origin first: `farshore plan failover` and `farshore plan reopen` do so, "
               "also when the servers refuse a plain fence.",
+    .console_remedy = "Block writes to the old stream first. :failover does that too.",
     .go = "The servers still accept the fence, or the plan reopens their window. Before a "
           "promotion: no origin still has its subjects.",
     .warn = "The servers may no longer accept the fence.",
@@ -338,6 +341,8 @@ const struct guard guard_writers = {
     .retry = GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN,
     .remedy = "Remove the subject from the other stream (`nats stream edit`), or name only the "
               "other origins with --streams. If the servers did not respond, try again.",
+    .console_remedy = "Remove the subject from the other stream, or wait if the servers did not "
+                      "respond. Or choose other streams: :{verb} NAME,NAME.",
     .go = "After the fence, only the origin and its promoted stream have any of the subjects.",
     .stop = "Another stream has one of the subjects, or the servers did not respond.",
     .not_checked =
@@ -359,6 +364,9 @@ static void remedy_retention(struct guard_ctx *ctx)
     if (!id.has_failed && id.length < GUARD_REMEDY_BYTES / 2) {
         SET_REMEDY(ctx, "Accept the redelivery with --waive ", id.text,
                    ", or name only the other streams with --streams.");
+        guard_set_console_remedy(
+            ctx, "With kept names (^N), far fewer messages come again. Or choose other streams: "
+                 ":{verb} NAME,NAME.");
     }
     strbuf_destroy(&id);
 }
@@ -502,6 +510,8 @@ const struct guard guard_retention = {
     .is_about_origins = true,
     .remedy = "Accept the redelivery for each stream with --waive G23:STREAM, or name only the "
               "other streams with --streams.",
+    .console_remedy = "With kept names (^N), far fewer messages come again. Or choose other "
+                      "streams: :{verb} NAME,NAME.",
     .go = "The origin retains acknowledged messages; or, with `keep_names`, its mirror has no "
           "message after the last known ack floor.",
     .not_checked = "A stream's config is unknown.",
@@ -572,6 +582,8 @@ const struct guard guard_room = {
     .accepts = "that disk space for snapshots may run out",
     .remedy = "Free disk space in the state directory, point XDG_STATE_HOME at a larger disk, or "
               "name fewer streams with --streams.",
+    .console_remedy = "Free disk space in the state directory. Or choose fewer streams: :{verb} "
+                      "NAME,NAME.",
     .go = "This disk has free space for twice the size of the snapshots, or none is needed.",
     .warn = "The free space is unknown.",
     .stop = "There is less free space than that.",
@@ -624,6 +636,7 @@ const struct guard guard_verify = {
     .waiver = WAIVE_WARN,
     .accepts = "that writes to some streams are not verified",
     .remedy = "Accept it with --waive G16, and publish a test message after the run.",
+    .console_remedy = "Publish a test message after the run.",
     .go = "Each promoted stream gets a write probe, which stores nothing. With `no_ack` or "
           "MQTT, or for a bucket that keeps its name, the config is read instead.",
     .warn = "A stream has no subject that can be probed.",
@@ -656,7 +669,7 @@ static void check_following(struct guard_ctx *ctx)
         } else if (waits && state != MIRROR_CAUGHT_UP) {
             FIND_REASON(ctx, "not-caught-up", stream->account, stream->origin, GUARD_STOP, 0,
                         stream->mirror, " is ", name_of(&names_mirror_state, state),
-                        state == MIRROR_ASLEEP    ? ": run `farshore run nudge` to reconnect it"
+                        state == MIRROR_ASLEEP    ? ": it waits before it reconnects"
                         : state == MIRROR_UNKNOWN ? ": no state was reported yet, plan again"
                                                   : ": wait until it has caught up");
         }
@@ -682,6 +695,8 @@ const struct guard guard_following = {
     .retry = GUARD_RETRY_ALWAYS,
     .remedy = "Wait until the mirror has caught up. `farshore plan nudge` ends a mirror's "
               "reconnect back-off.",
+    .console_remedy = "Wait until the mirror has caught up; this form updates itself. :nudge "
+                      "makes a mirror reconnect now.",
     .go = "All mirrors have caught up.",
     .stop = "A mirror is BEHIND, ASLEEP or unknown: writes would fail until it has caught up. Or "
             "its origin was created again.",
@@ -722,6 +737,7 @@ const struct guard guard_readers = {
     .waiver = WAIVE_WARN,
     .accepts = "that a switchover back also moves the mirrors' consumers",
     .remedy = "Accept it with --waive G28, and check those consumers after you switch back.",
+    .console_remedy = "Check those consumers after you switch back.",
     .go = "No mirror has consumers of its own, or stream metadata can record them.",
     .warn = "Servers older than 2.10 have no stream metadata: a switchover back would move these "
             "consumers with the others.",

@@ -34,6 +34,7 @@ static void check_fence_of(struct guard_ctx *ctx, const struct plan_stream *stre
                     " in ", plan->to, " has no subjects yet: after the fence, no stream accepts ",
                     "the writes until its failover is finished");
         SET_REMEDY(ctx, "Accept it with --waive G61, and then run `farshore run failover`.");
+        guard_set_console_remedy(ctx, "Afterwards, finish the failover with :failover.");
     } else if (other != STREAM_IS_WRITER) {
         FIND_REASON(ctx, "no-writer", stream->account, stream->origin, GUARD_STOP, 0,
                     stream->mirror, " in ", plan->to,
@@ -53,11 +54,14 @@ static void check_unfence_of(struct guard_ctx *ctx, const struct plan_stream *st
                     " accepts writes: after the unfence, both streams may");
         SET_REMEDY(ctx, "Make sure that the servers of ", plan->to,
                    " are stopped, and accept it with --waive G61.");
+        guard_set_console_remedy(ctx,
+                                 "Make sure that the servers of the other region are stopped.");
     } else if (other == STREAM_IS_WRITER) {
         FIND_REASON(ctx, "two-writers", stream->account, stream->origin, GUARD_STOP, 0,
                     stream->mirror, " in ", plan->to,
                     " accepts writes: after the unfence, both streams would");
         SET_REMEDY(ctx, "Move the writes back with `farshore plan failback`.");
+        guard_set_console_remedy(ctx, "To move the writes back, press ESC and type :failback.");
     }
 }
 
@@ -96,6 +100,8 @@ const struct guard guard_other_side = {
     .is_root_cause = true,
     .remedy = "Name only the streams that both regions accept writes for, with --streams. To move "
               "a live stream, use `farshore plan switchover`.",
+    .console_remedy = "Choose only streams that both regions accept writes for: :{verb} "
+                      "NAME,NAME. To move a live stream, type :switchover.",
     .go = "Across JetStream domains: after the fence or unfence, one stream of each pair accepts "
           "writes.",
     .warn = "For a fence, the other stream's failover is unfinished. For an unfence, the other "

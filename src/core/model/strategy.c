@@ -66,7 +66,7 @@ static const struct strategy_words domain_words = {
     .after_failover =
         "when the old region returns, keep clients away from it until `farshore status` "
         "shows it fenced; then run `farshore plan failback`",
-    .failover_undo = "not possible after the first promotion; a failback moves the writes back",
+    .failover_undo = "not possible; a failback moves the writes back",
 };
 
 #define ACROSS "across JetStream domains "

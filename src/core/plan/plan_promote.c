@@ -462,5 +462,5 @@ const struct verb verb_failover = {
         "cut-off ones that have no watcher. `farshore plan return` has the commands",
     .form_help = "form: fail over from a dead region to the standby",
     .button = "Fail over",
-    .undo = "unfence, but only until the first promotion or deletion",
+    .undo = "not possible; a failback moves the streams back later",
 };

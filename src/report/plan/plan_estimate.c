@@ -37,9 +37,8 @@ static void put_time(struct estimate_time time, const char *about, struct strbuf
         strbuf_put(out, "unknown");
         return;
     }
-    strbuf_put(out, time.is_partial ? "" : about);
+    strbuf_put(out, time.is_partial ? "at least " : about);
     put_duration(estimate_round(time.ns), out);
-    strbuf_put(out, time.is_partial ? " + unknown" : "");
 }
 
 static void put_ttl(const struct estimate *estimate, struct strbuf *out)
@@ -77,6 +76,24 @@ void plan_estimate_put(const struct estimate *estimate, struct strbuf *out)
         strbuf_put(out, " of it waiting for Raft log compaction");
     }
     put_ttl(estimate, out);
+}
+
+void plan_estimate_put_brief(const struct estimate *estimate, struct strbuf *out)
+{
+    const struct estimate_time total = estimate->total;
+    if (total.is_partial && total.ns == 0) {
+        strbuf_put(out, "an unknown time");
+        return;
+    }
+    put_time(total, "about ", out);
+    if (estimate->resumes_writes && !estimate->writes.is_partial &&
+        estimate_round(estimate->writes.ns) < estimate_round(total.ns)) {
+        strbuf_put(out, "; writes resume after ");
+        put_time(estimate->writes, "", out);
+    }
+    if (estimate->dns_ttl_ns < 0 || estimate->dns_ttl_ns > total.ns) {
+        put_ttl(estimate, out);
+    }
 }
 
 void plan_estimate_put_phase(const struct estimate *estimate, enum phase phase, struct strbuf *out)

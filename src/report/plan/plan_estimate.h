@@ -14,7 +14,10 @@ void plan_estimate(const struct plan *plan, struct estimate *out);
 /* Append "writes resume in about 1s, consumers in about 3s, done in about 9s (DNS TTL 1m)". */
 void plan_estimate_put(const struct estimate *estimate, struct strbuf *out);
 
-/* Append "3s", "unknown, timeout 5m" or "3s + unknown". */
+/* Append "about 9s; writes resume after 1s", and the DNS TTL if it outlasts the run. */
+void plan_estimate_put_brief(const struct estimate *estimate, struct strbuf *out);
+
+/* Append "3s", "unknown, timeout 5m" or "at least 3s". */
 void plan_estimate_put_phase(const struct estimate *estimate, enum phase phase, struct strbuf *out);
 
 /* Append "fence 2 origins (<1s) > update DNS (3s)". */

@@ -132,25 +132,20 @@ static void print_gaps(const struct plan *plan, struct strbuf *out)
                   largest->name, count > 1 ? "the most, " : "", size, time);
 }
 
-void plan_naming_text(const struct plan *plan, bool is_verbose, struct strbuf *out)
+void plan_naming_text(const struct plan *plan, struct strbuf *out)
 {
-    uint32_t shown = 0, hidden = 0;
+    uint32_t shown = 0;
     print_moves(plan, out);
     print_gaps(plan, out);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct strbuf words;
         strbuf_init(&words, out->alloc);
         plan_naming_words(&plan->streams[i], &words);
-        if (words.length > 0 && (is_verbose || shown < PLAN_SHORT_LIST)) {
+        if (words.length > 0) {
             strbuf_printf(out, "%s  %s: %s\n", shown++ == 0 ? "\nAPPLICATIONS\n" : "",
                           plan->streams[i].name, words.text);
-        } else if (words.length > 0) {
-            hidden++;
         }
         strbuf_destroy(&words);
-    }
-    if (hidden > 0) {
-        strbuf_printf(out, "  and %u more: --verbose lists them\n", hidden);
     }
     if (!plan->keeps_names && is_any_down(plan)) {
         strbuf_printf(out, "  %s\n", plan->strategy->words->to_keep_names);

@@ -10,7 +10,7 @@
 #include "farshore/core/guard.h"
 #include "farshore/core/json_out.h"
 
-#define PLAN_SHORT_LIST 12 /* streams listed without --verbose */
+#define PLAN_SHORT_LIST 12 /* Kubernetes objects of a kind that are listed without --verbose */
 #define PLAN_NUDGED_TEXT "not replicating: will be made to reconnect"
 
 /* Append the confirmation phrase, including each waivable WARN and each existing waiver. */
@@ -22,7 +22,7 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
 /* Append "rg1 -> rg2", or "of rg1, whose streams are in rg2" for a verb that demotes. */
 void plan_direction(const struct plan *plan, struct strbuf *out);
 
-/* Summary, streams, remedies and how to run it; ends with a line feed. is_verbose: every guard and request. */
+/* The summary and how to run it; ends with a line feed. is_verbose: every stream, guard and request. */
 void plan_text(const struct plan *plan, const struct guard_report *report, bool is_verbose,
                struct strbuf *out);
 
@@ -44,8 +44,8 @@ void plan_kube_json(const struct plan *plan, struct json_out *out);
 
 /* Append what becomes of the stream's name and clients, in one line; nothing if all stays as it is. */
 void plan_naming_words(const struct plan_stream *stream, struct strbuf *out);
-/* Advice to print with those lines; NULL if there is none. */
-void plan_naming_text(const struct plan *plan, bool is_verbose, struct strbuf *out);
+/* Append those lines for all streams, with the moves, the gaps and advice. */
+void plan_naming_text(const struct plan *plan, struct strbuf *out);
 void plan_moves_json(const struct plan *plan, struct json_out *out);
 void plan_naming_json(const struct plan_stream *stream, struct json_out *out);
 

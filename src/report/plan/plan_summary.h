@@ -1,7 +1,8 @@
 /*
  * plan_summary.h - what an operator must know of a plan before confirming it, as rows of text.
  *
- * The console's form and `farshore plan` both print these rows first. All functions are pure.
+ * The console's form and `farshore plan` both print these rows. Their number does not depend on the
+ * number of streams, and they name neither keys nor options. All functions are pure.
  */
 #ifndef FARSHORE_REPORT_PLAN_SUMMARY_H
 #define FARSHORE_REPORT_PLAN_SUMMARY_H
@@ -11,41 +12,35 @@
 #include "farshore/core/guard.h"
 
 enum summary_kind {
-    SUMMARY_FACT,       /* "This will", "You lose", "Undo" */
-    SUMMARY_NAMES,      /* the fact that depends on keep_names */
-    SUMMARY_IN_PHRASE,  /* a fact that a form says beside its confirmation phrase instead */
-    SUMMARY_AFTERWARDS, /* what to do after the run, which NEXT repeats then */
-    SUMMARY_IF_ALIVE,   /* what the silent region does if it is only cut off */
-    SUMMARY_FINDING,
-    SUMMARY_PASSED,
-    SUMMARY_ESTIMATE,
-    SUMMARY_STEPS,
+    SUMMARY_STOP,    /* a cause that blocks the plan; the caller adds its remedy */
+    SUMMARY_FACT,    /* "This will", "You lose", "No undo", "Takes" */
+    SUMMARY_NAMES,   /* the fact that depends on keep_names */
+    SUMMARY_WARNING, /* a WARN, an accepted risk, or a note that can lose messages */
+    SUMMARY_CHECKS,  /* how many guards gave each result */
+    SUMMARY_DETAIL,  /* shown only on request */
 };
 
 /* The strings are valid until the callback returns. */
 struct summary_row {
     enum summary_kind kind;
     enum severity severity;
-    const char *label; /* "You lose", "WARN", "PASSED"; "" continues the row above */
+    const char *label; /* "You lose", "WARN"; "" continues the row above */
     const char *text;
-    const struct guard_finding *finding; /* of SUMMARY_FINDING */
-    uint32_t more;                       /* further findings like it, which have no row */
-    const struct estimate *estimate;     /* of SUMMARY_ESTIMATE and SUMMARY_STEPS */
+    const struct guard_finding *finding; /* of SUMMARY_STOP */
+    const char *ids;                     /* of SUMMARY_STOP: its guards, as "G1, G2, G3" */
 };
 
 typedef void summary_row_fn(void *context, const struct summary_row *row);
 
-/* Call `add` for each row, in the order of the kinds. The plan has no `lack`. */
+/* Call `add` for each row, in the order in which they are read. The plan has no `lack`. */
 void plan_summarize(const struct plan *plan, const struct guard_report *report, summary_row_fn *add,
                     void *context);
 
 /* True if the operator can choose keep_names for this verb. */
 bool plan_offers_names(enum plan_verb verb);
 
-/* True if the finding gets a row: not the confirmation phrase, nor what no plan can check. */
-bool plan_lists_finding(const struct guard_finding *finding);
-
-enum severity plan_finding_severity(const struct guard_finding *finding);
+/* True if keep_names can be chosen, and makes a difference to this plan. */
+bool plan_has_names_choice(const struct plan *plan);
 
 /* Append "3-312", "7" or "at least 3". high < 0: unknown. */
 void plan_put_range(int64_t low, int64_t high, struct strbuf *out);

@@ -1,6 +1,6 @@
 /*
- * plan_text.c - a plan for people: its summary, what to do about its guards, and the line that runs it;
- * on request also every guard and request.
+ * plan_text.c - a plan for people: its summary and the line that runs it; on request also every
+ * stream, guard, remedy and request.
  *
  * See: docs/OPERATIONS.md "Plans"; tests/golden/plan
  */
@@ -9,6 +9,7 @@
 #include "config/options.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "guard_groups.h"
 #include "guard_words.h"
 #include "plan_command.h"
 #include "plan_estimate.h"
@@ -34,40 +35,6 @@ static void cell_of_values(struct table *table, const char *json)
     strbuf_destroy(&text);
 }
 
-/* A table of streams, which leaves out the unremarkable ones if it is long. */
-struct listing {
-    struct table table;
-    bool is_whole;
-    uint32_t shown, hidden;
-};
-
-static void listing_begin(struct listing *listing, const char *const *heads, uint32_t count,
-                          bool is_verbose)
-{
-    *listing = (struct listing){.is_whole = is_verbose || count <= PLAN_SHORT_LIST};
-    table_begin(&listing->table, heads);
-}
-
-static bool listing_takes(struct listing *listing, bool has_problem)
-{
-    bool is_shown = listing->is_whole || has_problem;
-    *(is_shown ? &listing->shown : &listing->hidden) += 1;
-    return is_shown;
-}
-
-static void listing_end(struct listing *listing, struct strbuf *out)
-{
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
-    table_end(&listing->table, listing->shown > 0 ? out : &text);
-    strbuf_destroy(&text);
-    if (listing->hidden > 0) {
-        strbuf_printf(out, "--verbose lists %s %u stream%s.\n",
-                      listing->shown > 0 ? "the other" : "all", listing->hidden,
-                      listing->hidden == 1 ? "" : "s");
-    }
-}
-
 static bool is_obstacle(const struct guard_finding *row)
 {
     return row->state != GUARD_GO && !row->is_waived;
@@ -76,7 +43,8 @@ static bool is_obstacle(const struct guard_finding *row)
 static void print_verdict(const struct plan *plan, const struct guard_report *report,
                           struct strbuf *out)
 {
-    static const char *const words[] = {"GO: this plan would run", "WARN: this plan needs waivers",
+    static const char *const words[] = {"GO: this plan would run",
+                                        "WARN: this plan has risks to accept",
                                         "STOP: this plan would be refused", "No plan"};
     strbuf_put(out, words[guard_exit_code(plan, report)]);
     if (plan->lack != NULL) {
@@ -95,65 +63,74 @@ static void print_verdict(const struct plan *plan, const struct guard_report *re
 struct summary_out {
     const struct plan *plan;
     struct strbuf *out;
+    struct strbuf details;
     bool is_verbose;
-    bool has_checks; /* their block has begun */
+    bool follows_stop;
 };
 
+static void print_row(const char *label, const char *text, struct strbuf *out)
+{
+    strbuf_printf(out, "%-12s %s", label, text);
+}
+
+/* A STOP keeps its guards' ids, because --waive needs them. */
 static void print_summary_row(void *context, const struct summary_row *row)
 {
     struct summary_out *summary = context;
-    struct strbuf *out = summary->out;
-    bool is_check = row->kind == SUMMARY_FINDING || row->kind == SUMMARY_PASSED;
-    strbuf_printf(out, "%s%-12s ", is_check != summary->has_checks ? "\n" : "", row->label);
-    summary->has_checks = is_check;
-    if (row->kind == SUMMARY_NAMES && plan_offers_names(summary->plan->verb) &&
-        plan_has_other_names(summary->plan)) {
-        strbuf_put(out, summary->plan->keeps_names ? "kept (--no-keep-names turns this off): "
-                                                   : "not kept (--keep-names keeps them): ");
-    } else if (row->kind == SUMMARY_FINDING) {
-        strbuf_printf(out, "%s: ", row->finding->title);
-    }
-    if (row->kind == SUMMARY_STEPS && row->estimate->phases.count > 0) {
-        plan_estimate_put_phases(row->estimate, out);
-    } else {
-        strbuf_put(out, row->text);
-    }
-    if (row->more > 0) {
-        strbuf_printf(out, " (%s, and %u more like it%s)", row->finding->id, row->more,
-                      summary->is_verbose ? "" : "; --verbose lists them");
-    } else if (row->kind == SUMMARY_FINDING) {
-        strbuf_printf(out, " (%s)", row->finding->id);
-    } else if (row->kind == SUMMARY_PASSED && !summary->is_verbose) {
-        strbuf_put(out, " (--verbose lists them, and every request)");
-    } else if (row->kind == SUMMARY_ESTIMATE) {
-        strbuf_printf(out, "; %s", plan_estimate_basis(row->estimate));
+    struct strbuf *out = row->kind == SUMMARY_DETAIL ? &summary->details : summary->out;
+    strbuf_put(out, summary->follows_stop && row->kind != SUMMARY_STOP ? "\n" : "");
+    summary->follows_stop = row->kind == SUMMARY_STOP;
+    print_row(row->label, row->text, out);
+    if (row->kind == SUMMARY_STOP) {
+        strbuf_printf(out, " (%s)\n", row->ids);
+        print_row("What to do", row->finding->remedy, out);
+    } else if (row->kind == SUMMARY_NAMES && plan_has_names_choice(summary->plan)) {
+        strbuf_put(out, summary->plan->keeps_names ? " (--no-keep-names turns this off)"
+                                                   : " (--keep-names keeps them)");
+    } else if (row->kind == SUMMARY_CHECKS && !summary->is_verbose) {
+        strbuf_put(out, " (--verbose lists them, and all streams and steps)");
     }
     strbuf_put(out, "\n");
 }
 
+static void print_summary(const struct plan *plan, const struct guard_report *report,
+                          bool is_verbose, struct strbuf *out)
+{
+    struct summary_out summary = {.plan = plan, .out = out, .is_verbose = is_verbose};
+    const struct plan_recovery waiting = plan_total_recovery(plan, true);
+    strbuf_init(&summary.details, alloc_heap());
+    plan_summarize(plan, report, print_summary_row, &summary);
+    if (waiting.awaits_import) {
+        print_row("Import", "", out);
+        plan_recovery_put(&waiting, out);
+        strbuf_put(out, "\n");
+    }
+    if (is_verbose && summary.details.length > 0) {
+        STRBUF_PUT(out, "\n", summary.details.text);
+    }
+    out->has_failed = out->has_failed || summary.details.has_failed;
+    strbuf_destroy(&summary.details);
+}
+
 /* Nothing is promoted, so the table is that of the dead region's streams. */
-static void print_unreplicated(const struct plan *plan, bool is_verbose, struct strbuf *out)
+static void print_unreplicated(const struct plan *plan, struct strbuf *out)
 {
     static const char *const heads[] = {"STREAM", "ACCOUNT", "SOURCED BY", ">NOT REPLICATED", NULL};
-    struct listing listing;
-    struct table *table = &listing.table;
-    listing_begin(&listing, heads, plan->fate_count, is_verbose);
+    struct table table;
+    table_begin(&table, heads);
     for (uint32_t i = 0; i < plan->fate_count; i++) {
         const struct stream_fate *fate = &plan->fates[i];
-        if (!listing_takes(&listing, fate->level != FATE_NOTE || !fate->loss.is_known)) {
-            continue;
-        }
-        table_cell(table, fate->stream);
-        table_cell(table, fate->account);
-        table_cell(table, fate_has(fate, FATE_DERIVED)   ? "(a read stream)"
-                          : fate->action == FATE_SOURCED ? fate->sourcer
-                                                         : NULL);
-        cell_of_loss(table, &fate->loss);
+        table_cell(&table, fate->stream);
+        table_cell(&table, fate->account);
+        table_cell(&table, fate_has(fate, FATE_DERIVED)   ? "(a read stream)"
+                           : fate->action == FATE_SOURCED ? fate->sourcer
+                                                          : NULL);
+        cell_of_loss(&table, &fate->loss);
     }
     strbuf_printf(out, "\nVirtual streams: no stream is changed. %s\n\n",
                   plan->lead_count > 0 ? "The failover only changes DNS."
                                        : "Neither is DNS: move the clients yourself.");
-    listing_end(&listing, out);
+    table_end(&table, out);
 }
 
 static const char *source_of(const struct plan_recovery *recovery)
@@ -177,65 +154,56 @@ static const char *method_of(const struct plan *plan, const struct plan_stream *
                                           : "move";
 }
 
-static void print_streams(const struct plan *plan, bool is_verbose, struct strbuf *out)
+static void print_streams(const struct plan *plan, struct strbuf *out)
 {
     /* A move between live regions waits for the mirror, so its lag is not lost. */
     bool is_live = verb_has(plan->verb, VERB_MOVES_LIVE);
     const char *const heads[] = {
         "STREAM", "CONTINUES AS", "METHOD", is_live ? ">LAG" : ">LOSS", "PROBLEM", NULL};
-    struct listing listing;
-    struct table *table = &listing.table;
-    listing_begin(&listing, heads, plan->stream_count, is_verbose);
+    struct table table;
+    table_begin(&table, heads);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         bool has_loss =
             verb_has(plan->verb, VERB_RETIRES) || (!stream->is_promoted && !stream->naming.is_left);
         const struct plan_recovery *left = plan_recovery_of(plan, stream);
         bool is_short = !is_live && (plan_recovery_is_short(left) || left->is_uncounted);
-        if (!listing_takes(&listing, stream->lack != NULL || stream->naming.is_left || is_short ||
-                                         stream->naming.emptied != EMPTY_NOT_CHOSEN ||
-                                         (has_loss && !stream->loss.is_known))) {
-            continue;
-        }
-        table_cell(table, stream->name);
+        table_cell(&table, stream->name);
         const char *name = stream->naming.has_name ? stream->origin : stream->successor;
-        table_cell(table, stream->naming.is_left ? NULL : name);
-        table_cell(table, method_of(plan, stream));
+        table_cell(&table, stream->naming.is_left ? NULL : name);
+        table_cell(&table, method_of(plan, stream));
         if (is_short) {
-            cell_of_loss(table, &(struct loss_view){.is_known = left->missing > 0,
-                                                    .low = (int64_t)left->missing,
-                                                    .high = -1});
+            cell_of_loss(&table, &(struct loss_view){.is_known = left->missing > 0,
+                                                     .low = (int64_t)left->missing,
+                                                     .high = -1});
         } else if (has_loss) {
-            cell_of_loss(table, &stream->loss);
+            cell_of_loss(&table, &stream->loss);
         } else {
-            table_cell(table, NULL);
+            table_cell(&table, NULL);
         }
-        table_cell(table, plan_lacks_current_config(stream) ? "its saved config is outdated"
-                                                            : stream->lack);
+        table_cell(&table, plan_lacks_current_config(stream) ? "its saved config is outdated"
+                                                             : stream->lack);
     }
     strbuf_put(out, "\n");
-    listing_end(&listing, out);
+    table_end(&table, out);
 }
 
-static void print_mirrors(const struct plan *plan, bool is_verbose, struct strbuf *out)
+static void print_mirrors(const struct plan *plan, struct strbuf *out)
 {
     static const char *const heads[] = {"MIRROR", "ORIGIN", "STATE", NULL};
-    struct listing listing;
-    listing_begin(&listing, heads, plan->stream_count, is_verbose);
+    struct table table;
+    table_begin(&table, heads);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        bool is_repair = verb_has(plan->verb, VERB_REPAIRS);
         const char *note = stream->note != NULL ? stream->note : stream->lack;
-        if (listing_takes(&listing, is_repair == (note != NULL))) {
-            table_cell(&listing.table, stream->name);
-            table_cell(&listing.table, stream->origin);
-            table_cell(&listing.table, note != NULL ? note
-                                       : is_repair  ? "nothing to repair"
-                                                    : PLAN_NUDGED_TEXT);
-        }
+        table_cell(&table, stream->name);
+        table_cell(&table, stream->origin);
+        table_cell(&table, note != NULL                         ? note
+                           : verb_has(plan->verb, VERB_REPAIRS) ? "nothing to repair"
+                                                                : PLAN_NUDGED_TEXT);
     }
     strbuf_put(out, "\n");
-    listing_end(&listing, out);
+    table_end(&table, out);
 }
 
 static void print_guards(const struct guard_report *report, struct strbuf *out)
@@ -262,25 +230,22 @@ static void print_guards(const struct guard_report *report, struct strbuf *out)
     table_end(&table, out);
 }
 
-struct remedies {
-    struct strbuf *out;
-    const struct guard_finding *last;
-};
-
-/* A remedy is printed once for the findings that share it. */
-static void print_remedy(void *context, const struct summary_row *row)
+/* A remedy is printed once for the adjacent findings of a guard that share it. */
+static void print_remedies(const struct guard_report *report, struct strbuf *out)
 {
-    struct remedies *remedies = context;
-    const struct guard_finding *last = remedies->last;
-    if (row->kind != SUMMARY_FINDING || !(is_obstacle(row->finding) || row->finding->is_note)) {
-        return;
+    const struct guard_finding *last = NULL;
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct guard_finding *row = &report->rows[i];
+        if (!guard_is_listed(row) || !(is_obstacle(row) || row->is_note)) {
+            continue;
+        }
+        if (last == NULL || !guard_has_number(last, row->id) ||
+            strcmp(last->remedy, row->remedy) != 0) {
+            strbuf_printf(out, "%s%-4s  %s: %s (%s)\n", last == NULL ? "\nWHAT TO DO\n" : "",
+                          guard_result_name(row), row->title, row->remedy, row->id);
+        }
+        last = row;
     }
-    if (last == NULL || strcmp(last->id, row->finding->id) != 0 ||
-        strcmp(last->remedy, row->finding->remedy) != 0) {
-        strbuf_printf(remedies->out, "%s%-4s  %s: %s (%s)\n", last == NULL ? "\nWHAT TO DO\n" : "",
-                      row->label, row->finding->title, row->finding->remedy, row->finding->id);
-    }
-    remedies->last = row->finding;
 }
 
 static void print_dns_records(const struct plan *plan, struct strbuf *out)
@@ -387,17 +352,10 @@ static void print_accepted(void *context, const char *text)
     strbuf_printf(context, ACCEPT_LABEL " %s.\n", text);
 }
 
-static void print_run_command(const struct plan *plan, const struct guard_report *report,
-                              struct strbuf *out)
+static void print_phrase_meaning(const struct plan *plan, const struct guard_report *report,
+                                 struct strbuf *out)
 {
-    char until[DURATION_TEXT_BYTES];
     struct strbuf phrase, accepted;
-    if (plan_command_waivers(report, NULL, 0) > OPTIONS_LIST) {
-        strbuf_printf(out, "\nA run takes at most %d waivers: split the plan with --streams.\n",
-                      OPTIONS_LIST);
-        return;
-    }
-    time_print_iso(until, plan->made_ns + PLAN_EXPIRES_NS);
     strbuf_init(&phrase, alloc_heap());
     plan_command_phrase(plan, report, &phrase);
     strbuf_init(&accepted, alloc_heap());
@@ -405,10 +363,49 @@ static void print_run_command(const struct plan *plan, const struct guard_report
     strbuf_printf(out, "%s%s", accepted.length > 0 ? "\n" : "", accepted.text);
     strbuf_destroy(&accepted);
     strbuf_destroy(&phrase);
+}
+
+static void print_run_command(const struct plan *plan, const struct guard_report *report,
+                              struct strbuf *out)
+{
+    char until[DURATION_TEXT_BYTES];
+    if (plan_command_waivers(report, NULL, 0) > OPTIONS_LIST) {
+        strbuf_printf(out, "\nA run takes at most %d waivers: split the plan with --streams.\n",
+                      OPTIONS_LIST);
+        return;
+    }
+    time_print_iso(until, plan->made_ns + PLAN_EXPIRES_NS);
     strbuf_printf(out, "\nTO RUN IT%s, until %s\n     ",
-                  report->worst == GUARD_STOP ? " ANYWAY, accepting each STOP above" : "", until);
+                  report->worst == GUARD_STOP   ? " ANYWAY, accepting each STOP and WARN above"
+                  : report->worst == GUARD_WARN ? ", accepting each WARN above"
+                                                : "",
+                  until);
     plan_put_command(plan, report, out);
     strbuf_put_char(out, '\n');
+}
+
+static void print_details(const struct plan *plan, const struct guard_report *report,
+                          struct strbuf *out)
+{
+    if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
+        print_mirrors(plan, out);
+    } else if (plan->is_virtual) {
+        print_unreplicated(plan, out);
+    } else if (plan->stream_count > 0 && !plan_is_only_dns(plan)) {
+        print_streams(plan, out);
+    }
+    plan_kube_text(plan, true, out);
+    if (plan->lead_count > 0) {
+        print_dns_records(plan, out);
+    }
+    plan_naming_text(plan, out);
+    plan_tails_text(plan, out);
+    print_guards(report, out);
+    print_steps(plan, out);
+    print_remedies(report, out);
+    if (can_run(report)) {
+        print_phrase_meaning(plan, report, out);
+    }
 }
 
 void plan_direction(const struct plan *plan, struct strbuf *out)
@@ -441,26 +438,15 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
                       plan->unmatched);
     }
     strbuf_put(out, "\n");
-    plan_summarize(plan, report, print_summary_row,
-                   &(struct summary_out){.plan = plan, .out = out, .is_verbose = is_verbose});
-    if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
-        print_mirrors(plan, is_verbose, out);
-    } else if (plan->is_virtual) {
-        print_unreplicated(plan, is_verbose, out);
-    } else if (plan->stream_count > 0 && !plan_is_only_dns(plan)) {
-        print_streams(plan, is_verbose, out);
-    }
-    plan_kube_text(plan, is_verbose, out);
-    if (plan->lead_count > 0) {
-        print_dns_records(plan, out);
-    }
-    plan_naming_text(plan, is_verbose, out);
-    plan_tails_text(plan, out);
+    print_summary(plan, report, is_verbose, out);
     if (is_verbose) {
-        print_guards(report, out);
-        print_steps(plan, out);
+        print_details(plan, report, out);
+    } else if (plan_is_only_dns(plan) &&
+               plan->lead_count > 0) { /* the records are all that moves */
+        print_dns_records(plan, out);
+    } else if (verb_has(plan->verb, VERB_ONLY_KUBERNETES)) {
+        plan_kube_text(plan, false, out);
     }
-    plan_summarize(plan, report, print_remedy, &(struct remedies){.out = out});
     if (can_run(report)) {
         print_run_command(plan, report, out);
     }

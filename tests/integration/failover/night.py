@@ -154,10 +154,10 @@ def from_the_servers(number):
         plan = nats.farshore("plan", "failover")
         check("plan waits for the hold, and says so", "for the hold" in plan.stderr, plan)
         check("only the work queue is a STOP",
-              re.findall(r"^STOP  \S.*\((G\S+)\)$", plan.stdout, re.MULTILINE) == ["G23:ORDERS/JOBS"], plan.stdout)
-        check("the stream without a mirror is named", re.search(r"^WARN .*AUDIT.*\(G4\b", plan.stdout, re.MULTILINE), plan.stdout)
-        check("the unknown floors are a stated choice",
-              re.search(r"^WARN .*--unknown-floors redeliver.*\(G25\b", plan.stdout, re.MULTILINE), plan.stdout)
+              re.findall(r"^STOP +\S.*\((G.*)\)$", plan.stdout, re.MULTILINE) == ["G23:ORDERS/JOBS"], plan.stdout)
+        check("the stream without a mirror is named", re.search(r"^WARN +\S*AUDIT: no mirror", plan.stdout, re.MULTILINE), plan.stdout)
+        check("the unknown floors are a stated risk",
+              re.search(r"^WARN .*consumers at unknown positions", plan.stdout, re.MULTILINE), plan.stdout)
         check("plan creates nothing", "KV_FARSHORE_LOCK" not in nats.streams())
 
         lines = nats.paste(plan, is_interrupted=True)

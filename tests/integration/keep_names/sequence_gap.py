@@ -111,7 +111,7 @@ def fail_over_after_kill(site, stop_at):
     gaps = {row["stream"]: row["sequence_gap"] for row in plan["streams"] if "sequence_gap" in row}
     check("the streams with readers and the buckets get a gap, without a waiver",
           set(gaps) == {"KV_LIVE", "FEED", "KV_IDLE"} and "G35" not in plan["confirm"], plan)
-    check("the plan shows the gap", "sequences, which delay its writes by about" in site.farshore("plan", "failover").stdout)
+    check("the plan shows the gap", "sequences, which delay its writes by about" in site.farshore("plan", "failover", "--verbose").stdout)
     killer = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": f"STREAM.PURGE.FEED{site.suffix}", "FS_STOP_WHERE": "before", "FS_STOP_SKIP": "1",
               "XDG_STATE_HOME": os.path.join(site.dir, "killed")}
     # Before 2.12, a stream that is killed in its restore can only be resumed on the same machine.

@@ -117,7 +117,7 @@ def late(farshore):
             check("only what no run had read is added", got == (LOG[second_seq - 1:first_seq - 1], left), (len(got[0]), got[1]))
         status = site.json("status")
         check("the late reconcile raises nothing", status["next"]["step"] in ("nothing", "move-leader", advice["step"]), status["next"])
-        text = " ".join(site.farshore("plan", "reconcile").stdout.split())
+        text = " ".join(site.farshore("plan", "reconcile", "--verbose").stdout.split())
         check("both replicas count, and the rest is lost", f"{second_seq - 1} or more messages are lost for good" in text
               and "gates' folders" not in text, text)
 

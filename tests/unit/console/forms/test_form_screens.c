@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/short_phrase.h"
 #include "farshore/ui/saved.h"
 #include "farshore/ui/ui.h"
 
@@ -94,23 +95,15 @@ static void make_plan(bool is_dead, bool keeps_names)
 /* As the console does: what can be waived is part of the phrase. */
 static void fill_plan_form(enum plan_page page)
 {
-    struct plan_waiver waivers[8];
-    struct plan_facts own = facts;
-    struct guard_report first, report;
+    struct guard_report report;
     struct strbuf phrase;
 
-    guard_evaluate(world.model, &own, plan, GUARD_ALL, alloc_heap(), &first);
-    own.waivers = waivers;
-    own.waiver_count = guard_waivable(&first, waivers, 8);
-    assert_true(own.waiver_count <= 8);
     strbuf_init(&phrase, alloc_heap());
-    plan_phrase(plan, waivers, own.waiver_count, &phrase);
-    own.typed = phrase.text;
-    guard_evaluate(world.model, &own, plan, GUARD_ALL, alloc_heap(), &report);
+    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    short_phrase(plan, &report, GUARD_WARN, &phrase);
+    short_phrase_confirm(plan, &report, phrase.text);
     plan_form(plan, &report, phrase.text, page, &form);
-    form.left_ns = 55 * NS_PER_S;
     guard_report_end(&report);
-    guard_report_end(&first);
     strbuf_destroy(&phrase);
 }
 
@@ -125,9 +118,9 @@ static void a_failover_fits_at_every_size(void **state)
     (void)state;
     make_plan(true, false);
     fill_plan_form(PLAN_PAGE_SUMMARY);
-    shoot_sizes("failover", IN_VIEW("This will", "20-28 messages", "[ ] keep names (^N", "Undo",
-                                    "NOT CHECKED", "(G38)", "point 2 DNS", "done in about", "Steps",
-                                    " all)", "^N keep names", "^G", "^R"));
+    shoot_sizes("failover",
+                IN_VIEW("This will", "20-28 messages", "[ ] not kept", "Undo", "most in AGENTESE",
+                        "unchecked", "2 DNS records", "Takes", "^N keep names", "^G", "^R"));
     fill_plan_form(PLAN_PAGE_CHECKS);
     shoot("failover-checks", 120, 36, IN_VIEW("signals agree (G1)", "^G summary"));
     fill_plan_form(PLAN_PAGE_STEPS);
@@ -141,8 +134,8 @@ static void a_failover_that_keeps_names_says_what_is_deleted(void **state)
     (void)state;
     make_plan(true, true);
     fill_plan_form(PLAN_PAGE_SUMMARY);
-    shoot_sizes("failover-names", IN_VIEW("[x] keep names", "DELETED (delete-origins)",
-                                          "PERMANENTLY", "(G33, 2 waivers)", "run out (G34)"));
+    shoot_sizes("failover-names", IN_VIEW("[x] kept", "are DELETED", "PERMANENTLY",
+                                          "AGENTESE, EVENTS: up to 28", "free space"));
 }
 
 static void a_failover_of_a_large_stream_says_what_waits_for_its_copy(void **state)
@@ -159,7 +152,8 @@ static void a_failover_of_a_large_stream_says_what_waits_for_its_copy(void **sta
     world_post(&world, &large);
     plan = plan_make(world.model, &facts, &request, alloc_heap());
     fill_plan_form(PLAN_PAGE_SUMMARY);
-    shoot("failover-large", 80, 24, IN_VIEW("keep the run's process alive"));
+    shoot("failover-large", 80, 24, IN_VIEW("keep farshore running"));
+    fill_plan_form(PLAN_PAGE_CHECKS);
     shoot("failover-large", 120, 36, IN_VIEW("ordered consumers", "delivered again"));
 }
 

@@ -8,6 +8,7 @@
 
 #include "console/forms/forms_impl.h"
 #include "console/forms/plan_form.h"
+#include "core/guards/guard_impl.h"
 #include "support/core/plan_world.h"
 
 static struct guard_finding finding(const char *id, enum guard_state state, bool is_waivable)
@@ -35,10 +36,19 @@ static const struct ui_form *form_of(struct guard_finding *rows, uint32_t count)
     return page_of(rows, count, PLAN_PAGE_SUMMARY);
 }
 
-/* The lines after This will, You lose, Names, Undo and a blank one. */
+/* The lines after This will, You lose, Undo, Names and a blank one. */
 static const struct ui_form_line *findings_of(struct guard_finding *rows, uint32_t count)
 {
     return form_of(rows, count)->lines + 5;
+}
+
+static unsigned count_marks(const struct ui_form *form, const char *mark)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < form->line_count; i++) {
+        count += strcmp(form->lines[i].mark, mark) == 0 ? 1 : 0;
+    }
+    return count;
 }
 
 static void a_stop_that_is_accepted_by_stream_says_how(void **state)
@@ -50,7 +60,7 @@ static void a_stop_that_is_accepted_by_stream_says_how(void **state)
     assert_string_equal(
         form_of(rows, 2)->locked,
         "a guard says STOP; to accept that, press ESC and type :failover waive G23:JOBS,G23:MAILS");
-    assert_string_equal(form_of(rows + 2, 1)->locked, "a guard says STOP (G1)");
+    assert_string_equal(form_of(rows + 2, 1)->locked, "a guard says STOP");
     rows[0].is_waived = true;
     assert_string_equal(form_of(rows, 1)->locked, "");
 }
@@ -59,10 +69,100 @@ static void a_stop_shows_its_remedy_with_the_console_s_commands(void **state)
 {
     struct guard_finding row = finding("G1", GUARD_STOP, false);
     (void)state;
-    strcpy(row.remedy, "Add --assert-death REASON, or --waive G1.");
-    const struct ui_form_line *lines = findings_of(&row, 1);
-    assert_string_equal(lines[1].mark, " What to do");
-    assert_string_equal(lines[1].text, "Add :failover dead REASON, or :failover waive G1.");
+    strcpy(row.remedy, "Add --assert-death REASON.");
+    row.console_remedy = "If {from} is dead, type :{verb} dead REASON.";
+    const struct ui_form_line *lines = form_of(&row, 1)->lines;
+    assert_string_equal(lines[0].text, "a guard: why it refuses");
+    assert_string_equal(lines[1].mark, "What to do");
+    assert_string_equal(lines[1].text, "If rg1 is dead, type :failover dead REASON.");
+}
+
+static bool is_for_shell(const char *text)
+{
+    return strstr(text, " --") != NULL || strstr(text, "`farshore plan") != NULL ||
+           strstr(text, "`farshore run") != NULL;
+}
+
+static void every_guard_that_can_stop_has_a_remedy_for_the_console(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < guard_count; i++) {
+        const struct guard *guard = guard_table[i];
+        const char *remedy = guard->console_remedy != NULL ? guard->console_remedy : guard->remedy;
+        if ((guard->stop != NULL || guard->console_remedy != NULL) && is_for_shell(remedy)) {
+            fail_msg("%s: %s", guard->id, remedy);
+        }
+    }
+}
+
+static void stops_with_one_cause_are_shown_once(void **state)
+{
+    struct guard_finding rows[] = {
+        finding("G1", GUARD_STOP, false), finding("G2", GUARD_STOP, false),
+        finding("G3", GUARD_STOP, false), finding("G6", GUARD_STOP, false),
+        finding("G21", GUARD_STOP, false)};
+    (void)state;
+    assert_int_equal(count_marks(form_of(rows, 3), "STOP"), 1);
+    assert_int_equal(count_marks(form_of(rows + 1, 2), "STOP"), 1);
+    assert_int_equal(count_marks(form_of(rows, 4), "STOP"), 2);
+    rows[4].text = "no quorum";
+    const struct ui_form *form = form_of(rows, 5);
+    assert_int_equal(count_marks(form, "STOP"), 2);
+    assert_string_equal(form->lines[1].text, "a guard: no quorum");
+    assert_string_equal(form->lines[form->line_count - 1].text, "5 failed, 0 passed (^G)");
+    assert_int_equal(count_marks(page_of(rows, 5, PLAN_PAGE_CHECKS), "STOP"), 5);
+}
+
+static void a_stop_with_another_remedy_has_its_own_line(void **state)
+{
+    struct guard_finding rows[6];
+    (void)state;
+    for (size_t i = 0; i < 6; i++) {
+        rows[i] = finding("G7", GUARD_STOP, false);
+        rows[i].reason = (struct guard_reason){"no-steps", "APP", "X"};
+        strcpy(rows[i].remedy, i < 5 ? "Wait." : "Delete its mirror.");
+    }
+    const struct ui_form_line *lines = form_of(rows, 6)->lines;
+    assert_string_equal(lines[0].text, "a guard: why it refuses (and 4 more like it)");
+    assert_string_equal(lines[3].text, "Delete its mirror.");
+}
+
+static void only_notes_that_can_lose_messages_stay(void **state)
+{
+    static const struct {
+        const char *id, *kind;
+        bool stays;
+    } cases[] = {{"G66", "placement", false},   {"G67", "copy", false},
+                 {"G23", "after-floor", false}, {"G66", "raises-limits", true},
+                 {"G35", "no-gap", true},       {"G35", NULL, true},
+                 {"G37", NULL, true},           {"G37", "detached", true},
+                 {"G99", "new", true}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct guard_finding row = finding(cases[i].id, GUARD_GO, false);
+        row.is_note = true;
+        row.reason.kind = cases[i].kind;
+        assert_int_equal(count_marks(form_of(&row, 1), "NOTE"), cases[i].stays);
+        assert_int_equal(count_marks(page_of(&row, 1, PLAN_PAGE_CHECKS), "NOTE"), 1);
+    }
+}
+
+static void a_warning_sums_its_streams_unless_one_is_unknown(void **state)
+{
+    struct guard_finding rows[] = {finding("G33:A", GUARD_WARN, true),
+                                   finding("G33:B", GUARD_WARN, true)};
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        rows[i].reason = (struct guard_reason){"no-tail", "APP", i == 0 ? "A" : "B"};
+        rows[i].has_risk = rows[i].is_waived = true;
+        rows[i].amount = 600;
+    }
+    assert_string_equal(findings_of(rows, 2)->mark, "WARN");
+    assert_string_equal(findings_of(rows, 2)->text,
+                        "A, B: up to 1,200 messages lost for good (no tail mirror)");
+    rows[1].amount = -1;
+    assert_string_equal(findings_of(rows, 2)->text,
+                        "A, B: an UNKNOWN number of messages lost for good (no tail mirror)");
 }
 
 static void every_kind_of_reason_comes_before_hundreds_of_names(void **state)
@@ -82,17 +182,18 @@ static void every_kind_of_reason_comes_before_hundreds_of_names(void **state)
     rows[601] = finding("G14", GUARD_GO, false);
     rows[601].check = GUARD_NOT_CHECKED;
     const struct ui_form_line *lines = findings_of(rows, 602);
-    assert_string_equal(lines[0].title, "a guard");
-    assert_string_equal(lines[0].text, "why it refuses (G4, and 299 more like it: ^G lists them)");
-    assert_string_equal(lines[1].text, lines[0].text);
-    assert_string_equal(lines[2].text, "the last reason (G4)");
-    assert_string_equal(lines[3].mark, "NOT CHECKED");
+    assert_string_equal(lines[0].text,
+                        "300 streams: no mirror; ALL messages are lost, and writes fail");
+    assert_string_equal(lines[1].text, "a guard: why it refuses (and 299 more like it)");
+    assert_string_equal(lines[2].text, "a guard: the last reason");
+    assert_string_equal(lines[3].text, "1 warned, 0 passed, 1 unchecked (^G)");
     strbuf_init(&text, alloc_heap());
     ui_form_report(page_of(rows, 602, PLAN_PAGE_CHECKS), &text);
     for (unsigned i = 0; i < 600; i++) {
         assert_non_null(strstr(text.text, names[i]));
     }
-    assert_non_null(strstr(text.text, "NOT CHECKED  a guard: why it refuses (G14)"));
+    const char *last = strstr(text.text, "NOT CHECKED  a guard: why it refuses (G14)");
+    assert_true(last != NULL && last < strstr(text.text, names[0]));
     strbuf_destroy(&text);
 }
 
@@ -108,8 +209,8 @@ static void long_evidence_keeps_its_end(void **state)
     row.text = text.text;
     const struct ui_form_line *lines = findings_of(&row, 1);
     assert_string_equal(lines[1].mark, "");
-    assert_non_null(strstr(lines[0].text, "word35"));
-    assert_memory_equal(lines[1].text, "word36", 6);
+    assert_non_null(strstr(lines[0].text, "word34"));
+    assert_memory_equal(lines[1].text, "word35", 6);
     assert_non_null(strstr(lines[1].text, "word59"));
     strbuf_destroy(&text);
 }
@@ -121,7 +222,7 @@ static void a_guard_that_does_not_apply_is_not_listed(void **state)
     (void)state;
     rows[0].check = GUARD_NOT_APPLICABLE;
     rows[1].check = GUARD_NOT_CHECKED;
-    assert_string_equal(findings_of(rows, 2)[1].text, "0 checks (^G lists all checks)");
+    assert_string_equal(findings_of(rows, 2)[0].text, "0 passed, 1 unchecked (^G)");
     const struct ui_form *form = page_of(rows, 2, PLAN_PAGE_CHECKS);
     assert_string_equal(form->lines[0].text, "why it refuses (G14)");
     assert_string_equal(form->locked, "");
@@ -135,7 +236,7 @@ static void what_no_plan_can_check_is_not_listed_and_has_not_passed(void **state
     (void)state;
     rows[0].check = rows[2].check = GUARD_NOT_CHECKED;
     rows[0].is_uncheckable = rows[2].is_uncheckable = true;
-    assert_string_equal(findings_of(rows, 3)[0].text, "0 checks (^G lists all checks)");
+    assert_string_equal(findings_of(rows, 3)[0].text, "0 passed (^G)");
     assert_int_equal(page_of(rows, 3, PLAN_PAGE_CHECKS)->line_count, 1);
 }
 
@@ -152,7 +253,7 @@ static void what_comes_home_is_not_done_already(void **state)
     const struct guard_report report = {.count = 0};
     (void)state;
     plan_form(&plan, &report, "failback rg1 1", PLAN_PAGE_STEPS, &form);
-    assert_string_equal(form.title, "FAILBACK of rg1, whose streams are in rg2  1 stream");
+    assert_string_equal(form.title, "FAILBACK of rg1 from rg2  1 stream");
     assert_string_equal(form.lines[0].text,
                         "accepts writes again, instead of JOBS_MIRROR; nothing is lost");
 }
@@ -227,6 +328,10 @@ static void a_nudge_says_who_is_woken(void **state)
     assert_string_equal(form.lines[0].title, "JOBS_DR");
     assert_string_equal(form.lines[0].text, "not replicating: will be made to reconnect");
     assert_string_equal(form.lines[1].text, "it follows its origin");
+    mirrors[0].note = mirrors[1].note;
+    mirrors[1].note = NULL;
+    plan_form(&plan, &report, "nudge rg2 2", PLAN_PAGE_STEPS, &form);
+    assert_string_equal(form.lines[0].title, "MAILS_DR");
 }
 
 int main(void)
@@ -238,6 +343,11 @@ int main(void)
         cmocka_unit_test(a_nudge_says_who_is_woken),
         cmocka_unit_test(a_stop_shows_its_remedy_with_the_console_s_commands),
         cmocka_unit_test(every_kind_of_reason_comes_before_hundreds_of_names),
+        cmocka_unit_test(every_guard_that_can_stop_has_a_remedy_for_the_console),
+        cmocka_unit_test(stops_with_one_cause_are_shown_once),
+        cmocka_unit_test(a_stop_with_another_remedy_has_its_own_line),
+        cmocka_unit_test(only_notes_that_can_lose_messages_stay),
+        cmocka_unit_test(a_warning_sums_its_streams_unless_one_is_unknown),
         cmocka_unit_test(long_evidence_keeps_its_end),
         cmocka_unit_test(a_guard_that_does_not_apply_is_not_listed),
         cmocka_unit_test(what_no_plan_can_check_is_not_listed_and_has_not_passed),

@@ -110,7 +110,7 @@ static void copies_share_the_bandwidth(void **state)
     assert_int_equal(total_s((struct estimate_limits){64, 64, 64, 2}), 44);
     assert_int_equal(total_s((struct estimate_limits){64, 64, 64, 1}), 48);
     moves[1].copy.bytes = -1;
-    expect_text(PHASE_MOVE, "done in 35s + unknown | 35s + unknown");
+    expect_text(PHASE_MOVE, "done in at least 35s | at least 35s");
     moves[1].copy = (struct copy_size){INT64_MAX, INT64_MAX, INT64_MAX};
     assert_true(estimate_round(estimate_with(wide).total.ns) > 86400 * NS_PER_S);
 }
@@ -306,7 +306,7 @@ static void what_cannot_be_predicted_is_unknown(void **state)
         ready->values[ready->value_count++] = (struct plan_value){"timeout_ms", "600000"};
     }
     expect_text(PHASE_READY,
-                "writes resume in 2s + unknown, done in 2s + unknown | unknown, timeout 10m");
+                "writes resume in at least 2s, done in at least 2s | unknown, timeout 10m");
 
     struct strbuf json;
     strbuf_init(&json, alloc_heap());

@@ -148,7 +148,7 @@ static void death_may_be_asserted_when_nobody_saw_life_lately(void **state)
         plan_world_second();
     }
     judge(VERB_FAILOVER, &facts);
-    says("G1", GUARD_STOP, "SUSPECT; if you know that it is dead, add --assert-death REASON");
+    says("G1", GUARD_STOP, "SUSPECT, and not yet known to be dead");
     says("G2", GUARD_STOP, "of the hold left: rg1 may still recover");
     facts.death_reason = "the provider called";
     judge(VERB_FAILOVER, &facts);

@@ -22,7 +22,7 @@ static void print(enum plan_verb verb, bool is_json)
     if (is_json) {
         plan_json(plan, &report, &text);
     } else {
-        plan_text(plan, &report, false, &text);
+        plan_text(plan, &report, verb == VERB_FAILOVER, &text);
     }
 }
 
@@ -32,8 +32,10 @@ static void a_failover_says_what_stays_paused(void **state)
     kill_primary();
     APP("rg2", "shop", .is_automated = true, .self_heals = true);
     print(VERB_FAILOVER, false);
-    assert_has(text.text, "This will    freeze 1 controller, promote 2 mirrors in rg2");
-    assert_has(text.text, "refresh 1 secret, scale 1 workload, point 2 DNS records to rg2\n");
+    assert_has(text.text,
+               "This will    move 2 streams, 2 consumers and 2 DNS records to rg2, freeze 1 ");
+    assert_has(text.text, "refresh 1 secret, scale 1 workload\n");
+    assert_has(text.text, "Paused       automation in Kubernetes, until you unfreeze it\n");
     assert_has(text.text, "the automation of shop stays paused until `farshore run unfreeze "
                           "--to rg2`, because it would undo the move\n");
     assert_has(text.text, "1 -> 3 replicas\n");

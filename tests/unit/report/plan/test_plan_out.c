@@ -251,41 +251,42 @@ static void each_stream_is_listed_and_a_shared_remedy_is_printed_once(void **sta
     strbuf_init(&out, alloc_heap());
     plan_text(&plan, &report, true, &out);
     assert_int_equal(count_of(out.text, "  no mirror\n"), 300);
+    assert_non_null(strstr(out.text, "\nWHAT TO DO\nWARN  Data loss: Accept the loss. (G4)\n"));
+    assert_int_equal(count_of(out.text, "Accept the loss."), 1);
     strbuf_reset(&out);
     plan_text(&plan, &report, false, &out);
     assert_int_equal(count_of(out.text, "no mirror"), 1);
-    assert_non_null(strstr(out.text, "Data loss: no mirror (G4, and 299 more like it; --verbose"));
-    assert_non_null(strstr(out.text, "Data loss: a partial mirror (G4)\n"));
-    assert_non_null(strstr(out.text, "\nWHAT TO DO\nWARN  Data loss: Accept the loss. (G4)\n"));
-    assert_int_equal(count_of(out.text, "Accept the loss."), 1);
-    assert_int_equal(count_of(out.text, "failover rg2 0 accept loss "), 1);
+    assert_non_null(strstr(out.text, "WARN         Data loss: a partial mirror\n"));
+    assert_null(strstr(out.text, "G4"));
     strbuf_destroy(&out);
 }
 
-static void a_long_table_has_only_the_streams_with_a_problem(void **state)
+static void only_the_verbose_text_grows_with_the_streams(void **state)
 {
-    struct plan_stream streams[PLAN_SHORT_LIST + 1];
-    const struct plan plan = {.strategy = &strategy_names_not_kept,
-                              .verb = VERB_FAILOVER,
-                              .from = "rg1",
-                              .to = "rg2",
-                              .streams = streams,
-                              .stream_count = PLAN_SHORT_LIST + 1};
+    static struct plan_stream streams[300];
+    struct plan plan = {.strategy = &strategy_names_not_kept,
+                        .verb = VERB_FAILOVER,
+                        .from = "rg1",
+                        .to = "rg2",
+                        .streams = streams};
     const struct guard_report report = {0};
-    struct strbuf out;
+    struct strbuf few, many;
     (void)state;
-    for (unsigned i = 0; i <= PLAN_SHORT_LIST; i++) {
-        streams[i] =
-            (struct plan_stream){.name = i == 5 ? "UNSEEN" : "FINE", .loss.is_known = i != 5};
+    for (unsigned i = 0; i < 300; i++) {
+        streams[i] = (struct plan_stream){
+            .name = "UNSEEN", .origin = "UNSEEN", .naming.stays_down = "consumer a"};
     }
-    strbuf_init(&out, alloc_heap());
-    plan_text(&plan, &report, false, &out);
-    assert_int_equal(count_of(out.text, "\nUNSEEN "), 1);
-    assert_int_equal(count_of(out.text, "\nFINE "), 0);
-    assert_non_null(strstr(out.text, "--verbose lists the other 12 streams."));
-    plan_text(&plan, &report, true, &out);
-    assert_int_equal(count_of(out.text, "\nFINE "), PLAN_SHORT_LIST);
-    strbuf_destroy(&out);
+    strbuf_init(&few, alloc_heap());
+    strbuf_init(&many, alloc_heap());
+    plan.stream_count = 2;
+    plan_text(&plan, &report, false, &few);
+    plan.stream_count = 300;
+    plan_text(&plan, &report, false, &many);
+    assert_int_equal(count_of(many.text, "\n"), count_of(few.text, "\n"));
+    plan_text(&plan, &report, true, &many);
+    assert_int_equal(count_of(many.text, "\nUNSEEN "), 300);
+    strbuf_destroy(&few);
+    strbuf_destroy(&many);
 }
 
 static void what_cannot_be_planned_is_said(void **state)
@@ -319,7 +320,10 @@ static void a_reconcile_that_leaves_folders_out_is_not_all_clear(void **state)
     strbuf_init(&out, alloc_heap());
     plan_text(&plan, &(struct guard_report){0}, false, &out);
     assert_non_null(strstr(out.text, "but it LEAVES OUT gates' folders"));
-    assert_non_null(strstr(out.text, "import the folders of 1 stream"));
+    assert_non_null(strstr(out.text, "recover the stranded messages of 1 stream"));
+    assert_non_null(strstr(out.text, "until it is imported: at least 62 messages"));
+    assert_non_null(strstr(out.text, "with --import"));
+    plan_text(&plan, &(struct guard_report){0}, true, &out);
     assert_non_null(strstr(out.text, "needs --import  at least 62"));
     assert_non_null(strstr(out.text, "needs --import      unknown"));
     assert_null(strstr(out.text, "tail mirror"));
@@ -337,7 +341,7 @@ int main(void)
         cmocka_unit_test(a_flip_shows_each_record_and_its_request),
         cmocka_unit_test(who_sleeps_and_who_is_left_alone_is_said),
         cmocka_unit_test(each_stream_is_listed_and_a_shared_remedy_is_printed_once),
-        cmocka_unit_test(a_long_table_has_only_the_streams_with_a_problem),
+        cmocka_unit_test(only_the_verbose_text_grows_with_the_streams),
         cmocka_unit_test(a_reconcile_that_leaves_folders_out_is_not_all_clear),
         cmocka_unit_test(what_cannot_be_planned_is_said),
     };

@@ -41,16 +41,14 @@ static void each_verb_says_what_it_does(void **state)
         const char *will, *lose;
     } cases[] = {
         {VERB_SWITCHOVER, false,
-         "promote 2 mirrors in rg2, recreate 2 consumers, create 2 mirrors in place of the old "
-         "origins; DNS is not changed: point clients to rg2 yourself",
+         "move 2 streams and 2 consumers to rg2; DNS is not changed: point clients to rg2 yourself",
          "no messages; each stream rejects writes while it moves"},
         {VERB_LEADER, false, "move the meta leader to rg2", "no messages"},
-        {VERB_FENCE, true, "fence 2 origins in rg1",
-         "no messages; fenced streams accept no writes"},
+        {VERB_FENCE, true, "block writes to 2 streams in rg1", "no messages"},
         {VERB_FAILOVER, true,
-         "promote 2 mirrors in rg2, recreate 2 consumers; DNS is not changed: point clients to rg2 "
+         "move 2 streams and 2 consumers to rg2; DNS is not changed: point clients to rg2 "
          "yourself",
-         "20-28 messages (own estimate), which can be recovered if rg1 returns"},
+         "20-28 messages (own estimate), recoverable if rg1 returns"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         plan_world_begin("2.15.2", 7);
@@ -80,13 +78,13 @@ static void with_kept_names_it_says_what_really_moves(void **state)
     plan.verb = VERB_SWITCHOVER;
     plan.step_count = 3;
     assert_string_equal(row_of(&plan, NULL, "This will"),
-                        "move 1 stream to rg2, create 1 mirror again; DNS is not changed: point "
+                        "move 1 stream to rg2; DNS is not changed: point "
                         "clients to rg2 yourself");
 }
 
-static void a_stream_that_gets_a_mirror_twice_is_counted_once(void **state)
+static void a_stream_with_two_kinds_of_steps_is_counted_once(void **state)
 {
-    struct plan_step steps[] = {{.id = "remove.A"}, {.id = "mirror.A"}, {.id = "mirror.A_2"}};
+    struct plan_step steps[] = {{.id = "mirror.A"}, {.id = "promote.A"}, {.id = "move.A"}};
     struct plan_stream stream = {.account = "APP", .origin = "A", .mirror = "A"};
     const struct plan plan = {.strategy = &strategy_domains,
                               .verb = VERB_FAILBACK,
@@ -97,8 +95,32 @@ static void a_stream_that_gets_a_mirror_twice_is_counted_once(void **state)
                               .steps = steps,
                               .step_count = 3};
     (void)state;
-    assert_non_null(strstr(row_of(&plan, NULL, "This will"),
-                           "mirror 1 stream to rg1 and afterwards back to rg2"));
+    assert_non_null(strstr(row_of(&plan, NULL, "This will"), "move 1 stream to rg1;"));
+}
+
+static void the_stream_that_loses_most_is_named(void **state)
+{
+    struct stream_fate fates[] = {
+        {.account = "A", .stream = "JOBS", .loss = {.is_known = true, .low = 5, .high = 9}},
+        {.account = "A", .stream = "ORDERS", .loss = {.is_known = true, .high = 1560}},
+        {.account = "B", .stream = "MAILS", .loss = {.low = 7, .high = -1}}};
+    struct plan plan = {.strategy = &strategy_names_not_kept,
+                        .verb = VERB_FAILOVER,
+                        .from = "rg1",
+                        .to = "rg2",
+                        .fates = fates,
+                        .fate_count = 2,
+                        .loss = {.low = 5, .high = 1569}};
+    (void)state;
+    assert_string_equal(row_of(&plan, NULL, ""), "most in ORDERS: up to 1,560");
+    plan.fate_count = 3;
+    plan.loss.unknown = 1;
+    fates[2].stream = "ORDERS";
+    assert_string_equal(row_of(&plan, NULL, ""), "most known in A/ORDERS: up to 1,560");
+    fates[2].loss.low = 2000;
+    assert_string_equal(row_of(&plan, NULL, ""), "most known in B/ORDERS: at least 2,000");
+    plan.fate_count = 1;
+    assert_string_equal(row_of(&plan, NULL, ""), "");
 }
 
 static void every_step_of_every_verb_has_a_phase(void **state)
@@ -134,11 +156,11 @@ static void an_unknown_loss_is_never_a_number(void **state)
                         .loss = {.mirrors = 2, .unknown = 2, .high = -1}};
     (void)state;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "an UNKNOWN number of messages, which can be recovered if rg1 returns");
+                        "an UNKNOWN number of messages, recoverable if rg1 returns");
     plan.loss =
         (struct total_loss_view){.mirrors = 2, .unknown = 1, .bare = 1, .low = 3, .high = 9};
     assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "at least 3 messages, which can be recovered if rg1 returns; the loss of 1 "
+                        "at least 3 messages, recoverable if rg1 returns; the loss of 1 "
                         "stream is UNKNOWN; that includes 1 stream without a mirror");
 }
 
@@ -155,26 +177,27 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
                               .stream_count = 1,
                               .loss = {.mirrors = 1, .low = 3, .high = 312}};
     (void)state;
+    assert_string_equal(row_of(&plan, NULL, "You lose"), "3-312 messages, all PERMANENTLY");
+    stream.naming.unrecoverable = 40;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "3-312 messages, up to 312 of them PERMANENTLY");
-    assert_string_equal(row_of(&plan, NULL, "Names"), "applications work unchanged");
-    assert_string_equal(row_of(&plan, NULL, ""), "the origins in rg1 are DELETED");
+                        "3-312 messages, up to 40 of them PERMANENTLY");
+    assert_string_equal(row_of(&plan, NULL, "Names"), "kept");
+    assert_string_equal(row_of(&plan, NULL, "No undo"), "rg1's old streams are DELETED");
     stream.naming.unrecoverable = -1;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
                         "3-312 messages, possibly all of them PERMANENTLY");
     stream.naming.unrecoverable = 0;
-    assert_string_equal(
-        row_of(&plan, NULL, "You lose"),
-        "3-312 messages, which can be recovered if rg1 returns, except perhaps the newest");
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "3-312 messages, recoverable if rg1 returns, except perhaps the newest");
     stream.naming.tail = PLAN_TAIL_GATE;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "3-312 messages, recoverable if rg1 returns through its gates");
-    assert_non_null(strstr(row_of(&plan, NULL, "You must"), "frozen or cut-off servers of rg1"));
+                        "3-312 messages, recoverable if rg1 restarts with its disks");
+    assert_non_null(strstr(row_of(&plan, NULL, "You must"), "rg1's frozen or cut-off servers"));
 }
 
 static void append_if_alive(void *context, const struct summary_row *row)
 {
-    if (row->kind == SUMMARY_IF_ALIVE) {
+    if (row->kind == SUMMARY_DETAIL) {
         STRBUF_PUT(context, row->text, "\n");
     }
 }
@@ -200,10 +223,10 @@ static void it_says_what_a_region_does_that_is_only_cut_off(void **state)
                         .stream_count = 1,
                         .loss = {.mirrors = 1, .high = 312, .may_grow_per_s = 12}};
     (void)state;
-    assert_string_equal(
-        row_of(&plan, NULL, "You lose"),
-        "0-312 messages so far, recoverable if rg1 has watchers, or restarts through its gates");
-    assert_true(says_if_alive(&plan, "the loss rises by up to 12 messages a second"));
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "0-312 messages so far, recoverable if rg1 restarts with its disks");
+    assert_string_equal(row_of(&plan, NULL, "More loss"),
+                        "up to 12 messages a second, if rg1 is only cut off");
     assert_true(says_if_alive(&plan, "a lock can have two holders until the network heals"));
     assert_true(says_if_alive(&plan, "without a watcher that returns without a restart"));
     plan.self_fence_ns = 10 * NS_PER_S;
@@ -211,7 +234,7 @@ static void it_says_what_a_region_does_that_is_only_cut_off(void **state)
         says_if_alive(&plan, "stop 10s after they are cut off, provided that their watchers"));
     assert_false(says_if_alive(&plan, "two holders"));
     plan.loss.may_grow_per_s = 0;
-    assert_false(says_if_alive(&plan, "rises"));
+    assert_string_equal(row_of(&plan, NULL, "More loss"), "");
 }
 
 static void an_origin_that_is_reconciled_first_loses_nothing(void **state)
@@ -227,7 +250,7 @@ static void an_origin_that_is_reconciled_first_loses_nothing(void **state)
                               .stream_count = 2};
     (void)state;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "no messages: each origin is reconciled before it is deleted");
+                        "no messages: they are copied from each old stream before it is deleted");
     streams[1].naming.is_reconciled = false;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
                         "the unreplicated messages, up to 7 of them PERMANENTLY");
@@ -240,14 +263,14 @@ static void a_guard_passes_only_if_all_of_its_findings_do(void **state)
                                    {.id = "G12", .check = GUARD_NOT_APPLICABLE},
                                    {.id = "G14", .check = GUARD_NOT_CHECKED, .text = ""},
                                    {.id = "G23"},
-                                   {.id = "G23:JOBS", .state = GUARD_WARN, .text = ""},
+                                   {.id = "G23:JOBS", .state = GUARD_WARN, .title = "", .text = ""},
                                    {.id = "G25"},
                                    {.id = "G25"}};
     const struct guard_report report = {.rows = rows, .count = 8};
     const struct plan plan = {
         .strategy = &strategy_names_not_kept, .verb = VERB_FENCE, .from = "rg1", .to = "rg2"};
     (void)state;
-    assert_string_equal(row_of(&plan, &report, "PASSED"), "2 checks");
+    assert_string_equal(row_of(&plan, &report, "Checks"), "1 warned, 2 passed, 1 unchecked");
 }
 
 int main(void)
@@ -255,7 +278,8 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_verb_says_what_it_does),
         cmocka_unit_test(with_kept_names_it_says_what_really_moves),
-        cmocka_unit_test(a_stream_that_gets_a_mirror_twice_is_counted_once),
+        cmocka_unit_test(a_stream_with_two_kinds_of_steps_is_counted_once),
+        cmocka_unit_test(the_stream_that_loses_most_is_named),
         cmocka_unit_test(every_step_of_every_verb_has_a_phase),
         cmocka_unit_test(an_unknown_loss_is_never_a_number),
         cmocka_unit_test(what_a_deleted_origin_takes_with_it_is_permanent),

@@ -1,0 +1,237 @@
+/*
+ * summary_guards.c - the guards' findings as rows of a plan's summary.
+ *
+ * Rules: each kind of warning has one row, whatever the number of its streams. A STOP that follows
+ *        from another one has none. The last row counts every guard, so nothing is left out unseen.
+ * See:   guard_briefs.c; tests/unit/report/plan/test_plan_summary.c
+ */
+#include <string.h>
+
+#include "farshore/base/array.h"
+#include "farshore/base/text.h"
+#include "farshore/core/wide.h"
+#include "guard_briefs.h"
+#include "guard_groups.h"
+#include "summary_impl.h"
+
+#define NAMES_BYTES 24  /* several streams are named only if their list is this short */
+#define REMEDIES_MOST 3 /* rows for the STOPs of one group */
+
+/* True if the finding is the first of a group with this severity. */
+static bool begins_group(const struct guard_report *report, uint32_t at, enum severity severity)
+{
+    return guard_severity(&report->rows[at]) == severity && guard_is_listed(&report->rows[at]) &&
+           guard_group_size(report, at) > 0;
+}
+
+/* The finding's own words, for itself and `more` others like it. */
+static void put_evidence(const struct guard_finding *finding, uint32_t more, struct strbuf *out)
+{
+    STRBUF_PUT(out, finding->title, ": ", finding->text);
+    if (more > 0) {
+        strbuf_put(out, " (and ");
+        plan_put_range(more, more, out);
+        strbuf_put(out, " more like it)");
+    }
+}
+
+/* ---- STOPs ---- */
+
+static bool is_explained(const struct guard_report *report, const struct guard_finding *stop)
+{
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (guard_explains(&report->rows[i], stop)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_stop(struct summary *summary, const struct guard_finding *stop, uint32_t more)
+{
+    const struct guard_report *report = summary->report;
+    const struct guard_finding *last = stop;
+    struct strbuf ids;
+    strbuf_init(&ids, alloc_heap());
+    strbuf_put(&ids, stop->id);
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (guard_explains(stop, &report->rows[i]) && !guard_has_number(last, report->rows[i].id)) {
+            last = &report->rows[i];
+            STRBUF_PUT(&ids, ", ", last->id);
+        }
+    }
+    put_evidence(stop, more, &summary->text);
+    summary->add(summary->context, &(struct summary_row){.kind = SUMMARY_STOP,
+                                                         .severity = SEV_CRIT,
+                                                         .label = "STOP",
+                                                         .text = summary->text.text,
+                                                         .finding = stop,
+                                                         .ids = ids.text});
+    strbuf_reset(&summary->text);
+    strbuf_destroy(&ids);
+}
+
+/* Another remedy means another cause, unless the remedy is a waiver that names its stream. */
+static void add_stop_group(struct summary *summary, uint32_t first)
+{
+    const struct guard_report *report = summary->report;
+    const struct guard_finding *shown[REMEDIES_MOST] = {&report->rows[first]};
+    uint32_t more[REMEDIES_MOST] = {0};
+    size_t count = 1;
+    for (uint32_t at = guard_group_next(report, first); at < report->count;
+         at = guard_group_next(report, at)) {
+        const struct guard_finding *stop = &report->rows[at];
+        size_t k = 0;
+        while (k < count && !stop->is_waivable && strcmp(shown[k]->remedy, stop->remedy) != 0) {
+            k++;
+        }
+        if (k == count && count < REMEDIES_MOST) {
+            shown[count++] = stop;
+        } else {
+            more[k < count ? k : count - 1]++;
+        }
+    }
+    for (size_t k = 0; k < count; k++) {
+        add_stop(summary, shown[k], more[k]);
+    }
+}
+
+void summary_add_stops(struct summary *summary)
+{
+    const struct guard_report *report = summary->report;
+    for (int is_root = 1; is_root >= 0; is_root--) {
+        for (uint32_t i = 0; i < report->count; i++) {
+            if (report->rows[i].is_root_cause == (is_root != 0) &&
+                begins_group(report, i, SEV_CRIT) && !is_explained(report, &report->rows[i])) {
+                add_stop_group(summary, i);
+            }
+        }
+    }
+}
+
+/* ---- warnings ---- */
+
+/* Append "ORDERS, JOBS" or "201 streams" to an empty text. A stream's findings are adjacent. */
+static void put_streams(struct summary *summary, uint32_t first)
+{
+    const struct guard_report *report = summary->report;
+    struct strbuf *out = &summary->text;
+    const struct guard_reason *last = NULL;
+    uint32_t count = 0;
+    for (uint32_t at = first; at < report->count; at = guard_group_next(report, at)) {
+        const struct guard_reason *reason = &report->rows[at].reason;
+        if (last != NULL && text_equal(last->subject, reason->subject) &&
+            text_equal(last->account, reason->account)) {
+            continue;
+        }
+        last = reason;
+        count++;
+        if (out->length <= NAMES_BYTES) {
+            summary_separate(", ", out);
+            summary_put_stream(summary->plan, reason->account, reason->subject, out);
+        }
+    }
+    if (count > 1 && out->length > NAMES_BYTES) {
+        strbuf_reset(out);
+        phase_put_count(count, "stream", out);
+    }
+}
+
+static void put_amount(const struct guard_report *report, uint32_t first, struct strbuf *out)
+{
+    int64_t sum = 0;
+    for (uint32_t at = first; at < report->count; at = guard_group_next(report, at)) {
+        if (!report->rows[at].has_risk || report->rows[at].amount < 0) {
+            strbuf_put(out, "an UNKNOWN number of messages");
+            return;
+        }
+        sum = wide_add(sum, report->rows[at].amount);
+    }
+    strbuf_put(out, "up to ");
+    phase_put_count(sum, "message", out);
+}
+
+static void add_warning(struct summary *summary, uint32_t first)
+{
+    const struct guard_finding *finding = &summary->report->rows[first];
+    const char *brief = guard_brief(finding);
+    struct strbuf *out = &summary->text;
+    if (brief == NULL) {
+        put_evidence(finding, guard_group_size(summary->report, first) - 1, out);
+    } else {
+        const char *amount = strstr(brief, BRIEF_AMOUNT);
+        if (finding->reason.subject != NULL) {
+            put_streams(summary, first);
+            strbuf_put(out, ": ");
+        }
+        if (amount != NULL) {
+            strbuf_put_bytes(out, brief, (size_t)(amount - brief));
+            put_amount(summary->report, first, out);
+        }
+        strbuf_put(out, amount != NULL ? amount + strlen(BRIEF_AMOUNT) : brief);
+    }
+    summary_end_row(summary, SUMMARY_WARNING, guard_severity(finding),
+                    finding->state == GUARD_STOP ? "WAIVED" : guard_result_name(finding));
+}
+
+void summary_add_warnings(struct summary *summary)
+{
+    const struct guard_report *report = summary->report;
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (begins_group(report, i, SEV_WARN)) {
+            add_warning(summary, i);
+        }
+    }
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (!guard_is_minor_note(&report->rows[i]) && begins_group(report, i, SEV_INFO)) {
+            add_warning(summary, i);
+        }
+    }
+}
+
+/* ---- the count ---- */
+
+/* The worst severity of the guard whose findings begin at *at, and advance to the next guard.
+ * False if the guard is not counted: it does not apply, or no plan can check a part of it. */
+static bool take_guard(const struct guard_report *report, uint32_t *at, enum severity *worst)
+{
+    const char *id = report->rows[*at].id;
+    bool is_listed = false, is_uncheckable = false;
+    *worst = SEV_OK;
+    for (; *at < report->count && guard_has_number(&report->rows[*at], id); ++*at) {
+        const struct guard_finding *finding = &report->rows[*at];
+        is_uncheckable = is_uncheckable || finding->is_uncheckable;
+        if (guard_is_listed(finding)) {
+            is_listed = true;
+            *worst = guard_severity(finding) > *worst ? guard_severity(finding) : *worst;
+        }
+    }
+    return is_listed && !(is_uncheckable && *worst == SEV_OK);
+}
+
+void summary_add_checks(struct summary *summary)
+{
+    static const struct {
+        enum severity severity;
+        const char *result;
+    } results[] = {{SEV_CRIT, "failed"},
+                   {SEV_WARN, "warned"},
+                   {SEV_OK, "passed"},
+                   {SEV_INFO, "noted"},
+                   {SEV_UNKNOWN, "unchecked"}};
+    uint32_t counts[SEV_CRIT + 1] = {0};
+    for (uint32_t at = 0; at < summary->report->count;) {
+        enum severity worst;
+        if (take_guard(summary->report, &at, &worst)) {
+            counts[worst]++;
+        }
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(results); i++) {
+        uint32_t count = counts[results[i].severity];
+        if (count > 0 || results[i].severity == SEV_OK) {
+            summary_separate(", ", &summary->text);
+            strbuf_printf(&summary->text, "%u %s", count, results[i].result);
+        }
+    }
+    summary_end_row(summary, SUMMARY_CHECKS, SEV_INFO, "Checks");
+}

@@ -1,0 +1,301 @@
+/*
+ * summary_loss.c - the rows of a plan's summary about what is lost, and what cannot be undone.
+ *
+ * Rules: an unknown loss is called unknown, and a loss is only called temporary if it can be recovered.
+ * See:   tests/unit/report/plan/test_plan_summary.c
+ */
+#include "farshore/base/duration.h"
+#include "farshore/core/wide.h"
+#include "plan_out.h"
+#include "summary_impl.h"
+
+/* The origins that the plan deletes. */
+struct deleted {
+    uint32_t count, gated, reconciled;
+    int64_t unrecoverable; /* what no gate and no tail mirror saves; -1 unknown */
+};
+
+static struct deleted count_deleted(const struct plan *plan)
+{
+    struct deleted all = {0};
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_naming *naming = &plan->streams[i].naming;
+        if (!naming->is_reclaimed) {
+            continue;
+        }
+        all.count++;
+        all.gated += naming->tail == PLAN_TAIL_GATE ? 1 : 0;
+        all.reconciled += naming->is_reconciled ? 1 : 0;
+        if (all.unrecoverable < 0 || plan_naming_lost(naming) < 0 ||
+            __builtin_add_overflow(all.unrecoverable, plan_naming_lost(naming),
+                                   &all.unrecoverable)) {
+            all.unrecoverable = -1;
+        }
+    }
+    return all;
+}
+
+static int64_t count_dropped(const struct plan *plan)
+{
+    int64_t messages = 0;
+    for (uint32_t i = 0; i < plan->drop_count && verb_has(plan->verb, VERB_DEMOTES); i++) {
+        messages = wide_add(messages, plan->drops[i].messages);
+    }
+    return messages;
+}
+
+/* Follows a number of messages. */
+static void put_duration(const struct plan *plan, struct strbuf *out)
+{
+    const struct deleted deleted = count_deleted(plan);
+    bool is_total_known = plan->loss.unknown == 0 && !plan->loss.is_unbounded &&
+                          plan->loss.high > 0 && !verb_has(plan->verb, VERB_RECLAIMS);
+    if (is_total_known && deleted.unrecoverable >= plan->loss.high) {
+        strbuf_put(out, ", all PERMANENTLY");
+    } else if (deleted.unrecoverable > 0) {
+        strbuf_put(out, ", up to ");
+        plan_put_range(deleted.unrecoverable, deleted.unrecoverable, out);
+        strbuf_put(out, " of them PERMANENTLY");
+    } else if (deleted.unrecoverable < 0) {
+        strbuf_put(out, ", possibly all of them PERMANENTLY");
+    } else {
+        STRBUF_PUT(out, ", recoverable if ", plan->from,
+                   deleted.gated == 0 ? " returns" : " restarts with its disks",
+                   deleted.count > deleted.gated ? ", except perhaps the newest" : "");
+    }
+}
+
+static void put_failover_loss(const struct plan *plan, struct strbuf *out)
+{
+    const struct total_loss_view *loss = &plan->loss;
+    bool is_unknown = loss->unknown > 0 || loss->is_unbounded;
+    if (is_unknown && loss->low == 0) {
+        strbuf_put(out, "an UNKNOWN number of messages");
+    } else {
+        plan_put_range(loss->low, is_unknown ? -1 : loss->high, out);
+        strbuf_put(out, loss->low == 1 && loss->high <= 1 ? " message" : " messages");
+        strbuf_put(out, loss->is_own_estimate ? OWN_ESTIMATE : "");
+        strbuf_put(out, loss->may_grow_per_s > 0 ? " so far" : "");
+    }
+    put_duration(plan, out);
+    if (loss->unknown > 0 && loss->low > 0) {
+        strbuf_put(out, "; the loss of ");
+        phase_put_count(loss->unknown, "stream", out);
+        strbuf_put(out, " is UNKNOWN");
+    }
+    if (loss->bare > 0) {
+        strbuf_put(out, "; that includes ");
+        phase_put_count(loss->bare, "stream", out);
+        strbuf_put(out, " without a mirror");
+    }
+}
+
+/* What a reconcile will not bring back. False, with nothing appended, if there is no such thing. */
+static bool put_unrecovered(const struct plan *plan, struct strbuf *out)
+{
+    const struct plan_recovery lost = plan_total_recovery(plan, false);
+    const struct plan_recovery waiting = plan_total_recovery(plan, true);
+    if (plan_recovery_is_short(&lost)) {
+        strbuf_put(out, "what no tail mirror or file has: ");
+        plan_recovery_put(&lost, out);
+    } else if (lost.is_uncounted) {
+        strbuf_put(out, "what the tail mirrors lack, which was not counted");
+    }
+    bool has_loss = plan_recovery_is_short(&lost) || lost.is_uncounted;
+    if (waiting.awaits_import) {
+        strbuf_put(out, has_loss ? "; and " : "");
+        strbuf_printf(out, "what is only on the disks of %s, until it is imported", plan->from);
+    }
+    if (waiting.missing > 0) {
+        strbuf_put(out, ": at least ");
+        phase_put_count((int64_t)waiting.missing, "message", out);
+    }
+    return has_loss || waiting.awaits_import;
+}
+
+/* The stream that loses most. One whose loss is unknown counts with its lower bound. */
+struct largest {
+    const char *account, *stream;
+    int64_t messages;
+    bool is_lower_bound;
+    uint32_t of; /* streams compared */
+};
+
+static void compare_loss(struct largest *largest, const char *account, const char *stream,
+                         const struct loss_view *loss)
+{
+    bool is_lower_bound = !loss->is_known || loss->high < 0;
+    int64_t messages = is_lower_bound ? loss->low : loss->high;
+    largest->of++;
+    if (messages > largest->messages) {
+        *largest = (struct largest){account, stream, messages, is_lower_bound, largest->of};
+    }
+}
+
+/* It compares the same streams as the plan's total, or what a reconcile cannot bring back. */
+static struct largest find_largest(const struct plan *plan)
+{
+    struct largest largest = {0};
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        const struct stream_fate *fate = &plan->fates[i];
+        if (fate->action != FATE_PROMOTED) {
+            compare_loss(&largest, fate->account, fate->stream, &fate->loss);
+        }
+    }
+    for (uint32_t i = 0; plan->fate_count == 0 && i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        const struct loss_view missing = {.low = (int64_t)plan_recovery_of(plan, stream)->missing};
+        bool has_lag = verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RETIRES);
+        compare_loss(&largest, stream->account, stream->origin, has_lag ? &stream->loss : &missing);
+    }
+    return largest;
+}
+
+static void add_largest(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    const struct largest largest = find_largest(plan);
+    struct strbuf *out = &summary->text;
+    if (largest.stream == NULL || largest.of < 2) {
+        return;
+    }
+    strbuf_put(out, plan->loss.unknown > 0 ? "most known in " : "most in ");
+    summary_put_stream(plan, largest.account, largest.stream, out);
+    strbuf_put(out, largest.is_lower_bound ? ": at least " : ": up to ");
+    plan_put_range(largest.messages, largest.messages, out);
+    summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "");
+}
+
+static void put_erased(const struct plan *plan, struct strbuf *out)
+{
+    strbuf_put(out, "the last copies of ");
+    phase_put_count(plan->repair.erased, "removed message", out);
+    strbuf_put(out, ", PERMANENTLY");
+    if (plan->repair.limit > plan->repair.erased) {
+        strbuf_put(out, "; up to ");
+        plan_put_range(plan->repair.limit, plan->repair.limit, out);
+        strbuf_put(out, " if more are removed meanwhile");
+    }
+}
+
+void summary_add_loss(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    const struct total_loss_view *loss = &plan->loss;
+    const struct deleted deleted = count_deleted(plan);
+    struct strbuf *out = &summary->text;
+    bool has_loss = verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
+                    (loss->low > 0 || loss->high > 0 || loss->unknown > 0 || loss->is_unbounded ||
+                     loss->bare > 0);
+    if (plan->retirement.loss != NULL) {
+        has_loss = true;
+        strbuf_put(out, plan->retirement.loss);
+    } else if (plan->repair.erased > 0) {
+        has_loss = true;
+        put_erased(plan, out);
+    } else if (deleted.count > 0 && deleted.reconciled == deleted.count) {
+        has_loss = false;
+        strbuf_put(out, "no messages: they are copied from each old stream before it is deleted");
+    } else if (has_loss && !verb_has(plan->verb, VERB_RECLAIMS)) {
+        put_failover_loss(plan, out);
+    } else if (deleted.count > 0) {
+        has_loss = deleted.unrecoverable != 0;
+        strbuf_put(out, "the unreplicated messages");
+        put_duration(plan, out);
+    } else if (put_unrecovered(plan, out)) {
+        has_loss = true;
+    } else if (count_dropped(plan) > 0) {
+        has_loss = true;
+        phase_put_count(count_dropped(plan), "message", out);
+        strbuf_put(out, " of streams that their owners have deleted");
+    } else {
+        strbuf_put(out, "no messages");
+    }
+    if (summary->phases->objects[PHASE_FENCE] > 0 && verb_has(plan->verb, VERB_MOVES_LIVE)) {
+        strbuf_put(out, "; each stream rejects writes while it moves");
+    }
+    if (plan->floors == FLOORS_SKIP) {
+        has_loss = true;
+        strbuf_put(out, "; consumers with an unknown ack floor skip all earlier messages");
+    }
+    summary_end_row(summary, SUMMARY_FACT, has_loss ? SEV_WARN : SEV_INFO, "You lose");
+    if (has_loss) {
+        add_largest(summary);
+    }
+}
+
+void summary_add_undo(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    const char *own = plan->verb == VERB_FAILOVER && !plan->is_virtual
+                          ? plan->strategy->words->failover_undo
+                          : NULL;
+    if (count_deleted(plan).count > 0 && !plan_promotes_only_orphans(plan)) {
+        strbuf_printf(&summary->text, "%s's old streams are DELETED", plan->from);
+        summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "No undo");
+        return;
+    }
+    strbuf_put(&summary->text,
+               own != NULL ? own : verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
+    summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "Undo");
+}
+
+/* A region that has lost only its network looks like a dead one, and cannot be reached. */
+static void add_if_alive(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    struct strbuf *out = &summary->text;
+    char text[DURATION_TEXT_BYTES];
+    if (plan->loss.may_grow_per_s > 0) {
+        strbuf_put(out, "up to ");
+        plan_put_range(plan->loss.may_grow_per_s, plan->loss.may_grow_per_s, out);
+        strbuf_printf(out, " messages a second, if %s is only cut off", plan->from);
+        summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "More loss");
+    }
+    if (plan->self_fence_ns > 0) {
+        (void)duration_print_exact(text, plan->self_fence_ns);
+        strbuf_printf(out,
+                      "self-fencing is on: the servers of %s stop %s after they are cut off, "
+                      "provided that their watchers run",
+                      plan->from, text);
+    } else {
+        strbuf_printf(out,
+                      "no self-fencing: a cut-off %s goes on, and a lock can have two holders "
+                      "until the network heals",
+                      plan->from);
+    }
+    summary_end_row(summary, SUMMARY_DETAIL, SEV_INFO, "If alive");
+    if (count_deleted(plan).gated > 0) {
+        strbuf_put(out, "a server without a watcher that returns without a restart passes no gate, "
+                        "and erases what no tail mirror has");
+        summary_end_row(summary, SUMMARY_DETAIL, SEV_INFO, "");
+    }
+}
+
+/* A server that wakes keeps its process, so only a watcher comes before it. */
+void summary_add_old_region(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    if (plan->is_virtual || plan->from == NULL || !verb_has(plan->verb, VERB_LOSES_MESSAGES) ||
+        plan_promotes_only_orphans(plan)) {
+        return;
+    }
+    if (!verb_has(plan->verb, VERB_RECLAIMS)) {
+        add_if_alive(summary);
+    }
+    if (plan->strategy->fence == FENCE_ON_RETURN) {
+        strbuf_put(
+            &summary->text,
+            "nothing is fenced or deleted; the unreplicated messages stay in the old origins");
+        summary_end_row(summary, SUMMARY_DETAIL, SEV_INFO, "Origins");
+        strbuf_printf(&summary->text,
+                      "keep clients away from %s when it returns, until it rejects writes",
+                      plan->from);
+        summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "You must");
+    } else if (!verb_has(plan->verb, VERB_RECLAIMS)) {
+        /* NEXT repeats this after the run. With gates, the recovery of messages depends on it. */
+        strbuf_printf(&summary->text, "stop %s's frozen or cut-off servers", plan->from);
+        summary_end_row(summary, plan->has_gates ? SUMMARY_FACT : SUMMARY_DETAIL, SEV_INFO,
+                        "You must");
+    }
+}
