@@ -266,7 +266,7 @@ void list_mark_row(struct ui *ui)
     if (marks_has(&ui->marks, ref.account, ref.stream)) {
         marks_remove(&ui->marks, ref.account, ref.stream);
     } else {
-        is_done = marks_add(&ui->marks, ref.account, ref.stream);
+        is_done = marks_set(&ui->marks, ref.account, ref.stream);
     }
     panel_by_id(ui->state.focus)->identify(&screen, row, &ui->state.selected[ui->state.focus]);
     show_marks(ui, is_done ? 0 : 1);
@@ -284,7 +284,7 @@ static void mark_one(void *context, const struct row_ref *ref)
     if (ref->stream != NULL) {
         ctx->streams++;
         ctx->unmarked += marks_has(ctx->marks, ref->account, ref->stream) ? 0 : 1;
-        ctx->refused += marks_add(ctx->marks, ref->account, ref->stream) ? 0 : 1;
+        ctx->refused += marks_set(ctx->marks, ref->account, ref->stream) ? 0 : 1;
     }
 }
 

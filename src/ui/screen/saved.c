@@ -405,7 +405,7 @@ static void read_mark(struct json_reader *in, void *target)
 {
     uint64_t key = read_up_to(in, UINT64_MAX);
 
-    in->has_failed = in->has_failed || !marks_add_key(target, key);
+    in->has_failed = in->has_failed || !marks_set_key(target, key);
 }
 
 static const struct json_field scope_fields[] = {

@@ -103,7 +103,7 @@ static char *make_ref(struct marks *marks, const char *account, const char *stre
     return ref;
 }
 
-bool marks_add(struct marks *marks, const char *account, const char *stream)
+bool marks_set(struct marks *marks, const char *account, const char *stream)
 {
     uint64_t key = key_of(account, stream);
     size_t at;
@@ -131,7 +131,7 @@ void marks_remove(struct marks *marks, const char *account, const char *stream)
     }
 }
 
-bool marks_add_key(struct marks *marks, uint64_t key)
+bool marks_set_key(struct marks *marks, uint64_t key)
 {
     size_t at;
 

@@ -36,11 +36,11 @@ void marks_clear(struct marks *marks);
 bool marks_has(const struct marks *marks, const char *account, const char *stream);
 
 /* False if the stream is not marked afterwards: a form takes no more streams, or out of memory. */
-bool marks_add(struct marks *marks, const char *account, const char *stream);
+bool marks_set(struct marks *marks, const char *account, const char *stream);
 void marks_remove(struct marks *marks, const char *account, const char *stream);
 
 /* A recording has only the keys, which suffice for drawing. False if there is no space. */
-bool marks_add_key(struct marks *marks, uint64_t key);
+bool marks_set_key(struct marks *marks, uint64_t key);
 
 /* Append the streams in alphabetical order, as the list of stream_ref.h. False if one has no name. */
 bool marks_put(const struct marks *marks, struct strbuf *out);
