@@ -35,7 +35,7 @@ static const char *obstacle_of_switchover(const struct plan_ctx *ctx,
         return JOIN(
             ctx->plan, "its mirror is named ", stream->mirror,
             ": first replace it with a mirror of the stream's own name, or accept that name "
-            "with --no-keep-names");
+            "with ^N in the console, or --no-keep-names");
     }
     if (has_retention(raws->copy, "interest")) {
         return "its mirror has the retention interest, and so stores no message: recreate the "

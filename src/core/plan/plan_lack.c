@@ -83,7 +83,7 @@ static const char *lack_after_failover(const struct plan_ctx *ctx, const struct 
         (json_is_text(json_span_text(raws->now), "retention", "workqueue") ||
          json_is_text(json_span_text(raws->now), "retention", "interest"))) {
         return "it deletes consumed messages, so it cannot be compared with its promoted stream: "
-               "leave it out with --streams";
+               "choose only other streams";
     }
     if (!verb_has(ctx->request->verb, VERB_DEMOTES)) {
         return NULL; /* no config is changed */

@@ -473,7 +473,7 @@ static const char *lack_of_relocation(const struct plan_ctx *ctx, const struct p
     }
     if (versions_all_from(ctx->model, ROW_NONE, 2, 10, 0) != TRI_YES) {
         return "keeping names needs nats-server 2.10 or later on every server, because the move is "
-               "recorded in stream metadata: use --no-keep-names";
+               "recorded in stream metadata: use ^N in the console, or --no-keep-names";
     }
     return lack_of_switchover(ctx, stream, &pair);
 }
