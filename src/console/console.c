@@ -22,6 +22,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/view_streams.h"
 #include "farshore/ui/connections.h"
+#include "farshore/ui/message.h"
 
 #define FRAME_NS (100 * NS_PER_MS)
 #define SLOW_FRAME_NS NS_PER_S /* frame interval if no stream or state changed */
@@ -42,6 +43,7 @@ static void draw_now(struct console *console)
     if (ui_shows_connections(console->ui)) {
         ui_set_connections(console->ui, session_poll_connections(console->session));
     }
+    (void)ui_age_message(console->ui, clock_mono_ns());
     console_emit_screen(console);
     bool differs = ui_draw(console->ui, console_model(console));
     bool is_sent = !differs || ui_present(console->ui);

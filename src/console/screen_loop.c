@@ -8,6 +8,8 @@
 
 #include <signal.h>
 
+#include "farshore/base/clock.h"
+
 #define SCREEN_SIZE_SIGNALS 3 /* the first three signals need a terminal */
 
 void screen_loop_sent(struct screen_loop *screen)
@@ -39,6 +41,28 @@ static void on_input_timeout(struct ev_loop *loop, ev_timer *timer, int events)
     arm_input_timeout(screen);
 }
 
+static void on_woken(struct ev_loop *loop, ev_check *check, int events)
+{
+    struct screen_loop *screen = check->data;
+    (void)loop;
+    (void)events;
+    screen->woken_mono_ns = clock_mono_ns();
+}
+
+static void on_sleeping(struct ev_loop *loop, ev_prepare *prepare, int events)
+{
+    struct screen_loop *screen = prepare->data;
+    (void)loop;
+    (void)events;
+    screen->last_turn_ns = clock_mono_ns() - screen->woken_mono_ns;
+}
+
+/* Input that arrives during one loop iteration is read in the next. */
+static int64_t input_wait_ns(const struct screen_loop *screen)
+{
+    return screen->last_turn_ns + clock_mono_ns() - screen->woken_mono_ns;
+}
+
 static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 {
     struct screen_loop *screen = io->data;
@@ -51,6 +75,7 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
         return;
     }
     if (count > 0) {
+        ui_input_waited(screen->ui, input_wait_ns(screen), (size_t)count);
         ui_input_bytes(screen->ui, screen->hooks.model(screen->hooks.context), bytes,
                        (size_t)count);
         screen->hooks.redraw(screen->hooks.context);
@@ -93,6 +118,7 @@ static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
         break;
     case SIGTSTP:
         ui_suspend(screen->ui);
+        screen->woken_mono_ns = clock_mono_ns(); /* the shell had the terminal until now */
         take_size(screen);
         break;
     case SIGCONT: /* after an external SIGSTOP the screen's contents may be lost */
@@ -130,6 +156,14 @@ void screen_loop_start(struct screen_loop *screen)
     ev_io_init(&screen->writable, on_writable, term_fd(screen->term), EV_WRITE);
     ev_init(&screen->input_timeout, on_input_timeout);
     screen->readable.data = screen->writable.data = screen->input_timeout.data = screen;
+    ev_check_init(&screen->woken, on_woken);
+    ev_prepare_init(&screen->sleeping, on_sleeping);
+    ev_set_priority(&screen->woken, EV_MAXPRI);
+    ev_set_priority(&screen->sleeping, EV_MINPRI); /* after the frame is drawn */
+    screen->woken.data = screen->sleeping.data = screen;
+    screen->woken_mono_ns = clock_mono_ns();
+    ev_check_start(screen->loop, &screen->woken);
+    ev_prepare_start(screen->loop, &screen->sleeping);
     ev_io_start(screen->loop, &screen->readable);
     take_size(screen);
 }
@@ -137,6 +171,8 @@ void screen_loop_start(struct screen_loop *screen)
 void screen_loop_leave(struct screen_loop *screen)
 {
     ev_io_stop(screen->loop, &screen->readable);
+    ev_check_stop(screen->loop, &screen->woken);
+    ev_prepare_stop(screen->loop, &screen->sleeping);
     ev_io_stop(screen->loop, &screen->writable);
     ev_timer_stop(screen->loop, &screen->input_timeout);
     for (size_t i = 0; i < SCREEN_SIZE_SIGNALS; i++) {

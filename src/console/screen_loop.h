@@ -29,6 +29,10 @@ struct screen_loop {
     struct screen_hooks hooks;
     ev_io readable, writable;
     ev_timer input_timeout;
+    ev_check woken;
+    ev_prepare sleeping;
+    int64_t woken_mono_ns,
+        last_turn_ns; /* when this loop iteration began; the previous one's length */
     ev_signal signals[SCREEN_SIGNALS];
     int ended_by; /* SIGINT, SIGTERM or SIGHUP (also for a lost terminal); 0 if none */
 };

@@ -108,7 +108,7 @@ void session_evaluate(struct session *session)
 
 void session_check_next(struct session *session)
 {
-    session_preview_update(&session->preview, &session->bus, session->options.config, true);
+    session_preview_check(&session->preview);
 }
 
 struct bus *session_bus(struct session *session)
@@ -249,6 +249,7 @@ enum fs_status session_open(const struct session_options *options, struct sessio
     bus_init(&session->bus, session->model, NULL);
     session->bus.shows_canary = options->is_canary;
     verdict_events_init(&session->verdicts, &session->bus);
+    session->preview = (struct session_preview){.bus = &session->bus, .config = options->config};
     read_identity(session);
     if (options->is_recorded) {
         struct session_recorder_options recorder = {.config = options->config,
@@ -302,7 +303,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
         }
     }
     if (session->options.shows_next) {
-        session_preview_update(&session->preview, &session->bus, session->options.config, false);
+        session_preview_update(&session->preview, session->bridge);
     }
     session->tick_due_ns = late_ns > SESSION_TICK_NS ? now_ns + SESSION_TICK_NS
                                                      : session->tick_due_ns + SESSION_TICK_NS;
@@ -360,6 +361,7 @@ void session_close(struct session *session)
     if (session->bridge != NULL) {
         bridge_stop(session->bridge);
     }
+    session_preview_end(&session->preview);
     for (size_t i = 0; i < FEEDS; i++) {
         if (session->states[i] != NULL && feeds[i]->stop != NULL) {
             feeds[i]->stop(session->states[i]);

@@ -1,8 +1,8 @@
 /*
  * session_preview.c - check NEXT's command against its plan, and publish the result when it changes.
  *
- * How:   a new command is checked at once. The same command is checked again after a pause that
- *        grows with the time that its plan took, so that a large deployment's loop stays responsive.
+ * How:   a worker plans on a copy of the model. A new command is checked at once. The same command is checked
+ *        again after a pause that grows with the time that its plan took, which limits the cost in CPU.
  * See:   core/advice/preview.c
  */
 #include "session_preview.h"
@@ -13,7 +13,9 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/model_copy.h"
 #include "farshore/core/wide.h"
+#include "farshore/net/worker.h"
 
 #define PAUSE_NS NS_PER_S
 #define PAUSE_TIMES 50 /* the plan's time */
@@ -24,29 +26,79 @@ static bool is_same(const struct preview *a, const struct preview *b)
            strcmp(a->remedy, b->remedy) == 0 && text_equal(a->instead, b->instead);
 }
 
-void session_preview_update(struct session_preview *self, struct bus *bus,
-                            const struct config *config, bool is_forced)
+static void find_obstacle(const struct model *model, const struct config *config,
+                          struct preview *out)
 {
     struct step_view step;
-    struct preview found;
+    preview_choose(model, &step);
+    preview_make(model, &step, config_accept_list(config), alloc_heap(), out);
+}
+
+static void publish(struct session_preview *self, const struct preview *found)
+{
+    if (!is_same(found, &self->published)) {
+        self->published = *found;
+        struct event event = preview_event(found);
+        bus_put(self->bus, &event);
+    }
+}
+
+static void run_preview(void *context)
+{
+    struct session_preview *self = context;
+    find_obstacle(self->copy, self->config, &self->found);
+    model_copy_free(self->copy);
+}
+
+static void on_preview_done(void *context)
+{
+    struct session_preview *self = context;
+    int64_t took_ns = clock_mono_ns() - self->started_ns;
+    session_preview_end(self);
+    self->plan_ns = self->started_ns + wide_later(PAUSE_NS, PAUSE_TIMES * took_ns);
+    publish(self, &self->found);
+}
+
+void session_preview_update(struct session_preview *self, struct bridge *bridge)
+{
+    const struct model *model = self->bus->model;
+    const struct worker_job job = {run_preview, on_preview_done, self};
+    struct step_view step;
     char command[ADVICE_BYTES];
     int64_t now_ns = clock_mono_ns();
-    if (!is_forced && now_ns < self->choose_ns && model_changes(bus->model) == self->changes) {
+    if (self->worker != NULL ||
+        (now_ns < self->choose_ns && model_changes(model) == self->changes)) {
         return;
     }
-    self->changes = model_changes(bus->model);
+    self->changes = model_changes(model);
     self->choose_ns = now_ns + PAUSE_NS;
-    preview_choose(bus->model, &step);
+    preview_choose(model, &step);
     step_command(&step, command);
-    if (!is_forced && now_ns < self->plan_ns && strcmp(command, self->command) == 0) {
+    if (now_ns < self->plan_ns && strcmp(command, self->command) == 0) {
         return;
     }
     text_copy(self->command, sizeof(self->command), command);
-    preview_make(bus->model, &step, config_accept_list(config), alloc_heap(), &found);
-    self->plan_ns = now_ns + wide_later(PAUSE_NS, PAUSE_TIMES * (clock_mono_ns() - now_ns));
-    if (!is_same(&found, &self->published)) {
-        self->published = found;
-        struct event event = preview_event(&found);
-        bus_put(bus, &event);
+    self->plan_ns = now_ns + PAUSE_NS;
+    if (!preview_has_plan(model, &step)) {
+        publish(self, &(struct preview){0});
+        return;
     }
+    self->started_ns = now_ns;
+    self->copy = model_copy(model, alloc_heap());
+    if (self->copy != NULL && worker_start(&self->worker, bridge, &job, NULL) != ST_OK) {
+        model_copy_free(self->copy); /* tried again after the pause */
+    }
+}
+
+void session_preview_check(struct session_preview *self)
+{
+    struct preview found;
+    find_obstacle(self->bus->model, self->config, &found);
+    publish(self, &found);
+}
+
+void session_preview_end(struct session_preview *self)
+{
+    worker_join(self->worker);
+    self->worker = NULL;
 }

@@ -8,16 +8,30 @@
 #include "farshore/core/preview.h"
 #include "session/bus/bus.h"
 
-/* Zero-initialise. */
+struct bridge;
+struct worker;
+
+/* Zero-initialise, and set `bus` and `config`. */
 struct session_preview {
+    struct bus *bus;
+    const struct config *config;
     char command[ADVICE_BYTES]; /* that was checked last */
     struct preview published;
     uint64_t changes;           /* model_changes() when the command was chosen */
     int64_t choose_ns, plan_ns; /* monotonic: when to choose and to plan again */
+    struct worker *worker;      /* NULL if idle; a running one owns the next two */
+    const struct model *copy;
+    struct preview found;
+    int64_t started_ns; /* monotonic */
 };
 
-/* Call it after each tick. is_forced skips the pauses. */
-void session_preview_update(struct session_preview *self, struct bus *bus,
-                            const struct config *config, bool is_forced);
+/* Call it after each tick. The plan is made on a worker, whose result comes through the bridge. */
+void session_preview_update(struct session_preview *self, struct bridge *bridge);
+
+/* Check NEXT's command now, on the calling thread. */
+void session_preview_check(struct session_preview *self);
+
+/* Wait for the worker. Call it after the bridge was stopped. */
+void session_preview_end(struct session_preview *self);
 
 #endif

@@ -24,3 +24,6 @@ if(NOT FS_SANITIZE AND NOT FS_FUZZ)
     target_link_libraries(loop_hold PRIVATE fs_flags ${CMAKE_DL_LIBS})
     set_target_properties(loop_hold PROPERTIES PREFIX "")
 endif()
+
+add_executable(bench_plan bench_plan.c)
+target_link_libraries(bench_plan PRIVATE fs_test_flags support_core_sized_world support_core_world fs_console)

@@ -46,6 +46,7 @@ struct evt_region {
 struct evt_tick {
     int64_t late_ns;      /* how late the loop ran this tick */
     int64_t suspended_ns; /* suspend time since the last tick, which monotonic time omits */
+    int64_t busy_ns; /* the loop's CPU time since the last tick, if that has delayed it; else 0 */
 };
 
 struct evt_conn {

@@ -185,6 +185,7 @@ struct plan {
     int64_t made_mono_ns;          /* when the plan was built, on the model's monotonic clock */
     int64_t made_ns;               /* the same time in UTC */
     struct text_chunk *chunks;     /* storage for the plan's strings */
+    struct plan_index *index;      /* of `streams`, by name; may be NULL */
     uint32_t capacities[4];
     struct kube_plan *kube; /* plan_kube_facts.h; NULL: Kubernetes is no part of the plan */
     struct custom_plan custom;
@@ -252,6 +253,10 @@ const struct plan_stream *plan_find_stream(const struct plan *plan, const char *
 
 /* True if the step acts on this stream's origin, mirror or successor. */
 bool plan_is_about(const struct plan_step *step, const struct plan_stream *stream);
+
+/* The first stream that the step is about, or NULL. */
+const struct plan_stream *plan_find_stream_of(const struct plan *plan,
+                                              const struct plan_step *step);
 
 /*
  * For a resumed run: replace the plan's streams by those that the run's steps name. Guards then

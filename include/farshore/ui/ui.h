@@ -64,7 +64,8 @@ struct ui_requests {
     /* Move in time (replay_view.h); NULL: this console cannot. */
     void (*replay)(void *context, const struct ui_replay_request *request);
     /* A danger key, or its command with arguments: open a form, or show why not. NULL disables
-     * actions. Never called in replay or on the wallboard. */
+     * actions. Never called in replay or on the wallboard. For a verb, words may begin with the
+     * marked streams and a line feed. */
     void (*danger)(void *context, enum action action, const char *words);
     /* The open form was answered; it stays open until ui_close_form(). */
     void (*form)(void *context, enum ui_form_answer answer, const char *text);
@@ -123,11 +124,16 @@ bool ui_present(struct ui *ui);
 /* Bytes from the terminal. Keys act on the model drawn last. */
 void ui_input_bytes(struct ui *ui, const struct model *model, const char *bytes, size_t count);
 
+/* Call before ui_input_bytes(), if its `count` bytes may have waited this long for a busy loop. They then count as
+ * typed during that time, and not as a paste. */
+void ui_input_waited(struct ui *ui, int64_t waited_ns, size_t count);
+
 /* How long to wait before ui_input_timeout(); 0: nothing waits. */
 int ui_input_timeout_ms(const struct ui *ui);
 void ui_input_timeout(struct ui *ui, const struct model *model);
 
-/* Show a message in the last line until the next key. ui_copy() copies text and reports that. */
+/* Show a message in the last line until the next key, or as message.h says. ui_copy()
+ * copies text and reports that. */
 void ui_show_message(struct ui *ui, enum severity severity, const char *text);
 void ui_copy(struct ui *ui, const char *text);
 

@@ -247,8 +247,8 @@ void planning_finish(struct forms *forms);       /* waits for the worker */
 /*
  * forms_words.c: parse the arguments of a verb into a plan request. "waive G23:JOBS" waives a guard
  * for one stream. A region's name chooses the direction. Then follows either "dead REASON", which
- * asserts that the region is dead, or a comma-separated list of streams. A leading "marked LIST"
- * gives the streams, unless the arguments name some or the verb takes none.
+ * asserts that the region is dead, or a comma-separated list of streams. If the text has a line feed, the marked
+ * streams precede it. They count unless the arguments name streams, or the verb takes none.
  *
  * model  supplies the region names; if NULL, no argument is taken for a region.
  */

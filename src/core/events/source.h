@@ -137,7 +137,7 @@ extern const struct name_table names_tri; /* of enum tri */
 /* ---- calls between sources ---- */
 
 /* source_session.c: note that this process was paused since the last tick, if it was. */
-void session_find_stall(struct model *model);
+void session_find_stall(struct model *model, const struct event *event);
 
 /* source_accounts.c: learn the event's account. Returns the event, or a copy with its display name. */
 const struct event *accounts_take(struct model *model, const struct event *event,

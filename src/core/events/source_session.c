@@ -54,14 +54,26 @@ static void note_stall(struct model *model)
          ": samples from that time are ignored");
 }
 
-/* Ticks come several times a second, so a long gap is a stall. Queued events arrive before the next
- * tick, and must not be evaluated against the time that passed. */
-void session_find_stall(struct model *model)
+/*
+ * Ticks come several times a second, so a long gap is a stall. Queued events arrive before the next
+ * tick, and must not be evaluated against the time that passed.
+ *
+ * While the loop only worked, its connections stayed up and their messages were queued. Nothing was polled, so
+ * that time counts neither as silence nor towards the hold, but what was known before it stays valid.
+ */
+void session_find_stall(struct model *model, const struct event *event)
 {
-    if (model->tick_mono_ns != NEVER && model->mono_ns - model->tick_mono_ns > GAP_NS) {
+    int64_t busy_ns =
+        event->type == EVT_TICK ? wide_clamp(event->u.tick.busy_ns, 0, MONO_MAX_NS) : 0;
+    if (model->tick_mono_ns == NEVER) {
+        return;
+    }
+    if (model->mono_ns - model->tick_mono_ns - busy_ns > GAP_NS) {
         note_stall(model);
         model->tick_mono_ns = model->mono_ns;
         judge_regions(model);
+    } else if (busy_ns > 0) {
+        model_note_gap(model, model->tick_mono_ns, model->mono_ns);
     }
 }
 
@@ -133,6 +145,7 @@ static const struct event_field settings_fields[] = {
 static const struct event_field tick_fields[] = {
     MOVES("late_ns", tick.late_ns, UNIT_NS, NS_PER_MS),
     I64("suspended_ns", tick.suspended_ns, UNIT_NS),
+    I64("busy_ns", tick.busy_ns, UNIT_NS),
 };
 
 static const struct event_field drop_fields[] = {

@@ -137,7 +137,7 @@ void model_apply(struct model *model, const struct event *event)
         int64_t mono_ns = wide_add(event->mono_ns, model->slept_ns);
         model->mono_ns = wide_later(model->mono_ns, mono_ns < MONO_MAX_NS ? mono_ns : MONO_MAX_NS);
         model->at_ns = event->at_ns;
-        session_find_stall(model);
+        session_find_stall(model, event);
     }
     if (info->apply == NULL) {
         return;

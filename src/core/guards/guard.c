@@ -14,6 +14,7 @@
 
 #include "core/health/hold_served.h"
 #include "core/plan/plan_select.h"
+#include "core/plan/plan_waivers.h"
 #include "core/util/store.h"
 #include "farshore/base/array.h"
 #include "farshore/core/short_phrase.h"
@@ -24,19 +25,6 @@ const struct guard *const guard_table[] = {GUARD_LIST};
 const size_t guard_count = ARRAY_COUNT(guard_table);
 
 /* ---- findings ---- */
-
-static bool is_listed(const struct plan *plan, const struct plan_waiver *waivers, size_t count,
-                      const char *id)
-{
-    char other[GUARD_ID_BYTES];
-    for (size_t i = 0; i < count; i++) {
-        plan_waiver_id(plan, waivers[i].id, other, sizeof(other));
-        if (strcmp(other, id) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static bool is_waivable(const struct guard *guard, enum guard_state state)
 {
@@ -121,8 +109,6 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_
     row->reason = (struct guard_reason){reason.kind, store_text(report, reason.account),
                                         store_text(report, reason.subject)};
     row->is_waivable = is_waivable(ctx->guard, state);
-    row->is_waived = row->is_waivable &&
-                     is_listed(ctx->plan, ctx->facts->waivers, ctx->facts->waiver_count, row->id);
     row->step = ctx->next_step;
     row->age_ns = age_ns;
     row->console_remedy = ctx->guard->console_remedy;
@@ -155,7 +141,7 @@ void guard_set_risk(struct guard_ctx *ctx, enum accept_risk risk, int64_t amount
     if (accept_covers(entry, amount)) {
         row->accepted = entry;
         row->state = GUARD_GO;
-        row->is_waivable = row->is_waived = false;
+        row->is_waivable = false;
         row->remedy[0] = '\0';
         row->text =
             guard_store_parts(report, TEXT_PARTS(row->text, " (accepted: ", entry->reason, ")"));
@@ -176,7 +162,7 @@ void guard_set_ordinary_risk(struct guard_ctx *ctx, enum accept_risk risk, int64
                                    row->reason.subject) == NULL) {
         row->state = GUARD_GO;
         row->is_note = true;
-        row->is_waivable = row->is_waived = false;
+        row->is_waivable = false;
         line_set(row->remedy, sizeof(row->remedy), advice);
         row->console_remedy = NULL;
     }
@@ -342,6 +328,24 @@ static bool is_due(const struct guard_ctx *ctx)
                : ctx->step == GUARD_ALL || step_has(ctx, ctx->step, ctx->guard->before);
 }
 
+/* Most steps have no finding that can be waived, and then the waivers are not resolved. */
+static void apply_waivers(const struct plan *plan, const struct plan_facts *facts,
+                          struct guard_report *report)
+{
+    struct waiver_ids waived = {0};
+    for (uint32_t i = 0; i < report->count; i++) {
+        struct guard_finding *row = &report->rows[i];
+        if (row->is_waivable && waived.alloc == NULL) {
+            waiver_ids_begin(&waived, plan, facts->waivers, facts->waiver_count, report->alloc);
+        }
+        row->is_waived = row->is_waivable && waiver_ids_has(&waived, row->id);
+    }
+    if (waived.has_failed) {
+        fail(report);
+    }
+    waiver_ids_end(&waived);
+}
+
 static void evaluate(const struct model *model, const struct plan_facts *facts,
                      const struct plan *plan, size_t step, bool needs_death,
                      const struct fs_alloc *alloc, struct guard_report *out)
@@ -378,6 +382,7 @@ static void evaluate(const struct model *model, const struct plan_facts *facts,
             NOT_APPLICABLE(&ctx, ctx.guard->variant.not_applicable);
         }
     }
+    apply_waivers(plan, facts, out);
     guard_find_worst(out);
     if (step == GUARD_ALL) {
         short_phrase_confirm(plan, out, facts->typed);
@@ -473,6 +478,19 @@ size_t guard_waivable(const struct guard_report *report, struct plan_waiver *out
         count++;
     }
     return count;
+}
+
+static bool is_listed(const struct plan *plan, const struct plan_waiver *waivers, size_t count,
+                      const char *id)
+{
+    char other[GUARD_ID_BYTES];
+    for (size_t i = 0; i < count; i++) {
+        plan_waiver_id(plan, waivers[i].id, other, sizeof(other));
+        if (strcmp(other, id) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* True if a finding with this id is a note, and none needs a waiver. */

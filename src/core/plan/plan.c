@@ -21,6 +21,7 @@
 #include "farshore/core/view_return.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
+#include "plan_index.h"
 #include "plan_select.h"
 #include "plan_unseen.h"
 
@@ -175,18 +176,6 @@ bool plan_is_about(const struct plan_step *step, const struct plan_stream *strea
             strcmp(step->stream + length, SOURCED) == 0);
 }
 
-const struct plan_stream *plan_find_stream(const struct plan *plan, const char *account,
-                                           const char *origin)
-{
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (text_equal(plan->streams[i].origin, origin) &&
-            text_equal(plan->streams[i].account, account)) {
-            return &plan->streams[i];
-        }
-    }
-    return NULL;
-}
-
 size_t plan_find_step(const struct plan *plan, const char *id)
 {
     for (size_t i = 0; i < plan->step_count; i++) {
@@ -296,6 +285,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     }
     plan_add_account_keys(&ctx);
     plan_take_sizes(&ctx);
+    plan_index_streams(plan);
     return plan;
 }
 
@@ -346,6 +336,7 @@ void plan_destroy(struct plan *plan)
     alloc_release(plan->alloc, plan->stays, plan->stay_capacity * sizeof(*plan->stays));
     alloc_release(plan->alloc, plan->drops, plan->drop_capacity * sizeof(*plan->drops));
     destroy_kube(plan);
+    plan_index_destroy(plan);
     texts_drop(plan->alloc, &plan->chunks);
     alloc_release(plan->alloc, plan, sizeof(*plan));
 }

@@ -28,6 +28,7 @@
 #include "farshore/core/view_streams.h"
 #include "farshore/core/wide.h"
 #include "plan_accounts.h"
+#include "plan_index.h"
 #include "plan_move_copy.h"
 #include "plan_select.h"
 #include "plan_unfinished.h"
@@ -141,10 +142,11 @@ static void find_copies(struct search *search)
             take_mirror(search, &model->mirrors[m]);
         }
     }
-    for (uint32_t i = 0; i < model->stream_count; i++) {
-        const struct stream_row *row = &model->streams[i];
-        if (row->sources != NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream) &&
-            text_equal(row->account, stream->account) &&
+    uint32_t count = 0;
+    const uint32_t *sourcing = plan_sourcing_rows(search->ctx, &count);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct stream_row *row = &model->streams[sourcing[i]];
+        if (text_equal(row->account, stream->account) &&
             coverage_lists(row->sources, stream->origin)) {
             take_sourcing(search, row);
         }

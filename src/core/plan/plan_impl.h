@@ -32,6 +32,10 @@ struct plan_ctx {
     const char *way;   /* the region that the steps being added send their requests to */
     /* if set, overrides plan_raws_of() */
     const struct plan_raws *raws;
+    struct {
+        const char *account;
+        bool has_streams;
+    } mqtt;                   /* the last answer of plan_has_mqtt() */
     struct plan_step nowhere; /* dummy step that is returned when memory runs out */
 };
 

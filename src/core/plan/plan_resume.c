@@ -13,6 +13,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/step_stream.h"
 #include "plan_impl.h"
+#include "plan_index.h"
 
 /* The subjects in a step's request; NULL when it sends none. */
 static const char *find_subjects(struct plan *plan, const struct plan_step *step)
@@ -84,6 +85,7 @@ static void drop_other_streams(struct plan *plan, const struct plan_step *steps,
 void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count)
 {
     bool is_any = plan->stream_count > 0;
+    plan_index_drop(plan);
     drop_other_streams(plan, steps, count);
     for (size_t i = 0; i < count; i++) {
         const struct plan_step *step = &steps[i];
@@ -108,6 +110,7 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
         stream->subjects = find_subjects(plan, step);
         stream->lack = NULL;
     }
+    plan_index_streams(plan);
     /* Once they are mirrors nothing is left to demote; what is left to do is in the steps. */
     if (is_any || plan->stream_count > 0 || verb_of(plan->verb)->select == NULL ||
         verb_has(plan->verb, VERB_RETIRES) ||

@@ -13,6 +13,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
+#include "plan_index.h"
 
 bool plan_is_named(const struct plan_ctx *ctx, const char *account, const char *key,
                    const char *stream)
@@ -60,19 +61,28 @@ static const char *matching_name(const struct plan *plan, const struct plan_stre
                : NULL;
 }
 
+struct ref_search {
+    const struct plan *plan;
+    const char *ref;
+    const struct plan_stream *first; /* if set, streams of its account do not count */
+};
+
+static bool is_match(const struct plan_stream *stream, const void *context)
+{
+    const struct ref_search *search = context;
+    return matching_name(search->plan, stream, search->ref) != NULL &&
+           (search->first == NULL || !text_equal(search->first->account, stream->account));
+}
+
 /* The first stream that the reference matches; NULL if none. */
 static const struct plan_stream *find(const struct plan *plan, const char *ref, bool *is_ambiguous)
 {
-    const struct plan_stream *first = NULL;
-    *is_ambiguous = false;
-    for (uint32_t i = 0; i < plan->stream_count && !*is_ambiguous; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        if (matching_name(plan, stream, ref) != NULL) {
-            first = first != NULL ? first : stream;
-            *is_ambiguous = !text_equal(first->account, stream->account);
-        }
-    }
-    return first;
+    const char *slash = strrchr(ref, '/');
+    const char *name = slash != NULL ? slash + 1 : ref;
+    struct ref_search search = {plan, ref, NULL};
+    search.first = plan_find_named(plan, name, is_match, &search);
+    *is_ambiguous = search.first != NULL && plan_find_named(plan, name, is_match, &search) != NULL;
+    return search.first;
 }
 
 static void put_candidates(const struct plan *plan, const char *ref, struct strbuf *out)

@@ -8,12 +8,12 @@
  */
 #include <string.h>
 
-#include "farshore/base/number.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/plan.h"
+#include "farshore/core/plan_kube_facts.h"
 #include "plan_phrase.h"
-#include "plan_select.h"
+#include "plan_waivers.h"
 
 static void put_part(struct strbuf *out, const char *text)
 {
@@ -45,42 +45,6 @@ void plan_canonical(const struct plan *plan, struct strbuf *out)
         put_part(out, step->body);
     }
     strbuf_put_char(out, '\n');
-}
-
-/* The number in a guard id: 23 for "G23:JOBS". UINT64_MAX for a malformed id, which thus sorts
- * last. */
-static uint64_t number_of(const char *id)
-{
-    size_t digits = 0;
-    uint64_t number = 0;
-    while (id[0] == 'G' && id[digits + 1] >= '0' && id[digits + 1] <= '9') {
-        digits++;
-    }
-    return number_parse_u64(id + 1, digits, &number) ? number : UINT64_MAX;
-}
-
-static int compare_ids(const char *a, const char *b)
-{
-    uint64_t first = number_of(a);
-    uint64_t second = number_of(b);
-    return first != second ? (first < second ? -1 : 1) : strcmp(a, b);
-}
-
-/* Replace id with the next waiver in guard order; start with "". Returns false after the last. */
-static bool next_waiver(const struct plan *plan, const struct plan_waiver *waivers, size_t count,
-                        char id[GUARD_ID_BYTES])
-{
-    char next[GUARD_ID_BYTES] = "";
-    char other[GUARD_ID_BYTES];
-    for (size_t i = 0; i < count; i++) {
-        plan_waiver_id(plan, waivers[i].id, other, sizeof(other));
-        if ((id[0] == '\0' || compare_ids(other, id) > 0) &&
-            (next[0] == '\0' || compare_ids(other, next) < 0)) {
-            memcpy(next, other, sizeof(next));
-        }
-    }
-    memcpy(id, next, sizeof(next));
-    return id[0] != '\0';
 }
 
 /* The number in the confirmation phrase: streams, changed DNS records, or Kubernetes objects,
@@ -142,13 +106,14 @@ void plan_phrase_start(const struct plan *plan, struct plan_phrase_omits omits, 
 void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
                  struct strbuf *out)
 {
-    char id[GUARD_ID_BYTES] = "";
+    struct waiver_ids waived;
     plan_phrase_start(plan, (struct plan_phrase_omits){0}, out);
-    for (const char *before = " waive "; next_waiver(plan, waivers, waiver_count, id);
-         before = ",") {
-        strbuf_put(out, before);
-        strbuf_put(out, id);
+    waiver_ids_begin(&waived, plan, waivers, waiver_count, out->alloc);
+    for (uint32_t i = 0; i < waived.count; i++) {
+        STRBUF_PUT(out, i == 0 ? " waive " : ",", waived.ids[i]);
     }
+    out->has_failed = out->has_failed || waived.has_failed;
+    waiver_ids_end(&waived);
 }
 
 static bool is_name_char(char c)

@@ -49,7 +49,7 @@ void plan_wait_begin(struct plan_wait *wait, const struct options *options,
                      const struct config *config, const struct plan_request *request,
                      struct api *api);
 
-/* Set is_over and news. Thread: the loop's. */
+/* Set is_over and news. Thread: the model's. */
 void plan_wait_check(struct plan_wait *wait, const struct model *model);
 
 /* Sleep briefly, then query the servers. Do not call it on the event loop's thread. */

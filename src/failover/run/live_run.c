@@ -10,8 +10,13 @@
 #include <stdlib.h>
 
 #include "config/config.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/model_copy.h"
 #include "live_run_impl.h"
+
+#define TURN_NS (5 * NS_PER_MS) /* further calls wait for the loop's next iteration */
 
 /* One queued call. It lives on the stack of the thread that waits for it. */
 struct live_question {
@@ -26,6 +31,10 @@ void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *l
                       void *context)
 {
     struct live_question own = {.ask = question, .context = context};
+    if (pthread_equal(pthread_self(), live->loop_thread)) {
+        question(live, context);
+        return;
+    }
     pthread_cond_init(&own.answered, NULL);
     pthread_mutex_lock(&live->mutex);
     *(live->last != NULL ? &live->last->next : &live->first) = &own;
@@ -39,20 +48,47 @@ void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *l
     pthread_cond_destroy(&own.answered);
 }
 
-/* Run the queued calls; those added meanwhile wait for the next round. The mutex is held on entry
- * and on return. */
+static void copy_model(struct live_run *live, void *context)
+{
+    (void)context;
+    live->model_copy = model_copy(session_model(live->order.session), alloc_heap());
+}
+
+enum fs_status live_run_on_copy(struct live_run *live,
+                                void (*work)(struct live_run *live, void *context), void *context,
+                                struct err *err)
+{
+    live_run_on_loop(live, copy_model, NULL);
+    if (live->model_copy == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory for the plan");
+    }
+    work(live, context);
+    model_copy_free(live->model_copy);
+    live->model_copy = NULL;
+    return ST_OK;
+}
+
+const struct model *live_run_model(const struct live_run *live)
+{
+    return live->model_copy != NULL ? live->model_copy : session_model(live->order.session);
+}
+
+/* Run the queued calls for at most TURN_NS. The mutex is held on entry and on return. */
 static void run_queued_calls(struct live_run *live)
 {
-    struct live_question *question = live->first;
-    live->first = live->last = NULL;
-    while (question != NULL) {
-        struct live_question *next = question->next;
+    int64_t until_ns = clock_mono_ns() + TURN_NS;
+    while (live->first != NULL && clock_mono_ns() < until_ns) {
+        struct live_question *question = live->first;
+        live->first = question->next;
+        live->last = live->first != NULL ? live->last : NULL;
         pthread_mutex_unlock(&live->mutex);
         question->ask(live, question->context);
         pthread_mutex_lock(&live->mutex);
         question->is_answered = true;
         pthread_cond_signal(&question->answered);
-        question = next;
+    }
+    if (live->first != NULL) {
+        ev_async_send(live->order.loop, &live->mail);
     }
 }
 
@@ -118,6 +154,7 @@ enum fs_status live_run_begin(struct live_run **out, const struct live_run_order
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     live->order = *order;
+    live->loop_thread = pthread_self();
     pthread_mutex_init(&live->mutex, NULL);
     pthread_cond_init(&live->moved, NULL);
     ev_async_init(&live->mail, on_mail);

@@ -3,8 +3,8 @@
  * step.
  *
  * Why:   a guard that passed when the plan was built may fail by the time its step runs.
- * How:   the run's thread does the blocking reads (disk, lock, subject owners). The event loop then
- *        evaluates those facts together with the live model, without blocking.
+ * How:   the run's thread does the blocking reads (disk, lock, subject owners), and builds and evaluates the
+ *        whole plan on a copy of the model. The event loop evaluates a step's guards with the live model.
  * See:   live_run.h; core/guard.h
  */
 #include <stdio.h>
@@ -82,23 +82,12 @@ static void set_remedy(struct live_run *live, const struct guard_ctx *guard_ctx,
     }
 }
 
-/* The stream that the step acts on, or NULL. */
-static const struct plan_stream *stream_of(const struct plan *plan, const struct plan_step *step)
-{
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan_is_about(step, &plan->streams[i])) {
-            return &plan->streams[i];
-        }
-    }
-    return NULL;
-}
-
 /* True if every finding that blocks the step concerns the step's own stream. */
 static bool is_own_obstacle(const struct live_run *live, size_t step,
                             const struct guard_report *report)
 {
     const struct plan_stream *stream =
-        step != GUARD_ALL ? stream_of(live->plan, &live->judged.steps[step]) : NULL;
+        step != GUARD_ALL ? plan_find_stream_of(live->plan, &live->judged.steps[step]) : NULL;
     bool is_it = stream != NULL;
     for (uint32_t i = 0; i < report->count && is_it; i++) {
         const struct guard_finding *row = &report->rows[i];
@@ -134,25 +123,38 @@ static void report_obstacle(struct live_run *live, struct guard_ctx *guard_ctx,
     }
 }
 
-/* Combine the fetched facts with the recorder's state, which only the loop may read. */
-static void take_facts(struct live_run *live, const struct plan_live_facts *received)
+/* Only the loop may read the recorder's state. */
+static void take_recorder(struct live_run *live, void *context)
 {
-    struct plan_facts *facts = &live->facts;
-    plan_take_live_facts(received, facts);
-    dns_take_readings(&live->reported, facts);
+    (void)context;
     bool is_kept =
         session_keeps_record(live->order.session, live->unrecorded, sizeof(live->unrecorded));
-    facts->journal.is_recorded = is_kept ? TRI_YES : TRI_NO;
-    facts->journal.unrecorded = live->unrecorded;
+    live->facts.journal.is_recorded = is_kept ? TRI_YES : TRI_NO;
+    live->facts.journal.unrecorded = live->unrecorded;
 }
 
-/* Build the plan from the facts known so far. A draft shows which facts must still be fetched. */
-static void draft_plan(struct live_run *live, void *context)
+static void take_facts(struct live_run *live, const struct plan_live_facts *received)
+{
+    plan_take_live_facts(received, &live->facts);
+    dns_take_readings(&live->reported, &live->facts);
+    live_run_on_loop(live, take_recorder, NULL);
+}
+
+static void make_plan(struct live_run *live, void *context)
 {
     (void)context;
     take_facts(live, &live->received);
-    live->plan = plan_make(session_model(live->order.session), &live->facts,
-                           &live->order.asked->request, alloc_heap());
+    live->plan =
+        plan_make(live_run_model(live), &live->facts, &live->order.asked->request, alloc_heap());
+}
+
+/* Build the plan from the facts known so far. A draft shows which facts must still be fetched. The plan is
+ * NULL if memory ran out. */
+static void draft_plan(struct live_run *live)
+{
+    plan_destroy(live->plan);
+    live->plan = NULL;
+    (void)live_run_on_copy(live, make_plan, NULL, NULL);
 }
 
 /* Evaluate the guards for a canary move. The drill's confirmation covers both of its moves, so the
@@ -174,7 +176,7 @@ static void evaluate_canary(const struct model *model, const struct plan_facts *
 static void evaluate_plan(struct live_run *live, void *context)
 {
     struct guard_ctx *guard_ctx = context;
-    const struct model *model = session_model(live->order.session);
+    const struct model *model = live_run_model(live);
     struct guard_report report;
     take_facts(live, &live->received); /* facts were fetched after the draft */
     if (live->plan == NULL || live->plan->has_failed) {
@@ -225,14 +227,13 @@ static void fetch_lock_with_retry(struct live_run *live)
 static void draft_first(struct live_run *live)
 {
     int64_t until_ns = clock_mono_ns() + WRITERS_NS;
-    live_run_on_loop(live, draft_plan, NULL);
+    draft_plan(live);
     while (live->plan != NULL && live->order.logged == NULL &&
            verb_has(live->plan->verb, VERB_ONLY_DNS) && live->plan->lack == NULL &&
            live->plan->stream_count == 0 && clock_mono_ns() < until_ns &&
            !atomic_load(&live->is_stopping)) {
         clock_sleep_ns(AGAIN_NS);
-        plan_destroy(live->plan);
-        live_run_on_loop(live, draft_plan, NULL);
+        draft_plan(live);
     }
 }
 
@@ -279,10 +280,9 @@ static void publish_successors(struct live_run *live, void *context)
 static void check_wait(struct live_run *live, void *context)
 {
     struct plan_wait *wait = context;
-    const struct live_run_hooks *hooks = &live->order.hooks;
-    plan_wait_check(wait, session_model(live->order.session));
+    plan_wait_check(wait, live_run_model(live));
     if (wait->news[0] != '\0') {
-        hooks->waiting(hooks->context, wait->news);
+        live_run_say_waiting(live, wait->news);
     }
 }
 
@@ -295,14 +295,16 @@ static enum fs_status wait_for_facts(struct live_run *live, struct err *err)
         return ST_OK;
     }
     plan_wait_begin(&wait, order->options, order->config, &order->asked->request, live->api);
-    live_run_on_loop(live, check_wait, &wait);
-    while (!wait.is_over && !atomic_load(&live->is_stopping)) {
+    enum fs_status status = live_run_on_copy(live, check_wait, &wait, err);
+    while (status == ST_OK && !wait.is_over && !atomic_load(&live->is_stopping)) {
         plan_wait_poll(&wait);
-        live_run_on_loop(live, check_wait, &wait);
+        status = live_run_on_copy(live, check_wait, &wait, err);
     }
-    bool is_over = wait.is_over;
+    if (status == ST_OK && !wait.is_over) {
+        status = err_set(err, ST_REFUSED, "the run was interrupted while it waited");
+    }
     plan_wait_end(&wait);
-    return is_over ? ST_OK : err_set(err, ST_REFUSED, "the run was interrupted while it waited");
+    return status;
 }
 
 struct samples_query {
@@ -318,7 +320,7 @@ static void check_samples(struct live_run *live, void *context)
     query->is_awaited = plan_awaits_samples(model, live->plan, live->facts.death_reason == NULL);
 }
 
-/* After a stall of the loop, such as for a large plan, the guards would find this process BLIND. Wait
+/* After a suspension, the guards would find this process BLIND. Wait
  * until it has samples again. Returns true if there was such a stall. */
 static bool await_samples(struct live_run *live)
 {
@@ -373,12 +375,11 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
         fetch_plan_facts(live);
     }
     if (await_samples(live) || plan_live_facts_more(&live->received) || live->plan == NULL) {
-        plan_destroy(live->plan);
-        live_run_on_loop(live, draft_plan, NULL);
+        draft_plan(live);
         (void)await_samples(live);
     }
-    live_run_on_loop(live, evaluate_plan, &guard_ctx);
-    return guard_ctx.status;
+    enum fs_status status = live_run_on_copy(live, evaluate_plan, &guard_ctx, err);
+    return status == ST_OK ? guard_ctx.status : status;
 }
 
 /* ---- before each step ---- */
@@ -450,7 +451,7 @@ static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx
      * findings of the whole plan. */
     bool needs_owners = !step->is_read && (guard_needs_owners(&live->judged, guard_ctx->step) ||
                                            live->logged != NULL);
-    const struct plan_stream *stream = needs_owners ? stream_of(live->plan, step) : NULL;
+    const struct plan_stream *stream = needs_owners ? plan_find_stream_of(live->plan, step) : NULL;
     struct plan_live_facts received = {.lock_region = live->lock_region};
     int64_t until_ns = clock_mono_ns() + STALE_READ_NS;
     do {
@@ -494,7 +495,7 @@ struct size_query {
 static void get_step_bytes(struct live_run *live, void *context)
 {
     struct size_query *size_query = context;
-    const struct plan_stream *stream = stream_of(live->plan, size_query->step);
+    const struct plan_stream *stream = plan_find_stream_of(live->plan, size_query->step);
     size_query->bytes =
         stream != NULL ? plan_stream_bytes(session_model(live->order.session), stream) : -1;
 }
@@ -510,6 +511,6 @@ int64_t live_run_bytes(void *context, size_t step)
 uint32_t live_run_rank(void *context, size_t step)
 {
     const struct live_run *live = context;
-    const struct plan_stream *stream = stream_of(live->plan, &live->judged.steps[step]);
+    const struct plan_stream *stream = plan_find_stream_of(live->plan, &live->judged.steps[step]);
     return stream != NULL ? stream->rank : UINT32_MAX;
 }

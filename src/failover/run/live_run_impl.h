@@ -43,7 +43,7 @@ struct live_run_outage {
 
 struct live_run {
     struct live_run_order order;
-    pthread_t thread;
+    pthread_t thread, loop_thread;
 
     /* The queue of calls for the event loop, protected by the mutex. */
     pthread_mutex_t mutex;
@@ -58,6 +58,7 @@ struct live_run {
     atomic_bool is_dns_cancelled; /* the providers' stop flag */
 
     /* The remaining members belong to the run's thread. */
+    const struct model *model_copy; /* during live_run_on_copy(); else NULL */
     char user[64], host[64];
     struct operator_link *link;
     struct api *api;
@@ -107,9 +108,18 @@ struct live_run {
 /* Wait for live_run_proceed(). False if the run was stopped before. */
 bool live_run_await_session(struct live_run *live);
 
-/* Call `question` on the event loop and wait for it to return. Any thread of the run may do so. */
+/* Call `question` on the event loop and wait for it to return. Any thread may do so. */
 void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *live, void *context),
                       void *context);
+
+/* Call `work` on this thread, with a fresh copy of the model, because it takes too long for the loop. Only
+ * the run's thread may do so, before the steps begin. Fails only without memory. */
+enum fs_status live_run_on_copy(struct live_run *live,
+                                void (*work)(struct live_run *live, void *context), void *context,
+                                struct err *err);
+
+/* The model to read in a function that live_run_on_loop() or live_run_on_copy() calls. */
+const struct model *live_run_model(const struct live_run *live);
 
 /* The body of the run's thread; `report` is set when it returns. */
 void live_run_work(struct live_run *live);
@@ -140,7 +150,7 @@ enum fs_status live_run_update_journal(struct live_run *live, const struct permi
 enum fs_status live_run_settle(const struct live_run *live, struct journal *journal,
                                struct err *err);
 
-/* ---- live_run_waivers.c: the first on the run's thread, the others on the loop's ---- */
+/* ---- live_run_waivers.c: the first on the run's thread, the others where live_run_model() may be read ---- */
 
 /* Load the waivers and accepted findings from the form, or from the resumed run's journal. */
 void live_run_take_waivers(struct live_run *live);
@@ -158,7 +168,7 @@ void live_run_limit_waivers(const struct live_run *live, size_t step, struct gua
 /* Call with the report that allowed a new run: record what failover.accept has covered. */
 void live_run_record_risks(struct live_run *live, const struct guard_report *report);
 /* Send each blocking finding to the `waiting` hook, except the first, which is the run's result. */
-void live_run_list_obstacles(const struct live_run *live, const struct guard_report *report);
+void live_run_list_obstacles(struct live_run *live, const struct guard_report *report);
 
 /* ---- live_run_kube.c: on the run's thread ---- */
 
@@ -187,7 +197,7 @@ void live_run_own_restore(struct live_run *live);
 /* Add what happened to the run's result. */
 void live_run_own_end(struct live_run *live);
 
-/* Print why the run is waiting. */
+/* Pass a line to the hook `waiting`, on the loop. Any thread may call it. */
 void live_run_say_waiting(struct live_run *live, const char *text);
 
 /* ---- live_run_outage.c: a region that dies during a planned move ---- */

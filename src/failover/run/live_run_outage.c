@@ -18,7 +18,7 @@
 
 enum verdict live_run_verdict_of(const struct live_run *live, const char *name)
 {
-    const struct model *model = session_model(live->order.session);
+    const struct model *model = live_run_model(live);
     struct region_view region;
     for (size_t i = 0; i < view_regions(model); i++) {
         view_region(model, i, &region);

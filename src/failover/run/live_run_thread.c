@@ -319,15 +319,13 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
 
 static void print_waiting(struct live_run *live, void *text)
 {
-    live->order.hooks.waiting(live->order.hooks.context, text);
+    live->order.hooks.waiting(live->order.hooks.context, *(const char **)text);
 }
 
 void live_run_say_waiting(struct live_run *live, const char *text)
 {
-    char copy[ERR_TEXT_BYTES];
-    text_copy(copy, sizeof(copy), text);
     if (live->order.hooks.waiting != NULL) {
-        live_run_on_loop(live, print_waiting, copy);
+        live_run_on_loop(live, print_waiting, (void *)&text);
     }
 }
 

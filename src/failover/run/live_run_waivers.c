@@ -65,22 +65,19 @@ void live_run_follow_phrase(struct live_run *live, const struct guard_report *re
     live->facts.waivers = live->waivers;
 }
 
-static void notify(const struct live_run *live, const char *prefix, const struct guard_finding *row)
+static void notify(struct live_run *live, const char *prefix, const struct guard_finding *row)
 {
-    const struct live_run_hooks *hooks = &live->order.hooks;
     struct strbuf line;
     strbuf_init(&line, alloc_heap());
     strbuf_printf(&line, "%s: %s (%s)", prefix, row->text, row->id);
-    if (hooks->waiting != NULL) {
-        hooks->waiting(hooks->context, line.text);
-    }
+    live_run_say_waiting(live, line.text);
     strbuf_destroy(&line);
 }
 
 /* Accept what the command line waives, and print each reason that is new. */
 static void accept_present(struct live_run *live, const struct plan *plan, size_t step)
 {
-    const struct model *model = session_model(live->order.session);
+    const struct model *model = live_run_model(live);
     struct plan_facts facts = live->facts;
     struct guard_report report;
     facts.waiver_count = live->order.options->waive.count; /* --waive's ids are first in the list */
@@ -122,13 +119,11 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
 
 static void notify_accepted(void *context, const char *text)
 {
-    const struct live_run_hooks *hooks = context;
+    struct live_run *live = context;
     struct strbuf line;
     strbuf_init(&line, alloc_heap());
     STRBUF_PUT(&line, "accepted: ", text);
-    if (hooks->waiting != NULL) {
-        hooks->waiting(hooks->context, line.text);
-    }
+    live_run_say_waiting(live, line.text);
     strbuf_destroy(&line);
 }
 
@@ -139,8 +134,8 @@ void live_run_accept_phrase(struct live_run *live, const struct guard_report *re
     short_phrase(live->plan, report, GUARD_WARN, &live->short_phrase);
     if (live->order.shown == NULL && text_equal(typed, live->short_phrase.text) &&
         strstr(typed, SHORT_PHRASE_ACCEPT) != NULL) {
-        guard_accepted_add(&live->accepted, session_model(live->order.session), report);
-        phrase_explain(typed, notify_accepted, &live->order.hooks);
+        guard_accepted_add(&live->accepted, live_run_model(live), report);
+        phrase_explain(typed, notify_accepted, live);
     }
 }
 
@@ -149,16 +144,16 @@ void live_run_limit_waivers(const struct live_run *live, size_t step, struct gua
     const struct journal_state *logged = live->order.logged;
     /* An older journal stores only guard ids, so its waivers cover any reason. */
     if (logged == NULL || logged->head.accepted != NULL) {
-        (void)guard_accepted_apply(&live->accepted, session_model(live->order.session), report);
+        (void)guard_accepted_apply(&live->accepted, live_run_model(live), report);
     }
     if (logged != NULL || step != GUARD_ALL) {
-        guard_accepted_keep_risks(&live->accepted, session_model(live->order.session), report);
+        guard_accepted_keep_risks(&live->accepted, live_run_model(live), report);
     }
 }
 
 void live_run_record_risks(struct live_run *live, const struct guard_report *report)
 {
-    guard_accepted_add(&live->accepted, session_model(live->order.session), report);
+    guard_accepted_add(&live->accepted, live_run_model(live), report);
     strbuf_reset(&live->risks);
     for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
@@ -170,7 +165,7 @@ void live_run_record_risks(struct live_run *live, const struct guard_report *rep
     }
 }
 
-void live_run_list_obstacles(const struct live_run *live, const struct guard_report *report)
+void live_run_list_obstacles(struct live_run *live, const struct guard_report *report)
 {
     const struct guard_finding *first = guard_first_obstacle(report);
     for (uint32_t i = 0; i < report->count; i++) {

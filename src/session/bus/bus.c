@@ -8,6 +8,8 @@
  *        fixed offset from mono_ns until the wall clock is set, and noisy values are rounded.
  * Rules: mono_ns never decreases. It is not CLOCK_BOOTTIME, because the loop's timers use
  *        CLOCK_MONOTONIC and a suspend of this machine must not count as silence of the servers.
+ *        After the loop has worked for long, the first event is a tick that says so, or the model would take
+ *        the gap for a suspension.
  * See:   docs/ARCHITECTURE.md "Events"
  */
 #include "bus.h"
@@ -24,6 +26,7 @@
 
 #define STAMP_NS NS_PER_MS
 #define WALL_SET_NS (2 * NS_PER_MS) /* a larger shift means that the wall clock was set */
+#define BUSY_NS NS_PER_S /* of CPU time between two ticks, which normally are 250 ms apart */
 
 static int64_t system_mono(void *context)
 {
@@ -37,10 +40,19 @@ static int64_t system_wall(void *context)
     return clock_wall_ns();
 }
 
+static int64_t system_cpu(void *context)
+{
+    struct timespec used = {0};
+    (void)context;
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return (int64_t)used.tv_sec * NS_PER_S + used.tv_nsec;
+}
+
 void bus_init(struct bus *bus, struct model *model, const struct bus_clock *clock)
 {
     *bus = (struct bus){.model = model, .next_seq = 1};
-    bus->clock = clock != NULL ? *clock : (struct bus_clock){system_mono, system_wall, NULL};
+    bus->clock =
+        clock != NULL ? *clock : (struct bus_clock){system_mono, system_wall, NULL, system_cpu};
 }
 
 enum fs_status bus_add_sink(struct bus *bus, struct event_sink sink, struct err *err)
@@ -95,6 +107,33 @@ static const char *stream_of(const struct event *event)
     }
 }
 
+/* The CPU time since the last tick, if it is enough to have held up the loop; else 0. */
+static int64_t find_busy_ns(const struct bus *bus)
+{
+    if (!bus->has_ticked || bus->last_mono_ns - bus->tick_mono_ns < BUSY_NS) {
+        return 0;
+    }
+    int64_t busy_ns = bus->clock.cpu_ns(bus->clock.context) - bus->tick_cpu_ns;
+    return busy_ns >= BUSY_NS ? busy_ns : 0;
+}
+
+static void deliver(struct bus *bus, struct event *event)
+{
+    event->seq = bus->next_seq++;
+    event->mono_ns = bus->last_mono_ns;
+    event->at_ns = bus->last_mono_ns + bus->wall_ahead_ns;
+    event_round(event);
+    if (event->type == EVT_TICK) {
+        bus->has_ticked = true;
+        bus->tick_mono_ns = bus->last_mono_ns;
+        bus->tick_cpu_ns = bus->clock.cpu_ns(bus->clock.context);
+    }
+    for (size_t i = 0; i < bus->sink_count; i++) {
+        bus->sinks[i].put(bus->sinks[i].context, event);
+    }
+    model_apply(bus->model, event);
+}
+
 void bus_put(struct bus *bus, const struct event *event)
 {
     /* Hide the drills' streams, trial streams and farshore's copies, whose changes would look like a real failover. */
@@ -104,15 +143,14 @@ void bus_put(struct bus *bus, const struct event *event)
         return;
     }
     struct event stamped = *event;
-    stamped.seq = bus->next_seq++;
     take_time(bus);
-    stamped.mono_ns = bus->last_mono_ns;
-    stamped.at_ns = bus->last_mono_ns + bus->wall_ahead_ns;
-    event_round(&stamped);
-    for (size_t i = 0; i < bus->sink_count; i++) {
-        bus->sinks[i].put(bus->sinks[i].context, &stamped);
+    int64_t busy_ns = event_info(event->type)->is_of_screen ? 0 : find_busy_ns(bus);
+    if (busy_ns > 0 && event->type == EVT_TICK) {
+        stamped.u.tick.busy_ns = busy_ns;
+    } else if (busy_ns > 0) {
+        deliver(bus, &(struct event){.type = EVT_TICK, .u.tick = {.busy_ns = busy_ns}});
     }
-    model_apply(bus->model, &stamped);
+    deliver(bus, &stamped);
 }
 
 static void put_to_bus(void *context, const struct event *event)

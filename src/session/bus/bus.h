@@ -20,6 +20,7 @@ struct bus_clock {
     int64_t (*mono_ns)(void *context);
     int64_t (*wall_ns)(void *context);
     void *context;
+    int64_t (*cpu_ns)(void *context); /* of the calling thread */
 };
 
 struct bus {
@@ -32,9 +33,11 @@ struct bus {
     bool has_time;     /* at least one event was stamped */
     int64_t last_mono_ns;
     int64_t wall_ahead_ns; /* at_ns - mono_ns */
+    bool has_ticked;
+    int64_t tick_mono_ns, tick_cpu_ns; /* at the last tick */
 };
 
-/* A NULL clock means CLOCK_MONOTONIC and CLOCK_REALTIME. */
+/* A NULL clock means CLOCK_MONOTONIC, CLOCK_REALTIME and CLOCK_THREAD_CPUTIME_ID. */
 void bus_init(struct bus *bus, struct model *model, const struct bus_clock *clock);
 
 /* A sink sees each event stamped and before the model. ST_FULL beyond BUS_SINKS. */

@@ -164,15 +164,34 @@ static void text_of(const char *key, char *out, size_t out_bytes)
     }
 }
 
-void form_pace_key(struct ui *ui, const char *key)
+void ui_input_waited(struct ui *ui, int64_t waited_ns, size_t count)
+{
+    ui->pace.age_ns = waited_ns;
+    ui->pace.spacing_ns = count > 0 ? waited_ns / (int64_t)count : 0;
+}
+
+/* When the key was pressed. Keys that waited together are spread evenly over their wait. */
+static int64_t take_key_time(struct ui *ui)
 {
     struct form_pace *pace = &ui->pace;
     int64_t now = model_mono_ns(ui->model);
+
+    pace->age_ns = pace->age_ns > pace->spacing_ns ? pace->age_ns - pace->spacing_ns : 0;
+    bool is_before_last = now >= pace->last_mono_ns && now - pace->age_ns < pace->last_mono_ns;
+    return is_before_last ? pace->last_mono_ns : now - pace->age_ns;
+}
+
+void form_pace_key(struct ui *ui, const char *key)
+{
+    struct form_pace *pace = &ui->pace;
+    int64_t now = take_key_time(ui);
     char text[32];
 
     text_of(key, text, sizeof(text));
     if (now - pace->begun_mono_ns >= BURST_NS || now < pace->begun_mono_ns) {
-        *pace = (struct form_pace){.begun_mono_ns = now, .last_mono_ns = pace->last_mono_ns};
+        pace->begun_mono_ns = now;
+        pace->count = 0;
+        pace->is_burst = false;
     }
     pace->is_quick = now >= pace->last_mono_ns && now - pace->last_mono_ns < QUICK_NS;
     pace->last_mono_ns = now;

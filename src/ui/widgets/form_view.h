@@ -22,9 +22,10 @@ struct form_view {
 /* Key timing, tracked even without a form. Input faster than typing is a paste or a held key. */
 struct form_pace {
     int64_t begun_mono_ns, last_mono_ns;
-    unsigned count; /* characters since begun_mono_ns */
-    bool is_burst;  /* nothing is confirmed until the input pauses */
-    bool is_quick;  /* this key came immediately after the previous one */
+    int64_t age_ns, spacing_ns; /* of the keys that are being read; see ui_input_waited() */
+    unsigned count;             /* characters since begun_mono_ns */
+    bool is_burst;              /* nothing is confirmed until the input pauses */
+    bool is_quick;              /* this key came immediately after the previous one */
 };
 
 /* In rows of the lines. */

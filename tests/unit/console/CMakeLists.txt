@@ -1,1 +1,2 @@
 fs_test(observer_mirror SUPPORT core/mirror_world core/world)
+fs_test(planning SUPPORT core/sized_world core/world)

@@ -26,3 +26,4 @@ add_test(NAME core_step_kind_compiles
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/step_kind_compiles.py
                  ${CMAKE_C_COMPILER} ${CMAKE_SOURCE_DIR}/include)
 set_tests_properties(core_step_kind_compiles PROPERTIES LABELS "unit;not-tsan" TIMEOUT 120)
+fs_test(plan_index SUPPORT core/sized_world core/world)

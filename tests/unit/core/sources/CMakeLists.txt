@@ -1,6 +1,7 @@
 fs_test(model SUPPORT core/world)
 fs_test(model_accounts SUPPORT core/world)
 fs_test(model_contact SUPPORT core/mirror_world core/world)
+fs_test(model_copy SUPPORT core/sized_world core/world kube_pair)
 fs_test(model_domains SUPPORT core/wired_world core/world)
 fs_test(model_forget SUPPORT core/world)
 fs_test(model_identity SUPPORT core/names_world core/world)

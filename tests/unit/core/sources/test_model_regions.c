@@ -327,6 +327,37 @@ static void after_a_gap_a_region_is_not_ok_by_one_answer(void **state)
     world_end(&world);
 }
 
+static void work_for(int64_t ns)
+{
+    world_pass(&world, ns);
+    world_post(&world, &(struct event){.type = EVT_TICK, .u.tick = {.busy_ns = ns}});
+}
+
+static void our_own_work_changes_no_verdict_and_does_not_serve_the_hold(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    world_seconds(&world, 5);
+    kill_region(0);
+    world_seconds(&world, 4);
+    work_for(8 * NS_PER_S);
+    assert_int_equal(verdict_of("rg1"), VERDICT_SUSPECT);
+    world_seconds(&world, 7);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(verdict_of("rg1"), VERDICT_DOWN);
+        work_for(5 * NS_PER_S);
+        assert_int_equal(verdict_of("rg1"), VERDICT_DOWN);
+        assert_int_equal(verdict_of("rg2"), VERDICT_OK);
+        world_second(&world);
+    }
+    assert_false(world_has_change(&world, "was suspended"));
+    assert_false(world_has_change(&world, "BLIND"));
+    world_pass(&world, 5 * NS_PER_S); /* a suspension restarts the hold */
+    world_seconds(&world, 5);
+    assert_int_not_equal(verdict_of("rg1"), VERDICT_DOWN);
+    world_end(&world);
+}
+
 static void a_gap_of_our_own_ticks_concludes_nothing(void **state)
 {
     (void)state;
@@ -452,6 +483,7 @@ int main(void)
         cmocka_unit_test(hearing_again_suspects_nobody_before_they_could_answer),
         cmocka_unit_test(the_hold_begins_anew_after_we_were_blind),
         cmocka_unit_test(after_a_gap_a_region_is_not_ok_by_one_answer),
+        cmocka_unit_test(our_own_work_changes_no_verdict_and_does_not_serve_the_hold),
         cmocka_unit_test(a_gap_of_our_own_ticks_concludes_nothing),
         cmocka_unit_test(replies_that_waited_in_a_gap_are_no_life),
         cmocka_unit_test(a_gap_of_our_own_ticks_brings_nobody_back_to_life),

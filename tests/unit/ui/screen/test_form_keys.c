@@ -97,6 +97,26 @@ static void a_paste_is_no_sentence(void **state)
     ui_destroy(ui);
 }
 
+static int confirm_after_wait(int64_t waited_ns)
+{
+    struct ui *ui = forms_open_plan();
+
+    forms_wait(waited_ns);
+    ui_input_waited(ui, waited_ns, strlen(SENTENCE));
+    forms_press(ui, SENTENCE);
+    forms_wait(INT64_C(1000000000));
+    forms_type(ui, "\t\r");
+    ui_destroy(ui);
+    return told.acted;
+}
+
+static void keys_that_waited_for_a_busy_loop_are_no_paste(void **state)
+{
+    (void)state;
+    assert_int_equal(confirm_after_wait(INT64_C(4000000000)), 1);
+    assert_int_equal(confirm_after_wait(INT64_C(500000000)), 0); /* too short to type them in */
+}
+
 static void a_reason_may_be_pasted(void **state)
 {
     static struct ui_form form;
@@ -296,6 +316,7 @@ int main(void)
         cmocka_unit_test(an_incomplete_or_wrong_sentence_does_nothing),
         cmocka_unit_test(a_locked_form_cannot_be_typed_away),
         cmocka_unit_test(a_paste_is_no_sentence),
+        cmocka_unit_test(keys_that_waited_for_a_busy_loop_are_no_paste),
         cmocka_unit_test(a_reason_may_be_pasted),
         cmocka_unit_test(the_first_tab_behind_a_text_leads_to_the_button),
         cmocka_unit_test(a_form_has_every_key),

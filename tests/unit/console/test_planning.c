@@ -1,0 +1,95 @@
+/*
+ * test_planning.c - a plan's form is built on a copy of the model, and is locked when it is out of date.
+ */
+#include "support/cmocka_all.h"
+
+#include <pthread.h>
+#include <string.h>
+
+#include "console/forms/forms_impl.h"
+#include "farshore/base/clock.h"
+#include "farshore/core/model_copy.h"
+#include "support/core/sized_world.h"
+
+static struct sized_world sized;
+static struct forms forms;
+
+static void *run_job(void *job)
+{
+    plan_job_run(job);
+    return NULL;
+}
+
+/* The model takes events while the job runs, which ThreadSanitizer checks. */
+static int begin(void **state)
+{
+    (void)state;
+    struct plan_job *job = &forms.planning.job;
+    pthread_t thread;
+    sized_begin(&sized, 12, false, alloc_heap());
+    sized_kill(&sized);
+    job->model = model_copy(sized.world.model, alloc_heap());
+    job->request = (struct plan_request){.verb = VERB_FAILOVER, .keeps_names = true};
+    job->facts = sized.facts;
+    job->progress = &forms.tails.progress;
+    strbuf_init(&job->reasons, alloc_heap());
+    assert_int_equal(pthread_create(&thread, NULL, run_job, job), 0);
+    sized.world.is_alive[0] = true;
+    sized_seconds(&sized, 5);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    model_copy_free(job->model);
+    memcpy(forms.planning.pages, job->pages, sizeof(job->pages));
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    planning_finish(&forms);
+    sized_end(&sized);
+    return 0;
+}
+
+static bool can_confirm(int64_t facts_age_ns, int64_t form_age_ns)
+{
+    forms.planning.has_pages = true;
+    forms.query.fetched_boot_ns = clock_boot_ns() - facts_age_ns;
+    forms.planning.shown_boot_ns = clock_boot_ns() - form_age_ns;
+    return planning_fill(&forms);
+}
+
+static void a_fresh_form_is_of_the_model_as_it_was_copied(void **state)
+{
+    (void)state;
+    bool is_confirmable = can_confirm(0, 0);
+    assert_string_equal(forms.shown.locked, "");
+    assert_true(is_confirmable);
+    assert_non_null(strstr(forms.shown.wanted, "failover rg2 12 "));
+}
+
+static void a_form_is_locked_when_the_servers_or_the_worker_are_late(void **state)
+{
+    (void)state;
+    assert_false(can_confirm(6 * NS_PER_S, 6 * NS_PER_S));
+    assert_non_null(strstr(forms.shown.locked, "out of date: the servers"));
+    assert_false(can_confirm(0, 6 * NS_PER_S));
+    assert_non_null(strstr(forms.shown.locked, "out of date: the plan"));
+}
+
+static void a_form_without_a_plan_has_nothing_to_confirm(void **state)
+{
+    (void)state;
+    forms.planning.has_pages = false;
+    assert_false(planning_fill(&forms));
+    assert_string_equal(forms.shown.act, "");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_fresh_form_is_of_the_model_as_it_was_copied),
+        cmocka_unit_test(a_form_is_locked_when_the_servers_or_the_worker_are_late),
+        cmocka_unit_test(a_form_without_a_plan_has_nothing_to_confirm),
+    };
+    return cmocka_run_group_tests(tests, begin, end);
+}
