@@ -5,9 +5,9 @@
  * How:   preloaded, it stands before epoll_wait(): the main thread's own CPU time from one return
  *        to the next call is one hold. At the end the figures go to the file $FARSHORE_LOOP_HOLD,
  *        as one line of JSON; holds that begin before $FARSHORE_LOOP_HOLD_AFTER seconds count
- *        apart.
+ *        apart. $FARSHORE_LOOP_HOLD_LOG gets a line "PID MONOTONIC_MS CPU_US" for each hold of over 1 ms.
  * Rules: a tool of the benches; not installed. Only the main thread counts.
- * See:   tests/bench/full_size.py
+ * See:   tests/bench/full_size.py, console_turns.py
  */
 #include <dlfcn.h>
 #include <stdbool.h>
@@ -36,6 +36,7 @@ static struct {
     int64_t began_ns, after_ns;
     int64_t cpu_ns, mono_ns; /* at the last return */
     bool is_running;
+    FILE *log;
 } figures;
 
 static int64_t read_clock(clockid_t clock)
@@ -51,6 +52,11 @@ static void take_hold(void)
     int64_t wall_ns = read_clock(CLOCK_MONOTONIC) - figures.mono_ns;
     bool is_early = figures.mono_ns - figures.began_ns < figures.after_ns;
     struct holds *holds = is_early ? &figures.early : &figures.later;
+    if (figures.log != NULL && cpu_ns > 1000000) {
+        (void)fprintf(figures.log, "%d %lld %lld\n", (int)getpid(),
+                      (long long)(figures.mono_ns / 1000000), (long long)(cpu_ns / 1000));
+        (void)fflush(figures.log);
+    }
     holds->count++;
     holds->over_10_ms += cpu_ns > 10000000;
     holds->over_20_ms += cpu_ns > 20000000;
@@ -87,6 +93,8 @@ int epoll_wait(int descriptor, struct epoll_event *events, int count, int timeou
 __attribute__((constructor)) static void begin(void)
 {
     const char *after = getenv("FARSHORE_LOOP_HOLD_AFTER");
+    const char *log = getenv("FARSHORE_LOOP_HOLD_LOG");
+    figures.log = log != NULL ? fopen(log, "ae") : NULL;
     figures.began_ns = read_clock(CLOCK_MONOTONIC);
     figures.after_ns = after == NULL ? 0 : strtol(after, NULL, 10) * 1000000000;
 }

@@ -43,7 +43,7 @@ def measure(farshore, distance):
             site.set_distance()
         waits = AFTER_LOSS + AFTER_RESTART
         gaps = {row["stream"]: row.get("sequence_gap") for row in site.plan("failover", retry_on=waits)["streams"]}
-        print(site.farshore("plan", "failover").stdout.partition("\nGAPS\n")[2].partition("\n\n")[0])
+        print(site.farshore("plan", "failover", "--verbose").stdout.partition("\nGAPS\n")[2].partition("\n\n")[0])
         result = site.finish("failover", waive=[*test.WAIVE, "G33:*", "G35:*"], retry_on=waits)
         steps = {line.get("step"): line for line in result["lines"]}
         for name in ("KV_IDLE", "KV_LIVE"):

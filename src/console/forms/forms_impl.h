@@ -37,7 +37,6 @@
 #define FORMS_OLD_NS (5 * INT64_C(1000000000))  /* an older plan or facts lock the form */
 #define FORMS_DNS_NS (10 * INT64_C(1000000000)) /* least time between DNS provider reads */
 #define FORMS_SLOW_TIMES 20 /* extend that time by this multiple of the last read's duration */
-#define FORMS_CLOSES_NS (60 * INT64_C(1000000000)) /* inactivity timeout of a form */
 
 #define ARM_REASON_BYTES 256
 #define ASK_WORDS_BYTES (128 * 1024) /* a typed line, after the list of marked streams */
@@ -199,7 +198,6 @@ struct forms {
     struct forms_host host;
     struct arming arming;
     enum open_form form;
-    int64_t touched_mono_ns;          /* time of the last key press */
     int64_t made_mono_ns;             /* when the form was opened */
     enum action next;                 /* the form to open after arming; ACTION_NONE if none */
     char next_words[ASK_WORDS_BYTES]; /* its arguments; for ACTION_RUN, the chosen key */

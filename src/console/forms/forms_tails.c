@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "failover/prepare/plan_tails.h"
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/net/worker.h"
 #include "forms_impl.h"
@@ -155,13 +154,17 @@ void tail_query_finish(struct forms *forms)
 
 /* ---- the form ---- */
 
-/* Add a line after the form's first entry, which says what the plan does. */
+/* Add a line after the entry that says what the plan does. */
 static void insert_line(struct ui_form *form, enum severity severity, const char *mark,
                         const char *text)
 {
-    size_t at = 1;
+    size_t at = 0;
     size_t count = form->line_count;
 
+    while (at < count && strcmp(form->lines[at].mark, "This will") != 0) {
+        at++;
+    }
+    at++;
     while (at < count && form->lines[at].mark[0] == '\0' && form->lines[at].text[0] != '\0') {
         at++;
     }
@@ -173,34 +176,16 @@ static void insert_line(struct ui_form *form, enum severity severity, const char
     }
 }
 
-static void add_total(const struct tail_progress *progress, const struct plan *plan,
-                      struct ui_form *form)
+/* The summary has the result, once there is one. */
+static void add_progress(const struct tail_progress *progress, struct ui_form *form)
 {
-    uint64_t missing = 0;
-    bool is_unfetched = false;
-    const struct plan_tail *unknown = NULL;
-    char number[NUMBER_TEXT_BYTES];
     char text[sizeof(form->lines[0].text)] = "counting the messages";
 
-    for (size_t i = 0; i < plan->tail_count; i++) {
-        bool is_known = plan->tails[i].why[0] == '\0';
-        missing += is_known ? plan->tails[i].missing : 0;
-        is_unfetched = is_unfetched || plan->tails[i].is_unfetched;
-        unknown = is_known || unknown != NULL ? unknown : &plan->tails[i];
-    }
-    (void)number_print_grouped(number, (int64_t)missing);
-    if (unknown != NULL) {
-        (void)snprintf(text, sizeof(text), "%s or more messages; unknown for %.60s: %.120s", number,
-                       unknown->name, unknown->why);
-    } else if (plan->tail_count > 0) {
-        (void)snprintf(text, sizeof(text), "%s message%s%s (^R has each stream)", number,
-                       missing == 1 ? "" : "s", is_unfetched ? " at most" : "");
-    } else if (atomic_load(&progress->streams) > 0) {
+    if (atomic_load(&progress->streams) > 0) {
         size_t length = (size_t)snprintf(text, sizeof(text), "counting the messages: ");
         tail_progress_print(progress, text + length, sizeof(text) - length);
     }
-    insert_line(form, unknown != NULL || plan->tail_count == 0 ? SEV_UNKNOWN : SEV_INFO, "To copy",
-                text);
+    insert_line(form, SEV_UNKNOWN, "To copy", text);
 }
 
 /* The lines of `farshore plan`, before the streams and the steps. */
@@ -242,7 +227,7 @@ void tail_lines_add(const struct tail_progress *progress, const struct plan *pla
                        name_of(&names_plan_verb, plan->verb));
         insert_line(form, SEV_WARN, "Import", text);
     }
-    if (copies_messages(plan)) {
-        add_total(progress, plan, form);
+    if (copies_messages(plan) && plan->tail_count == 0) {
+        add_progress(progress, form);
     }
 }

@@ -98,7 +98,7 @@ const char *plan_obstacle_of_schedules(const struct plan_ctx *ctx, const char *c
     return plan_is_set(config, strlen(config), "allow_msg_schedules") &&
                    versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) != TRI_YES
                ? "it allows message schedules, at which its new mirror would stall before "
-                 "nats-server 2.15: upgrade the servers, or leave it out with --streams"
+                 "nats-server 2.15: upgrade the servers, or choose only other streams"
                : NULL;
 }
 
@@ -111,7 +111,7 @@ const char *plan_obstacle_of_return(const struct plan_ctx *ctx, const struct pla
     if (verb_has(ctx->request->verb, VERB_RETURNS_HOME) && stream->recipe == RECIPE_RESTORE &&
         json_is_text(json_span_text(raws->now), "storage", "memory")) {
         return "it is stored in memory, and a server before 2.12 cannot promote such a mirror: "
-               "leave it out with --streams, or use demote";
+               "choose only other streams, or use demote";
     }
     const char *stalls = plan_obstacle_of_schedules(ctx, raws->now);
     if (stalls != NULL) {
@@ -581,7 +581,7 @@ const struct verb verb_switchover = {
     .help = "move the streams and DNS without loss, while both regions are up",
     .form_help = "form: move writes while both regions are up",
     .button = "Switch over",
-    .undo = "switch over back; a stream that has not moved yet is unchanged",
+    .undo = "switch back; a stream that has not moved yet is unchanged",
 };
 
 static void add_reconcile_steps(struct plan_ctx *ctx)

@@ -106,7 +106,8 @@ static void what_comes_within_a_millisecond_has_one_stamp(void **state)
     now.mono_ns += MS / 2;
     bus_put(&bus, &tick);
     assert_true(seen.last.mono_ns == 1000 * MS && seen.last.seq == 2);
-    now = (struct fake_clock){1500 * MS, 5500 * MS + 300, 0}; /* read a moment later: nobody set it */
+    now =
+        (struct fake_clock){1500 * MS, 5500 * MS + 300, 0}; /* read a moment later: nobody set it */
     bus_put(&bus, &tick);
     assert_true(seen.last.mono_ns == 1500 * MS && seen.last.at_ns == 5500 * MS);
     now = (struct fake_clock){1600 * MS, 9000 * MS, 0};
