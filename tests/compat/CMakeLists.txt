@@ -1,4 +1,4 @@
-# Compatibility with the released versions: test_released.py opens tests/fixtures/0.1.0 and 7597419c.
+# Compatibility with the released versions: these tests open the folders of tests/fixtures that CONTRIBUTING.md lists.
 add_executable(compat_print_bucket print_bucket.c)
 target_link_libraries(compat_print_bucket PRIVATE fs_test_flags fs_feeds)
 target_include_directories(compat_print_bucket PRIVATE ${CMAKE_SOURCE_DIR}/src/feeds/kv)
@@ -10,3 +10,9 @@ add_test(NAME compat_released
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/test_released.py $<TARGET_FILE:farshore>
                  $<TARGET_FILE:compat_print_bucket> $<TARGET_FILE:compat_resume_journal>)
 set_tests_properties(compat_released PROPERTIES LABELS "golden;not-tsan" TIMEOUT 300)
+
+add_executable(compat_formats test_formats.c)
+target_link_libraries(compat_formats PRIVATE fs_test_flags fs_actions)
+target_compile_definitions(compat_formats PRIVATE FS_FIXTURES="${CMAKE_SOURCE_DIR}/tests/fixtures")
+add_test(NAME compat_formats COMMAND compat_formats)
+set_tests_properties(compat_formats PROPERTIES LABELS "golden;not-tsan" TIMEOUT 300)

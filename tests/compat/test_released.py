@@ -17,6 +17,7 @@ from released import FIXTURES, GOLDENS, TESTS, output_of, parse_documents, read_
 
 FARSHORE, PRINT_BUCKET, RESUME_JOURNAL = (Path(argument).resolve() for argument in sys.argv[1:4])
 RECORDING = FIXTURES / "failover.frec"
+FIXTURES_0_3_0, FIXTURES_0_4_0 = TESTS / "fixtures" / "7597419c", TESTS / "fixtures" / "2a889339"
 
 
 class Case(unittest.TestCase):
@@ -63,12 +64,36 @@ class Recording(Case):
         self.assert_in_order(today, (FIXTURES / "failover.csv").read_text())
 
 
+class ConsoleRecording(Case):
+    """In 0.4.0, the operator filters the streams, arms the console, and begins to type the phrase of a failover."""
+
+    PATH = FIXTURES_0_4_0 / "console.frec"
+
+    def test_it_is_intact(self):
+        self.assertIn("intact", output_of(FARSHORE, "verify", "--frames", self.PATH))
+
+    def test_its_screens_have_the_filter_and_the_forms(self):
+        _, *events = parse_documents(output_of(FARSHORE, "export", self.PATH, "--format", "asciicast"))
+        rest = "".join(text for _, kind, text in events if kind == "o")
+        phrase = json.loads((FIXTURES_0_4_0 / "phrase.json").read_text())["confirm"]
+        for text in ("1 of 2", "ARM this console", "ORDERS has no tail mirror", phrase, "incomplete"):
+            self.assertTrue(text in rest, f"missing, or out of order: {text}")
+            rest = rest.partition(text)[2]
+
+
 class SetAside(Case):
+    def assert_exports(self, store, export, ignored=None):
+        today = output_of(FARSHORE, "gate", "export", "--store", store).splitlines()
+        for line, old in zip(today, export.read_text().splitlines(), strict=True):
+            self.assert_has(json.loads(line), {key: value for key, value in json.loads(old).items() if key != ignored})
+
     def test_the_folders_of_version_0_3_0_give_its_export(self):
-        fixtures = TESTS / "fixtures" / "7597419c"
-        today = output_of(FARSHORE, "gate", "export", "--store", fixtures).splitlines()
-        for line, old in zip(today, (fixtures / "export.jsonl").read_text().splitlines(), strict=True):
-            self.assert_has(json.loads(line), json.loads(old))
+        self.assert_exports(FIXTURES_0_3_0, FIXTURES_0_3_0 / "export.jsonl")
+
+    def test_the_links_of_a_watcher_of_version_0_4_0_give_its_export(self):
+        store = self.enterContext(tempfile.TemporaryDirectory())
+        shutil.unpack_archive(FIXTURES_0_4_0 / "links.tar.gz", store)
+        self.assert_exports(store, FIXTURES_0_4_0 / "links.jsonl", ignored="id")  # it depends on when the links become a folder
 
 
 class Journal(Case):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""This version continues what 0.3.0 began: tests/fixtures/7597419c.
+"""This version continues what 0.3.0 and 0.4.0 began: tests/fixtures/7597419c and 2a889339.
 
-The requests in that release's journal are sent again, up to the step at which the run is to have died. That leaves the servers as
+The requests in a release's journal are sent again, up to the step at which the run is to have died. That leaves the servers as
 the release left them, and the journal's lines up to there are what a killed run leaves.
 
 Usage: continued.py FARSHORE STOP_AT
@@ -13,12 +13,12 @@ import re
 import sys
 import time
 
-from story import ACKED, CONSUMERS, FIXTURES, MESSAGES, ORIGINS, STRANDED, SUBJECTS, fill, identities, take
+from story import ACKED, CONSUMERS, FIXTURES_0_3_0, FIXTURES_0_4_0, MESSAGES, ORIGINS, REFUSED, STRANDED, SUBJECTS, fill, identities, take
 
 # isort: split
 import parts
 from gate import pass_gates
-from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE
+from guards import AFTER_LOSS, AFTER_RESTART, BEFORE_MOVE, obstacles
 from leaf_deployment import ACCOUNT, PAIRS, Domains, check, server_version
 from on_call import DONE, FAILED_OVER, HOME, Incident
 from operator_mode import retry, write_private
@@ -32,25 +32,30 @@ def spellings(created):
     return created, f"{datetime.datetime.fromisoformat(seconds + 'Z').timestamp():.0f}{fraction}", f"{seconds}.{fraction[:3]}Z"
 
 
+def load(name, folder=FIXTURES_0_4_0):
+    return json.loads((folder / name).read_text(encoding="utf-8"))
+
+
+def send(site, subject, body):
+    client = site.client(ACCOUNT, "west")
+    client.send(f"PUB {subject} _INBOX.unread {len(body.encode())}\r\n{body}\r\n")
+    client.request("$JS.API.INFO", {})  # so that it has arrived
+    client.close()
+
+
 class Release:
     """The fixtures, with this deployment's account key and creation times. Create it while both regions run."""
 
-    def __init__(self, site, name, regions):
-        self.site, self.name = site, name
-        old, own = json.loads((FIXTURES / f"{name}.json").read_text(encoding="utf-8")), identities(site, regions)
+    def __init__(self, site, name, regions, folder=FIXTURES_0_3_0):
+        self.site, self.name, self.folder = site, name, folder
+        old, own = load(f"{name}.json", folder), identities(site, regions)
         self.words = {old["account_key"]: own["account_key"]}
         for stream, created in old["created"].items():
             self.words.update(zip(spellings(created), spellings(own["created"][stream]), strict=True))
 
     def read(self, file):
-        text = (FIXTURES / file).read_text(encoding="utf-8")
+        text = (self.folder / file).read_text(encoding="utf-8")
         return re.sub("|".join(map(re.escape, self.words)), lambda match: self.words[match[0]], text)
-
-    def send(self, subject, body):
-        client = self.site.client(ACCOUNT, "west")
-        client.send(f"PUB {subject} _INBOX.unread {len(body.encode())}\r\n{body}\r\n")
-        client.request("$JS.API.INFO", {})  # so that it has arrived
-        client.close()
 
     def replay(self, last_step=None):
         """Up to that step's outcome. Returns the run's id and its journal, with today's times."""
@@ -65,7 +70,7 @@ class Release:
             if line["kind"] == "intent" and is_answered[line["request"]]:
                 self.site.ask(line["subject"].removeprefix("$JS.API."), json.loads(line["body"]) if line.get("body") else None)
             elif line["kind"] == "intent":  # for a dead stream: the meta group applies it, and no server responds
-                self.send(line["subject"], line.get("body", ""))
+                send(self.site, line["subject"], line.get("body", ""))
             elif line.get("name") == "drained":
                 name = line["step"].removeprefix("drain.").removesuffix("_MIRROR")
                 retry(f"the copy of {name}", lambda name=name: self.site.info(name)["state"]["last_seq"] == len(MESSAGES))
@@ -101,7 +106,7 @@ def killed(farshore, stop_at, step, finish):
         release = Release(site, "failover", ["west"])
         lose_east(site)
         for subject, body in json.loads(release.read("failover.json"))["moves"].items():
-            release.send(subject, body)
+            send(site, subject, body)
         run, lines = release.replay(step)
         copy_to_stream(site, run, lines)
         written = {name: [] if step == f"fence.{name}_MIRROR" else ["after"] for name in ORIGINS}
@@ -133,13 +138,15 @@ def exported(farshore, stop_at):
         check("each stranded message is back once", texts_of(site, "ORDERS") == MESSAGES + STRANDED, texts_of(site, "ORDERS"))
 
 
-def across_domains(farshore, _stop_at):
-    """The journal is lost, so only the promoted streams' metadata has the boundaries."""
+def across_domains(farshore, _stop_at, folder=FIXTURES_0_3_0):
+    """The journal is lost, so only the release's notes on the servers have the boundaries."""
     with Domains(farshore, origins=ORIGINS) as site:
         fill(site)
-        release = Release(site, "domains", ["east", "west"])
-        for region in filter(site.has_pairs, ("east", "west")):  # the release had no such stream
+        release = Release(site, "domains", ["east", "west"], folder)
+        for region in filter(site.has_pairs, ("east", "west")):
             site.ask("STREAM.DELETE." + PAIRS, region=region)
+        for region, config in load("domains.json", folder).get("pairs_after_setup", {}).items():  # 0.3.0 had no such stream
+            site.ask("STREAM.CREATE." + PAIRS, config, region)
         site.stall_link()
         site.publish("orders.new", STRANDED, "east")
         lose_east(site)
@@ -159,9 +166,53 @@ def across_domains(farshore, _stop_at):
                 check(f"the release's record is gone from {region}", "farshore.promoted" not in metadata, metadata)
 
 
+def pairs(farshore, stop_at):
+    """As across_domains, with the stream of notes and reservations of 0.4.0."""
+    across_domains(farshore, stop_at, FIXTURES_0_4_0)
+
+
+def locks(farshore, stop_at):
+    """0.4.0 has set the deployment up, and one of its runs holds the lock."""
+    with Incident(farshore, stop_at, servers=1, origins=ORIGINS) as site:
+        streams = load("locks.json")
+        for name, stream in streams.items():
+            site.ask("STREAM.UPDATE." + name, stream["config"])
+        check("`setup` has nothing to change", (done := site.farshore("setup", "--tail-mirrors")).returncode == 0, done)
+        for stream in streams.values():
+            for subject, body in stream["messages"].items():
+                if not subject.endswith(".lock"):  # only the regions' streams have the lock
+                    send(site, subject, body)
+        stop = obstacles(site.json("plan", "switchover")).get("G6", "")
+        check("the plan names the holder", "ops-1" in stop, stop)
+
+
+def phrase(farshore, stop_at):
+    """The command that 0.4.0 printed for a plan with waivers."""
+    with Incident(farshore, stop_at, servers=1, origins=ORIGINS, has_tails=False) as site:
+        fill(site)
+        site.lose_primary()
+        released = load("phrase.json")
+        check("the plan's JSON has the same phrase", site.plan("failover", retry_on=AFTER_LOSS)["confirm"] == released["confirm"])
+        check("the released command fails over", (result := site.json(*released["words"])).get("result") == "DONE", result)
+
+
+def refused(farshore, stop_at):
+    """A demote of 0.4.0 has kept a message that ORDERS refused."""
+    with Incident(farshore, stop_at, servers=1, origins=ORIGINS) as site:
+        fill(site)
+        stream = load("refused.json")
+        site.ask("STREAM.CREATE." + stream["config"]["name"], stream["config"])
+        for subject, body in stream["messages"].items():
+            send(site, subject, body)
+        site.finish("reconcile", retry_on=AFTER_RESTART)
+        check("the message is delivered once", texts_of(site, "ORDERS") == [*MESSAGES, REFUSED], texts_of(site, "ORDERS"))
+        check("the stream that kept it is gone", stream["config"]["name"] not in site.names())
+
+
 def main():
     steps = ("fence.JOBS_MIRROR", "promote.JOBS_MIRROR", "promote.ORDERS_MIRROR")  # a promotion here is that of the new stream
-    chosen = parts.select([*((killed, step, finish) for step in steps for finish in (by_resume, by_plan)), (exported,), (across_domains,)])
+    chosen = parts.select([*((killed, step, finish) for step in steps for finish in (by_resume, by_plan)),
+                           *((play,) for play in (exported, across_domains, pairs, locks, phrase, refused))])
     if server_version() < (2, 15):
         print("the release sent these requests to nats-server 2.15: skipped")
         sys.exit(77)

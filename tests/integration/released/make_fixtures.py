@@ -14,7 +14,8 @@ import sys
 import time
 from pathlib import Path
 
-from story import FIXTURES, ORIGINS, STRANDED, fill, identities
+from story import FIXTURES_0_3_0 as FIXTURES
+from story import ORIGINS, STRANDED, fill, identities
 
 # isort: split
 from guards import AFTER_LOSS, AFTER_RESTART

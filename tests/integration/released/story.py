@@ -1,4 +1,4 @@
-"""The deployment in which 0.3.0 made tests/fixtures/7597419c, and which the tests build again.
+"""The deployment in which 0.3.0 and 0.4.0 made their folders in tests/fixtures, and which the tests build again.
 
 Importing this module puts the folders domains and keep_names on the path.
 """
@@ -6,19 +6,20 @@ import pathlib
 import sys
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(TESTS / "integration" / folder) for folder in ("domains", "keep_names")]
+sys.path += [str(TESTS / "integration" / folder) for folder in ("keep_names", "domains")]
 
 from deployment import ACCOUNT  # noqa: E402
 from matrix_client import Connection  # noqa: E402
 from on_call import STREAMS  # noqa: E402
 
-FIXTURES = TESTS / "fixtures" / "7597419c"
+FIXTURES_0_3_0, FIXTURES_0_4_0 = TESTS / "fixtures" / "7597419c", TESTS / "fixtures" / "2a889339"
 ORIGINS = {name: STREAMS[name] for name in ("ORDERS", "JOBS")}
 CONSUMERS = {"ORDERS": "worker", "JOBS": "runner"}
 SUBJECTS = {"ORDERS": "orders.new", "JOBS": "jobs.mail"}
 MESSAGES = [f"before-{number}" for number in range(10)]
 ACKED = 4  # of those, by each consumer
 STRANDED = [f"stranded-{number}" for number in range(5)]  # of ORDERS, which only east has
+REFUSED = "large " * 100  # one more of those, which is too large for ORDERS after the failover
 
 
 def take(site, name, count, region="west"):

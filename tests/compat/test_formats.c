@@ -1,0 +1,217 @@
+/*
+ * test_formats.c - today's decoders read what 0.4.0 stored on the servers, and what its watchers send.
+ *
+ * tests/integration/released/make_fixtures_0_4_0.py says how each file of tests/fixtures/2a889339 came about.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/actions/tail_import.h"
+#include "farshore/core/lock_value.h"
+#include "farshore/core/own_names.h"
+#include "farshore/core/promoted.h"
+#include "farshore/core/replaced.h"
+#include "farshore/core/tail_mirror.h"
+#include "farshore/core/tail_record.h"
+#include "farshore/core/watcher_fetch.h"
+#include "farshore/net/sealing.h"
+
+#define FILE_BYTES (64 << 10)
+#define MIRRORED 10 /* messages of each stream */
+#define STRANDED 6  /* more messages of ORDERS, of which the stream later refuses the last */
+
+/* Alice's, in RFC 7748 section 6.1. */
+#define PRIVATE_KEY "77076d0a7318a57d3c16c17251b26645df4c2f87ebc0992ab177fba51db92c2a"
+
+static const char *const regions[] = {"east", "west"};
+
+/* Valid until the next call. */
+static struct json_span read_fixture(const char *name)
+{
+    static char text[FILE_BYTES];
+    char path[512];
+
+    (void)snprintf(path, sizeof(path), "%s/2a889339/%s", FS_FIXTURES, name);
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        fail_msg("cannot open %s", path);
+        return (struct json_span){0};
+    }
+    size_t length = fread(text, 1, sizeof(text) - 1, file);
+    assert_true(feof(file) && fclose(file) == 0);
+    text[length] = '\0';
+    return json_span(text, length);
+}
+
+/* Valid until the next call. */
+static const char *text_of(struct json_span object, const char *member)
+{
+    static char text[FILE_BYTES];
+    assert_true(json_get_text(json_member(object, member), "", text, sizeof(text)));
+    return text;
+}
+
+static void put_hex(const char *hex, struct strbuf *out)
+{
+    for (; hex[0] != '\0'; hex += 2) {
+        strbuf_put_char(out, (char)strtoul((char[]){hex[0], hex[1], '\0'}, NULL, 16));
+    }
+}
+
+static struct lock_value read_lock(struct json_span stream, const char *subject)
+{
+    const char *text = text_of(json_get(stream, "messages"), subject);
+    struct lock_value lock;
+
+    lock_value_read(text, strlen(text), &lock);
+    assert_true(lock.is_held && lock.epoch > 0 && lock.at_ns > 0);
+    assert_string_equal(lock.host, "ops-1");
+    assert_non_null(strstr(lock.run, "-leader-"));
+    return lock;
+}
+
+static void each_region_has_the_lock_of_one_holder_and_its_copies(void **state)
+{
+    const struct json_span streams = read_fixture("locks.json");
+    const struct json_span bucket = json_member(streams, "KV_FARSHORE_LOCK");
+    const struct lock_value shown = read_lock(bucket, "$KV.FARSHORE_LOCK.lock");
+    const int64_t deployment_ns = own_read_deployment_time(json_get(bucket, "config"));
+    char name[OWN_NAME_BYTES], subject[OWN_NAME_BYTES];
+    (void)state;
+
+    assert_true(shown.is_regional && shown.holding[0] != '\0' && deployment_ns > 0);
+    assert_true(json_lists_text(bucket, "config.subjects", OWN_HOLDER_SUBJECT));
+    for (size_t i = 0; i < 2; i++) {
+        struct json_span stream = json_member(streams, own_name(name, OWN_LOCK_STREAM, regions[i]));
+        struct lock_value held = read_lock(stream, own_name(subject, OWN_LOCK_SUBJECT, regions[i]));
+        assert_true(own_is_regional_lock(name));
+        assert_string_equal(held.holding, shown.holding);
+        assert_int_equal(own_read_deployment_time(json_get(stream, "config")), deployment_ns);
+        assert_true(json_has(streams, own_name(name, OWN_STATE_COPY, regions[i])) &&
+                    own_is_copy(name));
+        assert_true(json_has(streams, own_name(name, OWN_JOURNAL_COPY, regions[i])) &&
+                    own_is_copy(name));
+    }
+}
+
+static void the_record_of_replaced_origins_names_them_in_their_region(void **state)
+{
+    const struct json_span fixture = read_fixture("replaced.json");
+    const struct json_span entries = replaced_read(json_get(fixture, "config"));
+    const char *account = text_of(fixture, "account_key");
+    (void)state;
+
+    assert_true(json_is_text(fixture, "config.name", REPLACED_STREAM));
+    assert_true(replaced_has(entries, replaced_entry_of(account, "ORDERS", "east")));
+    assert_true(replaced_has(entries, replaced_entry_of(account, "JOBS", "east")));
+    assert_false(replaced_has(entries, replaced_entry_of(account, "ORDERS", "west")));
+}
+
+static void the_pairs_have_the_reservations_and_the_promotions(void **state)
+{
+    const struct json_span fixture = read_fixture("domains.json");
+    const struct json_span before = json_get(fixture, "pairs_after_setup.west");
+    const struct json_span after = json_get(fixture, "pairs_after_failover");
+    const struct json_span subjects = json_span_text("[\"orders.>\"]");
+    struct promoted promoted;
+    (void)state;
+
+    assert_true(json_is_text(before, "name", PAIR_NOTES));
+    assert_true(pair_is_reserved(before, subjects));
+    assert_false(pair_is_reserved(after, subjects));
+    assert_true(promoted_read_note(pair_note_find(after, NOTE_PROMOTED, "ORDERS"), 1, &promoted));
+    assert_string_equal(promoted.from, "east");
+    assert_string_equal(promoted.origin, "ORDERS");
+    assert_int_equal(promoted.seq, MIRRORED);
+    assert_true(promoted.at_ns > 0);
+}
+
+static void the_stream_of_refused_messages_has_its_name_and_record(void **state)
+{
+    const struct json_span config = json_get(read_fixture("refused.json"), "config");
+    struct tail_record record;
+    char name[STREAM_NAME_BYTES];
+    (void)state;
+
+    assert_true(tail_refused_name("ORDERS", name) && json_is_text(config, "name", name));
+    assert_true(tail_record_read_any(config, &record) && record.is_late);
+    assert_int_equal(record.after_seq, MIRRORED);
+}
+
+static void a_watchers_report_and_listing_are_read(void **state)
+{
+    const struct json_span fixture = read_fixture("watcher.json");
+    struct tail_imports listed = {0};
+    struct watcher_report report;
+    (void)state;
+
+    assert_true(watcher_report_parse(json_get(fixture, "status"), &report));
+    assert_string_equal(report.server, "east-n1");
+    assert_string_equal(report.region, "east");
+    assert_true(report.streams > 0 && report.held_bytes_most > 0);
+    for (struct json_list list = json_list(fixture, "folders.folders"); json_list_object(&list);) {
+        assert_int_equal(tail_imports_add_listed(&listed, report.server, list.item, NULL), ST_OK);
+    }
+    assert_int_equal(listed.count, 2);
+    assert_string_equal(listed.rows[1].stream, "ORDERS");
+    assert_true(json_is_text(fixture, "fetch.stamp", listed.rows[1].stamp));
+    assert_int_equal(listed.rows[1].after_seq, MIRRORED);
+    assert_int_equal(listed.rows[1].messages, STRANDED);
+    tail_imports_end(&listed);
+}
+
+static void expect_stranded_messages(struct strbuf *export)
+{
+    struct tail_imports imports = {0};
+    FILE *file = fmemopen(export->text, export->length, "r");
+
+    assert_int_equal(tail_imports_scan(&imports, file, "fixture", NULL), ST_OK);
+    assert_int_equal(imports.count, 1);
+    assert_string_equal(imports.rows[0].stream, "ORDERS");
+    assert_int_equal(imports.rows[0].messages, STRANDED);
+    assert_int_equal(imports.rows[0].last_seq, MIRRORED + STRANDED);
+    tail_imports_end(&imports);
+    assert_int_equal(fclose(file), 0);
+}
+
+static void a_watchers_chunk_is_decrypted(void **state)
+{
+    const struct json_span fixture = read_fixture("watcher.json");
+    struct strbuf key, label, chunk, plain;
+    struct strbuf *const all[] = {&key, &label, &chunk, &plain};
+    struct sealing sealing = {0};
+    struct sealing_keys keys;
+    struct watcher_fetch fetch;
+    (void)state;
+
+    for (size_t i = 0; i < 4; i++) {
+        strbuf_init(all[i], alloc_heap());
+    }
+    assert_true(watcher_fetch_parse(json_get(fixture, "fetch"), &fetch));
+    watcher_fetch_put_label(&fetch, "east-n1", &label);
+    put_hex(PRIVATE_KEY, &key);
+    put_hex(text_of(fixture, "chunk"), &chunk);
+    memcpy(keys.private_key, key.text, SEALING_KEY_BYTES);
+    memcpy(keys.public_key, fetch.key, SEALING_KEY_BYTES);
+    assert_true(sealing_open(&sealing, &keys, label.text, &chunk, &plain) && sealing.has_ended);
+    expect_stranded_messages(&plain);
+    for (size_t i = 0; i < 4; i++) {
+        strbuf_destroy(all[i]);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_region_has_the_lock_of_one_holder_and_its_copies),
+        cmocka_unit_test(the_record_of_replaced_origins_names_them_in_their_region),
+        cmocka_unit_test(the_pairs_have_the_reservations_and_the_promotions),
+        cmocka_unit_test(the_stream_of_refused_messages_has_its_name_and_record),
+        cmocka_unit_test(a_watchers_report_and_listing_are_read),
+        cmocka_unit_test(a_watchers_chunk_is_decrypted),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
