@@ -22,10 +22,10 @@ TIME = r"\d+:\d\d"
 class Screen:
     """farshore in a tmux server of its own."""
 
-    def __init__(self, folder, name, *words):
+    def __init__(self, folder, name, *words, size=(80, 24)):
         self.name, self.socket = name, os.path.join(folder, name + ".tmux")
         self.env = {**os.environ, "LC_ALL": "C.UTF-8", "XDG_STATE_HOME": os.path.join(folder, name)}
-        self.tmux("-u", "-f", os.devnull, "new-session", "-d", "-x", "80", "-y", "24", "-c", folder,
+        self.tmux("-u", "-f", os.devnull, "new-session", "-d", "-x", str(size[0]), "-y", str(size[1]), "-c", folder,
                   "exec " + shlex.join([PROGRAM, *words]), ";", "set", "-g", "status", "off")
 
     def tmux(self, *words):
@@ -50,13 +50,23 @@ class Screen:
             time.sleep(0.3)
             self.tmux("send-keys", key)
 
+    def type(self, text, key_s=0.1):
+        for character in text:
+            self.tmux("send-keys", "-l", "--", character)
+            time.sleep(key_s)
+
+    def read_phrase(self, start):
+        """Of the open form, once nothing else blocks it. start is a pattern."""
+        return self.wait(rf"Type +({start}[^│|\n]*?) *[│|\n](?s:.*)type the phrase first", 60).group(1)
+
+    def wait_for_outcome(self, verb, limit_s):
+        return self.wait(rf"(?i:{verb}).*\b(DONE|STOPPED|REFUSED)\b", limit_s).group(1)
+
     def submit(self, text):
         """On a busy machine keys can arrive together, and are then refused as a paste: the text is typed again, more slowly."""
         for attempt in range(5):
             self.press("C-u")
-            for character in text:
-                self.tmux("send-keys", "-l", character)
-                time.sleep(KEY_S * 2**attempt)
+            self.type(text, KEY_S * 2**attempt)
             time.sleep(0.3)
             if re.search("TAB, then ENTER|ENTER confirms", self.text()):
                 return
@@ -121,7 +131,7 @@ class Incident(unittest.TestCase):
         for _ in range(5):
             console.wait("NEXT .*" + advice, 60)
             console.press("n")
-            screen = console.wait("no form for this step|closes in|── RETURN").string
+            screen = console.wait(r"no form for this step|Cancel \]|── RETURN").string
             self.assertFalse("waiting for the servers" in screen and "STOP" in screen, screen)
             if title in console.text():
                 return
@@ -129,11 +139,10 @@ class Incident(unittest.TestCase):
         self.fail(f"n never opened {title}:\n{console.text()}")
 
     def start(self, verb):
-        """Confirm the open form with its phrase, which has no guard number in a prepared deployment."""
+        """Confirm the open form with its phrase, which accepts no risk in a prepared deployment."""
         console = self.console
-        console.wait("type the phrase first")
-        phrase = console.wait(rf"Type +({verb} rg\d [^│|\n]*?) *[│|\n]").group(1)
-        self.assertNotIn("waive", phrase, console.text())
+        phrase = console.read_phrase(rf"{verb} rg\d ")
+        self.assertNotRegex(phrase, " (waive|accept) ", console.text())
         console.submit(phrase)
         console.press("Tab", "Enter")
 
@@ -141,19 +150,24 @@ class Incident(unittest.TestCase):
         """The same, and watch the run to its end."""
         console = self.console
         self.start(verb)
-        self.assertEqual(console.wait(rf"(?i:{verb}).*\b(DONE|STOPPED|REFUSED)\b", limit_s).group(1), "DONE", console.text())
+        self.assertEqual(console.wait_for_outcome(verb, limit_s), "DONE", console.text())
 
     def expect_same_line(self, pattern, *screens):
         """Each screen takes the observer's times when it next reads the heartbeat, every 10 s."""
         self.say.wait("the same stages on every screen", lambda: len({screen.wait(pattern).group(0) for screen in screens}) == 1, 30)
 
-    def fail_over(self):
+    def fail_over(self, words_most=None):
+        """words_most bounds the form's length."""
         console = self.console
         console.wait(r"NEXT +\[n\] fail over")
         console.press("n")
         console.wait("ARM this console")
         console.submit("INC-1")
         console.press("Enter")
+        if words_most:
+            box = console.wait("(?s)┌─ FAILOVER.*type the phrase first.*?┘", 60).group()
+            self.assertLessEqual(sum(bool(re.search(r"\w", word)) for word in box.split()), words_most, box)
+            self.assertNotIn("PgDn", box)
         self.confirm("failover")
 
     def audit(self):

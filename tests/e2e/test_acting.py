@@ -239,9 +239,9 @@ class Acting(unittest.TestCase):
 
     def check_pages(self, terminal):
         """The summary comes first; ^G and ^R show the rest, and ^N changes the plan."""
-        self.wait(terminal, rb"This will +promote \d mirrors", 10)
-        for key, pattern in (("\x07", rb"PASSED +Region verdict"), ("\x12", rb"Step 1 "), ("\x12", rb"PASSED +\d+ checks"),
-                             ("\x0e", rb"\[x\] keep names"), ("\x0e", rb"\[ \] keep names")):
+        self.wait(terminal, rb"This will +move \d streams", 10)
+        for key, pattern in (("\x07", rb"PASSED +Region verdict"), ("\x12", rb"Step 1 "), ("\x12", rb"Checks .*\d+ passed"),
+                             ("\x0e", rb"\[x\] kept"), ("\x0e", rb"\[ \] not kept")):
             self.type(terminal, key)
             self.wait(terminal, pattern, 10)
         self.wait(terminal, READY, 30)

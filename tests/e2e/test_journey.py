@@ -38,7 +38,7 @@ class Journey(incident.Incident):
         self.command(kill)
         for screen in (console, wall):
             screen.wait(rf"{TIME} of RTO {TIME} +down {TIME} +\[failover\] +apps +back +reconciled +protected")
-        self.fail_over()
+        self.fail_over(words_most=90)
         self.open_next("repair rg1", "return rg1: READY")
         for screen in (console, wall):
             screen.wait(rf"down {TIME} +failover {TIME} +apps {TIME} +\[return\]")
@@ -48,7 +48,7 @@ class Journey(incident.Incident):
         self.command(start)
         console.wait(rf"back {TIME} +\[reconcile\]", 120)  # before nats-server 2.12.4, the gates wait up to 65 s
         self.open_next(r"\[n\] reconcile", "RECONCILE rg1")
-        console.wait(r"To copy +[1-9]\d* message")
+        console.wait(r"To copy +(up to )?[1-9][\d,]* message")
         self.confirm("reconcile")
         self.expect_nothing_missing()
         console.press("Escape")

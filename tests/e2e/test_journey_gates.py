@@ -44,7 +44,7 @@ class Gates(incident.Incident):
         self.command("reconcile import nowhere")
         console.wait("cannot import nowhere")
         self.command("reconcile import " + self.export())
-        console.wait(r"To copy +[1-9]\d* message")
+        console.wait(r"To copy +(up to )?[1-9][\d,]* message")
         console.press("C-r")
         console.wait("TO COPY FROM THE FILES OF AGENTESE")
         self.confirm("reconcile")
