@@ -5,6 +5,7 @@
 
 #include "support/cmocka_all.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -151,7 +152,7 @@ static void post_config(struct large_world *world, const struct large_stream *st
 {
     const char *region = regions[server / 3];
     bool is_home_marker = replica->origin == stream->name && stream->stage == LARGE_MOVED;
-    char subjects[128], member[256], raw[768];
+    char subjects[128], member[256], metadata[320] = "", raw[768];
 
     (void)snprintf(subjects, sizeof(subjects), "%s%s.>", replica->is_fenced ? "_FENCED." : "",
                    replica->is_fenced ? replica->name : stream->name);
@@ -160,13 +161,18 @@ static void post_config(struct large_world *world, const struct large_stream *st
     } else {
         (void)snprintf(member, sizeof(member), "\"subjects\":[\"%s\"]", subjects);
     }
+    if (is_home_marker) {
+        (void)snprintf(
+            metadata, sizeof(metadata),
+            ",\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"" LARGE_PRIMARY "\\\"}\","
+            "\"farshore.tail\":\"{\\\"after_seq\\\":%" PRIu64 ",\\\"lost_at_least\\\":%" PRIu64 ","
+            "\\\"origin_created\\\":\\\"2026-11-23T03:00:00Z\\\",\\\"gates\\\":false}\"}",
+            stream->promoted_seq, stream->lost);
+    }
     (void)snprintf(raw, sizeof(raw),
                    "{\"name\":\"%s\",%s,\"retention\":\"limits\",\"storage\":\"file\","
                    "\"num_replicas\":3,\"placement\":{\"cluster\":\"%s\"}%s}",
-                   replica->name, member, region,
-                   is_home_marker ? ",\"metadata\":{\"farshore.home\":"
-                                    "\"{\\\"cluster\\\":\\\"" LARGE_PRIMARY "\\\"}\"}"
-                                  : "");
+                   replica->name, member, region, metadata);
     POST(world, EVT_STREAM_CONFIG, stream_config, .server = servers[server], .cluster = region,
          .account = stream->account, .stream = replica->name,
          .subjects = replica->origin == NULL ? subjects : NULL, .origin = replica->origin,
@@ -232,7 +238,7 @@ static unsigned list_replicas(const struct large_stream *stream, unsigned region
 
     if (region == PRIMARY) {
         out[0] = (struct replica){stream->name, NULL, false, stream->seq, CREATED_NS};
-        return 1;
+        return stage < LARGE_COPYING ? 1 : 0;
     }
     out[0] = (struct replica){stream->mirror, is_mirror ? stream->name : NULL,
                               !is_mirror && stage >= LARGE_DRAINING, stream->mirrored,
@@ -350,6 +356,13 @@ void large_kill(struct large_world *world)
     world->died_mono_ns = world->mono_ns;
     post_connection(world, PRIMARY);
     large_pass(world, 20);
+}
+
+void large_return(struct large_world *world)
+{
+    world->died_mono_ns = 0;
+    post_connection(world, PRIMARY);
+    large_pass(world, 30);
 }
 
 /* ---- the start ---- */
@@ -526,6 +539,7 @@ const struct plan_facts *large_facts(struct large_world *world)
 struct plan_request large_request(enum plan_verb verb)
 {
     return (struct plan_request){.verb = verb,
+                                 .to = verb == VERB_FLIP ? LARGE_STANDBY : NULL,
                                  .keeps_names = verb_has(verb, VERB_TAKES_KEEP_NAMES),
                                  .max_sequence_gap = 100000};
 }
@@ -547,9 +561,12 @@ static void move_stream(struct large_world *world, struct large_stream *stream,
     if (!is_on_mirror && strcmp(step->stream, stream->name) != 0) {
         return;
     }
-    if (step->kind == DO_PROMOTE) {
-        stream->stage = is_on_mirror ? LARGE_PROMOTED : LARGE_RECLAIMED;
-        stream->seq = stream->mirrored;
+    if (step->kind == DO_PROMOTE && is_on_mirror) {
+        stream->stage = LARGE_PROMOTED;
+        stream->lost = stream->seq - stream->mirrored;
+        stream->seq = stream->promoted_seq = stream->mirrored;
+    } else if (step->kind == DO_PROMOTE) {
+        stream->stage = LARGE_RECLAIMED;
     } else if (step->kind == DO_FENCE && is_on_mirror) {
         stream->stage = LARGE_DRAINING;
     } else if (step->kind == DO_CLONE) {

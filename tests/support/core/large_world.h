@@ -44,6 +44,7 @@ struct large_stream {
     int64_t written_ns; /* UTC of the last message */
     int64_t contact_ns; /* since the mirror's last contact */
     enum large_stage stage;
+    uint64_t promoted_seq, lost;         /* what the mirror had and lacked at its promotion */
     int64_t reclaimed_ns, remirrored_ns; /* UTC of the creation of the new NAME and NAME_MIRROR */
 };
 
@@ -81,10 +82,13 @@ void large_pass(struct large_world *world, unsigned seconds);
 /* The primary dies, and 20 s pass, so that it is DOWN. */
 void large_kill(struct large_world *world);
 
+/* The primary's servers start, without the streams that a run has deleted, and 30 s pass. */
+void large_return(struct large_world *world);
+
 /* Update world->facts to what an armed console would query now. */
 const struct plan_facts *large_facts(struct large_world *world);
 
-/* Names are kept if the verb can keep them. */
+/* Names are kept if the verb can keep them, and a flip is to the standby. */
 struct plan_request large_request(enum plan_verb verb);
 
 /* The plan of those two. */

@@ -261,6 +261,16 @@ static void the_failed_over_deployment_has_its_screens(void **state)
     shoot_plan("form-failback-blocked", VERB_FAILBACK);
 }
 
+static void the_returned_region_has_its_screens(void **state)
+{
+    (void)state;
+    large_return(world);
+    shoot("main-returned", "", NULL);
+    shoot_plan("form-reconcile", VERB_RECONCILE);
+    shoot_plan("form-demote", VERB_DEMOTE);
+    shoot_plan("form-failback", VERB_FAILBACK);
+}
+
 static int begin(void **state)
 {
     (void)state;
@@ -286,6 +296,7 @@ int main(void)
         cmocka_unit_test(the_verbs_of_an_outage_have_forms),
         cmocka_unit_test(the_run_has_its_screens),
         cmocka_unit_test(the_failed_over_deployment_has_its_screens),
+        cmocka_unit_test(the_returned_region_has_its_screens),
     };
     return cmocka_run_group_tests(tests, begin, end);
 }
