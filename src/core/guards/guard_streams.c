@@ -592,15 +592,9 @@ const struct guard guard_room = {
 /* Relocated streams keep their subjects; reclaimed buckets are verified by their config. */
 static bool needs_no_probe(const struct plan *plan, const struct plan_step *step)
 {
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        if (plan_is_about(step, stream) &&
-            (stream->is_relocated ||
-             (plan_ends_with_name(plan, stream) && stream_is_bucket(stream->origin)))) {
-            return true;
-        }
-    }
-    return false;
+    const struct plan_stream *stream = plan_find_stream_of(plan, step);
+    return stream != NULL && (stream->is_relocated || (plan_ends_with_name(plan, stream) &&
+                                                       stream_is_bucket(stream->origin)));
 }
 
 static void check_verify(struct guard_ctx *ctx)

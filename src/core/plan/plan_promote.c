@@ -16,10 +16,10 @@
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
 #include "farshore/core/canary.h"
-#include "farshore/core/mqtt.h"
 #include "farshore/core/plan_pending.h"
 #include "plan_bridge.h"
 #include "plan_impl.h"
+#include "plan_index.h"
 
 #define WINDOW_NS (120 * NS_PER_S) /* nats-server's default duplicate_window */
 #define FIRST_WAVE_FENCES 32
@@ -337,7 +337,7 @@ void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
      * the probe as an empty message, without the header that identifies it. */
     struct json_span own = json_span_text(plan_raws_of(ctx, stream).own);
     bool is_silent = json_is_true(own, "no_ack") || plan_has_lent_subject(stream) ||
-                     mqtt_count_streams(ctx->model, stream->account) > 0 ||
+                     plan_has_mqtt(ctx, stream->account) ||
                      (target == stream->origin && json_is_true(own, "allow_msg_counter"));
     step->subject = is_silent ? NULL : probe_subject(plan, stream->subjects);
     if (is_silent) {
