@@ -398,10 +398,14 @@ static void set_title(const struct plan *plan, struct ui_form *out)
     } else if (verb_of(plan->verb)->select == NULL) {
         (void)snprintf(rest, room, " -> %.24s", to);
     } else if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
-        (void)snprintf(rest, room, " %.24s  %u mirror%s", to, plan->stream_count, many);
+        (void)snprintf(rest, room, " %.24s  %u mirror%s checked", to, plan->stream_count, many);
     } else if (plan_is_only_dns(plan)) {
         (void)snprintf(rest, room, " -> %.24s  %u record%s", to, plan->lead_count,
                        plan->lead_count == 1 ? "" : "s");
+    } else if (verb_has(plan->verb, VERB_DEMOTES | VERB_RETIRES) &&
+               !verb_has(plan->verb, VERB_RETURNS_HOME)) {
+        (void)snprintf(rest, room, " of %.24s  %u stream%s", plan->from != NULL ? plan->from : "?",
+                       plan->stream_count, many);
     } else if (verb_has(plan->verb, VERB_RETURNS_HOME)) {
         (void)snprintf(rest, room, " of %.24s from %.24s  %u stream%s",
                        plan->from != NULL ? plan->from : "?", to, plan->stream_count, many);
@@ -430,20 +434,22 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
     }
     const char *verb = name_of(&names_plan_verb, plan->verb);
     if (!obstacle->is_waivable || obstacle->state != GUARD_STOP) {
-        (void)snprintf(out->locked, sizeof(out->locked), "%.40s says %s", obstacle->title,
-                       guard_result_name(obstacle));
+        (void)snprintf(out->locked, sizeof(out->locked), "the check \"%.40s\" failed",
+                       obstacle->title);
     } else if (ids.length > WAIVERS_BYTES) {
         char number[8];
         text_copy(number, sizeof(number), obstacle->id);
         number[strcspn(number, ":")] = '\0';
-        (void)snprintf(out->locked, sizeof(out->locked),
-                       "%.30s says STOP; to accept that, press ESC and type :%.12s waive "
-                       "%s:STREAM,... for each stream that ^G lists",
-                       obstacle->title, verb, number);
+        (void)snprintf(
+            out->locked, sizeof(out->locked),
+            "the check \"%.30s\" failed; to accept that, press ESC and type :%.12s waive "
+            "%s:STREAM,... for each stream that ^G lists",
+            obstacle->title, verb, number);
     } else {
-        (void)snprintf(out->locked, sizeof(out->locked),
-                       "%.30s says STOP; to accept that, press ESC and type :%.12s waive %.80s",
-                       obstacle->title, verb, ids.text);
+        (void)snprintf(
+            out->locked, sizeof(out->locked),
+            "the check \"%.30s\" failed; to accept that, press ESC and type :%.12s waive %.80s",
+            obstacle->title, verb, ids.text);
     }
     strbuf_destroy(&ids);
 }
@@ -465,7 +471,7 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
         return;
     }
     if (plan->lack != NULL) {
-        text_copy(out->locked, sizeof(out->locked), plan->lack);
+        text_copy(out->locked, sizeof(out->locked), "there is no plan, for the reason above");
         ui_form_add(out, SEV_CRIT, "STOP", "", -1, plan->lack);
         return;
     }

@@ -53,6 +53,12 @@ static const struct brief warnings[] = {
     {"G54", "emptied", "created EMPTY; {n} left behind"},
 };
 
+static const struct brief stops[] = {
+    {"G5", "not-fenced", "writes are not blocked yet in the old region"},
+    {"G23", "acknowledged", "{n} would be delivered again"},
+    {"G29", "no-writes", "writes are not accepted yet where DNS would point"},
+};
+
 static const struct brief notes[] = {
     {"G35", "no-gap", "readers that were ahead may skip new messages"},
     {"G35", NULL, "ordered consumers that were ahead may skip new messages"},
@@ -94,6 +100,9 @@ static const char *find_brief(const struct brief *briefs, size_t count,
 
 const char *guard_brief(const struct guard_finding *finding)
 {
+    if (guard_severity(finding) == SEV_CRIT) {
+        return find_brief(stops, ARRAY_COUNT(stops), finding);
+    }
     return finding->is_note ? find_brief(notes, ARRAY_COUNT(notes), finding)
                             : find_brief(warnings, ARRAY_COUNT(warnings), finding);
 }

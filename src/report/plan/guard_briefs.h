@@ -9,7 +9,7 @@
 
 #define BRIEF_AMOUNT "{n}" /* in a brief: the sum of the findings' amounts, as "up to 3 messages" */
 
-/* What a finding that does not block means, in words that fit one stream or many. NULL if there are
+/* What a finding means, in words that fit one stream or many. NULL if there are
  * none, so that the finding's own text is shown. */
 const char *guard_brief(const struct guard_finding *finding);
 

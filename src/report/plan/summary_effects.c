@@ -140,6 +140,19 @@ static uint32_t count_reconciled(const struct summary *summary)
     return count > summary->plan->stream_count ? summary->plan->stream_count : count;
 }
 
+/* The one mirror that a nudge reconnects; NULL if there are several. The others have a note. */
+static const struct plan_stream *find_only_nudged(const struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    bool is_one = plan->verb == VERB_NUDGE && summary->phases->objects[PHASE_NUDGE] == 1;
+    for (uint32_t i = 0; is_one && i < plan->stream_count; i++) {
+        if (plan->streams[i].note == NULL && plan->streams[i].lack == NULL) {
+            return &plan->streams[i];
+        }
+    }
+    return NULL;
+}
+
 static void put_effect(const struct summary *summary, enum phase phase, struct strbuf *out)
 {
     const struct plan *plan = summary->plan;
@@ -162,7 +175,10 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
     } else {
         phase_put_label(summary->phases, phase, out);
     }
-    if (phase == PHASE_LEADER) {
+    const struct plan_stream *nudged = phase == PHASE_NUDGE ? find_only_nudged(summary) : NULL;
+    if (nudged != NULL) {
+        STRBUF_PUT(out, ", ", nudged->mirror);
+    } else if (phase == PHASE_LEADER) {
         strbuf_printf(out, " to %s", plan->to);
     } else if (phase == PHASE_MIRRORS && verb_has(plan->verb, VERB_RETIRES)) {
         strbuf_printf(out, " in %s", plan->to);

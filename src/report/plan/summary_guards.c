@@ -35,82 +35,6 @@ static void put_evidence(const struct guard_finding *finding, uint32_t more, str
     }
 }
 
-/* ---- STOPs ---- */
-
-static bool is_explained(const struct guard_report *report, const struct guard_finding *stop)
-{
-    for (uint32_t i = 0; i < report->count; i++) {
-        if (guard_explains(&report->rows[i], stop)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void add_stop(struct summary *summary, const struct guard_finding *stop, uint32_t more)
-{
-    const struct guard_report *report = summary->report;
-    const struct guard_finding *last = stop;
-    struct strbuf ids;
-    strbuf_init(&ids, alloc_heap());
-    strbuf_put(&ids, stop->id);
-    for (uint32_t i = 0; i < report->count; i++) {
-        if (guard_explains(stop, &report->rows[i]) && !guard_has_number(last, report->rows[i].id)) {
-            last = &report->rows[i];
-            STRBUF_PUT(&ids, ", ", last->id);
-        }
-    }
-    put_evidence(stop, more, &summary->text);
-    summary->add(summary->context, &(struct summary_row){.kind = SUMMARY_STOP,
-                                                         .severity = SEV_CRIT,
-                                                         .label = "STOP",
-                                                         .text = summary->text.text,
-                                                         .finding = stop,
-                                                         .ids = ids.text});
-    strbuf_reset(&summary->text);
-    strbuf_destroy(&ids);
-}
-
-/* Another remedy means another cause, unless the remedy is a waiver that names its stream. */
-static void add_stop_group(struct summary *summary, uint32_t first)
-{
-    const struct guard_report *report = summary->report;
-    const struct guard_finding *shown[REMEDIES_MOST] = {&report->rows[first]};
-    uint32_t more[REMEDIES_MOST] = {0};
-    size_t count = 1;
-    for (uint32_t at = guard_group_next(report, first); at < report->count;
-         at = guard_group_next(report, at)) {
-        const struct guard_finding *stop = &report->rows[at];
-        size_t k = 0;
-        while (k < count && !stop->is_waivable && strcmp(shown[k]->remedy, stop->remedy) != 0) {
-            k++;
-        }
-        if (k == count && count < REMEDIES_MOST) {
-            shown[count++] = stop;
-        } else {
-            more[k < count ? k : count - 1]++;
-        }
-    }
-    for (size_t k = 0; k < count; k++) {
-        add_stop(summary, shown[k], more[k]);
-    }
-}
-
-void summary_add_stops(struct summary *summary)
-{
-    const struct guard_report *report = summary->report;
-    for (int is_root = 1; is_root >= 0; is_root--) {
-        for (uint32_t i = 0; i < report->count; i++) {
-            if (report->rows[i].is_root_cause == (is_root != 0) &&
-                begins_group(report, i, SEV_CRIT) && !is_explained(report, &report->rows[i])) {
-                add_stop_group(summary, i);
-            }
-        }
-    }
-}
-
-/* ---- warnings ---- */
-
 /* Append "ORDERS, JOBS" or "201 streams" to an empty text. A stream's findings are adjacent. */
 static void put_streams(struct summary *summary, uint32_t first)
 {
@@ -151,6 +75,104 @@ static void put_amount(const struct guard_report *report, uint32_t first, struct
     phase_put_count(sum, "message", out);
 }
 
+/* The brief of the group that begins at `first`, after the streams that it is about. */
+static void put_brief(struct summary *summary, uint32_t first, const char *brief)
+{
+    const char *amount = strstr(brief, BRIEF_AMOUNT);
+    struct strbuf *out = &summary->text;
+    if (summary->report->rows[first].reason.subject != NULL) {
+        put_streams(summary, first);
+        strbuf_put(out, ": ");
+    }
+    if (amount != NULL) {
+        strbuf_put_bytes(out, brief, (size_t)(amount - brief));
+        put_amount(summary->report, first, out);
+    }
+    strbuf_put(out, amount != NULL ? amount + strlen(BRIEF_AMOUNT) : brief);
+}
+
+/* ---- STOPs ---- */
+
+static bool is_explained(const struct guard_report *report, const struct guard_finding *stop)
+{
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (guard_explains(&report->rows[i], stop)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* End the row whose text is written. */
+static void end_stop(struct summary *summary, const struct guard_finding *stop)
+{
+    const struct guard_report *report = summary->report;
+    const struct guard_finding *last = stop;
+    struct strbuf ids;
+    strbuf_init(&ids, alloc_heap());
+    strbuf_put(&ids, stop->id);
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (guard_explains(stop, &report->rows[i]) && !guard_has_number(last, report->rows[i].id)) {
+            last = &report->rows[i];
+            STRBUF_PUT(&ids, ", ", last->id);
+        }
+    }
+    summary->add(summary->context, &(struct summary_row){.kind = SUMMARY_STOP,
+                                                         .severity = SEV_CRIT,
+                                                         .label = "STOP",
+                                                         .text = summary->text.text,
+                                                         .finding = stop,
+                                                         .ids = ids.text});
+    strbuf_reset(&summary->text);
+    strbuf_destroy(&ids);
+}
+
+/* Another remedy means another cause, unless the remedy is a waiver that names its stream. */
+static void add_stop_group(struct summary *summary, uint32_t first)
+{
+    const struct guard_report *report = summary->report;
+    const struct guard_finding *shown[REMEDIES_MOST] = {&report->rows[first]};
+    uint32_t more[REMEDIES_MOST] = {0};
+    size_t count = 1;
+    for (uint32_t at = guard_group_next(report, first); at < report->count;
+         at = guard_group_next(report, at)) {
+        const struct guard_finding *stop = &report->rows[at];
+        size_t k = 0;
+        while (k < count && !stop->is_waivable && strcmp(shown[k]->remedy, stop->remedy) != 0) {
+            k++;
+        }
+        if (k == count && count < REMEDIES_MOST) {
+            shown[count++] = stop;
+        } else {
+            more[k < count ? k : count - 1]++;
+        }
+    }
+    const char *brief = count == 1 && more[0] > 0 ? guard_brief(shown[0]) : NULL;
+    for (size_t k = 0; k < count; k++) {
+        if (brief != NULL) {
+            put_brief(summary, first, brief);
+        } else {
+            put_evidence(shown[k], more[k], &summary->text);
+        }
+        end_stop(summary, shown[k]);
+    }
+}
+
+void summary_add_stops(struct summary *summary)
+{
+    const struct guard_report *report = summary->report;
+    for (int is_root = 1; is_root >= 0; is_root--) {
+        for (uint32_t i = 0; i < report->count; i++) {
+            if (report->rows[i].is_root_cause == (is_root != 0) &&
+                begins_group(report, i, SEV_CRIT) && !is_explained(report, &report->rows[i])) {
+                add_stop_group(summary, i);
+            }
+        }
+    }
+}
+
+/* ---- warnings ---- */
+
 static void add_warning(struct summary *summary, uint32_t first)
 {
     const struct guard_finding *finding = &summary->report->rows[first];
@@ -159,16 +181,7 @@ static void add_warning(struct summary *summary, uint32_t first)
     if (brief == NULL) {
         put_evidence(finding, guard_group_size(summary->report, first) - 1, out);
     } else {
-        const char *amount = strstr(brief, BRIEF_AMOUNT);
-        if (finding->reason.subject != NULL) {
-            put_streams(summary, first);
-            strbuf_put(out, ": ");
-        }
-        if (amount != NULL) {
-            strbuf_put_bytes(out, brief, (size_t)(amount - brief));
-            put_amount(summary->report, first, out);
-        }
-        strbuf_put(out, amount != NULL ? amount + strlen(BRIEF_AMOUNT) : brief);
+        put_brief(summary, first, brief);
     }
     summary_end_row(summary, SUMMARY_WARNING, guard_severity(finding),
                     finding->state == GUARD_STOP ? "WAIVED" : guard_result_name(finding));

@@ -213,6 +213,8 @@ void summary_add_loss(struct summary *summary)
     }
     if (summary->phases->objects[PHASE_FENCE] > 0 && verb_has(plan->verb, VERB_MOVES_LIVE)) {
         strbuf_put(out, "; each stream rejects writes while it moves");
+    } else if (verb_has(plan->verb, VERB_MOVES_LIVE) && plan_count_relocated(plan) > 0) {
+        strbuf_put(out, "; writes pause while a stream changes its leader");
     }
     if (plan->floors == FLOORS_SKIP) {
         has_loss = true;
@@ -224,12 +226,20 @@ void summary_add_loss(struct summary *summary)
     }
 }
 
+/* After a failover that kept names, a demote has no old stream left to delete. */
+static bool moves_only_mirrors(const struct plan *plan)
+{
+    return plan->verb == VERB_DEMOTE && plan->drop_count == 0 && plan->stream_count > 0 &&
+           plan_count_relocated(plan) == plan->stream_count;
+}
+
 void summary_add_undo(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
     const char *own = plan->verb == VERB_FAILOVER && !plan->is_virtual
                           ? plan->strategy->words->failover_undo
-                          : NULL;
+                      : moves_only_mirrors(plan) ? "not needed: no stream is deleted"
+                                                 : NULL;
     if (count_deleted(plan).count > 0 && !plan_promotes_only_orphans(plan)) {
         strbuf_printf(&summary->text, "%s's old streams are DELETED", plan->from);
         summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "No undo");

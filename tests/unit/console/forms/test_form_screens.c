@@ -162,7 +162,8 @@ static void a_refused_failover_says_what_to_do(void **state)
     (void)state;
     make_plan(false, false);
     fill_plan_form(PLAN_PAGE_SUMMARY);
-    shoot("failover-blocked", 80, 24, IN_VIEW("STOP", "What to do", "Blocked: Region verdict"));
+    shoot("failover-blocked", 80, 24,
+          IN_VIEW("STOP", "What to do", "Blocked: the check \"Region verdict\""));
 }
 
 static void post_run(enum act_state state, const char *text)

@@ -57,10 +57,10 @@ static void a_stop_that_is_accepted_by_stream_says_how(void **state)
                                    finding("G23:MAILS", GUARD_STOP, true),
                                    finding("G1", GUARD_STOP, false)};
     (void)state;
-    assert_string_equal(
-        form_of(rows, 2)->locked,
-        "a guard says STOP; to accept that, press ESC and type :failover waive G23:JOBS,G23:MAILS");
-    assert_string_equal(form_of(rows + 2, 1)->locked, "a guard says STOP");
+    assert_string_equal(form_of(rows, 2)->locked,
+                        "the check \"a guard\" failed; to accept that, press ESC and type "
+                        ":failover waive G23:JOBS,G23:MAILS");
+    assert_string_equal(form_of(rows + 2, 1)->locked, "the check \"a guard\" failed");
     rows[0].is_waived = true;
     assert_string_equal(form_of(rows, 1)->locked, "");
 }
@@ -125,6 +125,18 @@ static void a_stop_with_another_remedy_has_its_own_line(void **state)
     const struct ui_form_line *lines = form_of(rows, 6)->lines;
     assert_string_equal(lines[0].text, "a guard: why it refuses (and 4 more like it)");
     assert_string_equal(lines[3].text, "Delete its mirror.");
+}
+
+static void a_stop_of_many_streams_is_one_plain_line(void **state)
+{
+    struct guard_finding rows[] = {finding("G29", GUARD_STOP, false),
+                                   finding("G29", GUARD_STOP, false)};
+    (void)state;
+    rows[0].reason = (struct guard_reason){"no-writes", "APP", "A"};
+    rows[1].reason = (struct guard_reason){"no-writes", "APP", "B"};
+    assert_string_equal(form_of(rows, 2)->lines[0].text,
+                        "A, B: writes are not accepted yet where DNS would point");
+    assert_string_equal(form_of(rows, 1)->lines[0].text, "a guard: why it refuses");
 }
 
 static void only_notes_that_can_lose_messages_stay(void **state)
@@ -324,7 +336,7 @@ static void a_nudge_says_who_is_woken(void **state)
     const struct guard_report report = {0};
     (void)state;
     plan_form(&plan, &report, "nudge rg2 2", PLAN_PAGE_STEPS, &form);
-    assert_string_equal(form.title, "NUDGE rg2  2 mirrors");
+    assert_string_equal(form.title, "NUDGE rg2  2 mirrors checked");
     assert_string_equal(form.lines[0].title, "JOBS_DR");
     assert_string_equal(form.lines[0].text, "not replicating: will be made to reconnect");
     assert_string_equal(form.lines[1].text, "it follows its origin");
@@ -346,6 +358,7 @@ int main(void)
         cmocka_unit_test(every_guard_that_can_stop_has_a_remedy_for_the_console),
         cmocka_unit_test(stops_with_one_cause_are_shown_once),
         cmocka_unit_test(a_stop_with_another_remedy_has_its_own_line),
+        cmocka_unit_test(a_stop_of_many_streams_is_one_plain_line),
         cmocka_unit_test(only_notes_that_can_lose_messages_stay),
         cmocka_unit_test(a_warning_sums_its_streams_unless_one_is_unknown),
         cmocka_unit_test(long_evidence_keeps_its_end),
