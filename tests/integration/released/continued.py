@@ -32,6 +32,10 @@ def spellings(created):
     return created, f"{datetime.datetime.fromisoformat(seconds + 'Z').timestamp():.0f}{fraction}", f"{seconds}.{fraction[:3]}Z"
 
 
+def now():
+    return f"{datetime.datetime.now(datetime.UTC):%FT%T.%f}"[:-3] + "Z"
+
+
 def load(name, folder=FIXTURES_0_4_0):
     return json.loads((folder / name).read_text(encoding="utf-8"))
 
@@ -64,7 +68,7 @@ class Release:
         for text in texts:
             text = re.sub(r'(?<=\\"at\\\\\\":)\d+', str(time.time_ns()), text)  # in the record of a promotion
             line = json.loads(text)
-            lines.append(text.replace(line["at"], f"{datetime.datetime.now(datetime.UTC):%FT%T.%f}"[:-3] + "Z", 1))
+            lines.append(text.replace(line["at"], now(), 1))
             if line.get("subject", "").endswith(".KV_FARSHORE_LOCK"):
                 continue  # today's `setup` has closed the release's lock bucket
             if line["kind"] == "intent" and is_answered[line["request"]]:
@@ -181,7 +185,7 @@ def locks(farshore, stop_at):
         for stream in streams.values():
             for subject, body in stream["messages"].items():
                 if not subject.endswith(".lock"):  # only the regions' streams have the lock
-                    send(site, subject, body)
+                    send(site, subject, body.replace(json.loads(body)["at"], now()))
         stop = obstacles(site.json("plan", "switchover")).get("G6", "")
         check("the plan names the holder", "ops-1" in stop, stop)
 

@@ -257,7 +257,7 @@ static void the_failed_over_deployment_has_its_screens(void **state)
     shoot_run("form-run-done", false);
     shoot("main-failed-over", "", NULL);
     shoot("page-applications", "a", NULL);
-    shoot("page-return", "n", NULL);
+    shoot("page-return", ":return\r", NULL);
     shoot_plan("form-failback-blocked", VERB_FAILBACK);
 }
 
