@@ -17,7 +17,6 @@
 #define CREATED_NS (START_NS - 86400 * NS_PER_S)
 #define RUN "20261124T030131Z-failover_reclaim-9f3a"
 #define STEPS_PER_S 200
-#define STORE_BYTES (INT64_C(500) << 30)
 #define SERVERS 7
 #define META_LEADER 6
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -34,8 +33,7 @@ static const char *const servers[SERVERS] = {
     "nats-prod-" LARGE_PRIMARY "-2", "nats-prod-" LARGE_STANDBY "-0",
     "nats-prod-" LARGE_STANDBY "-1", "nats-prod-" LARGE_STANDBY "-2",
     "nats-prod-" LARGE_ARBITER "-0"};
-static const char *const own_streams[] = {"KV_FARSHORE_LOCK", "KV_FARSHORE_STATE",
-                                          "FARSHORE_JOURNAL"};
+static const char *const own_streams[] = {LARGE_OWN_STREAMS};
 static const char *const record_names[LARGE_RECORDS] = {"api.example.org.", "nats.example.org.",
                                                         "ws.example.org."};
 static const char *const addresses[] = {"192.0.2.10", "198.51.100.10"};
@@ -210,8 +208,9 @@ static void post_replica(struct large_world *world, const struct large_stream *s
                    servers[first + (server + 1) % 3], servers[first + (server + 2) % 3]);
     POST(world, EVT_STREAM, stream, .server = servers[server], .cluster = regions[server / 3],
          .account = stream->account, .stream = replica->name, .leader = servers[server],
-         .is_leader = true, .msgs = (int64_t)replica->seq, .bytes = (int64_t)replica->seq * 420,
-         .first_seq = 1, .last_seq = replica->seq,
+         .is_leader = true, .msgs = (int64_t)replica->seq,
+         .bytes = (int64_t)replica->seq * LARGE_MESSAGE_BYTES, .first_seq = 1,
+         .last_seq = replica->seq,
          .last_ts_ns = stream->written_ns - (int64_t)(stream->seq - replica->seq) * NS_PER_S /
                                                 (stream->rate > 0 ? stream->rate : 1),
          .consumers = has_consumers ? post_consumers(world, stream, server, false) : 0,
@@ -504,9 +503,9 @@ const struct plan_facts *large_facts(struct large_world *world)
                                                {"LOGISTICS_PROD", unlimited},
                                                {"PAYMENTS_PROD", unlimited}};
     static const struct server_store stores[] = {
-        {.cluster = LARGE_STANDBY, .space = {{.limit_bytes = STORE_BYTES}}},
-        {.cluster = LARGE_STANDBY, .space = {{.limit_bytes = STORE_BYTES}}},
-        {.cluster = LARGE_STANDBY, .space = {{.limit_bytes = STORE_BYTES}}}};
+        {.cluster = LARGE_STANDBY, .space = {{.limit_bytes = LARGE_STORE_BYTES}}},
+        {.cluster = LARGE_STANDBY, .space = {{.limit_bytes = LARGE_STORE_BYTES}}},
+        {.cluster = LARGE_STANDBY, .space = {{.limit_bytes = LARGE_STORE_BYTES}}}};
 
     for (size_t i = 0; i < LARGE_RECORDS; i++) {
         world->records[i] =

@@ -22,7 +22,10 @@
 #define LARGE_PRIMARY "aws-eu-central-1"
 #define LARGE_STANDBY "aws-eu-west-1"
 #define LARGE_ARBITER "aws-eu-north-1"
+#define LARGE_OWN_STREAMS "KV_FARSHORE_LOCK", "KV_FARSHORE_STATE", "FARSHORE_JOURNAL"
 #define LARGE_NAME_BYTES 64
+#define LARGE_MESSAGE_BYTES 420
+#define LARGE_STORE_BYTES (INT64_C(500) << 30) /* of each server */
 
 /* How far a failover that keeps names has moved a stream. */
 enum large_stage {

@@ -16,7 +16,7 @@
 #include "farshore/core/connections.h"
 #include "farshore/ui/connections.h"
 #include "farshore/ui/film.h"
-#include "support/core/large_world.h"
+#include "support/core/large_survey.h"
 #include "support/ui/frame.h"
 #include "support/ui/golden.h"
 #include "ui/screen/ui_impl.h"
@@ -26,6 +26,8 @@
 static struct large_world *world;
 static struct plan *failover;
 static struct connections connections;
+static struct ui_check check; /* with a report, its page is open */
+static bool is_wall;
 
 /* The arming form reads these two of the session. */
 struct model *__wrap_session_model(struct session *session);
@@ -70,10 +72,14 @@ static void shoot(const char *name, const char *keys, const struct ui_form *show
         struct strbuf text;
         char file[128];
 
-        assert_int_equal(ui_create(&(struct ui_options){0}, &ui, NULL), ST_OK);
+        assert_int_equal(ui_create(&(struct ui_options){.is_wall = is_wall}, &ui, NULL), ST_OK);
         ui_resize(ui, sizes[i][0], sizes[i][1]);
         ui_set_top(ui, &(struct ui_top){.mode = "LIVE", .is_writable = world->facts.is_armed});
         ui_set_connections(ui, &connections);
+        if (check.report != NULL) {
+            ui_set_check(ui, &check);
+            ui_open_check(ui);
+        }
         (void)ui_draw(ui, world->model);
         for (const char *key = keys; *key != '\0'; key++) {
             ui_input_bytes(ui, world->model, key, 1);
@@ -178,6 +184,20 @@ static void the_healthy_deployment_has_its_screens(void **state)
     shoot("page-help", "?", NULL);
 }
 
+static void the_checks_have_a_page(void **state)
+{
+    struct ready_facts facts;
+    struct ready_report report;
+    (void)state;
+
+    large_survey(world, &facts, &report);
+    check.report = &report;
+    shoot("page-check", "", NULL);
+    check.report = NULL;
+    ready_report_end(&report);
+    ready_facts_end(&facts);
+}
+
 static void arming_has_a_form(void **state)
 {
     static const char text[] =
@@ -221,6 +241,9 @@ static void the_outage_has_its_screens(void **state)
     shoot("page-streams-dead", "S", NULL);
     shoot("page-consumers-dead", "C", NULL);
     shoot("page-log", "L", NULL);
+    is_wall = true;
+    shoot("wallboard-dead", "", NULL);
+    is_wall = false;
 }
 
 static void the_verbs_of_an_outage_have_forms(void **state)
@@ -290,6 +313,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_healthy_deployment_has_its_screens),
+        cmocka_unit_test(the_checks_have_a_page),
         cmocka_unit_test(arming_has_a_form),
         cmocka_unit_test(the_verbs_of_a_healthy_day_have_forms),
         cmocka_unit_test(the_outage_has_its_screens),
