@@ -44,6 +44,7 @@ struct journal_head {
         *host;
     const char *cluster; /* of the servers: docs/FORMATS.md "Journal"; NULL if unknown */
     const char *copy;    /* JOURNAL_COPY_AWAITED; NULL in the journals of older versions */
+    const char *outcome; /* as planned (core/plan_outcome.h), for the process that ends the run */
 };
 
 /* No custom step of the run starts before the journal's copy has its intent. */

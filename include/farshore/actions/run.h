@@ -117,6 +117,7 @@ struct run_options {
     const struct run_provider *providers; /* for the DNS flip steps */
     size_t provider_count;
     const char *operator_; /* named in the comments of DNS changes; NULL if unknown */
+    const char *outcome;   /* of the whole plan (core/plan_outcome.h); NULL if unknown */
     struct run_kubernetes kubernetes;
     const struct run_custom *custom; /* run_custom.h; NULL: no command or HTTP step can run */
     struct run_hooks hooks;

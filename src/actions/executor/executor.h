@@ -93,6 +93,11 @@ void executor_end(struct executor *exec);
 /* Where the values that the step reads are stored. */
 struct step_value **executor_values_of(struct executor *exec, size_t index);
 
+/* ---- run_outcome.c ---- */
+
+/* Write the outcome of a completed run (core/run_outcome.h) to an empty buffer. */
+void run_put_outcome(const struct executor *exec, struct strbuf *out);
+
 /* ---- run_schedule.c ---- */
 
 /* Run every stage. A lane that does not reach its end has `stopped` afterwards. */

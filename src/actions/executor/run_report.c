@@ -245,12 +245,8 @@ bool run_report_unfinished(const struct executor *exec)
 void run_report_done(const struct executor *exec)
 {
     struct strbuf text;
-    bool is_all = true;
-    for (size_t i = 0; i < exec->graph.kube_count; i++) {
-        is_all = is_all && exec->kube.tasks[i].state == TASK_DONE;
-    }
     strbuf_init(&text, alloc_heap());
-    strbuf_put(&text, is_all ? "every step is done" : "every required step is done");
+    run_put_outcome(exec, &text);
     put_unrecovered(exec, &text);
     run_kube_put_notes(exec, NULL, &text);
     text_copy(exec->report->text, sizeof(exec->report->text), text.text);

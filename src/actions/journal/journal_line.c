@@ -38,6 +38,7 @@ const struct journal_member journal_head_members[] = {
     HEAD("host", host),
     HEAD("cluster", cluster),
     HEAD("copy", copy),
+    HEAD("planned_outcome", outcome),
     {"accepted", offsetof(struct journal_head, accepted), true},
     {"risks", offsetof(struct journal_head, risks), true},
 };

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/reconcile/copy_tally.h"
 #include "actions/reconcile/copying.h"
 #include "actions/reconcile/import_fetch.h"
 #include "actions/reconcile/refused_stream.h"
@@ -153,13 +154,15 @@ static void describe_copy(struct step_ctx *ctx, const struct copying_state *stat
 }
 
 /* Warn about messages that were already missing at the promotion; those are not copied. */
-static void append_history_gap(struct step_ctx *ctx)
+static bool append_history_gap(struct step_ctx *ctx)
 {
     struct err err = {0};
-    if (step_check_history(ctx, &err) == ST_REFUSED) {
+    bool has_gap = step_check_history(ctx, &err) == ST_REFUSED;
+    if (has_gap) {
         size_t length = strlen(ctx->text);
         (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, "; BUT %.400s", err.text);
     }
+    return has_gap;
 }
 
 static enum fs_status begin_copying(struct step_ctx *ctx, struct err *err)
@@ -236,6 +239,24 @@ static enum fs_status keep_result(struct step_ctx *ctx, const struct copying_sta
     return status;
 }
 
+/* The first tally stays: a process that checks the step again has copied nothing itself. */
+static enum fs_status keep_tally(struct step_ctx *ctx, const struct copying_state *state,
+                                 bool has_history_gap, struct err *err)
+{
+    struct copy_tally tally = copy_tally_of(state);
+    struct strbuf text;
+    if (step_own_value(ctx, STEP_TALLY) != NULL) {
+        return ST_OK;
+    }
+    tally.is_open = tally.is_open || has_history_gap;
+    strbuf_init(&text, alloc_heap());
+    copy_tally_put(&tally, &text);
+    enum fs_status status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : step_keep(ctx, STEP_TALLY, text.text, err);
+    strbuf_destroy(&text);
+    return status;
+}
+
 /* True if a later run has reconciled and replaced the tail mirror, so nothing is left to copy. */
 static bool is_tail_renewed(struct step_ctx *ctx)
 {
@@ -276,13 +297,13 @@ static enum step_check check_copied(struct step_ctx *ctx)
         }
         status = keep_result(ctx, &state, &err);
     }
+    bool has_gap = false;
     /* Folders are no stream that could be drained. */
     if (status == ST_OK && plan_step_value(ctx->step, PLAN_IMPORTS) == NULL) {
         status = step_keep_drained(ctx, &state.held, state.successor_last, &err);
-        if (status == ST_OK && !reads_tail_mirror(ctx)) {
-            append_history_gap(ctx);
-        }
+        has_gap = status == ST_OK && !reads_tail_mirror(ctx) && append_history_gap(ctx);
     }
+    status = status == ST_OK ? keep_tally(ctx, &state, has_gap, &err) : status;
     if (status != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
         return status == ST_REFUSED || status == ST_NOT_FOUND ? STEP_CHECK_NO

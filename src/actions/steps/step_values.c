@@ -11,7 +11,7 @@
 #include "farshore/base/text.h"
 #include "step.h"
 
-#define VALUES_MOST 8 /* of one stream */
+#define VALUES_MOST 12 /* of one stream */
 
 struct step_value {
     struct step_value *next;

@@ -8,6 +8,7 @@ fs_test(run_copy)
 fs_test(run_look WRAP nanosleep clock_mono_ns)
 fs_test(run_postponed WRAP api_read api_change journal_outcome journal_end nanosleep clock_mono_ns)
 fs_test(run_graph)
+fs_test(run_outcome)
 fs_test(run_parallel WRAP journal_outcome journal_end)
 fs_test(run_kube WRAP journal_outcome journal_end journal_value api_pass kube_call kube_context
         kube_server)

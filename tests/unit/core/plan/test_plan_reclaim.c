@@ -4,11 +4,13 @@
 #include "core/model/model_impl.h"
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/assert.h"
 #include "farshore/core/estimate.h"
 #include "farshore/core/guard_accepted.h"
+#include "farshore/core/plan_outcome.h"
 #include "support/core/plan_world.h"
 #include "support/core/stores.h"
 
@@ -536,6 +538,29 @@ static void gates_need_no_tail_mirror_and_no_waiver(void **state)
     assert_false(stream->naming.has_tail_mirror);
     assert_true(json_is_text(json_span_text(stream->record), "tail", "gate"));
     assert_true(json_is_true(json_span_text(stream->record), "lacks_tail_mirror"));
+}
+
+static void expect_outcome(const char *before, const char *after)
+{
+    char outcome[RUN_OUTCOME_BYTES], expected[RUN_OUTCOME_BYTES];
+    plan_outcome_print(plan, outcome);
+    (void)snprintf(expected, sizeof(expected), "%s, %d-%d messages %s", before, (int)plan->loss.low,
+                   (int)plan->loss.high, after);
+    assert_string_equal(outcome, expected);
+}
+
+static void the_outcome_calls_messages_stranded_only_if_a_reconcile_can_copy_them(void **state)
+{
+    put_x(ORIGIN("X", LIMITS), 1);
+    kill_gated_primary(3);
+    expect_outcome("1 stream failed over", "stranded in rg1, 0 lost");
+    end(state);
+    begin(state);
+    put_x(ORIGIN("X", LIMITS), 1);
+    kill_gated_primary(0);
+    expect_outcome("1 stream failed over", "lost");
+    make(VERB_PROMOTE, false);
+    expect_outcome("1 mirror promoted", "stranded in rg1, 0 lost");
 }
 
 static void a_tail_mirror_is_still_held_where_there_are_gates(void **state)
@@ -1099,6 +1124,7 @@ int main(void)
         TEST(a_mirror_that_is_half_filled_is_still_to_be_promoted),
         TEST(reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again),
         TEST(the_swap_goes_on_when_the_region_returns),
+        TEST(the_outcome_calls_messages_stranded_only_if_a_reconcile_can_copy_them),
         TEST(gates_need_no_tail_mirror_and_no_waiver),
         TEST(a_tail_mirror_is_still_held_where_there_are_gates),
         TEST(gates_cover_neither_memory_nor_a_server_without_one),

@@ -1,0 +1,49 @@
+/*
+ * copy_tally.h - what became of the unreplicated messages of a run's COPY steps.
+ *
+ * Each step journals its tally, so that a resumed run reports the whole run's.
+ */
+#ifndef FARSHORE_ACTIONS_COPY_TALLY_H
+#define FARSHORE_ACTIONS_COPY_TALLY_H
+
+#include "copying.h"
+
+#define STEP_TALLY "tally" /* the value of a COPY that is done */
+
+struct copy_tally {
+    int64_t recovered;  /* copied by the process that finished the step */
+    int64_t present;    /* the promoted stream had them before that */
+    int64_t not_needed; /* expired, superseded or acknowledged */
+    int64_t refused;    /* by the promoted stream, and saved elsewhere */
+    int64_t stranded;   /* at least so many are in folders that were not read */
+    int64_t lost;       /* at least so many are in no source */
+    bool has_unread;    /* folders were not read, so more may be stranded */
+    bool is_open;       /* more may be lost */
+};
+
+/* The tally of a step that has nothing left to copy. */
+struct copy_tally copy_tally_of(const struct copying_state *state);
+
+/* As a JSON object. Reading fails for NULL. */
+void copy_tally_put(const struct copy_tally *tally, struct strbuf *out);
+bool copy_tally_read(const char *json, struct copy_tally *out);
+
+/*
+ * A stream may have two steps, for its folders and then for its tail mirror, and both may have the same
+ * messages. The first knows what was not needed, and only the second knows what is still missing.
+ */
+enum copy_turn {
+    COPY_ONLY,
+    COPY_FIRST,
+    COPY_SECOND,
+};
+
+void copy_tally_add(struct copy_tally *sum, const struct copy_tally *step, enum copy_turn turn);
+
+/* True if no message was copied, and none is missing. */
+bool copy_tally_is_idle(const struct copy_tally *tally);
+
+/* Append "2,109 messages recovered, 212 not needed, 0 lost". */
+void copy_tally_print(const struct copy_tally *tally, struct strbuf *out);
+
+#endif

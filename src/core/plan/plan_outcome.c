@@ -1,0 +1,135 @@
+/*
+ * plan_outcome.c - what a plan has achieved once all its steps are done.
+ *
+ * Rules: a dead origin's unreplicated messages are "stranded" while a reconcile can recover them, and "lost"
+ *        otherwise. Both are ranges, because only the dead region knows its last writes.
+ * See:   tests/unit/core/plan/test_plan_reclaim.c
+ */
+#include "farshore/core/plan_outcome.h"
+
+#include "core/util/line.h"
+#include "farshore/core/plan.h"
+#include "farshore/core/plan_phase.h"
+#include "farshore/core/verb.h"
+
+#define ADD(...) LINE_ADD(out, RUN_OUTCOME_BYTES, __VA_ARGS__)
+
+/* "3 NOUNs RESULT". Without a phase, the plan's streams are counted; without a noun, nothing is. */
+static const struct {
+    const char *noun, *result;
+    enum phase phase;
+} results[VERBS] = {
+    [VERB_FENCE] = {"stream", "fenced", PHASE_FENCE},
+    [VERB_UNFENCE] = {"stream", "unfenced", PHASE_UNFENCE},
+    [VERB_REOPEN] = {"stream", "fenced", PHASE_FENCE},
+    [VERB_RESCUE] = {NULL, "the meta quorum is restored", PHASE_OTHER},
+    [VERB_PROMOTE] = {"mirror", "promoted", PHASE_OTHER},
+    [VERB_CONSUMERS] = {"consumer", "recreated", PHASE_CONSUMERS},
+    [VERB_FAILOVER] = {"stream", "failed over", PHASE_OTHER},
+    [VERB_SWITCHOVER] = {"stream", "switched over", PHASE_OTHER},
+    [VERB_RECONCILE] = {NULL, "", PHASE_OTHER}, /* only its steps know the streams and messages */
+    [VERB_DEMOTE] = {"stream", "mirrored again", PHASE_OTHER},
+    [VERB_FAILBACK] = {"stream", "failed back", PHASE_OTHER},
+    [VERB_NUDGE] = {"mirror", "reconnected", PHASE_NUDGE},
+    [VERB_LEADER] = {NULL, "the meta leader has moved", PHASE_OTHER},
+    [VERB_FLIP] = {NULL, "", PHASE_OTHER}, /* as for any plan that changes only DNS */
+    [VERB_RECLAIM] = {"stream name", "reclaimed", PHASE_OTHER},
+    [VERB_FREEZE] = {"controller", "frozen", PHASE_FREEZE},
+    [VERB_UNFREEZE] = {"controller", "unfrozen", PHASE_UNFREEZE},
+    [VERB_RESTORE] = {NULL, "the backup is restored", PHASE_OTHER},
+    [VERB_SYNC] = {"Argo CD app", "synced", PHASE_SYNC},
+    [VERB_SCALE] = {"workload", "scaled", PHASE_SCALE},
+    [VERB_SECRETS] = {"secret", "refreshed", PHASE_SECRETS},
+    [VERB_RETIRE] = {NULL, "the region is retired, and the messages that only it had are lost",
+                     PHASE_OTHER},
+    [VERB_REPAIR] = {"mirror", "repaired", PHASE_REPAIR},
+    [VERB_OFFLINE] = {"server", "flagged offline", PHASE_OFFLINE},
+};
+
+static bool is_moved(const struct plan_stream *stream)
+{
+    return stream->lack == NULL && !stream->naming.is_left && !stream->is_uncounted;
+}
+
+static int64_t count_objects(const struct plan *plan, enum phase phase)
+{
+    int64_t count = 0;
+    for (uint32_t i = 0; phase == PHASE_OTHER && i < plan->stream_count; i++) {
+        count += is_moved(&plan->streams[i]) ? 1 : 0;
+    }
+    for (uint32_t i = 0; phase != PHASE_OTHER && i < plan->step_count; i++) {
+        struct step_class step = step_class_of(plan->steps[i].id);
+        count += step.phase == phase && step.is_counted ? 1 : 0;
+    }
+    return count;
+}
+
+static void add_count(char *out, int64_t count, const char *noun, const char *result)
+{
+    line_count(out, RUN_OUTCOME_BYTES, count);
+    ADD(" ", noun, count == 1 ? " " : "s ", result);
+}
+
+static void count_unreplicated(const struct plan_stream *stream, struct message_range *stranded,
+                               struct message_range *lost)
+{
+    const struct plan_naming *naming = &stream->naming;
+    int64_t low = stream->loss.low;
+    if (!naming->is_reclaimed && naming->emptied == EMPTY_NOT_CHOSEN) { /* the origin remains */
+        message_range_add(stranded, low, stream->loss.is_known ? stream->loss.high : -1);
+        message_range_add(lost, stream->holes, stream->holes > 0 ? -1 : 0);
+    } else if (!naming->is_reconciled) {
+        message_range_add(stranded, naming->unrecoverable == 0 ? low : 0, naming->recoverable);
+        message_range_add(lost, naming->recoverable == 0 ? low : 0, naming->unrecoverable);
+    }
+}
+
+static void add_unreplicated(const struct plan *plan, char *out)
+{
+    struct message_range stranded = {0}, lost = {0};
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (is_moved(&plan->streams[i])) {
+            count_unreplicated(&plan->streams[i], &stranded, &lost);
+        }
+    }
+    ADD(", ");
+    if (stranded.high != 0) {
+        message_range_print(stranded, out, RUN_OUTCOME_BYTES);
+        ADD(" stranded in ", plan->from, ", ");
+    }
+    if (stranded.high != 0 && lost.high == 0) {
+        ADD("0");
+    } else {
+        message_range_print(lost, out, RUN_OUTCOME_BYTES);
+    }
+    ADD(" lost");
+    if (plan->loss.bare > 0) {
+        ADD(", ");
+        add_count(out, plan->loss.bare, "stream", "without a mirror left behind");
+    }
+}
+
+void plan_outcome_print(const struct plan *plan, char out[RUN_OUTCOME_BYTES])
+{
+    const char *noun = results[plan->verb].noun;
+    out[0] = '\0';
+    if (plan->lack != NULL) {
+        return;
+    }
+    if (plan_is_only_dns(plan)) {
+        ADD("DNS points to ", plan_dns_points_to(plan));
+        return;
+    }
+    if (noun == NULL) {
+        ADD(results[plan->verb].result);
+        return;
+    }
+    int64_t count = count_objects(plan, results[plan->verb].phase);
+    if (count == 0) {
+        return;
+    }
+    add_count(out, count, noun, results[plan->verb].result);
+    if (verb_has(plan->verb, VERB_LOSES_MESSAGES | VERB_RECLAIMS)) {
+        add_unreplicated(plan, out);
+    }
+}
