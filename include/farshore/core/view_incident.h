@@ -43,11 +43,13 @@ struct stage_view {
     int64_t after_ns;     /* STAGE_DONE: since the outage began; -1 unknown */
     int64_t objective_ns; /* objectives.stream_rto or api_rto; 0 none */
     bool is_late;         /* it took, or is taking, longer than that */
+    bool is_running;      /* the run that completes it is in progress */
 };
 
 struct incident_view {
     const char *region;
     bool is_over;
+    bool is_by_demote;    /* a demote takes the place of the failback */
     int64_t elapsed_ns;   /* since the outage began, or how long it lasted; -1 unknown */
     int64_t objective_ns; /* the earliest one of a stage that is still awaited; 0 none */
     enum stage current;   /* STAGES once it is over */
@@ -59,7 +61,8 @@ bool view_incident(const struct model *model, struct incident_view *out);
 
 #define STAGE_TEXT_BYTES 80
 
-/* "failed over 0:45", "[next: return]" for the current stage, "reconciled"; "" if it is not needed. */
+/* "failover 0:45", "[next: return]" or "[failover running]" for the current stage, "reconcile"; "" if it
+ * is not needed. */
 void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view *incident,
                           enum stage stage, bool is_short);
 

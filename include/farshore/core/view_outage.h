@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "farshore/core/model.h"
+#include "farshore/core/run_outcome.h"
 
 struct alarms_view;
 struct step_view;
@@ -21,7 +22,21 @@ struct outage_view {
         *failed_over_to; /* the region of the promoted streams; NULL: there was no failover */
     bool is_partial;     /* the former primary still has streams whose mirror is not promoted */
     bool is_unprotected; /* a promoted stream has no copy in another region */
+    bool is_gated;       /* the failed-over region's gates set all its old streams aside */
+    /* Where a run in progress is failing the streams over, or back, to; NULL none. */
+    const char *failing_over_to, *failing_back_to;
+    /* The region that has messages which no reconcile has copied, or may have; NULL none. */
+    const char *stranded_in;
+    struct message_range stranded; /* while failing over: all that the outage put at risk */
+    const char *concern;           /* the next step's reason, to follow "but"; NULL none */
 };
+
+#define STRANDED_TEXT_BYTES 160
+
+/* "140-265 messages stranded in rg1", briefly "140-265 stranded"; "" if there are none. While
+ * failing over, they are "at risk". */
+void outage_print_stranded(char out[STRANDED_TEXT_BYTES], const struct outage_view *outage,
+                           bool is_short);
 
 /*
  * view_step(), view_alarms() and the outage, from one walk over the streams. The outage is empty while the

@@ -2,7 +2,8 @@
  * run_form.c - the form that shows a run's progress, or where the run stopped.
  *
  * How:   it reads only the model, so a replay shows the same. It has a bar and one line for each
- *        phase; under a phase are its steps that are running, unsure or refused.
+ *        phase; under a phase are its first unsure or refused steps, and one that is running. A run
+ *        that is done shows its outcome instead.
  * See:   core/view_run.h; plan_form.c
  */
 #include "run_form.h"
@@ -14,17 +15,21 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/name_fit.h"
 #include "farshore/core/plan_phase.h"
+#include "farshore/core/run_outcome.h"
 #include "farshore/core/verb.h"
 #include "farshore/core/view_applications.h"
 #include "farshore/core/view_gap.h"
 #include "guard_lines.h"
 #include "report/plan/guard_words.h"
 
-#define BEFORE_SHOWN 60    /* steps listed before the current one */
-#define OPEN_STEPS_SHOWN 4 /* under one phase */
-#define MISSING_NAMED 3    /* applications */
+#define BEFORE_SHOWN 60      /* steps listed before the current one */
+#define FAILED_STEPS_SHOWN 3 /* under one phase */
+#define MISSING_NAMED 3      /* applications */
+#define TITLE_CHARS 74       /* that a form of 80 columns shows */
 #define JOURNAL_MARK "Journal"
 
 static enum severity severity_of(enum act_step_state state)
@@ -128,19 +133,19 @@ static void add_steps(const struct model *model, enum run_place place, const str
 
 struct phase_progress {
     uint32_t done, running, unsure, refused;
-    uint32_t failed[OPEN_STEPS_SHOWN]; /* the first steps that are UNSURE or REFUSED */
-    uint32_t active[OPEN_STEPS_SHOWN]; /* the first that are RUNNING */
+    uint32_t failed[FAILED_STEPS_SHOWN]; /* the first steps that are UNSURE or REFUSED */
+    uint32_t active;                     /* the first that is RUNNING */
 };
 
 static void count_step(struct phase_progress *progress, uint32_t index, enum act_step_state state)
 {
     uint32_t failed = progress->unsure + progress->refused;
 
-    if ((state == ACT_STEP_UNSURE || state == ACT_STEP_REFUSED) && failed < OPEN_STEPS_SHOWN) {
+    if ((state == ACT_STEP_UNSURE || state == ACT_STEP_REFUSED) && failed < FAILED_STEPS_SHOWN) {
         progress->failed[failed] = index;
     }
-    if (state == ACT_STEP_RUNNING && progress->running < OPEN_STEPS_SHOWN) {
-        progress->active[progress->running] = index;
+    if (state == ACT_STEP_RUNNING && progress->running == 0) {
+        progress->active = index;
     }
     progress->done += state == ACT_STEP_DONE ? 1 : 0;
     progress->running += state == ACT_STEP_RUNNING ? 1 : 0;
@@ -148,10 +153,20 @@ static void count_step(struct phase_progress *progress, uint32_t index, enum act
     progress->refused += state == ACT_STEP_REFUSED ? 1 : 0;
 }
 
+/* "1,204 of 2,424 steps" */
+static void put_share(uint32_t done, uint32_t steps, struct strbuf *out)
+{
+    char number[NUMBER_TEXT_BYTES];
+
+    (void)number_print_grouped(number, done);
+    STRBUF_PUT(out, number, " of ");
+    phase_put_count(steps, "step", out);
+}
+
 static void add_phase(const struct phases *phases, enum phase phase,
                       const struct phase_progress *progress, struct ui_form *out)
 {
-    uint32_t open = progress->running + progress->unsure + progress->refused;
+    uint32_t failed = progress->unsure + progress->refused;
     enum act_step_state state = progress->refused > 0                    ? ACT_STEP_REFUSED
                                 : progress->unsure > 0                   ? ACT_STEP_UNSURE
                                 : progress->running > 0                  ? ACT_STEP_RUNNING
@@ -169,13 +184,12 @@ static void add_phase(const struct phases *phases, enum phase phase,
     phase_put_label(phases, phase, &text);
     text_copy(head.title, sizeof(head.title), text.text);
     strbuf_reset(&text);
-    strbuf_printf(&text, "%u of ", progress->done);
-    phase_put_count(phases->steps[phase], "step", &text);
+    put_share(progress->done, phases->steps[phase], &text);
     if (progress->running > 1) {
         strbuf_printf(&text, "; %u running", progress->running);
     }
-    if (open > OPEN_STEPS_SHOWN && open > progress->running) {
-        strbuf_printf(&text, "; %u failed or unsure, ^R lists all", open - progress->running);
+    if (failed > FAILED_STEPS_SHOWN) {
+        strbuf_printf(&text, "; %u failed or unsure, ^R lists all", failed);
     }
     ui_form_add_text(out, &head, text.text);
     strbuf_destroy(&text);
@@ -200,43 +214,53 @@ static void add_phases(const struct model *model, enum run_place place, const st
         out->follow = phases.order[i] == current ? out->line_count : out->follow;
         add_phase(&phases, phases.order[i], own, out);
         uint32_t failed = own->unsure + own->refused; /* these come first */
-        for (uint32_t k = 0; k < failed + own->running && k < OPEN_STEPS_SHOWN; k++) {
-            add_step(model, place, k < failed ? own->failed[k] : own->active[k - failed], true,
-                     out);
+        for (uint32_t k = 0; k < failed && k < FAILED_STEPS_SHOWN; k++) {
+            add_step(model, place, own->failed[k], true, out);
+        }
+        if (own->running > 0) {
+            add_step(model, place, own->active, true, out);
         }
     }
+}
+
+static int least(int chars, size_t length)
+{
+    return length < (size_t)chars ? (int)length : chars;
 }
 
 /* The title includes the progress, because it may be all that is visible. */
 static void set_title(const struct run_view *run, uint32_t present, struct ui_form *out)
 {
     char verb[24] = "RUN";
-    char at[48] = "";
+    char step[NUMBER_TEXT_BYTES], steps[NUMBER_TEXT_BYTES], at[2 * NUMBER_TEXT_BYTES + 16] = "";
 
     for (size_t i = 0; run->verb != NULL && run->verb[i] != '\0' && i + 1 < sizeof(verb); i++) {
         verb[i] = (char)toupper((unsigned char)run->verb[i]);
         verb[i + 1] = '\0';
     }
-    if (run->state == ACT_RUNNING && run->is_parallel) {
-        (void)snprintf(at, sizeof(at), ", %u of %u done", run->done, run->steps);
-    } else if (present < run->known) {
-        (void)snprintf(at, sizeof(at), " at step %u of %u", present + 1, run->steps);
+    bool is_parallel = run->state == ACT_RUNNING && run->is_parallel;
+    (void)number_print_grouped(step, is_parallel ? run->done : present + 1);
+    (void)number_print_grouped(steps, run->steps);
+    if (is_parallel || present < run->known) {
+        (void)snprintf(at, sizeof(at), is_parallel ? ", %s of %s done" : " at step %s of %s", step,
+                       steps);
     }
-    (void)snprintf(out->title, sizeof(out->title), "%.12s %.16s -> %.16s  %.14s%.28s", verb,
-                   run->from != NULL ? run->from : "?", run->to != NULL ? run->to : "?",
-                   run->is_lost ? "NO CONTACT" : name_of(&names_act_state, run->state), at);
-}
-
-/* The final text of a completed run without "every step is done"; may be empty. */
-static const char *final_remark(const char *text)
-{
-    static const char all[] = "every step is done";
-
-    if (text != NULL && strncmp(text, all, sizeof(all) - 1) == 0) {
-        text += sizeof(all) - 1;
-        text += strspn(text, "; ");
-    }
-    return text != NULL ? text : "";
+    const char *state = run->is_lost ? "NO CONTACT" : name_of(&names_act_state, run->state);
+    const char *const regions[] = {run->from != NULL ? run->from : "?",
+                                   run->to != NULL ? run->to : "?"};
+    const struct name_set both = {regions, ARRAY_COUNT(regions), sizeof(*regions)};
+    int chars =
+        (TITLE_CHARS - (int)(strlen(verb) + strlen(state) + strlen(at) + strlen("  ->   ")));
+    char from[NAME_FIT_BYTES], to[NAME_FIT_BYTES];
+    struct strbuf title;
+    strbuf_init(&title, alloc_heap());
+    STRBUF_PUT(&title, verb, " ",
+               name_fit(regions[0], &both, chars - least(chars / 2, strlen(regions[1])), "…", from),
+               " -> ",
+               name_fit(regions[1], &both, chars - least(chars / 2, strlen(regions[0])), "…", to),
+               "  ", state, at);
+    text_copy(out->title, sizeof(out->title), title.text);
+    strbuf_destroy(&title);
 }
 
 /* The start is known to the second, from the run's id, so a resumed run's time includes its pauses. */
@@ -266,7 +290,8 @@ static void add_state(const struct run_view *run, struct ui_form *out)
                                                [ACT_STOPPED] = SEV_WARN,
                                                [ACT_REFUSED] = SEV_CRIT,
                                                [ACT_GIVEN_UP] = SEV_INFO};
-    const char *rest = run->state == ACT_DONE ? final_remark(run->text)
+    char outcome[RUN_OUTCOME_BYTES] = "";
+    const char *rest = run->state == ACT_DONE ? run_outcome_split(run->text, outcome)
                        : run->text != NULL    ? run->text
                                               : "";
     struct ui_form_line head = {
@@ -276,7 +301,8 @@ static void add_state(const struct run_view *run, struct ui_form *out)
     head.severity = run->state == ACT_DONE && rest[0] != '\0' ? SEV_WARN : head.severity;
     text_copy(head.mark, sizeof(head.mark), name_of(&names_act_state, run->state));
     strbuf_init(&text, alloc_heap());
-    strbuf_printf(&text, "%u of %u steps done", run->done, run->steps);
+    put_share(run->done, run->steps, &text);
+    strbuf_put(&text, " done");
     if (run->running > 1) {
         strbuf_printf(&text, ", %u running", run->running);
     }
@@ -288,6 +314,9 @@ static void add_state(const struct run_view *run, struct ui_form *out)
     }
     put_run_time(run, &text);
     ui_form_add_text(out, &head, text.text);
+    if (outcome[0] != '\0') {
+        ui_form_add(out, head.severity, "Outcome", "", -1, outcome);
+    }
     if (rest[0] != '\0') {
         strbuf_reset(&text);
         guard_put_number_last(rest, &text);
@@ -296,14 +325,23 @@ static void add_state(const struct run_view *run, struct ui_form *out)
     strbuf_destroy(&text);
 }
 
+/* The log has the median, and the worst stream's name. */
 static void add_gap(const struct model *model, enum run_place place, struct ui_form *out)
 {
     struct gap_view gap;
     char text[GAP_TEXT_BYTES];
-    if (view_gap(model, place, &gap)) {
-        gap_print(text, &gap);
-        ui_form_add(out, gap.open > 0 ? SEV_WARN : SEV_INFO, "Writes", "", -1, text);
+    char time[DURATION_TEXT_BYTES];
+    if (!view_gap(model, place, &gap)) {
+        return;
     }
+    if (gap.open > 0) {
+        gap_print(text, &(struct gap_view){.open = gap.open, .open_ns = gap.open_ns});
+    } else {
+        (void)duration_print_rtt(time, gap.worst_ns);
+        (void)snprintf(text, sizeof(text), "%spaused for at most %s on any stream",
+                       gap.is_swap ? "after the promotion, " : "", time);
+    }
+    ui_form_add(out, gap.open > 0 ? SEV_WARN : SEV_INFO, "Writes", "", -1, text);
 }
 
 /* After a run that moved streams without a DNS step, warn that clients were not redirected. */
@@ -393,13 +431,18 @@ bool run_form(const struct model *model, enum run_place place, bool lists_steps,
     }
     out->pinned = out->line_count;
     ui_form_add(out, SEV_INFO, "", "", -1, "");
-    (lists_steps ? add_steps : add_phases)(model, place, &run, present, out);
-    ui_form_add(out, SEV_INFO, "", "", -1, "");
+    if (lists_steps || run.state != ACT_DONE) {
+        (lists_steps ? add_steps : add_phases)(model, place, &run, present, out);
+        ui_form_add(out, SEV_INFO, "", "", -1, "");
+    }
     if (run.state == ACT_STOPPED) {
         ui_form_add(out, SEV_INFO, "Paused", "", -1, "nothing is sent until the run is continued");
     }
     ui_form_add(out, SEV_INFO, JOURNAL_MARK, "", -1, run.run != NULL ? run.run : "?");
-    text_copy(out->keys, sizeof(out->keys), lists_steps ? "^R phases" : "^R all steps");
+    text_copy(out->keys, sizeof(out->keys),
+              !lists_steps            ? "^R all steps"
+              : run.state == ACT_DONE ? "^R outcome"
+                                      : "^R phases");
     return true;
 }
 
@@ -487,8 +530,9 @@ void run_form_choices(const struct run_view *run, const char *stream, bool is_ma
     }
     add_choice(out, 'c', "continue; steps that already took effect are not repeated");
     if (stream[0] != '\0') {
-        (void)snprintf(text, sizeof(text), "skip %.40s and continue with the other streams",
-                       stream);
+        char name[NAME_FIT_BYTES];
+        (void)snprintf(text, sizeof(text), "skip %.54s and continue with the other streams",
+                       name_fit(stream, NULL, 50, "…", name));
         add_choice(out, 's', text);
     }
     add_choice(out, 'x', "give up this run; completed steps stay in effect");

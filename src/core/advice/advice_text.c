@@ -13,35 +13,20 @@
 #include "core/util/line.h"
 
 #include "farshore/base/duration.h"
+#include "farshore/core/name_fit.h"
 #include "farshore/core/view_account.h"
 
-#define NAME_SHOWN 48 /* bytes */
+#define NAME_CHARS_MOST 80 /* of ADVICE_BYTES; a screen shortens a name further if it must */
 
-/* Append a stream's name, truncated so that the rest of the advice still fits. */
+/* Append a stream's name. A very long one is shortened, so that the rest of the advice still fits. */
 static void text_name(struct step_view *out, const char *name)
 {
-    char cut[NAME_SHOWN + 1];
-    size_t length = strlen(name);
-    if (length <= NAME_SHOWN) {
-        step_say(out, name);
-        return;
+    char fitted[NAME_FIT_BYTES];
+    int chars = NAME_CHARS_MOST;
+    while (strlen(name_fit(name, NULL, chars, "…", fitted)) > NAME_CHARS_MOST + sizeof("……")) {
+        chars /= 2; /* its characters have several bytes */
     }
-    length = NAME_SHOWN - 3;
-    while (length > 0 && ((unsigned char)name[length] & 0xc0) == 0x80) {
-        length--; /* do not split a UTF-8 character */
-    }
-    memcpy(cut, name, length);
-    cut[length] = '\0';
-    step_say(out, cut);
-    step_say(out, "...");
-}
-
-/* Append a countdown such as "1:43". */
-static void text_clock(struct step_view *out, int64_t ns)
-{
-    char clock[DURATION_TEXT_BYTES];
-    duration_print_clock(clock, ns);
-    step_say(out, clock[0] == '0' ? clock + 1 : clock);
+    step_say(out, fitted);
 }
 
 static void text_count(struct step_view *out, int64_t count, const char *one, const char *many)
@@ -296,15 +281,13 @@ void step_text_fence(const struct step_region *region, struct step_view *out)
         region->target != NULL) {
         step_say(out, "fail over to ");
         step_say(out, region->target);
-        step_say(out, ", or fence only (");
+        step_say(out, ", or fence only");
         out->verb = "failover";
     } else {
         step_say(out, "fence ");
         step_say(out, region->name);
-        step_say(out, ", then check the loss before a failover (");
+        step_say(out, ", then check the loss before a failover");
     }
-    text_clock(out, region->fence.left_ns);
-    step_say(out, " left to fence)");
     step_cost(out, "a failover would ");
     cost_loss(out, &loss);
     step_cost(out, "; a fence only blocks writes to ");

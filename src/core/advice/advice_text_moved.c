@@ -43,6 +43,15 @@ void step_text_split(const struct step_region *region, struct step_view *out)
 void step_text_back(const struct step_region *region, struct step_view *out)
 {
     out->is_returning = true;
+    if (region->is_gated && region->moved.state == MOVED_UNREPORTED) {
+        out->severity = SEV_WARN;
+        LINE_ADD(out->text, ADVICE_BYTES,
+                 region->servers_up < region->servers ? "start the other servers of "
+                                                      : "wait for the servers of ",
+                 region->name, ": not all have confirmed that the old streams are set aside");
+        COST(out, "their gates do that before a client can connect");
+        return;
+    }
     TEXT(out, "keep clients away from ");
     TEXT(out, region->name);
     TEXT(out, region->servers_up < region->servers ? ", and finish its return" : "");

@@ -10,11 +10,13 @@
  * See:   include/farshore/core/view_incident.h; tests/unit/core/advice/test_incident_stages.c
  */
 #include "core/events/source.h"
+#include "core/health/applications.h"
 #include "core/health/unrecovered.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/outage_record.h"
 #include "farshore/core/view_applications.h"
+#include "farshore/core/view_kept.h"
 #include "farshore/core/view_topology.h"
 #include "farshore/core/wide.h"
 #include "next_step.h"
@@ -23,6 +25,10 @@
 #define FRESH_NS (30 * NS_PER_S)   /* an older report is from an observer that has died */
 #define SAME_NS                                                                                    \
     (30 * NS_PER_S) /* by so much two processes may differ about the start of one outage */
+
+#define JITTER_NS (100 * NS_PER_MS)  /* between two conversions of one time of death to UTC */
+#define HEARTBEAT_NS (25 * NS_PER_S) /* by then the observer's time of a stage has been read */
+#define RECORDS_NS (3 * NS_PER_S)    /* by then the records that a run has changed are polled */
 
 struct stage_ctx {
     const struct model *model;
@@ -84,8 +90,11 @@ static void follow_death(const struct stage_ctx *ctx, uint32_t region)
     }
     int64_t at_ns = wide_count(wide_add(ctx->model->at_ns, -death.age_ns));
     int64_t moved_at_ns = ctx->region->successor_at_ns;
-    if (row->began_at_ns == 0 ? moved_at_ns == 0 || at_ns < moved_at_ns
-                              : death.host != NULL && at_ns < row->stages[STAGE_DETECTED].at_ns) {
+    bool is_other = wide_minus(at_ns, row->began_at_ns) > JITTER_NS ||
+                    wide_minus(row->began_at_ns, at_ns) > JITTER_NS;
+    if (row->began_at_ns == 0
+            ? moved_at_ns == 0 || at_ns < moved_at_ns
+            : is_other && death.host != NULL && at_ns < row->stages[STAGE_DETECTED].at_ns) {
         row->began_at_ns = at_ns;
     }
 }
@@ -115,6 +124,17 @@ static void follow_failover(const struct stage_ctx *ctx)
     }
 }
 
+/* Each process samples the applications at its own moments, so its time would be replaced by the observer's. */
+static int64_t own_working_at_ns(const struct model *model, const struct applications_view *view)
+{
+    struct observer_view observer;
+    view_observer(model, &observer);
+    bool awaits_observer = observer.state == OBSERVER_ALIVE &&
+                           !text_equal(model->mode, "observe") &&
+                           wide_minus(model->at_ns, view->working_at_ns) < HEARTBEAT_NS;
+    return awaits_observer ? 0 : view->working_at_ns;
+}
+
 /* The view is about the latest move. Once that is the failback, the failover's result stays as it was. */
 static void follow_applications(const struct stage_ctx *ctx)
 {
@@ -124,9 +144,8 @@ static void follow_applications(const struct stage_ctx *ctx)
     view_applications(ctx->model, &view);
     bool is_ours =
         view.has_move && text_equal(view.from, row->region) && view.moved_at_ns >= row->began_at_ns;
-    if (is_done(row, STAGE_APPLICATIONS) && is_ours && view.is_working) {
-        row->stages[STAGE_APPLICATIONS].at_ns =
-            view.working_at_ns; /* the observer's, once it is read */
+    if (is_done(row, STAGE_APPLICATIONS) && row->stages[STAGE_APPLICATIONS].at_ns == 0 && is_ours) {
+        row->stages[STAGE_APPLICATIONS].at_ns = own_working_at_ns(ctx->model, &view);
     }
     if (is_done(row, STAGE_APPLICATIONS) || !is_done(row, STAGE_FAILED_OVER) ||
         (!is_ours && row->stages[STAGE_APPLICATIONS].state != STAGE_PENDING)) {
@@ -135,7 +154,7 @@ static void follow_applications(const struct stage_ctx *ctx)
     enum stage_state state = view.back > 0 ? STAGE_PARTIAL : STAGE_PENDING;
     state = view.is_working ? STAGE_DONE : state;
     set_stage(row, STAGE_APPLICATIONS, is_ours && view.is_known ? state : STAGE_UNKNOWN,
-              view.working_at_ns);
+              own_working_at_ns(ctx->model, &view));
 }
 
 /* A region is back once no server there can accept writes for a stream that has moved. */
@@ -151,18 +170,38 @@ static void follow_return(const struct stage_ctx *ctx)
     }
 }
 
+/* The origins are deleted, and the returned region has neither their folders nor tail mirrors. */
+static bool has_nothing_to_reconcile(const struct stage_ctx *ctx)
+{
+    const struct step_region *region = ctx->region;
+    return is_done(ctx->row, STAGE_BACK) && region->displaced.count > 0 &&
+           region->moved.streams == 0 &&
+           region->held.count + region->set_aside.count + region->unread.count == 0;
+}
+
 /* A failback and a demote begin with a reconcile. The run may be DONE without having read everything. */
 static void follow_reconcile(const struct stage_ctx *ctx)
 {
     struct run_view run = {0};
 
-    if (!ctx->row->has_moved || !find_run(ctx, RUN_RECONCILES | RUN_RELOCATES_STREAMS, &run)) {
+    enum stage_state state = ctx->row->stages[STAGE_RECONCILED].state;
+    if (!ctx->row->has_moved) {
         return;
     }
-    enum stage_state state = ctx->row->stages[STAGE_RECONCILED].state;
+    if (!find_run(ctx, RUN_RECONCILES | RUN_RELOCATES_STREAMS, &run)) {
+        if (ctx->region != NULL && (state == STAGE_PENDING || state == STAGE_NOT_NEEDED)) {
+            set_stage(ctx->row, STAGE_RECONCILED,
+                      has_nothing_to_reconcile(ctx) ? STAGE_NOT_NEEDED : STAGE_PENDING, 0);
+        }
+        return;
+    }
     if (run.state == ACT_DONE || state == STAGE_DONE || state == STAGE_PARTIAL) {
         state = unrecovered_since(ctx->model, ctx->row->began_at_ns) ? STAGE_PARTIAL : STAGE_DONE;
-    } else if (ctx->row->ended.mono_ns == NEVER) {
+        if (state == STAGE_PARTIAL && run.for_ns < RECORDS_NS) {
+            return;
+        }
+    } else if (ctx->row->ended.mono_ns == NEVER &&
+               (state != STAGE_NOT_NEEDED || (run.traits & RUN_RECONCILES) != 0)) {
         state =
             has_stopped(&run) && (run.traits & RUN_RECONCILES) != 0 ? STAGE_STOPPED : STAGE_PENDING;
     }
@@ -352,6 +391,17 @@ static void sweep(struct model *model)
     }
 }
 
+/* A run's form shows its end at once, and the incident line must not contradict it until the next sweep. */
+static void tick(struct model *model)
+{
+    for (uint32_t i = 0; i < model->run_count && open_region(model) != ROW_NONE; i++) {
+        if (model->runs[i].since.mono_ns > model->incidents[0].seen_mono_ns) {
+            applications_evaluate(model);
+            sweep(model);
+        }
+    }
+}
+
 /* ---- from the observer ---- */
 
 static bool is_same_outage(const struct incident_row *row, const char *region, int64_t began_at_ns)
@@ -466,5 +516,6 @@ static const struct state_table incident_table = {
 const struct source source_incident = {
     EVENTS(events),
     TABLES(&incident_table),
+    .tick = tick,
     .sweep = sweep,
 };

@@ -719,6 +719,55 @@ static const char *verb_of(const struct rule *rule)
     return is_verb ? name_of(&names_step_kind, rule->kind) : NULL;
 }
 
+/* What is wrong, for the rules that can apply while every region is OK. */
+static const char *concern_of(const struct rule *rule)
+{
+    static const struct {
+        bool (*fits)(const struct step_region *region);
+        const char *text;
+    } concerns[] = {
+        {fits_two_writers, "a stream has two writers"},
+        {fits_stuck, "a server still has old subjects"},
+        {fits_keeper, "a server still has old subjects"},
+        {fits_in_snapshot, "a fenced stream has no mirror"},
+        {fits_unfinished, "a move is unfinished"},
+        {fits_open, "a run has stopped"},
+        {fits_obstacle, "a run has stopped"},
+        {fits_no_lock, "the lock's bucket is missing"},
+        {fits_cancel, "a stream is being moved"},
+        {fits_disabled, "JetStream is disabled on a server"},
+        {fits_no_writes, "a stream accepts no writes"},
+        {fits_diverted, "a DNS health check fails"},
+        {fits_unpinned, "a DNS health check fails"},
+        {fits_flip, "DNS points to the wrong region"},
+        {fits_spreading, "resolvers still have the old DNS answer"},
+        {fits_broken, "a mirror has no quorum"},
+        {fits_leaderless, "a mirror has no leader"},
+        {fits_leaderless_obstacle, "a mirror has no leader"},
+        {fits_missing_server, "a server is missing"},
+        {fits_stranded, "a stream was left in the standby"},
+        {fits_orphaned, "a mirror's origin was deleted"},
+        {fits_asleep, "a mirror is in back-off"},
+        {fits_sick, "a failover could not use a mirror"},
+        {fits_stalled, "a mirror is stalled"},
+        {fits_unreported, "a mirror's lag is unknown"},
+        {fits_late, "a mirror's lag is over the limit"},
+        {fits_held, "messages await a reconcile"},
+        {fits_fenced_accident, "a mirror was promoted by accident"},
+        {fits_bare, "a stream has no mirror"},
+        {fits_silent_peers, "a server does not follow the meta leader"},
+        {fits_dead_observer, "the observer has stopped"},
+        {fits_paused, "automation is still paused"},
+        {fits_tailless, "a stream has no tail mirror"},
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(concerns); i++) {
+        if (concerns[i].fits == rule->fits) {
+            return concerns[i].text;
+        }
+    }
+    return NULL;
+}
+
 static void apply_rule(const struct rule *rule, const struct situation *now,
                        const struct step_region *region, struct step_view *out)
 {
@@ -759,6 +808,7 @@ void next_step(struct situation *now, struct step_view *out)
             const struct step_region *region = &now->regions[i];
             if (rule->fits(region)) {
                 apply_rule(rule, now, region, out);
+                now->concern = concern_of(rule);
                 return;
             }
         }

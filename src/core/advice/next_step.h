@@ -45,6 +45,7 @@ struct step_region {
     bool was_apart;                      /* SUSPECT, but other regions lost it while it was alive */
     bool has_failed_over;                /* view_has_failed_over() */
     bool is_fenced;                      /* by a run, since it fell silent */
+    bool is_gated;                       /* moved_is_gated() */
     bool is_draining;                    /* its servers seem to be in lame duck mode */
     bool has_origins;                    /* streams of it are mirrored elsewhere */
     bool is_target;                      /* it has mirrors of another region's streams */
@@ -160,6 +161,7 @@ struct situation {
     struct coverage_view coverage;
     struct stranded stranded;
     struct alarms_view alarms;
+    const char *concern; /* next_step() sets it: the advice's reason, to follow "but"; NULL none */
     uint32_t region_count;
     struct step_region regions[SITUATION_REGIONS];
 };

@@ -891,6 +891,7 @@ void situation_read(const struct model *model, struct situation *out)
     for (uint32_t i = 0; i < out->region_count; i++) {
 
         read_region(model, i, roles, &out->regions[i]);
+        out->regions[i].is_gated = moved_is_gated(model, i);
         out->is_blind = out->is_blind || out->regions[i].verdict == VERDICT_BLIND;
     }
     read_successors(model, out);

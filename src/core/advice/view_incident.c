@@ -1,7 +1,8 @@
 /*
  * view_incident.c - the stages of the current incident, and their words.
  *
- * Rules: the words need no colour: a stage that is done has its time, and the current one is in brackets.
+ * Rules: a stage has one name in every state. The words need no colour: a stage that is done has its time, and
+ *        the current one is in brackets.
  * See:   incident_stages.c
  */
 #include "farshore/core/view_incident.h"
@@ -9,6 +10,7 @@
 #include "core/model/model_impl.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/wide.h"
 
 /* Without a failover, only the region's return is awaited. */
 static enum stage_state state_of(const struct incident_row *row, enum stage stage)
@@ -36,6 +38,37 @@ static enum stage current_of(const struct incident_view *incident)
     return incident->is_over ? STAGES : current;
 }
 
+/* Later runs hide the one that ended the incident, but the roles show which it was. */
+static bool is_demoted(const struct model *model, const struct incident_view *incident)
+{
+    return incident->is_over && model_roles(model).standby != ROW_NONE &&
+           model_roles(model).standby == model_find_region(model, incident->region);
+}
+
+static void read_runs(const struct model *model, struct incident_view *out)
+{
+    struct run_view runs[RUN_PLACES];
+    const struct run_view *newest = NULL;
+    view_runs(model, runs);
+    for (const struct run_view *run = runs; run < runs + RUN_PLACES; run++) {
+        if (run->run == NULL || run->state == ACT_REFUSED) {
+            continue;
+        }
+        enum stage stage = (run->traits & RUN_FAILS_OVER) != 0          ? STAGE_FAILED_OVER
+                           : (run->traits & RUN_RECONCILES) != 0        ? STAGE_RECONCILED
+                           : (run->traits & RUN_RELOCATES_STREAMS) != 0 ? STAGE_PROTECTED
+                                                                        : STAGES;
+        if (stage != STAGES && run->state == ACT_RUNNING && !run->is_lost && !run->is_overdue) {
+            out->stages[stage].is_running = is_awaited(&out->stages[stage]) && !out->is_over;
+            out->current = out->stages[stage].is_running ? stage : out->current;
+        }
+        newest = newest == NULL || strcmp(run->run, newest->run) > 0 ? run : newest;
+    }
+    out->is_by_demote =
+        (newest != NULL && text_equal(newest->verb, name_of(&names_plan_verb, VERB_DEMOTE))) ||
+        is_demoted(model, out);
+}
+
 bool view_incident(const struct model *model, struct incident_view *out)
 {
     const struct incident_row *row = incident_shown(model);
@@ -53,15 +86,16 @@ bool view_incident(const struct model *model, struct incident_view *out)
         stage->state = state_of(row, i);
         stage->after_ns =
             stage->state == STAGE_DONE ? incident_after_ns(row, row->stages[i].at_ns) : -1;
-        bool is_running = is_awaited(stage) && !out->is_over;
+        bool is_open = is_awaited(stage) && !out->is_over;
         stage->is_late = stage->objective_ns > 0 &&
-                         (is_running ? out->elapsed_ns : stage->after_ns) > stage->objective_ns;
-        if (is_running && stage->objective_ns > 0 &&
+                         (is_open ? out->elapsed_ns : stage->after_ns) > stage->objective_ns;
+        if (is_open && stage->objective_ns > 0 &&
             (out->objective_ns == 0 || stage->objective_ns < out->objective_ns)) {
             out->objective_ns = stage->objective_ns;
         }
     }
     out->current = current_of(out);
+    read_runs(model, out);
     return true;
 }
 
@@ -78,16 +112,10 @@ static void add_time(char out[STAGE_TEXT_BYTES], int64_t ns)
 void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view *incident,
                           enum stage stage, bool is_short)
 {
-    /* The current stage has a word that cannot be read as done. */
-    static const struct {
-        const char *full, *brief, *awaited;
-    } words[STAGES] = {
-        [STAGE_DETECTED] = {"detected", "down", "detect"},
-        [STAGE_FAILED_OVER] = {"failed over", "failover", "failover"},
-        [STAGE_APPLICATIONS] = {"apps working", "apps", "apps"},
-        [STAGE_BACK] = {"region back", "back", "return"},
-        [STAGE_RECONCILED] = {"reconciled", "reconciled", "reconcile"},
-        [STAGE_PROTECTED] = {"protected again", "protected", "protect"},
+    static const char *const names[STAGES] = {
+        [STAGE_DETECTED] = "detected",    [STAGE_FAILED_OVER] = "failover",
+        [STAGE_APPLICATIONS] = "apps",    [STAGE_BACK] = "return",
+        [STAGE_RECONCILED] = "reconcile", [STAGE_PROTECTED] = "failback",
     };
     static const char *const suffixes[] = {
         [STAGE_PENDING] = "",        [STAGE_DONE] = " done",       [STAGE_NOT_NEEDED] = "",
@@ -101,15 +129,15 @@ void incident_print_stage(char out[STAGE_TEXT_BYTES], const struct incident_view
         line_add(out, STAGE_TEXT_BYTES, stage == STAGE_FAILED_OVER ? "no failover" : "");
         return;
     }
-    if (is_current) {
-        LINE_ADD(out, STAGE_TEXT_BYTES, is_short ? "[" : "[next: ", words[stage].awaited);
-    } else {
-        line_add(out, STAGE_TEXT_BYTES,
-                 is_short || view->state == STAGE_STOPPED ? words[stage].brief : words[stage].full);
-    }
-    line_add(out, STAGE_TEXT_BYTES, view->after_ns >= 0 ? " " : suffixes[view->state]);
+    LINE_ADD(out, STAGE_TEXT_BYTES, is_current ? "[" : "",
+             is_current && !is_short && !view->is_running ? "next: " : "",
+             stage == STAGE_PROTECTED && incident->is_by_demote ? "demote" : names[stage],
+             view->is_running      ? " running"
+             : view->after_ns >= 0 ? " "
+                                   : suffixes[view->state]);
     if (view->after_ns >= 0) {
-        add_time(out, view->after_ns);
+        /* The verdict comes after whole seconds, so cutting off its fraction would vary between screens. */
+        add_time(out, wide_add(view->after_ns, stage == STAGE_DETECTED ? NS_PER_S / 2 : 0));
     }
     LINE_ADD(out, STAGE_TEXT_BYTES, view->is_late ? " LATE" : "", is_current ? "]" : "");
 }

@@ -8,9 +8,11 @@
 
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
+#include "core/util/line.h"
 #include "farshore/core/view_coverage.h"
 #include "next_step.h"
 #include "topology_advice.h"
+#include "unreconciled.h"
 
 static bool is_waiting_in(const struct stream_row *row, uint32_t region)
 {
@@ -29,6 +31,7 @@ static void read_outage(const struct model *model, const struct situation *now,
         if (has_moved) {
             out->failed_over_to = region->successor->name;
             out->is_unprotected = region->successor->serves > 0;
+            out->is_gated = region->is_gated;
         }
         for (uint32_t i = 0; (is_down || has_moved) && i < model->stream_count; i++) {
             const struct stream_row *row = &model->streams[i];
@@ -37,6 +40,73 @@ static void read_outage(const struct model *model, const struct situation *now,
                 out->is_partial = out->is_partial || (has_moved && row->first_mirror != ROW_NONE);
             }
         }
+    }
+}
+
+static void read_moving(const struct model *model, struct outage_view *out)
+{
+    struct run_view runs[RUN_PLACES];
+    view_runs(model, runs);
+    for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
+        const struct run_view *run = &runs[place];
+        if (run->run == NULL || run->state != ACT_RUNNING || run->is_lost || run->is_overdue) {
+            continue;
+        }
+        if ((run->traits & RUN_FAILS_OVER) != 0) {
+            out->failing_over_to = run->to;
+        } else if ((run->traits & RUN_RETURNS_HOME) != 0) {
+            out->failing_back_to = run->to;
+        }
+    }
+}
+
+/* Only in an incident: a switchover leaves the same traces for a moment, and no message. */
+static void read_stranded(const struct model *model, const struct situation *now,
+                          struct outage_view *out)
+{
+    const struct incident_row *incident = incident_shown(model);
+    uint32_t region = incident != NULL && incident->ended.mono_ns == NEVER
+                          ? model_find_region(model, incident->region)
+                          : ROW_NONE;
+    if (region >= now->region_count) {
+        return;
+    }
+    if (out->failing_over_to == NULL) {
+        out->stranded = unreconciled_count(now, region);
+    } else if (!unreconciled_at_outage(model, region, &out->stranded)) {
+        return;
+    }
+    out->stranded_in = out->stranded.high != 0 ? now->regions[region].name : NULL;
+}
+
+void outage_print_stranded(char out[STRANDED_TEXT_BYTES], const struct outage_view *outage,
+                           bool is_short)
+{
+    const struct message_range *range = &outage->stranded;
+    out[0] = '\0';
+    if (outage->stranded_in == NULL) {
+        return;
+    }
+    /* Until the run ends, it is not settled which of them are stranded and which are lost. */
+    bool is_at_risk = outage->failing_over_to != NULL;
+    line_add(out, STRANDED_TEXT_BYTES, is_at_risk ? "at risk: " : "");
+    if (range->low == 0 && range->high < 0) {
+        line_add(out, STRANDED_TEXT_BYTES, is_at_risk ? "UNKNOWN" : "messages may be");
+    } else if (!is_short) {
+        message_range_print(*range, out, STRANDED_TEXT_BYTES);
+    } else {
+        line_count(out, STRANDED_TEXT_BYTES, range->low);
+        line_add(out, STRANDED_TEXT_BYTES,
+                 range->high < 0            ? "+"
+                 : range->high > range->low ? "-"
+                                            : "");
+        if (range->high > range->low) {
+            line_count(out, STRANDED_TEXT_BYTES, range->high);
+        }
+    }
+    if (!is_at_risk) {
+        LINE_ADD(out, STRANDED_TEXT_BYTES, " stranded", is_short ? "" : " in ",
+                 is_short ? "" : outage->stranded_in);
     }
 }
 
@@ -49,8 +119,10 @@ void view_situation(const struct model *model, struct step_view *step, struct al
     topology_next_step(model, &now, step);
     step_apply_preview(model, step);
     *alarms = now.alarms;
-    *outage = (struct outage_view){.failing = 0};
+    *outage = (struct outage_view){.concern = now.concern};
     if (step->kind != STEP_NOTHING) {
         read_outage(model, &now, outage);
+        read_moving(model, outage);
+        read_stranded(model, &now, outage);
     }
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/health/run_effects.h"
 #include "core/model/wiring.h"
 #include "core/util/line.h"
 #include "farshore/base/text.h"
@@ -217,6 +218,29 @@ static const char *account_to_show(const struct model *model, const struct write
     return NULL;
 }
 
+/* Each region's probe sees the new stream, but one line is enough. */
+static void log_new_owner(struct model *model, const struct write_row *row, const char *owner,
+                          const char *account)
+{
+    for (uint32_t i = 0; i < model->write_count; i++) {
+        const struct write_row *other = &model->writes[i];
+        if (other != row && other->result == WRITE_TAKEN &&
+            text_equal(other->stream, row->stream) && text_equal(other->subject, row->subject) &&
+            text_equal(other->account_key, row->account_key)) {
+            return;
+        }
+    }
+    CHANGE(model, run_is_changing_writers(model) ? SEV_INFO : SEV_WARN, "writes to ", row->subject,
+           account[0] != '\0' ? " in account " : "", account, " are now accepted by ", row->stream,
+           " instead of ", owner);
+}
+
+/* The stored name of a probe's success is "taken". */
+static const char *write_result_text(enum write_result result)
+{
+    return result == WRITE_TAKEN ? "accepted" : name_of(&names_write_result, result);
+}
+
 /* A reply from a different stream is logged too: it reveals a promotion or a fence. */
 static void log_write(struct model *model, const struct write_row *row, enum write_result before,
                       const char *owner, bool is_first)
@@ -238,13 +262,12 @@ static void log_write(struct model *model, const struct write_row *row, enum wri
                row->stream != NULL ? row->stream : "?",
                ": its server ignores the header that should reject a probe");
     } else if (is_new_owner) {
-        CHANGE(model, SEV_WARN, "writes to ", row->subject, in, account, " are now accepted by ",
-               row->stream, " instead of ", owner);
+        log_new_owner(model, row, owner, account);
     } else {
         bool is_ok = row->result == WRITE_TAKEN;
         char result[64] = "";
-        LINE_ADD(result, sizeof(result), is_first ? "" : name_of(&names_write_result, before),
-                 is_first ? "" : " -> ", name_of(&names_write_result, row->result));
+        LINE_ADD(result, sizeof(result), is_first ? "" : write_result_text(before),
+                 is_first ? "" : " -> ", write_result_text(row->result));
         CHANGE_OF(model, TOPIC_WRITE_STATE, is_ok ? SEV_INFO : SEV_WARN, "writes to ", row->subject,
                   in, account, " through ", model->regions[row->via].name, "  ", result);
     }

@@ -61,8 +61,9 @@ static void apply_conn(struct model *model, const struct event *any)
     row->is_met = is_met;
     model_set_text(model, &row->conn_reason, event->reason);
     if (was_up && event->state != CONN_UP) {
-        CHANGE(model, SEV_WARN, "my connection to ", row->name,
-               " was lost: ", event->reason != NULL ? event->reason : "no reason given");
+        bool has_reason = event->reason != NULL && !text_equal(event->reason, "connection lost");
+        CHANGE(model, SEV_WARN, "my connection to ", row->name, " was lost", has_reason ? ": " : "",
+               has_reason ? event->reason : "");
     } else if (!was_up && event->state == CONN_UP) {
         CHANGE(model, SEV_INFO, "connected to ", row->name, event->server != NULL ? " via " : "",
                event->server != NULL ? event->server : "");

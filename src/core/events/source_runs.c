@@ -10,8 +10,10 @@
  */
 #include <string.h>
 
+#include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/run_outcome.h"
 #include "farshore/core/view_gap.h"
 #include "farshore/core/view_run.h"
 #include "farshore/core/wide.h"
@@ -115,41 +117,71 @@ static void log_gap(struct model *model, const struct run_row *row)
     }
 }
 
+/* "failover rg1 -> rg2"; "retire rg1", which is about one region. */
+static void print_run_name(const struct run_row *row, char out[CHANGE_TEXT_BYTES])
+{
+    const char *from = row->from, *to = row->to;
+    bool is_of_from = (row->traits & RUN_ONLY_FENCES) != 0 ||
+                      text_equal(row->verb, name_of(&names_plan_verb, VERB_UNFENCE)) ||
+                      text_equal(row->verb, name_of(&names_plan_verb, VERB_RETIRE)) ||
+                      text_equal(row->verb, name_of(&names_plan_verb, VERB_OFFLINE));
+    run_switch_route(row->verb, &from, &to);
+    line_set(out, CHANGE_TEXT_BYTES, or_else(row->verb, "a run"));
+    if (from != NULL) {
+        LINE_ADD(out, CHANGE_TEXT_BYTES, " ", from);
+    }
+    if (to != NULL && (from == NULL || !is_of_from)) {
+        LINE_ADD(out, CHANGE_TEXT_BYTES, from != NULL ? " -> " : " to ", to);
+    }
+}
+
+/* A long outcome and the remarks get their own lines, so that no number is cut off. */
+static void log_done(struct model *model, const struct run_row *row, const char *name,
+                     const char *who)
+{
+    static const char done[] = " is DONE";
+    char outcome[RUN_OUTCOME_BYTES];
+    const char *remarks = run_outcome_split(row->text, outcome);
+    bool is_joined = outcome[0] != '\0' && strlen(name) + strlen(who) + strlen(outcome) +
+                                                   sizeof(done) + strlen(" by : ") <=
+                                               CHANGE_TEXT_BYTES;
+    CHANGE(model, SEV_OK, name, " by ", who, done, is_joined ? ": " : "", is_joined ? outcome : "");
+    if (!is_joined && outcome[0] != '\0') {
+        NOTE(model, SEV_INFO, outcome);
+    }
+    if (remarks[0] != '\0') {
+        NOTE(model, SEV_WARN, or_else(row->verb, "a run"), ": ", remarks);
+    }
+}
+
 static void log_run(struct model *model, const struct run_row *row, int64_t age_ns)
 {
     if (!row->is_here && age_ns >= LOG_AGE_MAX_NS) {
         return; /* the top lines show it, with its age */
     }
 
-    const char *verb = or_else(row->verb, "a run");
-    const char *from = or_else(row->from, "");
-    const char *to = or_else(row->to, "");
-    run_switch_route(row->verb, &from, &to);
-    /* "retire rg2" and "offline rg2" would name the region that remains. */
-    bool names_from = text_equal(row->verb, name_of(&names_plan_verb, VERB_RETIRE)) ||
-                      text_equal(row->verb, name_of(&names_plan_verb, VERB_OFFLINE));
-    to = names_from ? from : to;
+    char name[CHANGE_TEXT_BYTES];
     const char *who = or_else(row->operator_name, "?");
-    const char *host = or_else(row->host, "?");
     const char *text = or_else(row->text, "");
     const char *colon = text[0] != '\0' ? ": " : "";
+    print_run_name(row, name);
     switch (row->state) {
     case ACT_RUNNING:
-        CHANGE(model, SEV_WARN, who, " on ", host, " began ", verb, " ", to);
+        CHANGE(model, SEV_WARN, who, " on ", or_else(row->host, "?"), " began ", name);
         break;
     case ACT_DONE:
-        CHANGE(model, SEV_OK, verb, " ", to, " of ", who, " is DONE", colon, text);
+        log_done(model, row, name, who);
         log_gap(model, row);
         break;
     case ACT_STOPPED:
-        CHANGE(model, SEV_CRIT, verb, " ", to, " of ", who, " STOPPED", colon, text);
+        CHANGE(model, SEV_CRIT, name, " by ", who, " STOPPED", colon, text);
         log_gap(model, row);
         break;
     case ACT_REFUSED:
-        CHANGE(model, SEV_WARN, verb, " ", to, " of ", who, " was REFUSED", colon, text);
+        CHANGE(model, SEV_WARN, name, " by ", who, " was REFUSED", colon, text);
         break;
     case ACT_GIVEN_UP:
-        CHANGE(model, SEV_WARN, verb, " ", to, " was GIVEN UP", colon, text);
+        CHANGE(model, SEV_WARN, name, " was GIVEN UP", colon, text);
         break;
     }
 }

@@ -14,6 +14,7 @@
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
+#include "core/health/run_effects.h"
 #include "core/health/sourcing_rows.h"
 #include "core/health/stream_alarms.h"
 #include "core/health/stream_quorum.h"
@@ -409,7 +410,9 @@ static void end_mirror(struct model *model, uint32_t stream, bool is_accident)
     uint32_t origin = mirror->origin;
     uint64_t held_seq = mirror->held_seq;
     bool is_local = identity_is_same_region(model, stream, mirror->origin);
-    CHANGE(model, is_local ? SEV_INFO : SEV_WARN, "stream ", row->stream, " is no longer a mirror");
+    bool is_intended = is_local || (!is_accident && run_is_changing_writers(model));
+    CHANGE(model, is_intended ? SEV_INFO : SEV_WARN, "stream ", row->stream,
+           " is no longer a mirror");
     if (is_local) {
         model->streams[mirror->origin].is_interim =
             model->streams[mirror->origin].mirror == ROW_NONE;

@@ -15,6 +15,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/wide.h"
 #include "judge.h"
+#include "run_effects.h"
 #include "sourcing_rows.h"
 
 #define MISSED 3 /* slow poll intervals until an answer is outdated */
@@ -520,8 +521,9 @@ void dns_judge(struct model *model, struct dns_row *record)
         return; /* a healthy first verdict is not logged */
     }
     const char *region = look.region != ROW_NONE ? model->regions[look.region].name : NULL;
-    CHANGE(model, severity == SEV_OK ? SEV_INFO : severity, "DNS ", record->name, " ", record->type,
-           "  ", name_of(&names_dns_verdict, before), " -> ",
+    bool is_intended = look.verdict == DNS_MIXED && run_is_changing_dns(model);
+    CHANGE(model, severity == SEV_OK || is_intended ? SEV_INFO : severity, "DNS ", record->name,
+           " ", record->type, "  ", name_of(&names_dns_verdict, before), " -> ",
            name_of(&names_dns_verdict, look.verdict), region != NULL ? ": " : "",
            region != NULL ? region : "");
 }

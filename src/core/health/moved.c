@@ -23,6 +23,7 @@
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_gap.h"
+#include "farshore/core/view_topology.h"
 #include "farshore/core/wide.h"
 #include "witness_impl.h"
 
@@ -379,13 +380,40 @@ void moved_count(struct model *model)
     }
 }
 
+bool moved_has_gates(const struct model *model, size_t region)
+{
+    bool has_any = false;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        /* A server without an id never replied: only the meta leader has named it. */
+        if (row->name != NULL && row->region == region && (row->has_jetstream || row->id == NULL)) {
+            if (row->has_gate != TRI_YES) {
+                return false;
+            }
+            has_any = true;
+        }
+    }
+    return has_any &&
+           model_strategy(model)->fence == FENCE_BY_META_GROUP; /* else a gate does nothing */
+}
+
+bool moved_is_gated(const struct model *model, uint32_t region)
+{
+    const struct region_row *row = &model->regions[region];
+    return row->successors == 0 && row->displaced > 0 && moved_has_gates(model, region);
+}
+
 static void log_state_change(struct model *model, const struct region_row *row,
                              enum moved_state before)
 {
+    bool is_gated = moved_is_gated(model, (uint32_t)(row - model->regions));
     bool is_news = before == MOVED_AWAY || before == MOVED_NOTHING;
     switch (row->moved) {
     case MOVED_UNREPORTED:
-        if (is_news) {
+        if (is_news && is_gated) {
+            CHANGE(model, SEV_WARN, row->name,
+                   " is back: checking that its gates have set the old streams aside");
+        } else if (is_news) {
             CHANGE(model, SEV_CRIT, row->name, " is back after a failover: keep clients away",
                    row->successors > 0 || row->displaced == 0
                        ? " until each server shows the fence"
@@ -415,8 +443,8 @@ static void log_state_change(struct model *model, const struct region_row *row,
     case MOVED_NOTHING:
         if (model_has_system_account(model) &&
             (before == MOVED_STALE || (before == MOVED_UNREPORTED && row->displaced > 0))) {
-            CHANGE(model, SEV_INFO, "each server of ", row->name,
-                   " has erased the deleted streams");
+            CHANGE(model, SEV_INFO, is_gated ? "no server of " : "each server of ", row->name,
+                   is_gated ? " serves the old streams" : " has erased the deleted streams");
         }
         break;
     case MOVED_AWAY:

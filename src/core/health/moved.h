@@ -7,6 +7,7 @@
 #define FARSHORE_CORE_MOVED_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct evt_stream;
@@ -52,6 +53,12 @@ bool moved_stays(const struct stream_row *row);
 
 /* The same, in a region whose other streams were failed over. That is counted once an interval. */
 bool moved_is_left_behind(const struct model *model, const struct stream_row *row);
+
+/* As view_has_gates(). */
+bool moved_has_gates(const struct model *model, size_t region);
+
+/* Did a failover delete all its old streams, and does each of its servers start through a gate? */
+bool moved_is_gated(const struct model *model, uint32_t region);
 
 /* Is a failover or a reclaim to this region (ROW_NONE: any) running, or did one end a moment ago? */
 bool moved_is_reclaiming(const struct model *model, uint32_t region);

@@ -11,6 +11,8 @@
 #include "farshore/base/text.h"
 #include "witness_impl.h"
 
+#define CONNECTION_LOST "connection lost"
+
 static void put(struct region_row *row, const char *text)
 {
     size_t length = strlen(row->reason);
@@ -95,14 +97,14 @@ static void put_servers(const struct model *model, struct region_row *row, uint3
         } else if (!model_has_system_account(model)) {
             put(row, servers->of == 0                  ? "its account API has not responded yet"
                      : servers->says == SAYS_UP        ? "its account API responds"
-                     : row->is_configured && is_broken ? "connection lost"
+                     : row->is_configured && is_broken ? CONNECTION_LOST
                                                        : "its account API does not respond");
         } else if (servers->of == 0) {
             put(row, "no server has responded yet");
         } else if (witness_has_left(model, region)) {
             put(row, "all servers were shut down");
         } else if (servers->says == SAYS_SILENT && row->is_configured && is_broken) {
-            put(row, "connection lost");
+            put(row, CONNECTION_LOST);
         } else if (row->verdict == VERDICT_UNREACHABLE) {
             put(row, "no server responds from here");
         } else {
@@ -189,7 +191,8 @@ static void put_trouble(const struct model *model, struct region_row *row, uint3
             return;
         }
         if (witness->kind == WITNESS_CONNECTION) {
-            put(row, "; my connection to it is down");
+            put(row, text_equal(row->reason, CONNECTION_LOST) ? "; reconnecting"
+                                                              : "; my connection to it is down");
             return;
         }
         witness_text(model, region, witness, i, &view);

@@ -9,6 +9,8 @@
 #include "farshore/base/text.h"
 #include "model_impl.h"
 
+#define WORD_BYTES_MOST 16 /* a longer one is a name, whose start is worth keeping */
+
 struct change_row *change_next_row(struct model *model)
 {
     if (model->log_count < model->limits.log_lines) {
@@ -31,6 +33,21 @@ struct change_row *change_log(struct model *model, enum change_topic topic, enum
     return change_note(model, topic, severity, parts);
 }
 
+/* End a line that is too long after a whole word, and show that more would follow. */
+static void mark_cut(struct change_row *row)
+{
+    static const char more[] = " …";
+    row->text[sizeof(row->text) - sizeof(more)] = '\0';
+    (void)text_drop_partial(row->text);
+    char *blank = strrchr(row->text, ' ');
+    size_t length = strlen(row->text);
+    if (blank != NULL && (size_t)(blank - row->text) > length - WORD_BYTES_MOST) {
+        length = (size_t)(blank - row->text);
+    }
+    text_copy(row->text + length, sizeof(row->text) - length, more);
+    row->state_at = row->state_at < length ? row->state_at : (uint32_t)length;
+}
+
 struct change_row *change_note(struct model *model, enum change_topic topic, enum severity severity,
                                const char *const *parts)
 {
@@ -44,11 +61,15 @@ struct change_row *change_note(struct model *model, enum change_topic topic, enu
     row->at_ns = model->at_ns;
     row->severity = severity;
     row->topic = topic;
-    size_t length = 0;
+    size_t length = 0, wanted = 0;
     for (; *parts != NULL; parts++) {
+        wanted += strlen(*parts);
         row->state_at = (uint32_t)length;
         text_copy(row->text + length, sizeof(row->text) - length, *parts);
         length += strlen(row->text + length);
+    }
+    if (wanted > length) {
+        mark_cut(row);
     }
     return row;
 }

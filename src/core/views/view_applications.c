@@ -207,10 +207,14 @@ enum severity view_applications_text(const struct model *model, int64_t names,
         ADD("unknown: there is no sample of ", view.from, " from before the move");
         return SEV_UNKNOWN;
     }
+    if (consumers->unknown > 0 && consumers->unknown == consumers->before && missing == 0) {
+        ADD("waiting for the first sample of ", view.to, " after the move");
+        return SEV_UNKNOWN;
+    }
     if (consumers->is_known) {
         add_share(out, consumers, "consumer");
     }
-    if (clients->is_known) {
+    if (clients->is_known && (clients->before > 0 || !consumers->is_known)) {
         ADD(consumers->is_known ? " and " : "");
         add_share(out, clients, "client");
     }

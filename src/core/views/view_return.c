@@ -39,19 +39,7 @@ static enum tri has_gateway(const struct server_row *row)
 
 bool view_has_gates(const struct model *model, size_t region)
 {
-    bool has_any = false;
-    for (uint32_t i = 0; i < model->server_count; i++) {
-        const struct server_row *row = &model->servers[i];
-        /* A server without an id never replied: only the meta leader has named it. */
-        if (row->name != NULL && row->region == region && (row->has_jetstream || row->id == NULL)) {
-            if (row->has_gate != TRI_YES) {
-                return false;
-            }
-            has_any = true;
-        }
-    }
-    return has_any &&
-           model_strategy(model)->fence == FENCE_BY_META_GROUP; /* else a gate does nothing */
+    return moved_has_gates(model, region);
 }
 
 bool view_return_server(const struct model *model, size_t region, size_t *at,

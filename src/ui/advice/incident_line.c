@@ -1,8 +1,8 @@
 /*
  * incident_line.c - the incident as one line: the clock, then each stage with its time.
  *
- * How:   all stages take their short words together, so that the line reads the same from left to right. If it is
- *        still too long, finished stages are dropped, the oldest first, and then those furthest ahead.
+ * How:   a line that is too long first loses the word "next". If it is still too long,
+ *        finished stages are dropped, the oldest first, and then those furthest ahead.
  * See:   tests/unit/ui/advice/test_incident_line.c
  */
 #include "incident_line.h"

@@ -1,7 +1,7 @@
 /*
  * panel_events.c - changes of state, newest first.
  *
- * The main page folds consecutive similar events into one row; the log page has every event.
+ * The main page folds consecutive similar events into one row, and so a healthy start; the log page has every event.
  */
 #include <stdio.h>
 #include <string.h>
@@ -9,10 +9,12 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
+#include "ui/view/filter.h"
 #include "ui/widgets/screen.h"
 
-#define FOLD_NS (3 * NS_PER_S) /* events further apart are not folded */
-#define WRAP_ROWS_LEAST 6      /* of a panel that wraps long texts */
+#define FOLD_NS (3 * NS_PER_S)  /* events further apart are not folded */
+#define START_NS (3 * NS_PER_S) /* in which a process first sees each server, link and mirror */
+#define WRAP_ROWS_LEAST 6       /* of a panel that wraps long texts */
 
 /* Not gateway failures, where both ends matter. */
 static bool can_fold(const struct change_view *change)
@@ -21,8 +23,30 @@ static bool can_fold(const struct change_view *change)
            (change->topic != TOPIC_GATEWAY_STATE || change->severity == SEV_OK);
 }
 
-/* Fold the event at index and the similar ones after it into one text. Returns their number. */
-static size_t fold(const struct model *model, size_t index, char *out, size_t out_bytes)
+/* What follows the name in "stream NAME ..."; NULL for any other event. */
+static const char *after_stream(const struct change_view *change)
+{
+    static const char start[] = "stream ";
+    return strncmp(change->text, start, sizeof(start) - 1) == 0
+               ? strchr(change->text + sizeof(start) - 1, ' ')
+               : NULL;
+}
+
+static bool is_similar(const struct change_view *first, const struct change_view *other)
+{
+    if (first->at_ns - other->at_ns > FOLD_NS) {
+        return false;
+    }
+    if (after_stream(first) != NULL) {
+        return first->severity == other->severity &&
+               text_equal(after_stream(first), after_stream(other));
+    }
+    return can_fold(first) && can_fold(other) && other->topic == first->topic &&
+           other->region == first->region && strcmp(other->state, first->state) == 0;
+}
+
+/* Fold the event at index and the similar ones before `end` into one text. Returns their number. */
+static size_t fold(const struct model *model, size_t index, size_t end, char *out, size_t out_bytes)
 {
     static const char *const nouns[TOPICS] = {[TOPIC_SERVER_STATE] = "servers",
                                               [TOPIC_MIRROR_STATE] = "mirrors",
@@ -32,20 +56,40 @@ static size_t fold(const struct model *model, size_t index, char *out, size_t ou
     size_t count = 1;
     view_change(model, index, &first);
     text_copy(out, out_bytes, first.text);
-    for (; can_fold(&first) && index + count < view_changes(model); count++) {
+    for (; index + count < end; count++) {
         view_change(model, index + count, &other);
-        if (first.at_ns - other.at_ns > FOLD_NS || !can_fold(&other) ||
-            other.topic != first.topic || other.region != first.region ||
-            strcmp(other.state, first.state) != 0) {
+        if (!is_similar(&first, &other)) {
             break;
         }
     }
-    if (count > 1) {
+    if (count > 1 && after_stream(&first) != NULL) {
+        (void)snprintf(out, out_bytes, "%.200s (and %zu more)", first.text, count - 1);
+    } else if (count > 1) {
         (void)snprintf(out, out_bytes, "%.200s%s%zu %s %.200s",
                        first.region != NULL ? first.region : "", first.region != NULL ? ": " : "",
                        count, nouns[first.topic], first.state);
     }
     return count;
+}
+
+/* How many of the oldest events only say that the process has started and found nothing wrong. */
+static size_t count_start(const struct model *model)
+{
+    size_t count = view_changes(model), folded = 0;
+    struct change_view oldest, change;
+
+    if (count == 0 || model_lines(model) > count) { /* the log no longer has the start */
+        return 0;
+    }
+    view_change(model, count - 1, &oldest);
+    for (; folded < count; folded++) {
+        view_change(model, count - 1 - folded, &change);
+        if (change.severity > SEV_INFO || change.at_ns - oldest.at_ns > START_NS ||
+            change.topic == TOPIC_STEP) {
+            break;
+        }
+    }
+    return folded > 1 ? folded : 0;
 }
 
 /* Time and severity; the text follows. */
@@ -69,17 +113,28 @@ static struct line event_begin(const struct area *area, int y, const struct chan
     return line;
 }
 
+static void draw_start(const struct screen *screen, const struct area *area, int y, size_t folded)
+{
+    struct change_view change;
+
+    view_change(screen->model, view_changes(screen->model) - 1, &change);
+    change.severity = SEV_INFO;
+    struct line line = event_begin(area, y, &change);
+    line_printf(&line, ROLE_DIM, "started; the log has %zu routine events from the start", folded);
+}
+
 static int events_want(const struct screen *screen, int cols)
 {
-    size_t count = view_changes(screen->model);
+    size_t count = view_changes(screen->model) - count_start(screen->model);
 
     (void)cols;
-    return (screen->layout.is_tight ? 0 : 1) + (count < 5 ? 5 : count > 40 ? 40 : (int)count);
+    return (screen->layout.is_tight ? 0 : 1) + (count < 2 ? 3 : count > 39 ? 40 : (int)count + 1);
 }
 
 static void events_draw(const struct screen *screen, const struct area *area)
 {
-    size_t count = view_changes(screen->model);
+    size_t folded = count_start(screen->model);
+    size_t count = view_changes(screen->model) - folded;
     struct change_view change;
     int y = 0;
 
@@ -93,7 +148,7 @@ static void events_draw(const struct screen *screen, const struct area *area)
     for (size_t i = 0; i < count && y < area->rows;) {
         char text[UI_LINE_BYTES];
         view_change(screen->model, i, &change);
-        i += fold(screen->model, i, text, sizeof(text));
+        i += fold(screen->model, i, count, text, sizeof(text));
         struct line line = event_begin(area, y, &change);
         if (area->rows >= WRAP_ROWS_LEAST && y + 1 < area->rows) {
             y = line_wrapped(area, y, line.at, ROLE_TEXT, text, &line);
@@ -102,7 +157,9 @@ static void events_draw(const struct screen *screen, const struct area *area)
             y++;
         }
     }
-    if (count == 0 && y < area->rows) {
+    if (folded > 0 && y < area->rows) {
+        draw_start(screen, area, y, folded);
+    } else if (count == 0 && y < area->rows) {
         struct line line = line_begin(area, y);
         line_put(&line, ROLE_DIM, " no events yet");
     }
@@ -123,15 +180,28 @@ const struct panel panel_events = {
 static int log_draw(const struct screen *screen, const struct area *body, int y)
 {
     size_t count = view_changes(screen->model);
-    size_t first = (size_t)-y;
     struct change_view change;
+    int row = y;
 
-    for (int row = 0; row < body->rows && first + (size_t)row < count; row++) {
-        view_change(screen->model, first + (size_t)row, &change);
-        struct line line = event_begin(body, row, &change);
-        line_words(&line, ROLE_TEXT, line_left(&line), change.text);
+    for (size_t i = 0; i < count; i++) {
+        view_change(screen->model, i, &change);
+        const struct filter_row fields = {.name = change.text,
+                                          .state = name_of(&names_severity, change.severity),
+                                          .others = {change.region}};
+        if (!filter_matches(state_filter(screen->state), &fields)) {
+            continue;
+        }
+        if (row >= 0 && row < body->rows) {
+            struct line line = event_begin(body, row, &change);
+            line_words(&line, ROLE_TEXT, line_left(&line), change.text);
+        }
+        row++;
     }
-    return y + (int)count;
+    if (row == y && count > 0) {
+        struct line line = line_begin(body, 0);
+        line_put(&line, ROLE_UNKNOWN, " No event matches the filter.");
+    }
+    return row;
 }
 
 const struct page page_log = {
@@ -140,5 +210,6 @@ const struct page page_log = {
     .key = "L",
     .key_rank = 7,
     .title = "LOG  every change of state, newest first",
+    .filter_hint = "text, region, warn or crit",
     .draw = log_draw,
 };

@@ -52,7 +52,7 @@ static void evidence_draw(const struct screen *screen, const struct area *area)
         header_end(&line, hint);
         return;
     }
-    if (list.rows > evidence_rows_want(&evidence, &list)) {
+    if (list.rows > 1) {
         (void)evidence_heads_draw(&list, 0);
         list = page_body(&list);
     }
@@ -60,8 +60,13 @@ static void evidence_draw(const struct screen *screen, const struct area *area)
     if (hidden > 0) {
         (void)snprintf(word, sizeof(word), "%zu more", hidden);
     }
-    (void)snprintf(title, sizeof(title), "EVIDENCE  signals disagree about %s",
-                   evidence.region.name);
+    if (evidence.verdict.dissent[0] != '\0') {
+        (void)snprintf(title, sizeof(title), "EVIDENCE  signals disagree about %s",
+                       evidence.region.name);
+    } else { /* some are up and some silent, as this verdict expects */
+        (void)snprintf(title, sizeof(title), "EVIDENCE  why %s is %s", evidence.region.name,
+                       verdict_word(evidence.region.verdict));
+    }
     struct line line = header_begin(screen, area, PANEL_EVIDENCE, title);
     key_label(screen, ACTION_EVIDENCE, word, hint, sizeof(hint));
     header_end(&line, hint);

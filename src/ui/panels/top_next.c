@@ -12,9 +12,9 @@
 #include <string.h>
 
 #include "farshore/base/array.h"
-#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "ui/advice/advice_words.h"
+#include "ui/advice/sentence_fit.h"
 
 #define NARROW_COLS 60
 #define FENCE_CLAUSE "fence only"
@@ -46,14 +46,29 @@ static void drop_clauses(char *text, int cols, bool is_ascii)
     }
 }
 
-/* The step with its keys: "[n] fail over to rg2, or [F] fence only (1:46 left to fence)". */
+/* If not even the first clause fits, its names are shortened. */
+static void fit_first_clause(const struct area *area, char text[SEGMENT_BYTES], int cols)
+{
+    char clause[SEGMENT_BYTES];
+    const char *reason = strstr(text, ": ");
+
+    if (grid_text_cols(text, area->grid->is_ascii) <= cols) {
+        return;
+    }
+    text_copy(clause, reason != NULL ? (size_t)(reason - text) + 1 : sizeof(clause), text);
+    if (grid_text_cols(clause, area->grid->is_ascii) > cols) {
+        sentence_fit(area, clause, cols);
+        text_copy(text, SEGMENT_BYTES, clause);
+    }
+}
+
+/* The step with its keys: "[n] fail over to rg2, or [F] fence only". */
 static void step_segment(const struct top_facts *facts, const struct top_keys *keys,
                          struct segment *out)
 {
     const struct step_view *step = &facts->step;
     const char *fence = strstr(step->text, FENCE_CLAUSE);
     const char *blank = keys->step[0] != '\0' ? " " : "";
-    char clock[DURATION_TEXT_BYTES];
     char before[2 * SEGMENT_BYTES];
     char text[3 * SEGMENT_BYTES];
 
@@ -70,12 +85,6 @@ static void step_segment(const struct top_facts *facts, const struct top_keys *k
                    (int)(fence - step->text), step->text, keys->fence, blank);
     (void)snprintf(text, sizeof(text), "%s%s", before, fence);
     text_copy(out->text, sizeof(out->text), text);
-    (void)duration_print_clock(clock, step->left_ns);
-    (void)snprintf(text, sizeof(text), "%sfence (%s left)", before,
-                   clock + (clock[0] == '0' ? 1 : 0));
-    if (strlen(text) < sizeof(out->brief)) {
-        segment_set_brief(out, 3, text);
-    }
 }
 
 static void step_segments(const struct top_facts *facts, const struct top_keys *keys,
@@ -167,6 +176,8 @@ void top_next_draw(const struct top_facts *facts, const struct area *area, int r
     }
     int gap = segments_fit(parts, PARTS, 4, 2, line_left(&line), is_ascii);
     drop_clauses(step->text, line_left(&line), is_ascii);
+    fit_first_clause(area, step->text, line_left(&line));
+    sentence_fit(area, parts[PART_ACTING].text, line_left(&line));
     for (int i = 0; i < PARTS; i++) {
         if (parts[i].text[0] != '\0') {
             put_part(&line, &parts[i], keys);

@@ -17,6 +17,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
+#include "ui/advice/sentence_fit.h"
 #include "ui/widgets/dns.h"
 #include "ui/widgets/screen.h"
 
@@ -78,12 +79,17 @@ static void add_state(struct headline *out, enum severity severity, enum rank ra
 }
 
 /* Verdicts do not cover these states: the region responds and may be OK. */
-static void add_moved(const struct moved_problem *moved, struct headline *out)
+static void add_moved(const struct moved_problem *moved, bool is_gated, struct headline *out)
 {
     const char *word = moved_label(moved->state);
     const char *meaning = "";
     char clock[DURATION_TEXT_BYTES];
 
+    if (is_gated && moved->state == MOVED_UNREPORTED) {
+        (void)add(out, SEV_WARN, RANK_STAYS, "%s is back", moved->region);
+        (void)add(out, SEV_OK, RANK_OTHER, "checking that its old streams are set aside");
+        return;
+    }
     (void)duration_print_clock(clock, moved->for_ns < 0 ? 0 : moved->for_ns);
     switch (moved->state) {
     case MOVED_SPLIT:
@@ -156,7 +162,7 @@ static void add_other_regions(const struct top_facts *facts, struct headline *ou
     struct segment *part = add(out, SEV_OK, RANK_STAYS, "%s", "");
     for (size_t i = 1; i <= others && i <= OTHERS_MOST; i++) {
         size_t used = strlen(part->text);
-        (void)snprintf(part->text + used, sizeof(part->text) - used, "%s%.40s %s",
+        (void)snprintf(part->text + used, sizeof(part->text) - used, "%s%s %s",
                        i > 1 ? ", " : "also ", facts->troubled[i].name,
                        verdict_word(facts->troubled[i].verdict));
     }
@@ -189,6 +195,37 @@ static void add_harm(const struct alarms_view *alarms, struct headline *out)
     }
 }
 
+/* Where the streams are, or are going. */
+static void add_failover(const struct outage_view *outage, struct headline *out)
+{
+    if (outage->failing_over_to != NULL) {
+        (void)add(out, SEV_WARN, RANK_LOSS, "failing over to %s", outage->failing_over_to);
+    } else if (outage->failing_back_to != NULL) {
+        (void)add(out, SEV_WARN, RANK_LOSS, "failing back to %s", outage->failing_back_to);
+    } else if (outage->failed_over_to != NULL) {
+        char brief[SEGMENT_BYTES];
+        (void)snprintf(brief, sizeof(brief), "%sfailed over%s", outage->is_partial ? "partly " : "",
+                       outage->is_unprotected ? ", unprotected" : "");
+        segment_set_brief(add(out, outage->is_unprotected ? SEV_WARN : SEV_OK, RANK_LOSS,
+                              "%sfailed over to %s%s", outage->is_partial ? "partly " : "",
+                              outage->failed_over_to,
+                              outage->is_unprotected ? ", unprotected" : ""),
+                          RANK_OTHER, brief);
+    }
+}
+
+static void add_stranded(const struct outage_view *outage, struct headline *out)
+{
+    char text[STRANDED_TEXT_BYTES];
+
+    if (outage->stranded_in != NULL) {
+        outage_print_stranded(text, outage, false);
+        struct segment *part = add(out, SEV_WARN, RANK_URGENT, "%s", text);
+        outage_print_stranded(text, outage, true);
+        segment_set_brief(part, RANK_SIGNALS, text);
+    }
+}
+
 /* What fails, where the streams are now, and what a failover would lose. */
 static void add_impact(const struct top_facts *facts, struct headline *out)
 {
@@ -205,17 +242,17 @@ static void add_impact(const struct top_facts *facts, struct headline *out)
         segment_set_brief(add(out, SEV_CRIT, RANK_IMPACT, "%u stream%s UNFINISHED", unfinished,
                               unfinished == 1 ? "" : "s"),
                           RANK_DETAIL, "UNFINISHED");
-    } else if (outage->failed_over_to != NULL) {
-        (void)add(out, outage->is_unprotected ? SEV_WARN : SEV_OK, RANK_LOSS,
-                  "%sfailed over to %s%s", outage->is_partial ? "partly " : "",
-                  outage->failed_over_to, outage->is_unprotected ? ", unprotected" : "");
+    } else {
+        add_failover(outage, out);
     }
     if (outage->failing > 0) {
         segment_set_brief(add(out, SEV_CRIT, RANK_IMPACT, "writes failing on %u stream%s",
                               outage->failing, outage->failing == 1 ? "" : "s"),
                           RANK_DETAIL, "writes failing");
     }
-    if (facts->has_loss) {
+    add_stranded(outage, out);
+    /* During a failover, the figure above covers the promoted streams and all others. */
+    if (facts->has_loss && (outage->failing_over_to == NULL || outage->stranded_in == NULL)) {
         (void)total_loss_text(&facts->loss, text, sizeof(text));
         struct segment *part = add(out, SEV_OK, RANK_LOSS, "%s", text);
         total_loss_brief(&facts->loss, text, sizeof(text));
@@ -243,9 +280,9 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
         (kube->readiness == KUBE_STANDBY_NOT_READY || kube->readiness == KUBE_STANDBY_AT_RISK)) {
         const char *word = name_of(&names_kube_readiness, kube->readiness);
         (void)snprintf(text, sizeof(text), "standby %s", word);
-        segment_set_brief(add(out, wanted, RANK_URGENT, "Kubernetes in %.40s is %s",
-                              kube->name[KUBE_STANDBY], word),
-                          RANK_OTHER, text);
+        segment_set_brief(
+            add(out, wanted, RANK_URGENT, "Kubernetes in %s is %s", kube->name[KUBE_STANDBY], word),
+            RANK_OTHER, text);
     }
     alarms_print_brief(text, &facts->alarms, facts->alarms.worst);
     if (wanted == SEV_WARN && text[0] != '\0' && !is_harm(facts->alarms.worst)) {
@@ -283,7 +320,9 @@ static void add_all_ok(const struct top_facts *facts, struct headline *out)
     segment_set_brief(part, RANK_BRIEF, brief);
     if (out->severity < SEV_WARN && facts->step.severity >= SEV_WARN) {
         out->clause = out->count;
-        (void)add(out, facts->step.severity, RANK_LOSS, "but NEXT has a warning");
+        (void)add(out, facts->step.severity, RANK_LOSS, "but %s",
+                  facts->outage.concern != NULL ? facts->outage.concern
+                                                : "the deployment needs attention");
     }
 }
 
@@ -300,7 +339,7 @@ static void compose(const struct top_facts *facts, struct headline *out)
         return;
     }
     if (facts->moved.severity == SEV_CRIT || (facts->moved.region != NULL && facts->trouble == 0)) {
-        add_moved(&facts->moved, out);
+        add_moved(&facts->moved, facts->outage.is_gated, out);
     }
     if (facts->trouble > 0) {
         add_worst_region(facts, out);
@@ -340,6 +379,7 @@ void top_verdict_draw(const struct top_facts *facts, const struct area *area, in
         } else if (i > 0) {
             line.at += gap;
         }
+        sentence_fit(area, headline.parts[i].text, line_left(&line));
         line_put(&line, role, headline.parts[i].text);
     }
 }

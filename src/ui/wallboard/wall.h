@@ -12,6 +12,7 @@
 #include "farshore/core/view.h"
 #include "farshore/core/view_incident.h"
 #include "farshore/core/view_kept.h"
+#include "farshore/core/view_outage.h"
 #include "farshore/core/witness.h"
 
 #include "ui/widgets/screen.h"
@@ -42,6 +43,7 @@ struct wall_failover {
     const char *to;      /* NULL: there was no failover */
     bool is_partial;     /* some of the primary's mirrors are not promoted */
     bool is_unprotected; /* no other region has a mirror of the promoted streams */
+    char stranded[STRANDED_TEXT_BYTES], stranded_brief[STRANDED_TEXT_BYTES]; /* "" none */
 };
 
 struct wall_facts {

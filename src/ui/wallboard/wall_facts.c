@@ -100,6 +100,17 @@ static bool has_run_failed_over(const struct model *model, const struct wall_reg
            (run.traits & RUN_FAILS_OVER) != 0 && text_equal(run.to, to->view.name);
 }
 
+static void read_stranded(const struct model *model, struct wall_failover *out)
+{
+    struct step_view step;
+    struct alarms_view alarms;
+    struct outage_view outage;
+
+    view_situation(model, &step, &alarms, &outage);
+    outage_print_stranded(out->stranded, &outage, false);
+    outage_print_stranded(out->stranded_brief, &outage, true);
+}
+
 static void read_failover(const struct model *model, struct wall_facts *out)
 {
     struct total_loss_view left, promoted;
@@ -118,6 +129,7 @@ static void read_failover(const struct model *model, struct wall_facts *out)
         (struct wall_failover){.to = to->view.name,
                                .is_partial = left.mirrors > 0,
                                .is_unprotected = left.mirrors == 0 && promoted.mirrors == 0};
+    read_stranded(model, &out->failover);
 }
 
 static void read_loss(const struct model *model, const struct mirror_rows *mirrors,

@@ -209,6 +209,20 @@ static void draw_users_words(const struct wall *wall, const struct area *area)
     }
 }
 
+static void draw_failover_note(struct line *line, const struct wall_failover *failover)
+{
+    struct segment parts[2];
+    char text[SEGMENT_BYTES];
+    bool has_stranded = failover->stranded[0] != '\0';
+
+    (void)snprintf(text, sizeof(text), "failed over to %.200s, unprotected", failover->to);
+    segment_set(&parts[0], ROLE_WARN, has_stranded ? 1 : 0, text);
+    segment_set_brief(&parts[0], 2, has_stranded ? "failed over" : "");
+    segment_set(&parts[1], ROLE_WARN, 0, failover->stranded);
+    segment_set_brief(&parts[1], 3, failover->stranded_brief);
+    line_segments(line, parts, 2, 3);
+}
+
 /* The text-only form of the loss and the DNS target. */
 static void draw_words(const struct wall *wall)
 {
@@ -228,8 +242,7 @@ static void draw_words(const struct wall *wall)
     }
     line_to(&line, area.cols > 20 ? 1 : 0);
     if (is_unprotected(facts)) {
-        (void)snprintf(text, sizeof(text), "failed over to %.60s, unprotected", facts->failover.to);
-        line_words(&line, ROLE_WARN, line_left(&line), text);
+        draw_failover_note(&line, &facts->failover);
         return;
     }
     if (is_known(facts)) {

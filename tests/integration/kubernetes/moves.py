@@ -85,7 +85,7 @@ def kill_primary(scene: Scene) -> None:
 
 def failover(scene: Scene) -> None:
     kill_primary(scene)
-    expect(scene, start(scene, "failover", "--no-keep-names"), "DONE", "every step is done")
+    expect(scene, start(scene, "failover", "--no-keep-names"), "DONE", "failed over")
     scene.say.check(scene.owner("events.x") == "EVENTS_MIRROR", "the mirror is promoted")
     check_serves(scene, "rg2", 2)
     check_refreshes(scene)
@@ -109,7 +109,7 @@ def names(scene: Scene) -> None:
     scene.say.wait("the stream has its name back", lambda: scene.owner("events.x") == "EVENTS", 120)
     scene.say.check(dns_regions(scene) == {"rg1"}, "DNS waits for the pods")
     hold_pods(scene, False)
-    expect(scene, run, "DONE", "every step is done")
+    expect(scene, run, "DONE", "failed over")
     check_serves(scene, "rg2", 2)
 
 
@@ -128,7 +128,7 @@ def dead_standby(scene: Scene) -> None:
 
 def switchover(scene: Scene) -> None:
     held_versions(scene, "--rotate", "rg1")
-    expect(scene, start(scene, "switchover"), "DONE", "every step is done")
+    expect(scene, start(scene, "switchover"), "DONE", "switched over")
     check_serves(scene, "rg2", 2)
     check_refreshes(scene)
 
@@ -139,7 +139,7 @@ def failback(scene: Scene) -> None:
     scene.say.wait("the former primary's API server is back", lambda: held_versions(scene)[0] is not None, 120)
     scene.say.check(held_versions(scene, "--rotate", "rg2") == [2, 3], "the former primary's secrets are stale")
     admin(scene, "rg1").patch("Deployment", "shop", "web", {"spec": {"replicas": 0}})
-    expect(scene, start(scene, "failback"), "DONE", "every step is done")
+    expect(scene, start(scene, "failback"), "DONE", "failed back")
     check_serves(scene, "rg1", 3)
     check_refreshes(scene)
 

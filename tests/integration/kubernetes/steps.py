@@ -82,7 +82,7 @@ class Site(Scene):
     def finish_scale(self, run: Run) -> None:
         self.say.wait("the workload is scaled", lambda: self.web()["spec"]["replicas"] == 3, 60)
         self.west.set_ready("shop", "web")
-        self.expect(run, "DONE", "every step is done")
+        self.expect(run, "DONE", "scaled")
 
     def patches(self, stage: str) -> list[Json]:
         return [event for event in self.west.audit("operator")

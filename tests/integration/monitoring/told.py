@@ -127,7 +127,7 @@ def check_watched(lab, say, watch, wall, is_killed):
         run = run_of(line)
         say.check("%s on %s" % (run["operator"], run["host"]) == HERE and run["verb"] == "failover" and run["steps"] > 5,
                   "by whom, from where, and what: %s" % line["acting"])
-        say.wait("the wallboard does", lambda: wall.has("%s began failover rg2" % HERE), SEEN_S)
+        say.wait("the wallboard does", lambda: wall.has("%s began failover rg1 -> rg2" % HERE), SEEN_S)
         if is_killed:
             acting.kill()
         else:
@@ -142,7 +142,7 @@ def check_watched(lab, say, watch, wall, is_killed):
     say.check(lines[-1]["result"] == "DONE", "the run ends: %s" % lines[-1]["text"])
     watch.wait("status tells its end", lambda line: run_of(line).get("state") == "DONE" and
                line["lock"]["state"] == "FREE" and line["acting"] is None, SEEN_S, ended - 1)
-    say.wait("the wallboard does", lambda: wall.has("failover rg2 of %s is DONE" % getpass.getuser()), SEEN_S)
+    say.wait("the wallboard does", lambda: wall.has("failover rg1 -> rg2 by %s is DONE" % getpass.getuser()), SEEN_S)
     seen = {(run_of(line).get("step") or {}).get("id") for _, line in watch.since(since)} - {None}
     say.check(len(seen) >= 2, "steps were seen: %s" % sorted(seen))
     lab.run("fault", "heal", "here-rg2")

@@ -155,7 +155,7 @@ static void make_silent(struct situation_views *out, enum situation situation)
     out->evidence.witnesses[5].is_dissent = true;
     (void)strcpy(verdict->dissent, "W6");
     (void)strcpy(verdict->change, "any sign of life from it");
-    step(out, STEP_FENCE, SEV_CRIT, "fail over to rg2, or fence only (0:23 left to fence)",
+    step(out, STEP_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
          "a failover would lose 1,204-1,814 messages +320/s", 23);
     out->top.keys = (struct top_keys){.step = "[n]", .fence = "[F]", .arm = "[A]"};
     out->evidence.fence = (struct fence_view){FENCE_OPEN, 23 * NS_PER_S};

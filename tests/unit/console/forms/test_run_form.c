@@ -268,7 +268,7 @@ static void a_failover_that_is_done_says_what_is_left_to_do(void **state)
 {
     (void)state;
     run_until(STEPS, ACT_STEP_DONE, NULL);
-    tell_run(ACT_DONE, "every step is done");
+    tell_run(ACT_DONE, "2 streams failed over, 140-265 messages stranded in rg1, 0 lost");
     shoot_all("done", false);
 }
 
@@ -348,8 +348,6 @@ static void a_switchover_says_how_long_nobody_takes_writes(void **state)
     verb = "failover";
     assert_string_equal(form.lines[1].mark, "Writes");
     assert_non_null(strstr(form.lines[1].text, "1 stream has accepted no writes for "));
-    assert_non_null(strstr(form.lines[1].text, "; writes paused for "));
-    assert_non_null(strstr(form.lines[1].text, " (AGENTESE)"));
     size_t told = 0;
     for (size_t i = 2; i < form.line_count; i++) {
         told += strstr(form.lines[i].text, " without writes") != NULL ? 1 : 0;
@@ -378,10 +376,10 @@ static void a_failed_step_is_not_hidden_by_those_that_run(void **state)
     assert_string_equal(form.title, "FAILOVER rg1 -> rg2  RUNNING, 1 of 11 done");
     assert_string_equal(form.lines[0].text,
                         "1 of 11 steps done, 5 running, 1 refused; started 0s ago");
-    assert_string_equal(form.lines[form.follow].text,
-                        "1 of 7 steps; 5 running; 1 failed or unsure, ^R lists all");
+    assert_string_equal(form.lines[form.follow].text, "1 of 7 steps; 5 running");
     assert_string_equal(form.lines[form.follow + 1].text, "REFUSED: fence.S6");
     assert_string_equal(form.lines[form.follow + 2].text, "fence.S0");
+    assert_string_equal(form.lines[form.follow + 3].text, ""); /* the other four are only counted */
 }
 
 static void a_run_that_is_done_names_the_missing_applications(void **state)

@@ -378,7 +378,8 @@ static void a_killed_region_leads_from_waiting_to_the_fence(void **state)
     assert_string_equal(step().region, "rg1");
     dead_seconds(10);
     assert_int_equal(step().kind, STEP_FENCE);
-    assert_non_null(strstr(step().text, "fail over to rg2, or fence only (1:"));
+    assert_non_null(strstr(step().text, "fail over to rg2, or fence only"));
+    assert_in_range(step().left_ns, 60 * NS_PER_S, 120 * NS_PER_S);
     assert_non_null(strstr(step().cost, "lose 0-"));
     dead_seconds(140);
     assert_int_equal(step().kind, STEP_PROMOTE);

@@ -398,8 +398,7 @@ static const struct row rows[] = {
      "a failover now would cause split brain"},
     {ROW(flapping), STEP_WAIT, SEV_WARN,
      "wait until rg1 is stable: the region keeps failing and recovering", ""},
-    {ROW(down_and_open), STEP_FENCE, SEV_CRIT,
-     "fail over to rg2, or fence only (1:43 left to fence)",
+    {ROW(down_and_open), STEP_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
      "a failover would lose 1,204-1,814 messages (+320/s); a fence only blocks writes to rg1, and "
      "can be undone"},
     {ROW(down_and_uncertain), STEP_PROMOTE, SEV_CRIT,
@@ -408,8 +407,7 @@ static const struct row rows[] = {
     {ROW(down_and_closed), STEP_PROMOTE, SEV_CRIT,
      "fail over to rg2: the failover fences rg1, then promotes 2 mirrors",
      "a failover would lose 1,204-1,814 messages"},
-    {ROW(down_in_mid_move), STEP_FENCE, SEV_CRIT,
-     "fail over to rg2, or fence only (1:43 left to fence)",
+    {ROW(down_in_mid_move), STEP_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
      "a failover would lose an unknown number of messages on 2 of 2 mirrors; a fence only blocks "
      "writes to rg1, and can be undone"},
     {ROW(resume_stopped_at_leaderless_mirror), STEP_WATCH, SEV_CRIT,
@@ -449,8 +447,7 @@ static const struct row rows[] = {
      ""},
     {ROW(down_and_standby_suspect), STEP_WAIT, SEV_WARN,
      "wait 5s: rg2 will be declared DOWN unless it responds", ""},
-    {ROW(down_and_arbiter_unreachable), STEP_FENCE, SEV_CRIT,
-     "fail over to rg2, or fence only (1:43 left to fence)",
+    {ROW(down_and_arbiter_unreachable), STEP_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
      "a failover would lose 1,204-1,814 messages; a fence only blocks writes to rg1, and can be "
      "undone"},
     {ROW(bare), STEP_WATCH, SEV_WARN,

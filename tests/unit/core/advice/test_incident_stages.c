@@ -92,16 +92,17 @@ static void each_stage_gets_its_time(void **state)
     (void)state;
     fail_over();
     assert_string_equal(incident().region, "rg1");
-    assert_string_equal(line(), "down T,failover T,apps ?,[return],reconciled,protected");
+    assert_string_equal(line(), "detected T,failover T,apps ?,[return],reconcile,failback");
     assert_after(STAGE_FAILED_OVER, 92);
     bring_rg1_back();
-    assert_string_equal(line(), "down T,failover T,apps ?,back T,[reconcile],protected");
+    assert_string_equal(line(), "detected T,failover T,apps ?,return T,[failback]");
+    assert_int_equal(step().kind, STEP_FAILBACK); /* no gate or tail mirror has messages */
     pass(1);
     post_run("reconcile", ACT_DONE, no_steps);
     pass(2);
-    assert_string_equal(line(), "down T,failover T,apps ?,back T,reconciled T,[protect]");
+    assert_string_equal(line(), "detected T,failover T,apps ?,return T,reconcile T,[failback]");
     demote();
-    assert_string_equal(line(), "down T,failover T,apps ?,back T,reconciled T,protected T");
+    assert_string_equal(line(), "detected T,failover T,apps ?,return T,reconcile T,demote T");
     assert_true(incident().is_over);
     assert_after(STAGE_FAILED_OVER, 92);
     assert_after(STAGE_RECONCILED, 141);
@@ -123,6 +124,7 @@ static void a_later_run_does_not_undo_the_reconcile(void **state)
     start_rg1();
     pass(40);
     assert_int_equal(step().kind, STEP_RECONCILE);
+    assert_int_equal(incident().current, STAGE_RECONCILED);
     post_run("reconcile", ACT_DONE, no_steps);
     pass(2);
     post_run("nudge", ACT_DONE, no_steps);
@@ -130,14 +132,43 @@ static void a_later_run_does_not_undo_the_reconcile(void **state)
     assert_int_equal(step().kind, STEP_FAILBACK);
 }
 
+static void a_stage_is_running_with_its_run_and_done_within_a_tick(void **state)
+{
+    (void)state;
+    kill_rg1();
+    post_run("failover", ACT_RUNNING, no_steps);
+    promote_mirror(2);
+    assert_string_equal(line(), "detected T,[failover running],apps,return,reconcile,failback");
+    reclaim_name(0);
+    pass(1);
+    world_pass(&world, 10 * WORLD_MS);
+    post_run("failover", ACT_DONE, no_steps);
+    world_tick(&world);
+    assert_int_equal(incident().stages[STAGE_FAILED_OVER].state, STAGE_DONE);
+}
+
+/* The hold is a whole number of seconds, and two processes differ by milliseconds. */
+static void the_time_of_detection_does_not_flip(void **state)
+{
+    struct incident_view view = {.current = STAGES};
+    char text[STAGE_TEXT_BYTES];
+    (void)state;
+    for (int64_t ms = 9990; ms <= 10010; ms += 20) {
+        view.stages[STAGE_DETECTED] =
+            (struct stage_view){.state = STAGE_DONE, .after_ns = ms * WORLD_MS};
+        incident_print_stage(text, &view, STAGE_DETECTED, false);
+        assert_string_equal(text, "detected 0:10");
+    }
+}
+
 static void a_stopped_failover_is_not_done(void **state)
 {
     (void)state;
     kill_rg1();
-    assert_string_equal(line(), "down T,[failover],apps,back,reconciled,protected");
+    assert_string_equal(line(), "detected T,[failover],apps,return,reconcile,failback");
     post_run("failover", ACT_STOPPED, no_steps);
     promote_mirror(3);
-    assert_string_equal(line(), "down T,[failover STOPPED],apps,back,reconciled,protected");
+    assert_string_equal(line(), "detected T,[failover STOPPED],apps,return,reconcile,failback");
 }
 
 static void a_recovery_ends_the_incident_and_the_next_outage_is_new(void **state)
@@ -147,12 +178,12 @@ static void a_recovery_ends_the_incident_and_the_next_outage_is_new(void **state
     start_rg1();
     pass(100);
     assert_true(incident().is_over);
-    assert_string_equal(line(), "down T,no failover,back T");
+    assert_string_equal(line(), "detected T,no failover,return T");
     assert_in_range(incident().elapsed_ns, 90 * NS_PER_S, 95 * NS_PER_S);
     kill_rg1();
     assert_false(incident().is_over);
     assert_in_range(incident().elapsed_ns, 89 * NS_PER_S, 92 * NS_PER_S);
-    assert_string_equal(line(), "down T,[failover],apps,back,reconciled,protected");
+    assert_string_equal(line(), "detected T,[failover],apps,return,reconcile,failback");
 }
 
 static void a_failed_return_continues_the_incident(void **state)
@@ -161,7 +192,7 @@ static void a_failed_return_continues_the_incident(void **state)
     fail_over();
     bring_rg1_back();
     kill_rg1();
-    assert_string_equal(line(), "down T,failover T,apps ?,[return],reconciled,protected");
+    assert_string_equal(line(), "detected T,failover T,apps ?,[return],reconcile,failback");
     assert_after(STAGE_FAILED_OVER, 92);
 }
 
@@ -174,7 +205,7 @@ static void a_dead_standby_needs_no_failover(void **state)
     world_conn(&world, "rg2", CONN_LOST);
     pass(90);
     assert_string_equal(incident().region, "rg2");
-    assert_string_equal(line(), "down T,no failover,[return]");
+    assert_string_equal(line(), "detected T,no failover,[return]");
     assert_int_equal(incident().objective_ns, 0);
 }
 
@@ -185,7 +216,7 @@ static void a_late_process_invents_no_time(void **state)
     bring_rg1_back();
     start_later();
     pass(40);
-    assert_string_equal(line(), "down done,failover done,apps ?,back done,[reconcile],protected");
+    assert_string_equal(line(), "detected done,failover done,apps ?,return done,[failback]");
     assert_int_equal(incident().elapsed_ns, -1);
 }
 
@@ -241,7 +272,7 @@ static void a_process_that_starts_at_the_end_follows_the_observer_there(void **s
     pass(2);
     assert_false(incident().is_over);
     world_post(&world, &after);
-    assert_string_equal(line(), "down T,failover T,apps ?,back T,reconciled T,protected T");
+    assert_string_equal(line(), "detected T,failover T,apps ?,return T,reconcile T,demote T");
 }
 
 static void only_a_fresh_report_of_the_same_outage_counts(void **state)
@@ -281,7 +312,8 @@ static void a_reconcile_that_has_not_read_every_replica_is_asked_for_again(void 
     fail_over();
     bring_rg1_back();
     reconcile_to(AT_HOME(",\\\"reconciled\\\":true"));
-    assert_string_equal(line(), "down T,failover T,apps ?,back T,[reconcile PARTLY],protected");
+    assert_string_equal(line(),
+                        "detected T,failover T,apps ?,return T,[reconcile PARTLY],failback");
     assert_string_equal(step().text, "reconcile rg1 again: the folders of rg1-n1, rg1-n2, rg1-n3 "
                                      "were not read, so ORDERS may lack messages");
     assert_non_null(strstr(step().cost, "--waive G48"));
@@ -289,7 +321,7 @@ static void a_reconcile_that_has_not_read_every_replica_is_asked_for_again(void 
     assert_int_equal(incident().stages[STAGE_RECONCILED].state, STAGE_PARTIAL);
     assert_int_equal(step().kind, STEP_FAILBACK);
     reconcile_to(AT_HOME(",\\\"imported\\\":true"));
-    assert_non_null(strstr(line(), "reconciled T"));
+    assert_non_null(strstr(line(), "reconcile T"));
 }
 
 static void a_waived_import_ends_the_advice_and_can_follow_later(void **state)
@@ -299,10 +331,10 @@ static void a_waived_import_ends_the_advice_and_can_follow_later(void **state)
     bring_rg1_back();
     streams[MIRROR].more = ",\"metadata\":{" RECORD("unrecovered", "");
     demote();
-    assert_non_null(strstr(line(), "reconciled PARTLY,protected T"));
+    assert_non_null(strstr(line(), "reconcile PARTLY,demote T"));
     assert_int_not_equal(step().kind, STEP_RECONCILE);
     reconcile_to(",\"metadata\":{" RECORD("unrecovered", ",\\\"imported\\\":true"));
-    assert_non_null(strstr(line(), "reconciled T,protected T"));
+    assert_non_null(strstr(line(), "reconcile T,demote T"));
 }
 
 int main(void)
@@ -316,6 +348,8 @@ int main(void)
         TEST(a_healthy_deployment_has_no_incident),
         TEST(each_stage_gets_its_time),
         TEST(a_later_run_does_not_undo_the_reconcile),
+        TEST(a_stage_is_running_with_its_run_and_done_within_a_tick),
+        TEST(the_time_of_detection_does_not_flip),
         TEST(a_stopped_failover_is_not_done),
         TEST(a_recovery_ends_the_incident_and_the_next_outage_is_new),
         TEST(a_failed_return_continues_the_incident),

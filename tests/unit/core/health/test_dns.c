@@ -65,6 +65,23 @@ static void a_set_of_several_regions_is_mixed_and_an_unknown_address_foreign(voi
     leads(DNS_MIXED, "none", SEV_WARN);
 }
 
+static void name_servers_that_differ_during_a_flip_are_logged_without_an_alarm(void **state)
+{
+    struct event run = {.type = EVT_RUN,
+                        .u.run = {.run = "20261123T031244Z-flip-9f3a", .verb = "flip"}};
+    struct change_view change;
+    (void)state;
+    run.u.run.state = ACT_RUNNING;
+    zone(NS1, ONE);
+    zone(NS2, ONE);
+    world_post(&world, &run);
+    zone(NS1, TWO);
+    leads(DNS_MIXED, "none", SEV_WARN);
+    view_change(world.model, 0, &change);
+    assert_non_null(strstr(change.text, "PRIMARY -> MIXED"));
+    assert_int_equal(change.severity, SEV_INFO);
+}
+
 static void an_empty_answer_of_one_server_is_the_worst(void **state)
 {
     (void)state;
@@ -399,6 +416,7 @@ int main(void)
         TEST(a_record_leads_where_all_say_so),
         TEST(a_set_of_several_regions_is_mixed_and_an_unknown_address_foreign),
         TEST(an_empty_answer_of_one_server_is_the_worst),
+        TEST(name_servers_that_differ_during_a_flip_are_logged_without_an_alarm),
         TEST(a_flip_is_followed_from_server_to_server_and_cache),
         TEST(of_a_pool_of_caches_the_longest_old_answer_counts),
         TEST(a_server_that_lags_behind_brings_no_old_set_back),

@@ -158,10 +158,11 @@ static void a_run_is_followed_step_by_step(void **state)
     tell_run(ID, true, ACT_STOPPED, 0, "promote.A: no answer");
     says(false, SEV_WARN,
          "ana on bastion-2: failover rg1 -> rg2 STOPPED: 1 done, 1 unsure, 1 not started");
-    assert_true(world_has_change(&world, "ana on bastion-2 began failover rg2"));
+    assert_true(world_has_change(&world, "ana on bastion-2 began failover rg1 -> rg2"));
     assert_true(
         world_has_change(&world, "step promote.A is UNSURE, and may still take effect: no"));
-    assert_true(world_has_change(&world, "failover rg2 of ana STOPPED: promote.A: no answer"));
+    assert_true(
+        world_has_change(&world, "failover rg1 -> rg2 by ana STOPPED: promote.A: no answer"));
     tell_run(ID, true, ACT_RUNNING, 0, NULL);
     tell_run(ID, true, ACT_DONE, 0, "every step is done");
     says(false, SEV_OK, "");
@@ -191,7 +192,7 @@ static void a_failback_is_told_as_the_writes_go(void **state)
     (void)state;
     world_post(&world, &event);
     says(true, SEV_INFO, "ana on vm: failback rg2 -> rg1");
-    assert_true(world_has_change(&world, "ana on vm began failback rg1"));
+    assert_true(world_has_change(&world, "ana on vm began failback rg2 -> rg1"));
     assert_true(view_run(world.model, RUN_HERE, &run));
     assert_string_equal(run.to, "rg1");
     hand_over_run(world.model, &out); /* whoever hears it turns it round himself */
@@ -203,7 +204,7 @@ static void a_run_that_was_given_up_is_no_open_one(void **state)
     (void)state;
     tell_run(ID, true, ACT_STOPPED, 0, "promote.A: no answer");
     tell_run(ID, true, ACT_GIVEN_UP, 0, "1 step stays done");
-    assert_true(world_has_change(&world, "failover rg2 was GIVEN UP: 1 step stays done"));
+    assert_true(world_has_change(&world, "failover rg1 -> rg2 was GIVEN UP: 1 step stays done"));
     says(false, SEV_OK, "");
 }
 

@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "ui/advice/advice_words.h"
 #include "ui/advice/incident_line.h"
+#include "ui/advice/sentence_fit.h"
 
 /* Its first `done` stages are done, `pace_s` apart. */
 static struct incident_view incident_at(enum stage done, int64_t pace_s)
@@ -47,29 +49,49 @@ static const char *drawn(struct incident_view view, int cols)
     return text;
 }
 
-static void all_six_stages_fit_a_narrow_screen(void **state)
+static void a_narrow_screen_drops_only_the_oldest_stage(void **state)
 {
     (void)state;
     assert_string_equal(
-        drawn(incident_at(STAGE_FAILED_OVER, 20), 80),
-        "0:21 of RTO 5:00  down 0:20  [failover]  apps  back  reconciled  protected");
-    assert_string_equal(
-        drawn(incident_at(STAGE_APPLICATIONS, 20), 80),
-        "0:41 of RTO 5:00  down 0:20  failover 0:40  [apps]  back  reconciled  protected");
-    assert_string_equal(
-        drawn(incident_at(STAGE_RECONCILED, 20), 80),
-        "T+1:21  down 0:20  failover 0:40  apps 1:00  back 1:20  [reconcile]  protected");
-    assert_string_equal(
-        drawn(incident_at(STAGES, 20), 80),
-        "down 0:20  failover 0:40  apps 1:00  back 1:20  reconciled 1:40  protected 2:00");
+        drawn(incident_at(STAGE_FAILED_OVER, 20), 79),
+        "0:21 of RTO 5:00  detected 0:20  [failover]  apps  return  reconcile  failback");
+    assert_string_equal(drawn(incident_at(STAGE_RECONCILED, 20), 79),
+                        "T+1:21  failover 0:40  apps 1:00  return 1:20  [reconcile]  failback");
+    assert_string_equal(drawn(incident_at(STAGES, 20), 79),
+                        "failover 0:40  apps 1:00  return 1:20  reconcile 1:40  failback 2:00");
 }
 
-static void a_wide_screen_has_the_full_words(void **state)
+static void a_wide_screen_has_the_same_names(void **state)
 {
     (void)state;
     assert_string_equal(drawn(incident_at(STAGE_RECONCILED, 20), 119),
-                        "INCIDENT 1:21  detected 0:20  failed over 0:40  apps working 1:00  "
-                        "region back 1:20  [next: reconcile]  protected again");
+                        "INCIDENT 1:21  detected 0:20  failover 0:40  apps 1:00  return 1:20  "
+                        "[next: reconcile]  failback");
+}
+
+static void a_sentence_gives_up_only_as_much_of_a_name_as_it_must(void **state)
+{
+    static const char whole[] = "check mirror logistics-carrier-integration-events-fr-v2: stalled";
+    struct theme theme;
+    struct grid grid;
+    (void)state;
+    theme_init(&theme);
+    grid_init(&grid, alloc_heap());
+    assert_true(grid_resize(&grid, 80, 1));
+    struct area area = grid_area(&grid, &theme);
+    for (int cols = 20; cols <= 80; cols++) {
+        char text[SEGMENT_BYTES];
+        text_copy(text, sizeof(text), whole);
+        sentence_fit(&area, text, cols);
+        if (cols < 36 || cols >= (int)strlen(whole)) {
+            assert_string_equal(text, whole);
+        } else {
+            assert_int_equal(grid_text_cols(text, false), cols);
+            assert_non_null(strstr(text, "check mirror log"));
+            assert_non_null(strstr(text, "v2: stalled"));
+        }
+    }
+    grid_destroy(&grid);
 }
 
 static void what_is_late_and_what_is_next_stay_longest(void **state)
@@ -105,8 +127,9 @@ static void shell_commands_become_keys_and_commands(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_six_stages_fit_a_narrow_screen),
-        cmocka_unit_test(a_wide_screen_has_the_full_words),
+        cmocka_unit_test(a_narrow_screen_drops_only_the_oldest_stage),
+        cmocka_unit_test(a_wide_screen_has_the_same_names),
+        cmocka_unit_test(a_sentence_gives_up_only_as_much_of_a_name_as_it_must),
         cmocka_unit_test(what_is_late_and_what_is_next_stay_longest),
         cmocka_unit_test(shell_commands_become_keys_and_commands),
     };

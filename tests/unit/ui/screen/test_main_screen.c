@@ -93,7 +93,7 @@ static void an_outage_shows_what_fails_its_cost_and_the_key(void **state)
     assert_true(shows(1, "rg1 is DOWN for 00:28, 7 of 7 signals agree"));
     assert_true(shows(1, "writes failing on 2 streams"));
     assert_int_equal(grid_cell(&ui->grid, 119, 1)->role, ROLE_HEADLINE_CRIT);
-    assert_true(shows(2, "[n] fail over to rg2, or [F] fence only (1:22 left to fence)"));
+    assert_true(shows(2, "[n] fail over to rg2, or [F] fence only"));
     assert_true(shows(-1, "rg1: 3 servers DOWN"));
     assert_true(shows(35, " n failover  F fence  D flip DNS  A arm  ENTER details"));
     assert_false(shows(-1, "EVIDENCE"));
@@ -126,7 +126,7 @@ static void the_next_key_requests_the_advised_form_from_any_page(void **state)
     assert_false(shows(3, "[failover]"));
     kill_primary();
     look(80, 24, "e");
-    assert_true(shows(3, "[failover]  apps  back  reconciled  protected"));
+    assert_true(shows(3, "[failover]  apps  return  reconcile  failback"));
     look(80, 24, "n");
     assert_int_equal(requested, action_by_name("failover"));
     requested = ACTION_NONE;

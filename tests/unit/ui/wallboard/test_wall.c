@@ -286,7 +286,7 @@ static void after_a_failover_it_says_where_to_and_that_nothing_protects_it(void 
     assert_false(holds(ui, "AT RISK"));
     ui_resize(ui, 50, 12);
     (void)ui_draw(ui, world.model);
-    assert_true(holds(ui, "failed over to rg2, unprotected"));
+    assert_true(holds(ui, "failed over   messages may be stranded"));
     ui_destroy(ui);
     world_destroy(&world);
 }

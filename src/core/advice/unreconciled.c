@@ -1,0 +1,133 @@
+/*
+ * unreconciled.c - the messages that a failover has left in the old region.
+ *
+ * How:   each stream counts with the range of the outage's shared record, so the figure is the one that was "at
+ *        risk" before the failover. Without that record, only a lower bound is known. An origin that has
+ *        returned gives the exact number.
+ * See:   tests/unit/core/advice/test_unreconciled.c
+ */
+#include "unreconciled.h"
+
+#include "core/health/death.h"
+#include "core/health/judge.h"
+#include "core/health/moved.h"
+#include "core/health/unrecovered.h"
+#include "farshore/core/tail_mirror.h"
+#include "farshore/core/view_return.h"
+#include "farshore/core/wide.h"
+
+/* Add the shared figure that a present or former mirror has. False if it has none for this outage. */
+static bool add_shared(const struct model *model, uint32_t region, const struct stream_row *mirror,
+                       struct message_range *sum)
+{
+    const struct region_row *home = &model->regions[region];
+    const struct shared_loss *shared = &mirror->shared;
+    if (shared->died_at_ns == 0 || shared->died_at_ns != home->outage.died_at_ns ||
+        shared->region != region || shared->low < 0 || shared->high < shared->low) {
+        return false;
+    }
+    /* A region that was only silent may have accepted writes for much longer. */
+    bool is_bounded =
+        home->outage.is_exact || (judge_is_dying(home) && !death_is_unproven(model, region));
+    message_range_add(sum, shared->low, is_bounded ? shared->high : -1);
+    return true;
+}
+
+bool unreconciled_at_outage(const struct model *model, uint32_t region, struct message_range *out)
+{
+    bool is_known = false;
+    *out = (struct message_range){0};
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        is_known = (row->stream != NULL && add_shared(model, region, row, out)) || is_known;
+    }
+    return is_known;
+}
+
+/* Origins that the failover has only fenced. */
+static void add_fenced(const struct model *model, uint32_t region, struct message_range *sum)
+{
+    struct moved_stream_view view;
+    for (size_t at = 0; view_moved_stream(model, &at, &view);) {
+        const struct stream_row *row = &model->streams[at - 1];
+        uint32_t promoted = moved_successor_of(model, row);
+        if (stream_home(model, row) != region || promoted == ROW_NONE) {
+            continue;
+        }
+        if (row->traits.drops_consumed) { /* its sequences include the finished messages */
+            message_range_add(sum, 0, -1);
+        } else if (view.tail >= 0 && view.strays >= 0) {
+            int64_t count = wide_add(view.tail, view.strays);
+            message_range_add(sum, count, count);
+        } else if (!add_shared(model, region, &model->streams[promoted], sum)) {
+            message_range_add(
+                sum, view.successor_seq > 0 ? wide_minus(view.last_seq, view.successor_seq) : 0,
+                -1);
+        }
+    }
+}
+
+static bool has_held_tail(const struct model *model, const struct stream_row *row)
+{
+    char name[STREAM_NAME_BYTES];
+    uint32_t at = tail_mirror_name(row->stream, name) ? model_find_stream(model, row->account, name)
+                                                      : ROW_NONE;
+    /* The dead region cannot report that its tail mirror is held. */
+    return at != ROW_NONE && model->streams[at].gone_mono_ns == NEVER &&
+           model->streams[at].region != row->region;
+}
+
+/* Does the old region have this deleted origin's last messages, in set-aside folders or a tail mirror? */
+static bool awaits_reconcile(const struct situation *now, const struct stream_row *row,
+                             bool has_gates)
+{
+    const struct model *model = now->model;
+    uint32_t at = unrecovered_holder(model, row);
+    const struct stream_row *holder = at != ROW_NONE ? &model->streams[at] : NULL;
+    struct tail_record record;
+    if (holder != NULL && holder->tail_state == TAIL_AWAITS_FOLDERS) {
+        return !holder->is_home_retired;
+    }
+    if (now->is_reconciled) {
+        return false;
+    }
+    /* For a moment after the failover, the record has not been polled yet. */
+    return unrecovered_read_record(model, row, &record)
+               ? !record.is_reconciled && has_held_tail(model, row)
+               : has_gates || has_held_tail(model, row);
+}
+
+static void add_deleted(const struct situation *now, uint32_t region, const struct stream_row *row,
+                        struct message_range *sum)
+{
+    const struct model *model = now->model;
+    struct tail_record record;
+    for (uint32_t m = row->first_mirror; m != ROW_NONE && !now->is_reconciled;
+         m = model->mirrors[m].sibling) {
+        if (add_shared(model, region, &model->streams[model->mirrors[m].stream], sum)) {
+            return;
+        }
+    }
+    bool has_record = unrecovered_read_record(model, row, &record);
+    message_range_add(sum, has_record ? wide_signed(tail_record_missing(&record)) : 0, -1);
+}
+
+struct message_range unreconciled_count(const struct situation *now, uint32_t region)
+{
+    const struct model *model = now->model;
+    bool has_gates = view_has_gates(model, region);
+    struct message_range sum = {0};
+    if (model->regions[region].is_retired) {
+        return sum;
+    }
+    if (!now->is_reconciled) {
+        add_fenced(model, region, &sum);
+    }
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (moved_former_region(model, row) == region && awaits_reconcile(now, row, has_gates)) {
+            add_deleted(now, region, row, &sum);
+        }
+    }
+    return sum;
+}

@@ -1,0 +1,16 @@
+/*
+ * unreconciled.h - the messages that a failover has left in the old region, until a reconcile copies them.
+ */
+#ifndef FARSHORE_CORE_UNRECONCILED_H
+#define FARSHORE_CORE_UNRECONCILED_H
+
+#include "farshore/core/run_outcome.h"
+#include "next_step.h"
+
+/* Of the streams that were failed over from this region. What is lost for good is not counted. */
+struct message_range unreconciled_count(const struct situation *now, uint32_t region);
+
+/* What the region's outage put at risk, whichever streams a run has promoted since. False if unknown. */
+bool unreconciled_at_outage(const struct model *model, uint32_t region, struct message_range *out);
+
+#endif
