@@ -1,5 +1,5 @@
 /*
- * view_streams.h - every stream and sampled consumer, and the last minute of lag and writes.
+ * view_streams.h - every stream and sampled consumer.
  *
  * Rules and lifetimes: view.h.
  */
@@ -13,25 +13,6 @@
 #include "farshore/core/fate.h"
 #include "farshore/core/model.h"
 #include "farshore/core/view_value.h"
-
-/* The last 60 s in steps of 5 s, oldest first; -1: no sample. */
-struct minute {
-    int64_t steps[VIEW_HISTORY];
-};
-
-/* The highest lag of each step, in messages. mirror_index is that of view_mirror(). */
-void view_lag_minute(const struct model *model, size_t mirror_index, struct minute *out);
-
-/* Messages a second that the mirror's origin stored. */
-void view_writes_minute(const struct model *model, size_t mirror_index, struct minute *out);
-
-/* Of all mirrors that have a sample in a step. It costs a pass over their origins' histories. */
-struct traffic_view {
-    struct minute lag;    /* the highest */
-    struct minute writes; /* the sum; an origin counts once, and not if it is a mirror itself */
-    uint32_t unsampled;   /* mirrors without a sample in the last step */
-};
-void view_traffic(const struct model *model, struct traffic_view *out);
 
 struct stream_view {
     const char *account, *stream, *region;
@@ -62,18 +43,16 @@ size_t view_mirror_origin(const struct model *model, size_t mirror_index);
 /* What it takes to put thousands of mirrors in order, at a fraction of the cost of view_mirror(). */
 struct mirror_brief {
     const char *account, *stream, *origin;
-    const char *region; /* NULL: not seen */
+    const char *region;  /* NULL: not seen */
+    size_t stream_index; /* the mirror's own, of view_stream() */
     enum mirror_state state;
     bool is_healthy; /* caught up, protected, and without known holes */
 };
 void view_mirror_brief(const struct model *model, size_t mirror_index, struct mirror_brief *out);
-struct value view_mirror_lag_msgs(const struct model *model, size_t mirror_index);
 
-/* stream_fate() and fate_next(), except that the loss of a stream with a mirror is left unknown. */
+/* stream_fate(), except that the loss of a stream with a mirror is left unknown. */
 bool view_fate_brief(const struct model *model, size_t index, const struct fate_options *options,
                      struct stream_fate *out);
-bool view_next_fate_brief(const struct model *model, const struct fate_options *options,
-                          size_t *index, struct stream_fate *out);
 
 /* Advances when a reply about streams arrives. */
 uint64_t view_streams_revision(const struct model *model);

@@ -22,8 +22,8 @@
 #include "judge.h"
 #include "moved.h"
 #include "refused_writes.h"
-#include "stream_life.h"
 #include "stream_quorum.h"
+#include "stream_states.h"
 
 #define RUN_DELAY_NS (5 * NS_PER_S)        /* time for another process's run to become known */
 #define MOVE_SHOWN_NS (60 * NS_PER_MINUTE) /* longer only while the stream is unprotected */
@@ -201,9 +201,10 @@ struct pair {
     bool is_primary_known, is_standby_known;
 };
 
-static bool is_unprotected(const struct model *model, const struct pair *pair,
-                           const struct stream_row *row)
+/* Unlike LIFE_UNPROTECTED, the alarm lasts while the stream is fenced or its region is silent. */
+static bool is_unprotected(const struct model *model, const struct pair *pair, uint32_t stream)
 {
+    const struct stream_row *row = &model->streams[stream];
     if (row->first_mirror == ROW_NONE || row->mirror != ROW_NONE || row->region == ROW_NONE ||
         row->gone_mono_ns != NEVER || row->successor != NULL) {
         return false;
@@ -214,7 +215,7 @@ static bool is_unprotected(const struct model *model, const struct pair *pair,
     bool was_watched = row->is_unprotected || row->former_region != NULL || row->moved_from != NULL;
     bool is_in_pair = row->region == pair->roles.primary || row->region == pair->roles.standby;
     return is_in_pair && (is_other_known || was_watched) && !is_sourced &&
-           stream_copies(model, row) == COPY_HERE && !coverage_is_own(row->stream) &&
+           stream_state_of(model, stream).is_in_one_region &&
            !judge_is_loss_accepted(model, row->account, row->stream);
 }
 
@@ -232,7 +233,7 @@ static void evaluate_streams(struct model *model)
     for (uint32_t i = 0; i < model->stream_count; i++) {
         struct stream_row *row = &model->streams[i];
         bool was_unprotected = row->is_unprotected;
-        row->is_unprotected = row->account != NULL && is_unprotected(model, &pair, row);
+        row->is_unprotected = row->account != NULL && is_unprotected(model, &pair, i);
         if (row->is_unprotected) {
             stream_mark(model, row);
         }
@@ -300,6 +301,7 @@ static void evaluate_consumers(struct model *model)
 
 void alarms_evaluate(struct model *model)
 {
+    stream_states_evaluate(model);
     evaluate_streams(model);
     evaluate_consumers(model);
     refused_writes_evaluate(model);
@@ -316,7 +318,7 @@ static bool is_still_home(const struct model *model, const struct move_row *move
     const struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
     return (move->traits & RUN_FULL_FAILOVER) != 0 && row != NULL && from != ROW_NONE &&
            row->region == from && row->successor == NULL &&
-           life_is(stream_life(model, row), LIFE_WRITABLE);
+           life_is(stream_state_of(model, at).life, LIFE_WRITABLE);
 }
 
 static bool read_unfinished(const struct model *model, const struct move_row *move,

@@ -30,7 +30,11 @@ static enum stream_role role_of(const struct model *model, const struct stream_r
 {
     enum stream_role role = stream_last_role(model, row);
     bool is_known = role == STREAM_IS_ABSENT || role == STREAM_IS_FENCED; /* without its servers */
-    return is_known || judge_answers(model, stream_home(model, row)) ? role : STREAM_IS_DEAD;
+    uint32_t home = stream_home(model, row);
+    if (!is_known && home == ROW_NONE) {
+        return STREAM_IS_UNKNOWN;
+    }
+    return is_known || judge_answers(model, home) ? role : STREAM_IS_DEAD;
 }
 
 bool stream_is_move_copy(const struct stream_row *row)
@@ -52,10 +56,19 @@ unsigned stream_copies(const struct model *model, const struct stream_row *row)
     return places;
 }
 
+uint32_t stream_copied_from(const struct model *model, const struct stream_row *row)
+{
+    uint32_t origin = row->mirror != ROW_NONE && stream_has_changed_region(row)
+                          ? model->mirrors[row->mirror].origin
+                          : ROW_NONE;
+    return origin != ROW_NONE && model->streams[origin].is_interim ? origin : ROW_NONE;
+}
+
 static enum stream_role role_of_copy(const struct model *model, const struct stream_row *origin)
 {
     uint32_t successor = moved_successor_of(model, origin);
     enum stream_role best = STREAM_IS_ABSENT;
+    successor = successor != ROW_NONE ? successor : stream_copied_from(model, origin);
     if (successor != ROW_NONE) {
         return role_of(model, &model->streams[successor]);
     }
@@ -85,6 +98,13 @@ enum life_state stream_life(const struct model *model, const struct stream_row *
                                                                                : 0};
     if (evidence.origin == STREAM_IS_WRITER && stream_stranded_by(model, origin) != ROW_NONE) {
         evidence.origin = STREAM_IS_DEAD;
+    }
+    if (evidence.mirror == STREAM_IS_ABSENT && origin->former_region != NULL &&
+        origin->gone_mono_ns == NEVER && moved_is_reclaiming(model, origin->region)) {
+        /* The model no longer links it to the stream that it copied, which the run has fenced. */
+        bool is_open = evidence.origin == STREAM_IS_WRITER || evidence.origin == STREAM_IS_DEAD;
+        evidence.mirror = is_open ? STREAM_IS_ABSENT : STREAM_IS_FENCED;
+        evidence.facts |= FACT_AT_GOAL;
     }
     if (stream_needs_cancel(model, origin)) {
         evidence = (struct life_evidence){STREAM_IS_DEAD, evidence.mirror, FACT_MOVING};

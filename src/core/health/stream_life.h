@@ -17,6 +17,15 @@ enum {
 };
 unsigned stream_copies(const struct model *model, const struct stream_row *row);
 
+/* Was its predecessor deleted in another region, as by a failover that keeps names? */
+static inline bool stream_has_changed_region(const struct stream_row *row)
+{
+    return row->former_region != NULL || row->replaced_from != NULL;
+}
+
+/* The promoted mirror that the stream copies while it gets its name back; ROW_NONE. */
+uint32_t stream_copied_from(const struct model *model, const struct stream_row *row);
+
 /* The state of an origin and of its successor or its mirrors. */
 enum life_state stream_life(const struct model *model, const struct stream_row *origin);
 

@@ -88,14 +88,24 @@ static bool is_live_origin(const struct model *model, const struct stream_row *r
            !wiring_is_stretched(model) && !wiring_has_domains(model);
 }
 
+static bool is_any_region_silent(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (!judge_answers(model, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint32_t stream_sent_to(const struct model *model, const struct stream_row *row)
 {
     char cluster[NAME_MAX_BYTES];
-    uint32_t region =
-        is_live_origin(model, row) && json_get_text(json_span_text(row->raw_config),
-                                                    "placement.cluster", cluster, sizeof(cluster))
-            ? model_find_region(model, cluster)
-            : ROW_NONE;
+    uint32_t region = is_live_origin(model, row) && is_any_region_silent(model) &&
+                              json_get_text(json_span_text(row->raw_config), "placement.cluster",
+                                            cluster, sizeof(cluster))
+                          ? model_find_region(model, cluster)
+                          : ROW_NONE;
     return region != ROW_NONE && !judge_answers(model, region) ? region : ROW_NONE;
 }
 

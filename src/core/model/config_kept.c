@@ -18,7 +18,8 @@
 
 bool config_is_parked(const char *raw)
 {
-    return raw != NULL && config_is_fenced(raw, strlen(raw));
+    /* This runs for every stream in every interval. Both kinds of parking subject have this word. */
+    return raw != NULL && strstr(raw, "_FENCED") != NULL && config_is_fenced(raw, strlen(raw));
 }
 
 /* Whether a filter matches everything depends on both configs. */

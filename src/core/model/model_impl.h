@@ -35,6 +35,7 @@
     SOURCE(kube) \
     SOURCE(regions) \
     SOURCE(streams) \
+    SOURCE(stream_states) \
     SOURCE(consumers) \
     SOURCE(sourcing) \
     SOURCE(dns) \
@@ -91,6 +92,10 @@ struct model {
     struct stream_row *streams;
     uint32_t stream_count, stream_capacity;
     struct index stream_index;
+    struct stream_state_row *stream_states; /* by the stream's row; see rows_stream_state.h */
+    uint32_t stream_state_count, stream_state_capacity;
+    struct trend_row *trends;
+    uint32_t trend_count, trend_capacity;
     struct mirror_row *mirrors;
     uint32_t mirror_count, mirror_capacity;
     uint32_t *shown; /* mirrors that are not gone, in the order they were found */

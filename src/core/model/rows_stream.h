@@ -248,6 +248,15 @@ struct consumer_pulls {
     bool is_stopped;  /* an alarm */
 };
 
+#define CONSUMER_SAMPLES 3
+
+/* A consumer's progress at one time, from which its rates follow. */
+struct consumer_sample {
+    int64_t mono_ns;
+    int64_t delivered; /* messages so far; -1 unknown */
+    int64_t pending;
+};
+
 /* A durable consumer of an origin. The table is dense: the last row replaces a removed one. */
 struct consumer_row {
     char *name;
@@ -265,6 +274,8 @@ struct consumer_row {
     int64_t deliveries; /* while ack_seq is 0 */
     bool has_redelivered;
     struct consumer_pulls pulls;
+    uint8_t sample_count;
+    struct consumer_sample samples[CONSUMER_SAMPLES]; /* newest first */
 };
 
 /* Does every failover leave this origin out, so that its mirrors stay mirrors? */

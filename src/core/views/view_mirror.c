@@ -52,16 +52,6 @@ static int64_t sampled_mono_ns(const struct model *model, const struct mirror_ro
                                                     : mirror_ns;
 }
 
-struct value view_mirror_lag_msgs(const struct model *model, size_t mirror_index)
-{
-    const struct mirror_row *row = &model->mirrors[model->shown[mirror_index]];
-    int64_t older = sampled_mono_ns(model, row);
-    int64_t lag_ns = 0;
-    bool is_at_least = false;
-    return value_at(model, older != NEVER ? judge_lag(model, row, &lag_ns, &is_at_least) : 0, older,
-                    is_measured(row));
-}
-
 void view_mirror_brief(const struct model *model, size_t mirror_index, struct mirror_brief *out)
 {
     const struct mirror_row *row = &model->mirrors[model->shown[mirror_index]];
@@ -73,6 +63,7 @@ void view_mirror_brief(const struct model *model, size_t mirror_index, struct mi
         .stream = mirror->stream,
         .origin = origin->stream,
         .region = mirror->region != ROW_NONE ? model->regions[mirror->region].name : NULL,
+        .stream_index = row->stream,
         .state = row->state,
         .is_healthy = row->state == MIRROR_CAUGHT_UP && !origin->is_unprotected &&
                       loss_of_holes(model, row) <= 0};

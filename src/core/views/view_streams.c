@@ -1,11 +1,9 @@
 /*
- * view_streams.c - every stream and sampled consumer, and the last minute of lag and writes.
+ * view_streams.c - every stream and sampled consumer.
  *
  * See: tests/unit/ui/screen/test_streams.c
  */
 #include "farshore/core/view_streams.h"
-
-#include <string.h>
 
 #include "core/health/fate_impl.h"
 #include "core/health/judge.h"
@@ -29,72 +27,6 @@ static struct value value_at(const struct model *model, int64_t number, int64_t 
         return (struct value){.age_ns = -1, .trust = TRUST_UNKNOWN};
     }
     return (struct value){number, model->mono_ns - mono_ns, is_live ? TRUST_OK : TRUST_LAST_KNOWN};
-}
-
-/* ---- the last minute ---- */
-
-void view_lag_minute(const struct model *model, size_t mirror_index, struct minute *out)
-{
-    memcpy(out->steps, model->mirrors[model->shown[mirror_index]].lags, sizeof(out->steps));
-}
-
-/* The mean rate over what was observed without a break between two times; -1 nothing was. */
-static int64_t rate_between(const struct history *history, int64_t from_ns, int64_t to_ns)
-{
-    int64_t observed_ns = 0;
-    int64_t milli_msgs = 0;
-
-    for (uint16_t i = history->count; i-- > 1 && history->samples[i].mono_ns > from_ns;) {
-        const struct history_sample *end = &history->samples[i];
-        const struct history_sample *begin = end - 1;
-        int64_t part_ns =
-            (end->mono_ns < to_ns ? end->mono_ns : to_ns) - wide_later(begin->mono_ns, from_ns);
-        if (part_ns > 0 && (history->breaks >> i & 1) == 0) {
-            observed_ns += part_ns;
-            milli_msgs =
-                wide_add(milli_msgs, wide_scale(wide_signed(end->seq - begin->seq), 1000 * part_ns,
-                                                end->mono_ns - begin->mono_ns));
-        }
-    }
-    if (observed_ns == 0) {
-        return -1;
-    }
-    return wide_add(wide_scale(milli_msgs, NS_PER_S, observed_ns), 500) / 1000;
-}
-
-void view_writes_minute(const struct model *model, size_t mirror_index, struct minute *out)
-{
-    const struct stream_row *origin = &model->streams[view_mirror_origin(model, mirror_index)];
-    int64_t from_ns = (model->mono_ns / STEP_NS - (STEPS - 1)) * STEP_NS;
-    bool is_live = origin->is_from_leader && is_recent(model, origin, origin->sample_mono_ns);
-
-    for (size_t i = 0; i < STEPS; i++, from_ns += STEP_NS) {
-        bool is_not_due = is_live && i > 0 && from_ns >= origin->sample_mono_ns;
-        out->steps[i] = is_not_due ? out->steps[i - 1]
-                                   : rate_between(&origin->history, from_ns, from_ns + STEP_NS);
-    }
-}
-
-void view_traffic(const struct model *model, struct traffic_view *out)
-{
-    out->unsampled = 0;
-    for (size_t i = 0; i < STEPS; i++) {
-        out->lag.steps[i] = out->writes.steps[i] = -1;
-    }
-    for (uint32_t m = 0; m < model->shown_count; m++) {
-        const struct mirror_row *row = &model->mirrors[model->shown[m]];
-        const struct stream_row *origin = &model->streams[row->origin];
-        bool is_counted = origin->first_mirror == model->shown[m] && origin->mirror == ROW_NONE;
-        struct minute writes;
-        view_writes_minute(model, m, &writes);
-        out->unsampled += row->lags[STEPS - 1] < 0 ? 1 : 0;
-        for (size_t i = 0; i < STEPS; i++) {
-            out->lag.steps[i] = wide_later(out->lag.steps[i], row->lags[i]);
-            if (is_counted && writes.steps[i] >= 0) {
-                out->writes.steps[i] = wide_add(wide_count(out->writes.steps[i]), writes.steps[i]);
-            }
-        }
-    }
 }
 
 /* ---- streams ---- */
@@ -131,21 +63,6 @@ bool view_fate_brief(const struct model *model, size_t index, const struct fate_
                      struct stream_fate *out)
 {
     return fate_with_writes(model, index, options, NULL, out);
-}
-
-bool view_next_fate_brief(const struct model *model, const struct fate_options *options,
-                          size_t *index, struct stream_fate *out)
-{
-    uint32_t from = model_find_region(model, options->from);
-    while (*index < model->stream_count) {
-        streams_read_ahead(model, *index);
-        uint32_t region = model->streams[(*index)++].region;
-        if ((region == from || region == ROW_NONE) &&
-            view_fate_brief(model, *index - 1, options, out)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* A handover has the consumers that a failover moves, but not the number of all. */

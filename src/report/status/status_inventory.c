@@ -3,7 +3,10 @@
  */
 #include "status_inventory.h"
 
+#include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/view_stream_state.h"
+#include "farshore/core/view_streams.h"
 #include "section.h"
 
 void fate_json(const struct stream_fate *fate, struct json_out *out)
@@ -36,6 +39,29 @@ void fate_json(const struct stream_fate *fate, struct json_out *out)
     json_close(out, ']');
 }
 
+/* The inventory has only what a failover would move, so the states have a list of their own. */
+static void json_states(const struct model *model, const struct fate_options *options,
+                        struct json_out *out)
+{
+    json_open(out, "stream_states", '[');
+    for (size_t i = 0; i < view_stream_slots(model); i++) {
+        struct stream_state_view view;
+        struct stream_fate fate;
+        if (!view_stream_state(model, i, &view) ||
+            !(view.is_paired || (text_equal(view.region, options->from) &&
+                                 view_fate_brief(model, i, options, &fate)))) {
+            continue;
+        }
+        json_open(out, NULL, '{');
+        json_text(out, "account", view.account);
+        json_text(out, "stream", view.stream);
+        json_text(out, "region", view.region);
+        json_text(out, "state", life_info(view.life)->name);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
 static void json_inventory(const struct status_input *in, struct json_out *out)
 {
     const struct fate_options options = fate_as_configured(in->model);
@@ -48,6 +74,7 @@ static void json_inventory(const struct status_input *in, struct json_out *out)
         json_close(out, '}');
     }
     json_close(out, ']');
+    json_states(in->model, &options, out);
 }
 
 /* Lists only the streams that need more explanation than the table of mirrors gives. */

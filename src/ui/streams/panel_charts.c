@@ -1,10 +1,12 @@
 /*
- * panel_charts.c - mirror lag and write rate of the last minute, on large terminals.
+ * panel_charts.c - mirror lag and write rate over the chosen span, on large terminals.
  *
  * The charts show the selected stream, or all mirrored streams together.
  * See:   tests/unit/ui/screen/test_streams.c
  */
 #include <stdio.h>
+
+#include "farshore/base/duration.h"
 
 #include "spark.h"
 #include "ui/widgets/row_view.h"
@@ -12,110 +14,99 @@
 
 #define LEAST_COLS 160
 #define LEAST_ROWS 45
-#define CHART_ROWS 8    /* a header, a caption, five rows of bars, and the time axis */
-#define TOTAL_MOST 1000 /* mirrors that are added up for each frame */
+#define CHART_ROWS 8 /* a header, a caption, five rows of bars, and the time axis */
 
-struct charts {
-    struct traffic_view traffic;
-    const struct mirror_row *row; /* NULL: of all */
-};
-
-/* The selected mirror; otherwise the first if there are too many to add up; otherwise NULL. */
-static const struct mirror_row *chosen_row(const struct screen *screen)
+/* The selected row, if its stream has a history; otherwise NULL, for all streams. */
+static const struct mirror_row *read_trend(const struct screen *screen, struct trend_view *out)
 {
     const struct mirror_rows *rows = screen->mirrors;
+    const struct mirror_row *row =
+        screen->state->selected[PANEL_MIRRORS].is_set && rows->selected < rows->count
+            ? &rows->rows[rows->selected]
+            : NULL;
 
-    if (screen->state->selected[PANEL_MIRRORS].is_set && rows->selected < rows->count &&
-        rows->rows[rows->selected].kind == ROW_OF_MIRROR) {
-        return &rows->rows[rows->selected];
-    }
-    for (size_t i = 0; i < rows->count && rows->mirrors > TOTAL_MOST; i++) {
-        if (rows->rows[i].kind == ROW_OF_MIRROR) {
-            return &rows->rows[i];
+    if (row != NULL && row->stream_index != VIEW_NO_STREAM) {
+        spark_read(screen->model, screen->state, row->stream_index, out);
+        if (row->kind == ROW_OF_MIRROR || spark_peak(&out->writes) >= 0) {
+            return row;
         }
     }
+    spark_read(screen->model, screen->state, VIEW_NO_STREAM, out);
     return NULL;
 }
 
-static struct charts charts_read(const struct screen *screen)
-{
-    struct charts out = {.row = chosen_row(screen)};
-
-    if (out.row == NULL) {
-        view_traffic(screen->model, &out.traffic);
-    } else {
-        view_lag_minute(screen->model, out.row->index, &out.traffic.lag);
-        view_writes_minute(screen->model, out.row->index, &out.traffic.writes);
-    }
-    return out;
-}
-
 static void draw_chart(const struct area *area, const char *title, const char *unit,
-                       const struct minute *minute, int64_t top)
+                       const struct trend *trend, const struct trend_view *view, int64_t top)
 {
     struct line line = line_begin(area, 0);
     struct area bars = area_part(area, 0, 1, area->cols, area->rows - 1);
-    int64_t now = minute->steps[VIEW_HISTORY - 1];
+    int64_t last = trend->steps[TREND_STEPS - 1];
 
     line_to(&line, 1);
     line_put(&line, ROLE_LABEL, title);
     line_printf(&line, ROLE_HEAD, ", %s", unit);
-    line_put(&line, ROLE_TEXT, "   now ");
-    if (now < 0) {
+    line_put(&line, ROLE_TEXT, view->ended_at_ns != 0 ? "   last " : "   now ");
+    if (last < 0) {
         line_put(&line, ROLE_UNKNOWN, "no data");
     } else {
-        line_tally(&line, ROLE_TEXT, (uint64_t)now);
+        line_value(&line, FORM_COUNT, 0,
+                   &(struct value){last, 0, view->ended_at_ns != 0 ? TRUST_LAST_KNOWN : TRUST_OK});
     }
-    if (spark_peak(minute) >= 0) {
+    if (spark_peak(trend) >= 0) {
         line_put(&line, ROLE_TEXT, "   peak ");
-        line_tally(&line, ROLE_TEXT, (uint64_t)spark_peak(minute));
+        line_tally(&line, ROLE_TEXT, (uint64_t)spark_peak(trend));
     }
-    spark_chart(&bars, ROLE_SPARK, minute, top);
+    spark_chart(&bars, trend, view, top);
 }
 
 static void draw_title(const struct screen *screen, const struct area *area,
-                       const struct charts *charts)
+                       const struct mirror_row *row, const struct trend_view *view)
 {
-    struct line line = header_begin(screen, area, PANEL_CHARTS, "LAST 60s");
-    uint32_t unsampled = charts->traffic.unsampled;
-    char name[UI_NAME_BYTES];
+    uint32_t unsampled = row == NULL ? view_trends_unsampled(screen->model) : 0;
+    char title[32], key[64], hint[128], name[UI_NAME_BYTES], time[DURATION_TEXT_BYTES];
 
+    (void)snprintf(title, sizeof(title), "LAST %s", chart_span_name(screen->state->chart_span));
+    struct line line = header_begin(screen, area, PANEL_CHARTS, title);
     line.at += 2;
-    if (charts->row != NULL) {
-        line_put(&line, ROLE_TEXT, row_stream_name(mirror_row_origin(charts->row), name));
-        header_end(&line, "");
-        return;
+    if (view->ended_at_ns != 0) {
+        (void)time_print_clock(time, view->ended_at_ns);
+        line_printf(&line, ROLE_WARN, "before the data ended at %s  ", time);
     }
-    line_put(&line, ROLE_TEXT, "all mirrored streams");
-    if (unsampled > 0) {
+    line_put(&line, ROLE_TEXT,
+             row != NULL ? row_stream_name(row->stream, name) : "all mirrored streams");
+    if (unsampled > 0 && view->ended_at_ns == 0) {
         line_put(&line, ROLE_TEXT, ", ");
         line_tally(&line, ROLE_WARN, unsampled);
         line_put(&line, ROLE_WARN, " without data now");
     }
-    header_end(&line, "select a stream to chart it");
+    key_label(screen, ACTION_CHART_SPAN, "1m, 10m, 1h", key, sizeof(key));
+    (void)snprintf(hint, sizeof(hint), "%s%s", row == NULL ? "select a stream to chart it  " : "",
+                   key);
+    header_end(&line, hint);
 }
 
 static void charts_draw(const struct screen *screen, const struct area *area)
 {
-    struct charts charts = charts_read(screen);
-    const struct traffic_view *traffic = &charts.traffic;
+    struct trend_view view;
+    const struct mirror_row *row = read_trend(screen, &view);
     struct area left = area_part(area, 0, 1, area->cols / 2, area->rows - 1);
-    struct area right = area_part(area, area->cols / 2, 1, area->cols / 2, area->rows - 1);
-    int64_t writes = spark_peak(&traffic->writes);
-    const struct value rate = {writes, 0, writes < 0 ? TRUST_UNKNOWN : TRUST_OK};
+    struct area right = area_part(area, left.cols, 1, area->cols - left.cols, area->rows - 1);
 
-    draw_title(screen, area, &charts);
-    draw_chart(&left, charts.row != NULL ? "Mirror lag" : "Highest mirror lag", "messages",
-               &traffic->lag, spark_lag_scale(&traffic->lag, &rate));
-    draw_chart(&right, "Throughput", "messages written per second", &traffic->writes,
-               spark_scale(writes));
+    draw_title(screen, area, row, &view);
+    draw_chart(&left, row != NULL ? "Mirror lag" : "Highest mirror lag", "messages", &view.lag,
+               &view, spark_lag_scale(&view));
+    draw_chart(&right, "Throughput", "messages written per second", &view.writes, &view,
+               spark_scale(spark_peak(&view.writes)));
 }
 
 static int charts_want(const struct screen *screen, int cols)
 {
     bool is_large = cols >= LEAST_COLS && screen->root.rows >= LEAST_ROWS;
+    struct trend_view all;
 
-    return is_large && screen->mirrors->mirrors > 0 ? CHART_ROWS : 0;
+    view_trend(screen->model, VIEW_NO_STREAM, TREND_HOUR, &all);
+    return is_large && (screen->mirrors->mirrors > 0 || spark_peak(&all.writes) >= 0) ? CHART_ROWS
+                                                                                      : 0;
 }
 
 const struct panel panel_charts = {

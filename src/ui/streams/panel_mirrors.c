@@ -1,197 +1,49 @@
 /*
- * panel_mirrors.c - the table of streams: each copy's lag, and what a failover would lose.
+ * panel_mirrors.c - the panel of streams: its title, which rows are visible, and what a row stands for.
  *
- * How:   columns are dropped by rank as the width shrinks. Unhealthy rows come first. Rows that do
- *        not fit are folded, healthy ones first, and the last row counts them.
- * Rules: the lag is origin minus mirror, never the server's figure. Every number shows its trust.
+ * How:   the worst rows come first. Rows that do not fit are folded, healthy ones first, and the last
+ *        row counts them.
+ * See:   stream_table.c; tests/unit/ui/screen/test_streams.c
  */
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/core/view_moved.h"
+#include "farshore/base/text.h"
 
-#include "columns.h"
-#include "spark.h"
 #include "stream_detail.h"
-#include "ui/widgets/row_view.h"
-#include "ui/widgets/screen.h"
+#include "stream_table.h"
+#include "ui/view/marks.h"
 
-#define ROWS_MOST 512
-#define MOVED_MOST 8 /* lines for failed-over streams */
-#define SOURCE_MARK " (source)"
-
-enum {
-    COL_ACCOUNT,
-    COL_STREAM,
-    COL_MIRROR,
-    COL_STATE,
-    COL_LAG,
-    COL_LAG_TIME,
-    COL_SPARK,
-    COL_WRITES,
-    COL_CONTACT,
-    COL_CONSUMERS,
-    COL_LOSS,
-    COLS
-};
-
-struct table {
-    struct column at[COLS];
-    int64_t scale; /* of all sparklines, so that rows can be compared */
-    char spark_head[VALUE_TEXT_BYTES + 16];
-};
-
-static void widen_for_names(const struct screen *screen, struct column *at)
+static size_t smaller(size_t a, size_t b)
 {
-    const struct mirror_rows *rows = screen->mirrors;
-    bool is_ascii = screen->root.grid->is_ascii;
-
-    for (size_t i = 0; i < rows->count && i < ROWS_MOST; i++) {
-        const struct mirror_row *row = &rows->rows[i];
-        int mark = row->kind == ROW_OF_SOURCE ? (int)strlen(SOURCE_MARK) : 0;
-        column_widen(&at[COL_ACCOUNT], grid_text_cols(row->account, is_ascii), 8, 20);
-        column_widen(&at[COL_STREAM], grid_text_cols(mirror_row_origin(row), is_ascii), 16, 48);
-        if (row->kind != ROW_OF_STREAM) {
-            column_widen(&at[COL_MIRROR], grid_text_cols(row->stream, is_ascii) + mark, 17, 48);
-        }
-    }
+    return a < b ? a : b;
 }
 
-static int64_t scale_of(const struct screen *screen, const size_t *shown, size_t count)
-{
-    int64_t scale = 0;
-
-    for (size_t i = 0; i < count; i++) {
-        const struct mirror_row *row = &screen->mirrors->rows[shown[i]];
-        struct mirror_view view;
-        struct minute lag;
-        if (row->kind == ROW_OF_MIRROR) {
-            view_mirror_lag(screen->model, row->index, &view);
-            view_lag_minute(screen->model, row->index, &lag);
-            int64_t own = spark_lag_scale(&lag, &view.rate_per_s);
-            scale = own > scale ? own : scale;
-        }
-    }
-    return scale;
-}
-
-static void table_place(const struct screen *screen, int cols, int64_t scale, struct table *out)
-{
-    const char *account = screen->mirrors->has_accounts ? "ACCOUNT" : NULL;
-    char top[VALUE_TEXT_BYTES];
-
-    *out = (struct table){
-        .scale = scale,
-        .at = {
-            [COL_ACCOUNT] = {.head = account, .rank = 2},
-            [COL_STREAM] = {.head = "STREAM"},
-            [COL_MIRROR] = {.head = "MIRROR", .rank = 4},
-            [COL_STATE] = {.head = "STATE", .least = 10},
-            [COL_LAG] = {.head = "LAG", .rank = 3, .least = 7, .is_right = true},
-            [COL_LAG_TIME] = {.head = "LAG TIME", .rank = RANK_EXTRA, .is_right = true},
-            [COL_SPARK] = {.head = scale > 0 ? out->spark_head : NULL, .rank = 5, .least = 16},
-            [COL_WRITES] = {.head = "WRITE RATE", .rank = RANK_EXTRA + 1, .is_right = true},
-            [COL_CONTACT] = {.head = "LAST CONTACT", .rank = RANK_EXTRA + 2, .is_right = true},
-            [COL_CONSUMERS] = {.head = "CONSUMERS", .rank = 6, .is_right = true},
-            [COL_LOSS] = {.head = "LOSS IF PROMOTED", .rank = 1, .least = 18, .want = 32},
-        }};
-    spark_scale_text(top, scale);
-    (void)snprintf(out->spark_head, sizeof(out->spark_head), "LAG 60s (0-%s)", top);
-    widen_for_names(screen, out->at);
-    columns_place(out->at, COLS, cols);
-}
-
-static void draw_names(const struct line *line, const struct mirror_row *row,
-                       const struct row_view *view, const struct column *at)
-{
-    char name[UI_NAME_BYTES + sizeof(SOURCE_MARK)];
-
-    column_text(line, &at[COL_ACCOUNT], ROLE_TEXT, row->account);
-    column_text(line, &at[COL_STREAM], ROLE_TEXT, row_stream_name(mirror_row_origin(row), name));
-    if (row->kind == ROW_OF_STREAM) {
-        column_text(line, &at[COL_MIRROR], ROLE_NO_VALUE,
-                    view->fate.action == FATE_UNKNOWN ? "?" : "none");
-    } else {
-        (void)snprintf(name, sizeof(name), "%s%s", row->stream,
-                       row->kind == ROW_OF_SOURCE ? SOURCE_MARK : "");
-        column_text(line, &at[COL_MIRROR], ROLE_TEXT, name);
-    }
-}
-
-static void draw_numbers(const struct line *line, const struct row_view *row,
-                         const struct column *at)
-{
-    const struct mirror_view *view = &row->numbers;
-    char text[VALUE_TEXT_BYTES + 1] = ">";
-    enum theme_role role = value_text(text + 1, FORM_LAG, &view->lag_ns);
-
-    column_value(line, &at[COL_LAG], FORM_COUNT, &view->lag_msgs);
-    column_text(line, &at[COL_LAG_TIME], role, view->is_lag_at_least ? text : text + 1);
-    column_value(line, &at[COL_WRITES], FORM_RATE, &view->rate_per_s);
-    if (view->contact_ns.trust == TRUST_UNKNOWN && row->kind != ROW_OF_STREAM) {
-        column_text(line, &at[COL_CONTACT], ROLE_NO_VALUE, "never");
-    } else {
-        column_value(line, &at[COL_CONTACT], FORM_AGE, &view->contact_ns);
-    }
-}
-
-/* Of the origin. */
-static struct value consumers_of(const struct model *model, const struct mirror_row *row)
-{
-    size_t index = row->kind == ROW_OF_MIRROR ? view_mirror_origin(model, row->index) : row->index;
-    struct stream_view origin;
-
-    if (row->kind == ROW_OF_SOURCE || !view_stream(model, index, &origin)) {
-        return (struct value){.age_ns = -1, .trust = TRUST_UNKNOWN};
-    }
-    return origin.consumers;
-}
-
-static void draw_row(const struct screen *screen, const struct area *area, int y, size_t position,
-                     const struct table *table)
-{
-    const struct mirror_row *row = &screen->mirrors->rows[position];
-    const struct column *at = table->at;
-    struct line line = line_begin(area, y);
-    struct ui_identity identity = {.is_set = false};
-    struct value consumers = consumers_of(screen->model, row);
-    struct row_view view;
-    char loss[UI_NAME_BYTES];
-
-    row_view_read(screen->mirrors, screen->model, position, &view);
-    mirror_rows_identify(screen->mirrors, position, &identity);
-    if (is_selected(screen, PANEL_MIRRORS, position, &identity)) {
-        line_mark(&line, MARK_SELECTED);
-        line_glyph(&line, ROLE_TEXT, GLYPH_CURSOR);
-    }
-    draw_names(&line, row, &view, at);
-    column_text(&line, &at[COL_STATE], role_of_severity(view.severity), view.state);
-    draw_numbers(&line, &view, at);
-    if (row->kind == ROW_OF_MIRROR) {
-        struct line cell = column_cell(&line, &at[COL_SPARK]);
-        struct minute lag;
-        view_lag_minute(screen->model, row->index, &lag);
-        /* The selection makes a severity the background, which would turn the bars upside down. */
-        line_spark(&cell, line.marks != 0 ? ROLE_SPARK : row_spark_role(&view), &lag, table->scale);
-    }
-    column_value(&line, &at[COL_CONSUMERS], FORM_COUNT, &consumers);
-    enum theme_role role = row_loss_text(&view, at[COL_LOSS].cols, loss, sizeof(loss));
-    column_text(&line, &at[COL_LOSS], role, loss);
-}
-
-/* Choose the rows to show: positions in the order; returns how many. */
+/*
+ * Choose the rows to show: positions in the order; returns how many. Marked rows get up to half of the room
+ * before unhealthy ones do, and the rest before healthy ones.
+ */
 static size_t choose_rows(const struct screen *screen, size_t room, size_t *out)
 {
     const struct mirror_rows *rows = screen->mirrors;
     size_t selected = rows->selected;
     bool is_chosen = screen->state->selected[PANEL_MIRRORS].is_set && selected < rows->count;
-    size_t trouble = rows->trouble < room ? rows->trouble : room;
-    size_t fine = room - trouble;
-    size_t count = 0;
+    size_t marked = 0, trouble = 0, count = 0;
     bool has_selected = false;
 
+    for (size_t i = 0; i < rows->count; i++) {
+        bool has_mark = stream_table_is_marked(screen, &rows->rows[i]);
+        marked += has_mark ? 1 : 0;
+        trouble += !has_mark && rows->rows[i].is_trouble ? 1 : 0;
+    }
+    trouble = smaller(trouble, room - smaller(marked, room / 2));
+    marked = smaller(marked, room - trouble);
+    size_t fine = room - trouble - marked;
     for (size_t i = 0; i < rows->count && count < room; i++) {
-        size_t *left = rows->rows[i].is_trouble ? &trouble : &fine;
+        const struct mirror_row *row = &rows->rows[i];
+        size_t *left = stream_table_is_marked(screen, row) ? &marked
+                       : row->is_trouble                   ? &trouble
+                                                           : &fine;
         if (*left > 0) {
             (*left)--;
             has_selected = has_selected || i == selected;
@@ -228,77 +80,66 @@ static void hint_add(const struct screen *screen, enum action action, const char
     (void)snprintf(out + used, out_bytes - used, "%s%s", used > 0 ? "  " : "", label);
 }
 
+/* The rows that are not shown. */
+struct folded {
+    size_t count, trouble, unfinished; /* the last: in a run, and not counted as trouble */
+    const struct mirror_row *first;    /* of those in trouble */
+    bool is_alike;                     /* all of those have its state */
+};
+
+static struct folded count_folded(const struct mirror_rows *rows, const size_t *shown, size_t count)
+{
+    struct folded folded = {.count = rows->count - count, .is_alike = true};
+    size_t next = 0;
+
+    for (size_t i = 0; i < rows->count; i++) {
+        const struct mirror_row *row = &rows->rows[i];
+        if (next < count && shown[next] == i) {
+            next++;
+        } else if (row->progress.state <= ACT_STEP_RUNNING) {
+            folded.unfinished++;
+        } else if (row->is_trouble) {
+            folded.first = folded.first != NULL ? folded.first : row;
+            folded.is_alike = folded.is_alike && strcmp(row->state, folded.first->state) == 0;
+            folded.trouble++;
+        }
+    }
+    return folded;
+}
+
 static void draw_fold(const struct screen *screen, const struct area *area, int y,
                       const size_t *shown, size_t count)
 {
-    const struct mirror_rows *rows = screen->mirrors;
-    size_t hidden = rows->count - count;
-    size_t trouble = rows->trouble;
+    const struct folded folded = count_folded(screen->mirrors, shown, count);
     struct line line = line_begin(area, y);
     char hint[96] = "";
 
-    for (size_t i = 0; i < count; i++) {
-        trouble -= rows->rows[shown[i]].is_trouble ? 1 : 0;
-    }
     line_to(&line, 1);
-    line_tally(&line, ROLE_TEXT, hidden);
+    line_tally(&line, ROLE_TEXT, folded.count);
     line_put(&line, ROLE_TEXT, " more, ");
-    if (trouble > 0) {
-        line_tally(&line, ROLE_WARN, trouble);
-        line_put(&line, ROLE_WARN, trouble == 1 ? " needs attention" : " need attention");
+    if (folded.unfinished > 0) {
+        line_tally(&line, ROLE_INFO, folded.unfinished);
+        line_put(&line, ROLE_INFO, " unfinished");
+    } else if (folded.first == NULL) {
+        line_put(&line, ROLE_OK, folded.count == 1 ? "OK" : "all OK");
+    } else if (folded.is_alike && folded.trouble == folded.count && folded.count > 1) {
+        line_printf(&line, role_of_severity(folded.first->severity), "all %s", folded.first->state);
     } else {
-        line_put(&line, ROLE_OK, hidden == 1 ? "OK" : "all OK");
+        line_tally(&line, ROLE_WARN, folded.trouble);
+        line_put(&line, ROLE_WARN, folded.trouble == 1 ? " needs attention" : " need attention");
     }
     hint_add(screen, ACTION_UNFOLD, "scroll through all", hint, sizeof(hint));
     line.at += 3;
     line_put(&line, ROLE_DIM, hint);
 }
 
-static int count_moved(const struct screen *screen)
-{
-    struct moved_stream_view moved;
-    int count = 0;
-
-    for (size_t at = 0;
-         screen->state->filter[0] == '\0' && view_moved_stream(screen->model, &at, &moved);) {
-        count++;
-    }
-    return count;
-}
-
-/*
- * A promoted stream is not a mirror, so it has no row. These lines use the space that rows leave.
- */
-static void draw_moved(const struct screen *screen, const struct area *area, int y)
-{
-    struct moved_stream_view moved;
-    char name[UI_NAME_BYTES];
-    size_t at = 0;
-
-    for (int left = count_moved(screen); left > 0 && y < area->rows; left--, y++) {
-        struct line line = line_begin(area, y);
-        line_to(&line, 1);
-        if (left > 1 && y + 1 == area->rows) {
-            line_printf(&line, ROLE_WARN, "%d %sstreams failed over", left, at > 0 ? "more " : "");
-        } else if (view_moved_stream(screen->model, &at, &moved)) {
-            line_printf(&line, ROLE_TEXT, "%s in %s ", row_stream_name(moved.stream, name),
-                        moved.region);
-            line_put(&line, ROLE_WARN, "failed over");
-            line_printf(&line, ROLE_TEXT, " to %s", moved.successor);
-            line_printf(&line, ROLE_DIM, "  (account %s)", moved.account);
-        }
-    }
-}
-
 static void draw_rows(const struct screen *screen, const struct area *area)
 {
     const struct mirror_rows *rows = screen->mirrors;
-    size_t shown[ROWS_MOST];
-    size_t room = area->rows > ROWS_MOST ? ROWS_MOST : (size_t)area->rows;
+    size_t shown[STREAM_TABLE_ROWS];
+    size_t room = area->rows > STREAM_TABLE_ROWS ? STREAM_TABLE_ROWS : (size_t)area->rows;
     bool has_heads = rows->count > 0 && (area->rows >= 3 || room > rows->count);
-    struct table table;
     size_t count;
-    int y = 0;
 
     room -= has_heads ? 1 : 0;
     bool is_cut = rows->count > room;
@@ -310,23 +151,16 @@ static void draw_rows(const struct screen *screen, const struct area *area)
     } else {
         count = choose_window(screen, room, shown);
     }
-    table_place(screen, area->cols, scale_of(screen, shown, count), &table);
-    if (has_heads) {
-        columns_draw_heads(table.at, COLS, area, y++);
-    }
-    for (size_t i = 0; i < count; i++) {
-        draw_row(screen, area, y++, shown[i], &table);
-    }
+    int y = stream_table_draw(screen, area, has_heads, shown, count);
     if (has_fold) {
-        draw_fold(screen, area, y++, shown, count);
+        draw_fold(screen, area, y, shown, count);
     }
     if (rows->count == 0) {
-        const char *why = mirror_rows_none(rows, screen->model);
-        struct line line = line_begin(area, y++);
+        const char *why = mirror_rows_none(rows);
+        struct line line = line_begin(area, y);
         line.at++;
         line_put(&line, why[0] == '!' ? ROLE_WARN : ROLE_UNKNOWN, why + strspn(why, "!?= "));
     }
-    draw_moved(screen, area, y);
 }
 
 /* The longest polling interval among throttled regions; 0 if none is throttled. */
@@ -362,6 +196,14 @@ static void draw_title(const struct screen *screen, const struct area *area)
         line_printf(&line, ROLE_TEXT, ", %s%s", sort == SORT_TROUBLE ? "" : "by ",
                     sort == SORT_TROUBLE ? "worst first" : sort_name(sort));
     }
+    if (rows->in_run > 0) {
+        line_put(&line, ROLE_TEXT, "  ");
+        line_tally_of(&line, ROLE_INFO, rows->done, rows->in_run);
+        line_put(&line, ROLE_INFO, " done");
+    }
+    if (screen->marks != NULL && screen->marks->count > 0) {
+        line_printf(&line, ROLE_KEY, "  %zu marked", screen->marks->count);
+    }
     if (screen->state->filter[0] != '\0') {
         line_printf(&line, ROLE_WARN, "  filter: %.40s", screen->state->filter);
     }
@@ -383,11 +225,11 @@ static void draw_title(const struct screen *screen, const struct area *area)
 
 static int mirrors_want(const struct screen *screen, int cols)
 {
-    int count = screen->mirrors->count > ROWS_MOST ? ROWS_MOST : (int)screen->mirrors->count;
-    int moved = count_moved(screen);
+    int count = screen->mirrors->count > STREAM_TABLE_ROWS ? STREAM_TABLE_ROWS
+                                                           : (int)screen->mirrors->count;
 
     (void)cols;
-    return 2 + count + (moved > MOVED_MOST ? MOVED_MOST : moved > 0 || count > 0 ? moved : 1);
+    return 2 + (count > 0 ? count : 1);
 }
 
 static void mirrors_draw(const struct screen *screen, const struct area *area)
@@ -408,6 +250,16 @@ static size_t mirrors_count(const struct screen *screen)
 static void mirrors_identify(const struct screen *screen, size_t row, struct ui_identity *out)
 {
     mirror_rows_identify(screen->mirrors, row, out);
+}
+
+static void mirrors_refer(const struct screen *screen, size_t position, struct row_ref *out)
+{
+    const struct mirror_row *row = &screen->mirrors->rows[position];
+
+    text_copy(out->name, sizeof(out->name), row->stream);
+    out->account = row->account;
+    out->stream = row->is_external ? NULL : row->stream;
+    out->region = row->region;
 }
 
 static size_t mirrors_selected(const struct screen *screen)
@@ -434,5 +286,6 @@ const struct panel panel_mirrors = {
     .identify = mirrors_identify,
     .selected = mirrors_selected,
     .on_select = mirrors_on_select,
+    .refer = mirrors_refer,
     .detail = stream_detail,
 };

@@ -1,5 +1,5 @@
 /*
- * spark.c - a minute of samples as bars on a scale that starts at 0: in one row, or as a chart.
+ * spark.c - a trend as bars on a scale that starts at 0: in one row, or as a chart.
  *
  * See: tests/unit/ui/screen/test_streams.c
  */
@@ -8,19 +8,38 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/duration.h"
+
 #define LEVELS 9 /* of a cell, above that of 0 */
 #define SCALE_MOST INT64_C(5000000000000000)
 #define LAG_SCALE_LEAST 100
 #define AXIS_COLS 7 /* of a chart's scale, with its line */
 
-int64_t spark_peak(const struct minute *minute)
+void spark_read(const struct model *model, const struct ui_state *state, size_t stream,
+                struct trend_view *out)
 {
-    int64_t peak = -1;
+    static const enum trend_span spans[UI_CHART_SPANS] = {[SPAN_MINUTE] = TREND_MINUTE,
+                                                          [SPAN_TEN_MINUTES] = TREND_TEN_MINUTES,
+                                                          [SPAN_HOUR] = TREND_HOUR};
 
-    for (size_t i = 0; i < VIEW_HISTORY; i++) {
-        peak = minute->steps[i] > peak ? minute->steps[i] : peak;
+    view_trend(model, stream, spans[state->chart_span], out);
+}
+
+/* The highest sample of the steps that one of cols columns covers. */
+static int64_t peak_in(const struct trend *trend, int col, int cols)
+{
+    int first = col * TREND_STEPS / cols;
+    int64_t peak = trend->steps[first];
+
+    for (int i = first + 1; i < (col + 1) * TREND_STEPS / cols; i++) {
+        peak = trend->steps[i] > peak ? trend->steps[i] : peak;
     }
     return peak;
+}
+
+int64_t spark_peak(const struct trend *trend)
+{
+    return peak_in(trend, 0, 1);
 }
 
 int64_t spark_scale(int64_t peak)
@@ -33,12 +52,11 @@ int64_t spark_scale(int64_t peak)
     return peak <= power ? power : peak <= 2 * power ? 2 * power : 5 * power;
 }
 
-int64_t spark_lag_scale(const struct minute *lag, const struct value *rate_per_s)
+int64_t spark_lag_scale(const struct trend_view *view)
 {
-    int64_t rate = rate_per_s->trust == TRUST_UNKNOWN ? 0 : rate_per_s->number;
-    int64_t in_flight = rate > SCALE_MOST ? SCALE_MOST : 2 * rate;
+    int64_t in_flight = 2 * view->writes.steps[TREND_STEPS - 1];
     int64_t least = in_flight > LAG_SCALE_LEAST ? in_flight : LAG_SCALE_LEAST;
-    int64_t peak = spark_peak(lag);
+    int64_t peak = spark_peak(&view->lag);
 
     return spark_scale(peak > least ? peak : least);
 }
@@ -70,13 +88,20 @@ static enum theme_glyph glyph_of(int level)
     return (enum theme_glyph)(GLYPH_SPARK_0 + (level < LEVELS ? level : LEVELS));
 }
 
-void line_spark(struct line *line, enum theme_role role, const struct minute *minute, int64_t top)
+void line_spark(struct line *line, enum theme_role role, int cols, const struct trend *trend,
+                const struct trend_view *view, int64_t top)
 {
-    for (size_t i = 0; i < VIEW_HISTORY; i++) {
-        if (minute->steps[i] < 0) {
+    if (view->ended_at_ns != 0 && cols > 0) {
+        role = ROLE_STALE;
+        line_put(line, role, "~");
+        cols--;
+    }
+    for (int col = 0; col < cols; col++) {
+        int64_t sample = peak_in(trend, col, cols);
+        if (sample < 0) {
             line_glyph(line, ROLE_NO_VALUE, GLYPH_SPARK_NONE);
         } else {
-            line_glyph(line, role, glyph_of(level_of(minute->steps[i], top, LEVELS)));
+            line_glyph(line, role, glyph_of(level_of(sample, top, LEVELS)));
         }
     }
 }
@@ -112,31 +137,52 @@ static void draw_scale(const struct area *area, int rows, int64_t top)
     }
 }
 
-static void draw_times(const struct area *area, int y, int cols)
+/* "30s ago"; in a trend that has ended, the time of day. */
+static void print_time(char out[DURATION_TEXT_BYTES], const struct trend_view *view,
+                       int64_t before_ns)
 {
-    static const char *const times[] = {"60s ago", "45s", "30s", "15s", "now"};
-    struct line line = line_begin(area, y);
+    bool has_minutes = view->span_ns > NS_PER_MINUTE;
 
-    for (int i = 0; i < 5; i++) {
-        int width = (int)strlen(times[i]);
-        line.at = AXIS_COLS + i * cols / 4 - (i == 0 ? 0 : i == 4 ? width + 1 : width / 2 + 1);
-        line_put(&line, ROLE_HEAD, times[i]);
+    if (view->ended_at_ns != 0) {
+        (void)time_print_clock(out,
+                               view->ended_at_ns > before_ns ? view->ended_at_ns - before_ns : 0);
+    } else if (before_ns == 0) {
+        (void)strcpy(out, "now");
+    } else {
+        (void)snprintf(out, DURATION_TEXT_BYTES, "%d%s%s",
+                       (int)(before_ns / (has_minutes ? NS_PER_MINUTE : NS_PER_S)),
+                       has_minutes ? "m" : "s", before_ns == view->span_ns ? " ago" : "");
     }
 }
 
-void spark_chart(const struct area *area, enum theme_role role, const struct minute *minute,
+static void draw_times(const struct area *area, int y, int cols, const struct trend_view *view)
+{
+    struct line line = line_begin(area, y);
+    int parts = view->span_ns == 10 * NS_PER_MINUTE ? 5 : 4;
+
+    for (int i = 0; i <= parts; i++) {
+        char text[DURATION_TEXT_BYTES];
+        print_time(text, view, view->span_ns / parts * (parts - i));
+        int width = (int)strlen(text);
+        line.at = AXIS_COLS + i * cols / parts - (i == 0 ? 0 : i == parts ? width : width / 2);
+        line_put(&line, ROLE_HEAD, text);
+    }
+}
+
+void spark_chart(const struct area *area, const struct trend *trend, const struct trend_view *view,
                  int64_t top)
 {
     int rows = area->rows - 1;
-    int step = (area->cols - AXIS_COLS) / VIEW_HISTORY;
+    int cols = area->cols - AXIS_COLS - 1;
 
-    if (rows < 2 || step < 2) {
+    if (rows < 2 || cols < TREND_STEPS) {
         return;
     }
     draw_scale(area, rows, top);
-    for (int i = 0; i < VIEW_HISTORY; i++) {
-        struct area bar = area_part(area, AXIS_COLS + i * step + step / 4, 0, step / 2, rows);
-        draw_bar(&bar, role, minute->steps[i], top);
+    for (int col = 0; col < cols; col++) {
+        struct area bar = area_part(area, AXIS_COLS + col, 0, 1, rows);
+        draw_bar(&bar, view->ended_at_ns != 0 ? ROLE_STALE : ROLE_SPARK, peak_in(trend, col, cols),
+                 top);
     }
-    draw_times(area, rows, step * VIEW_HISTORY);
+    draw_times(area, rows, cols, view);
 }

@@ -9,9 +9,12 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_streams.h"
 
 #include "spark.h"
 #include "ui/widgets/row_view.h"
+
+#define SCALE_COLS 16 /* "  scale 0-500k" and the margin */
 
 void detail_wrapped(struct detail *detail, const char *label, enum theme_role role,
                     const char *text)
@@ -78,20 +81,42 @@ static void put_server_lag(struct detail *detail, const struct value *lag)
                    "NATS stops updating this number when the origin is unreachable.");
 }
 
-static void put_lag_minute(struct detail *detail, const struct model *model, size_t mirror,
-                           const struct row_view *view)
+static void put_spark(struct detail *detail, const char *label, enum theme_role role,
+                      const struct trend *trend, const struct trend_view *view, int64_t top)
 {
-    struct line line = detail_next(detail, "lag, last 60s");
+    struct line line = detail_next(detail, label);
     char text[VALUE_TEXT_BYTES];
-    struct minute lag;
 
-    view_lag_minute(model, mirror, &lag);
-    int64_t top = spark_lag_scale(&lag, &view->numbers.rate_per_s);
-    line_spark(&line, row_spark_role(view), &lag, top);
+    line_spark(&line, role, line_left(&line) - SCALE_COLS, trend, view, top);
     spark_scale_text(text, top);
-    line_printf(&line, ROLE_DIM, "  scale 0-%s, ", text);
-    line_glyph(&line, ROLE_DIM, GLYPH_SPARK_NONE);
-    line_put(&line, ROLE_DIM, " = no data");
+    line_printf(&line, ROLE_DIM, "  scale 0-%s", text);
+}
+
+static void put_history(struct detail *detail, const struct screen *screen,
+                        const struct row_view *view)
+{
+    const char *span = chart_span_name(screen->state->chart_span);
+    char label[32], time[DURATION_TEXT_BYTES];
+    struct trend_view trend;
+
+    if (view->row->stream_index == VIEW_NO_STREAM) {
+        return;
+    }
+    spark_read(screen->model, screen->state, view->row->stream_index, &trend);
+    if (spark_peak(&trend.lag) >= 0) {
+        (void)snprintf(label, sizeof(label), "lag, last %s", span);
+        put_spark(detail, label, row_spark_role(view), &trend.lag, &trend, spark_lag_scale(&trend));
+    }
+    if (spark_peak(&trend.writes) >= 0) {
+        (void)snprintf(label, sizeof(label), "writes/s, %s", span);
+        put_spark(detail, label, ROLE_SPARK, &trend.writes, &trend,
+                  spark_scale(spark_peak(&trend.writes)));
+    }
+    if (trend.ended_at_ns != 0) {
+        struct line line = detail_next(detail, "");
+        (void)time_print_clock(time, trend.ended_at_ns);
+        line_printf(&line, ROLE_DIM, "The bars end at %s, with the last data.", time);
+    }
 }
 
 static void mirror_numbers(struct detail *detail, const struct mirror_view *view)
@@ -157,20 +182,59 @@ static void source_facts(struct detail *detail, const struct source_view *view)
     detail_wrapped(detail, "server error", ROLE_WARN, view->error != NULL ? view->error : "");
 }
 
-static void stream_facts(struct detail *detail, const struct stream_fate *fate)
+static void stream_facts(struct detail *detail, const struct row_view *view)
 {
     char count[NUMBER_TEXT_BYTES];
 
-    (void)number_print_grouped(count, fate->msgs);
-    detail_text(detail, "stream", fate->stream);
-    detail_text(detail, "account", fate->account);
-    detail_text(detail, "region", fate->region);
-    detail_text(detail, "messages", fate->msgs >= 0 ? count : NULL);
+    detail_text(detail, "stream", view->row->stream);
+    detail_text(detail, "account", view->row->account);
+    detail_text(detail, "region", view->row->region);
+    if (view->has_fate) {
+        (void)number_print_grouped(count, view->fate.msgs);
+        detail_text(detail, "messages", view->fate.msgs >= 0 ? count : NULL);
+    }
+}
+
+static void put_copy(struct detail *detail, const char *label, const char *name, const char *region,
+                     enum mirror_state state)
+{
+    char text[2 * UI_NAME_BYTES];
+
+    (void)snprintf(text, sizeof(text), "%s in %s, %s", name,
+                   region != NULL ? region : "an unknown region",
+                   name_of(&names_mirror_state, state));
+    detail_wrapped(detail, label, state == MIRROR_CAUGHT_UP ? ROLE_TEXT : ROLE_WARN, text);
+}
+
+/* The mirrors and sources whose numbers the row does not show. */
+static void put_other_copies(struct detail *detail, const struct model *model,
+                             const struct mirror_row *row)
+{
+    for (size_t i = 0; i < view_mirrors(model); i++) {
+        struct mirror_brief mirror;
+        if (view_mirror_origin(model, i) == row->stream_index &&
+            (row->kind != ROW_OF_MIRROR || row->index != i)) {
+            view_mirror_brief(model, i, &mirror);
+            put_copy(detail, "other mirror", mirror.stream, mirror.region, mirror.state);
+        }
+    }
+    for (size_t i = 0; i < view_sources(model) && row->stream_index != VIEW_NO_STREAM; i++) {
+        struct source_view source;
+        if (view_source_origin(model, i) == row->stream_index &&
+            (row->kind != ROW_OF_SOURCE || row->index != i)) {
+            view_source(model, i, &source);
+            put_copy(detail, "sourced by", source.stream, source.region, source.state);
+        }
+    }
 }
 
 static const char *meaning_of(const struct row_view *view)
 {
-    if (view->kind == ROW_OF_STREAM) {
+    if (view->row->life != LIFE_UNKNOWN) {
+        return life_info(view->row->life)->meaning;
+    }
+    if (view->row->kind == ROW_OF_STREAM ||
+        strcmp(view->row->state, name_of(&names_mirror_state, view->numbers.state)) != 0) {
         return ""; /* its fate explains it */
     }
     switch (view->numbers.state) {
@@ -192,56 +256,72 @@ static const char *meaning_of(const struct row_view *view)
 
 static void put_causes(struct detail *detail, const struct mirror_view *view)
 {
-    detail_wrapped(detail, "warning", ROLE_WARN,
-                   view->is_unprotected ? "The origin and all of its mirrors are in one region."
-                                        : "");
     detail_wrapped(detail, "server error", ROLE_WARN, view->error != NULL ? view->error : "");
     detail_wrapped(detail, "possible cause", ROLE_TEXT, view->hint != NULL ? view->hint : "");
+}
+
+static void put_state(struct detail *detail, const struct row_view *view)
+{
+    const struct mirror_row *row = view->row;
+    const char *of_copy = name_of(&names_mirror_state, view->numbers.state);
+    bool is_of_copy = row->kind != ROW_OF_STREAM && strcmp(row->state, of_copy) == 0;
+    char progress[64];
+
+    if (row->kind == ROW_OF_MIRROR && is_of_copy) {
+        detail_state(detail, row->severity, row->state, view->numbers.for_ns,
+                     view->numbers.since_at_ns);
+    } else {
+        struct line line = detail_next(detail, "state");
+        line_state(&line, row->severity, row->state);
+        if (row->kind != ROW_OF_STREAM && !is_of_copy) {
+            line_printf(&line, ROLE_DIM, "   replication: %s", of_copy);
+        }
+    }
+    detail_wrapped(detail, "", ROLE_DIM, meaning_of(view));
+    enum theme_role role = row_progress_text(row, progress, sizeof(progress));
+    detail_wrapped(detail, "steps in the run", role, progress);
 }
 
 void stream_detail(const struct screen *screen, const struct ui_identity *identity,
                    struct detail *detail)
 {
     const struct mirror_rows *rows = screen->mirrors;
-    size_t row = mirror_rows_find(rows, identity);
+    size_t position = mirror_rows_find(rows, identity);
     struct source_view source;
     struct row_view view;
 
-    if (row == rows->count) {
+    if (position == rows->count) {
         detail_gone(detail);
         return;
     }
-    row_view_read(rows, screen->model, row, &view);
-    if (view.kind == ROW_OF_MIRROR) {
-        detail_state(detail, view.severity, view.state, view.numbers.for_ns,
-                     view.numbers.since_at_ns);
-    } else {
-        struct line line = detail_next(detail, "state");
-        line_state(&line, view.severity, view.state);
+    row_view_read(rows, screen->model, position, &view);
+    const struct mirror_row *row = view.row;
+    put_state(detail, &view);
+    if (row->note == NULL) {
+        put_loss(detail,
+                 row->kind == ROW_OF_MIRROR ? "loss if promoted"
+                 : view.has_fate            ? "loss in failover"
+                                            : "not yet copied",
+                 &view);
     }
-    detail_wrapped(detail, "", ROLE_DIM, meaning_of(&view));
-    put_loss(detail,
-             view.kind == ROW_OF_MIRROR   ? "loss if promoted"
-             : view.kind == ROW_OF_SOURCE ? "not yet copied"
-                                          : "loss in failover",
-             &view);
-    if (view.kind == ROW_OF_MIRROR) {
+    if (row->kind == ROW_OF_MIRROR) {
         put_causes(detail, &view.numbers);
     }
     if (view.has_fate) {
         put_fate(detail, &view.fate);
     }
-    switch (view.kind) {
+    put_other_copies(detail, screen->model, row);
+    put_history(detail, screen, &view);
+    switch (row->kind) {
     case ROW_OF_MIRROR:
-        put_lag_minute(detail, screen->model, rows->rows[row].index, &view);
         mirror_facts(detail, &view.numbers);
         break;
     case ROW_OF_SOURCE:
-        view_source(screen->model, rows->rows[row].index, &source);
+        view_source(screen->model, row->index, &source);
         source_facts(detail, &source);
         break;
     case ROW_OF_STREAM:
-        stream_facts(detail, &view.fate);
+        stream_facts(detail, &view);
         break;
     }
 }

@@ -18,8 +18,11 @@
 #include "wall.h"
 
 #define ADDED_MOST 512 /* mirrors whose loss the last row adds up */
-#define NAME_BYTES (2 * UI_NAME_BYTES)
-#define STATE_COLS 11 /* CAUGHT UP, LAST KNOWN */
+#define NAME_BYTES (2 * NAME_FIT_BYTES)
+#define ACCOUNT_COLS 8 /* that an account keeps beside a long name */
+#define WORD_NAME_COLS 40
+#define LOSS_COLS 20
+#define STATE_COLS 11 /* LAST KNOWN, UNPROTECTED */
 #define LAG_COLS 10
 #define HEALTHY_COLS 22 /* "100 mirrors CAUGHT UP" */
 #define TAIL_COLS 14    /* reserved for the text after the last named mirror */
@@ -29,12 +32,23 @@ struct columns {
     int name, state, lag_end, time_end, loss;
 };
 
-/* "ORDERS", "APP/ORDERS" where there are several accounts. */
-static void name_text(const struct wall *wall, size_t row, char *out, size_t out_bytes)
+/* "ORDERS", or "APP/ORDERS" where there are several accounts. The account is shortened first. */
+static void name_text(const struct wall *wall, size_t position, int cols, char out[NAME_BYTES])
 {
+    const struct area *root = &wall->screen->root;
     const struct mirror_rows *rows = wall->screen->mirrors;
+    const struct mirror_row *row = &rows->rows[position];
+    const struct name_set accounts = NAME_SET(rows->rows, rows->count, account);
+    char account[NAME_FIT_BYTES] = "", stream[NAME_FIT_BYTES];
 
-    mirror_rows_name(rows, row, out, out_bytes);
+    if (rows->has_accounts) {
+        int left = cols - 1 - grid_text_cols(row->stream, root->grid->is_ascii);
+        int least = cols / 3 < ACCOUNT_COLS ? cols / 3 : ACCOUNT_COLS;
+        (void)name_in_cols(root, row->account, &accounts, left > least ? left : least, account);
+        cols -= 1 + grid_text_cols(account, root->grid->is_ascii);
+    }
+    (void)name_in_cols(root, row->stream, &NAME_SET(rows->rows, rows->count, stream), cols, stream);
+    (void)snprintf(out, NAME_BYTES, "%s%s%s", account, rows->has_accounts ? "/" : "", stream);
 }
 
 static int widest_name(const struct wall *wall, size_t shown)
@@ -43,19 +57,18 @@ static int widest_name(const struct wall *wall, size_t shown)
     int width = 0;
 
     for (size_t i = 0; i < shown; i++) {
-        name_text(wall, i, name, sizeof(name));
+        name_text(wall, i, NAME_BYTES, name);
         int cols = grid_text_cols(name, wall->screen->root.grid->is_ascii);
         width = cols > width ? cols : width;
     }
     return width;
 }
 
-/* The number columns are fixed. The state moves right for long names, as far as space allows. */
+/* Long names push the other columns to the right, for as long as the loss keeps its room. */
 static struct columns columns_for(const struct wall *wall, int cols, size_t shown)
 {
     int spare = (cols - 120) / 2;
     struct columns at = {1, 20, 43, 51, 54};
-    int after_name;
 
     if (wall->layout.is_wide) {
         at = (struct columns){3, 18, 67 + spare, 76 + spare, 80 + spare};
@@ -63,11 +76,26 @@ static struct columns columns_for(const struct wall *wall, int cols, size_t show
         at = cols >= 36 ? (struct columns){1, 17, cols >= 46 ? 40 : 0, 0, 0}
                         : (struct columns){0, cols >= 24 ? 14 : 0, 0, 0, 0};
     }
-    after_name = at.name + widest_name(wall, shown) + 2;
-    if (at.lag_end > 0 && after_name > at.state) {
-        int most = at.lag_end - STATE_COLS - LAG_COLS;
-        at.state = after_name < most ? after_name : at.state > most ? at.state : most;
+    int wanted = at.name + widest_name(wall, shown) + 2;
+    if (wanted <= at.state || at.state == 0) {
+        return at;
     }
+    int end = at.loss > 0      ? at.loss + LOSS_COLS
+              : at.lag_end > 0 ? at.lag_end
+                               : at.state + STATE_COLS;
+    int most = at.lag_end > 0 ? at.lag_end - STATE_COLS - LAG_COLS : at.state;
+    int shift = wanted - most;
+    if (at.time_end > 0 && shift > cols - end) { /* whole names matter more than the lag's time */
+        at.loss -= at.time_end - at.lag_end;
+        end -= at.time_end - at.lag_end;
+        at.time_end = 0;
+    }
+    shift = shift < cols - end ? shift : cols - end;
+    shift = shift > 0 ? shift : 0;
+    at.state = wanted < most + shift ? wanted : at.state > most + shift ? at.state : most + shift;
+    at.lag_end += at.lag_end > 0 ? shift : 0;
+    at.time_end += at.time_end > 0 ? shift : 0;
+    at.loss += at.loss > 0 ? shift : 0;
     return at;
 }
 
@@ -108,21 +136,23 @@ static void draw_row(const struct wall *wall, const struct area *area, int y, si
 
     row_view_read(wall->screen->mirrors, wall->screen->model, row, &view);
     bool is_valid = is_current(wall, &view.numbers);
-    enum severity severity = is_valid ? view.severity : SEV_UNKNOWN;
+    enum severity severity = is_valid ? view.row->severity : SEV_UNKNOWN;
     line.at = at->name;
-    int name_end = at->state > 0 ? at->state - 1 : area->cols;
-    name_text(wall, row, text, sizeof(text));
-    line_field(&line, ROLE_TEXT, name_end - at->name, text);
+    name_text(wall, row, (at->state > 0 ? at->state - 1 : area->cols) - at->name, text);
+    line_put(&line, ROLE_TEXT, text);
     if (at->state > 0) {
         line.at = at->state;
-        line_put(&line, role_of_severity(severity), is_valid ? view.state : "UNKNOWN");
+        line_put(&line, role_of_severity(severity), is_valid ? view.row->state : "UNKNOWN");
     }
-    if (view.kind != ROW_OF_STREAM) {
+    if (view.row->kind != ROW_OF_STREAM) {
         put_value(&line, at->lag_end, FORM_COUNT, &view.numbers.lag_msgs, is_valid);
         put_value(&line, at->time_end, FORM_LAG, &view.numbers.lag_ns, is_valid);
     }
     if (at->loss > 0) {
-        enum theme_role role = row_fate_text(&view, area->cols - at->loss, text, sizeof(text));
+        enum theme_role role =
+            view.row->progress.steps > 0
+                ? row_progress_text(view.row, text, sizeof(text))
+                : row_fate_text(&view, area->cols - at->loss, text, sizeof(text));
         line.at = at->loss;
         line_field(&line, is_valid ? role : ROLE_UNKNOWN, area->cols - at->loss,
                    is_valid ? text : "loss UNKNOWN");
@@ -135,20 +165,21 @@ struct rest {
     bool is_same;      /* all in the first one's state */
     const char *state; /* of the first, which is the worst */
     enum severity severity;
+    size_t at_risk;   /* rows that a failover would still move */
     enum trust trust; /* the worst; unknown beyond ADDED_MOST mirrors */
     int64_t lag, lag_ns, low, high;
 };
 
-/* A source, or a mirror that is not chosen, would count its origin's messages twice. */
 static void add_numbers(const struct wall *wall, const struct row_view *view, struct rest *out)
 {
     const struct mirror_view *numbers = &view->numbers;
-    bool has_loss = view->kind != ROW_OF_SOURCE && !row_is_passed_over(view) &&
-                    !(view->kind == ROW_OF_STREAM && view->fate.is_loss_accepted);
+    const struct mirror_row *row = view->row;
+    bool has_loss = row->note == NULL && (row->kind == ROW_OF_MIRROR ||
+                                          (view->has_fate && !view->fate.is_loss_accepted));
     bool is_bounded = numbers->loss.is_known && numbers->loss.high >= 0;
-    enum trust trust = view->kind == ROW_OF_STREAM ? TRUST_OK : numbers->lag_msgs.trust;
+    enum trust trust = row->kind == ROW_OF_STREAM ? TRUST_OK : numbers->lag_msgs.trust;
 
-    if ((has_loss && !is_bounded) || numbers->is_unprotected || !is_current(wall, numbers)) {
+    if ((has_loss && !is_bounded) || !is_current(wall, numbers)) {
         trust = TRUST_UNKNOWN;
     }
     out->trust = trust > out->trust ? trust : out->trust;
@@ -164,22 +195,20 @@ static void add_up(const struct wall *wall, size_t first, struct rest *out)
     const struct model *model = wall->screen->model;
     struct row_view view;
 
-    row_view_read(rows, model, first, &view);
     *out = (struct rest){.count = rows->count - first,
                          .is_same = true,
-                         .state = view.state,
-                         .severity = view.severity};
+                         .state = rows->rows[first].state,
+                         .severity = rows->rows[first].severity};
     out->trust = out->count <= ADDED_MOST ? TRUST_OK : TRUST_UNKNOWN;
     for (size_t i = first; i < rows->count; i++) {
         const struct mirror_row *row = &rows->rows[i];
         out->trouble += row->is_trouble ? 1 : 0;
-        if (out->trust == TRUST_UNKNOWN && row->kind == ROW_OF_MIRROR) {
-            view.state = name_of(&names_mirror_state, view_mirror_state(model, row->index));
-        } else if (out->trust != TRUST_UNKNOWN || out->is_same) {
+        out->at_risk += row->note == NULL ? 1 : 0;
+        out->is_same = out->is_same && strcmp(row->state, out->state) == 0;
+        if (out->trust != TRUST_UNKNOWN) {
             row_view_read(rows, model, i, &view);
             add_numbers(wall, &view, out);
         }
-        out->is_same = out->is_same && strcmp(view.state, out->state) == 0;
     }
 }
 
@@ -228,7 +257,9 @@ static void draw_rest(const struct wall *wall, const struct area *area, int y, s
         line_tally(&line, ROLE_WARN, rest.trouble);
         line_put(&line, ROLE_WARN, " unhealthy");
     }
-    put_rest_numbers(&line, &rest, at);
+    if (rest.at_risk > 0 && wall->screen->mirrors->in_run == 0) {
+        put_rest_numbers(&line, &rest, at);
+    }
 }
 
 static void put_ending(const struct area *area, int end, const char *text)
@@ -249,8 +280,8 @@ static void draw_head(const struct wall *wall, const struct area *area, const st
 
     line_to(&line, at->name);
     line_put(&line, ROLE_TITLE, area->cols >= 24 ? "WORST " : "");
-    line_put(&line, ROLE_TITLE, rows->all == rows->mirrors ? "MIRRORS" : "STREAMS");
-    if (at->time_end > 0 && wall->facts.contact_ns >= 0 && wall->facts.has_data) {
+    line_put(&line, ROLE_TITLE, rows->has_only_mirrors ? "MIRRORS" : "STREAMS");
+    if (at->loss > 0 && wall->facts.contact_ns >= 0 && wall->facts.has_data) {
         (void)duration_print_age(age, wall->facts.contact_ns);
         line_printf(&line, ROLE_TEXT,
                     at->name > 1 ? " (last known, contact lost %s ago)" : " (%s ago)", age);
@@ -260,7 +291,11 @@ static void draw_head(const struct wall *wall, const struct area *area, const st
     if (at->loss > 0) {
         line = line_begin(area, 0);
         line_to(&line, at->loss);
-        line_put(&line, ROLE_HEAD, "LOSS IF PROMOTED");
+        if (rows->in_run > 0) {
+            line_printf(&line, ROLE_HEAD, "STEPS, %zu/%zu done", rows->done, rows->in_run);
+        } else {
+            line_put(&line, ROLE_HEAD, "LOSS IF PROMOTED");
+        }
     }
 }
 
@@ -290,15 +325,16 @@ static enum severity words_of(const struct wall *wall, size_t row, char *out, si
 
     row_view_read(wall->screen->mirrors, wall->screen->model, row, &view);
     bool is_valid = is_current(wall, &view.numbers);
-    bool has_lag = view.kind != ROW_OF_STREAM;
-    enum severity severity = is_valid ? view.severity : SEV_UNKNOWN;
+    bool has_lag = view.row->kind != ROW_OF_STREAM;
+    enum severity severity = is_valid ? view.row->severity : SEV_UNKNOWN;
     (void)value_text(lag, FORM_COUNT, &view.numbers.lag_msgs);
-    name_text(wall, row, name, sizeof(name));
-    if (severity == SEV_OK && view.has_fate && view.fate.level > FATE_NOTE) {
-        (void)snprintf(out, out_bytes, "%.40s %s", name, fate_label(fate_main_reason(&view.fate)));
-        return SEV_WARN;
+    name_text(wall, row, WORD_NAME_COLS, name);
+    if (is_valid && has_lag && view.numbers.state == MIRROR_CAUGHT_UP && view.has_fate &&
+        view.fate.level > FATE_NOTE) {
+        (void)snprintf(out, out_bytes, "%s %s", name, fate_label(fate_main_reason(&view.fate)));
+        return severity;
     }
-    (void)snprintf(out, out_bytes, "%.40s %s%s%s", name, is_valid ? view.state : "UNKNOWN",
+    (void)snprintf(out, out_bytes, "%s %s%s%s", name, is_valid ? view.row->state : "UNKNOWN",
                    has_lag ? " " : "",
                    !has_lag   ? ""
                    : is_valid ? lag
@@ -312,7 +348,7 @@ static void draw_words(const struct wall *wall, const struct area *area)
     const struct mirror_rows *rows = wall->screen->mirrors;
     size_t healthy = rows->count - rows->trouble;
     struct line line = line_begin(area, 0);
-    char text[160];
+    char text[NAME_BYTES + 2 * VALUE_TEXT_BYTES];
     size_t left = rows->trouble;
 
     line_to(&line, area->cols > 20 ? 1 : 0);
@@ -339,8 +375,8 @@ static void draw_words(const struct wall *wall, const struct area *area)
     }
     if (healthy > 0 && line_left(&line) >= HEALTHY_COLS) {
         line_printf(&line, ROLE_OK,
-                    rows->all == rows->mirrors ? "%zu mirror%s CAUGHT UP" : "%zu stream%s OK",
-                    healthy, healthy == 1 ? "" : "s");
+                    rows->has_only_mirrors ? "%zu mirror%s CAUGHT UP" : "%zu stream%s OK", healthy,
+                    healthy == 1 ? "" : "s");
     }
 }
 
@@ -351,14 +387,9 @@ void wall_draw_mirrors(const struct wall *wall)
     struct line line = line_begin(&area, 0);
 
     if (rows->count == 0) {
-        const char *to = wall->facts.failover.to;
-        const char *why = mirror_rows_none(rows, wall->screen->model);
+        const char *why = mirror_rows_none(rows);
         line_to(&line, wall->layout.is_wide ? 3 : 1);
-        if (to != NULL) {
-            line_printf(&line, ROLE_TEXT, "The mirrors in %.60s were promoted.", to);
-        } else {
-            line_put(&line, rows->has_failed ? ROLE_WARN : ROLE_UNKNOWN, why + strspn(why, "!?= "));
-        }
+        line_put(&line, rows->has_failed ? ROLE_WARN : ROLE_UNKNOWN, why + strspn(why, "!?= "));
     } else if (area.rows >= WALL_TABLE_ROWS) {
         draw_table(wall, &area);
     } else {

@@ -21,7 +21,8 @@ static void clear_numbers(struct mirror_view *out)
                                 .server_lag = unknown,
                                 .rate_per_s = unknown,
                                 .holes = unknown,
-                                .msgs = unknown};
+                                .msgs = unknown,
+                                .loss = {.high = -1, .sample_age_ns = -1, .rpo_ns = -1}};
 }
 
 static void read_source(const struct model *model, uint32_t index, struct row_view *out)
@@ -43,47 +44,27 @@ static void read_source(const struct model *model, uint32_t index, struct row_vi
     numbers->origin_break = source.is_origin_replaced ? ORIGIN_RECREATED : ORIGIN_WHOLE;
 }
 
-static void read_stream(const struct mirror_rows *rows, const struct model *model, uint32_t index,
-                        struct row_view *out)
-{
-    const struct stream_fate *fate = &out->fate;
-    out->has_fate = stream_fate(model, index, &rows->failover, &out->fate);
-    clear_numbers(&out->numbers);
-    out->numbers.loss = fate->loss;
-    out->state = fate->action == FATE_LOSE      ? "NO MIRROR"
-                 : fate->action == FATE_EMPTY   ? "NO MIRROR"
-                 : fate->action == FATE_SOURCED ? "SOURCED"
-                                                : "UNKNOWN";
-    out->severity = fate->action == FATE_UNKNOWN ? SEV_UNKNOWN
-                    : fate->level > FATE_NOTE    ? SEV_WARN
-                                                 : SEV_INFO;
-}
-
 void row_view_read(const struct mirror_rows *rows, const struct model *model, size_t row,
                    struct row_view *out)
 {
-    uint32_t index = rows->rows[row].index;
-    *out = (struct row_view){.kind = rows->rows[row].kind};
-    switch (out->kind) {
+    const struct mirror_row *shown = &rows->rows[row];
+
+    *out = (struct row_view){.row = shown};
+    out->has_fate = stream_fate(model, shown->stream_index, &rows->failover, &out->fate);
+    switch (shown->kind) {
     case ROW_OF_STREAM:
-        read_stream(rows, model, index, out);
-        return;
+        clear_numbers(&out->numbers);
+        break;
     case ROW_OF_SOURCE:
-        read_source(model, index, out);
+        read_source(model, shown->index, out);
         break;
     case ROW_OF_MIRROR:
-        view_mirror(model, index, &out->numbers);
-        out->has_fate = fate_of_origin(model, index, &rows->failover, &out->fate);
-        break;
+        view_mirror(model, shown->index, &out->numbers);
+        return;
     }
-    out->state = name_of(&names_mirror_state, out->numbers.state);
-    out->severity = severity_of_mirror(out->numbers.state);
-}
-
-bool row_is_passed_over(const struct row_view *view)
-{
-    return view->kind == ROW_OF_MIRROR && view->has_fate &&
-           !text_equal(view->fate.mirror, view->numbers.stream);
+    if (out->has_fate) {
+        out->numbers.loss = out->fate.loss;
+    }
 }
 
 const char *row_stream_name(const char *stream, char out[UI_NAME_BYTES])
@@ -98,10 +79,45 @@ const char *row_stream_name(const char *stream, char out[UI_NAME_BYTES])
     return out;
 }
 
+const char *row_fitted_name(const struct area *area, const struct mirror_rows *rows,
+                            const struct mirror_row *row, int cols, char out[NAME_FIT_BYTES])
+{
+    char fitted[NAME_FIT_BYTES], name[UI_NAME_BYTES];
+
+    (void)name_in_cols(area, row->stream, &NAME_SET(rows->rows, rows->count, stream), cols, fitted);
+    text_copy(out, NAME_FIT_BYTES, row_stream_name(fitted, name));
+    return out;
+}
+
+enum theme_role row_progress_text(const struct mirror_row *row, char *out, size_t out_bytes)
+{
+    const struct stream_progress *progress = &row->progress;
+    const char *action = progress->action != NULL ? progress->action : "step";
+
+    switch (progress->state) {
+    case ACT_STEP_DONE:
+        text_copy(out, out_bytes, progress->steps > 0 ? "done" : "");
+        return ROLE_OK;
+    case ACT_STEP_UNSURE:
+    case ACT_STEP_REFUSED:
+        (void)snprintf(out, out_bytes, "%s %s",
+                       progress->state == ACT_STEP_UNSURE ? "UNSURE" : "FAILED", action);
+        return ROLE_CRIT;
+    case ACT_STEP_RUNNING:
+    case ACT_STEP_NOT_STARTED:
+        break;
+    }
+    bool is_running = progress->state == ACT_STEP_RUNNING;
+    (void)snprintf(out, out_bytes, "%u/%u %s", progress->done, progress->steps,
+                   is_running ? action : "waiting");
+    return is_running ? ROLE_INFO : ROLE_TEXT;
+}
+
 enum theme_role row_spark_role(const struct row_view *view)
 {
-    bool is_measured = view->numbers.lag_msgs.trust == TRUST_OK;
-    return is_measured && view->severity != SEV_OK ? role_of_severity(view->severity) : ROLE_SPARK;
+    bool is_lagging =
+        view->numbers.lag_msgs.trust == TRUST_OK && view->numbers.state != MIRROR_CAUGHT_UP;
+    return is_lagging ? role_of_severity(severity_of_mirror(view->numbers.state)) : ROLE_SPARK;
 }
 
 const char *row_break_text(enum origin_break origin_break)
@@ -134,14 +150,16 @@ static size_t print_number(char *out, int64_t number, bool is_short)
 /* A short label for a reason that the row's numbers do not show; "" if there is none. */
 static const char *label_of(const struct row_view *view)
 {
-    if (view->kind != ROW_OF_MIRROR || !view->has_fate) {
-        return view->has_fate && view->fate.is_loss_accepted ? "accepted" : "";
+    if (!view->has_fate) {
+        return "";
     }
     enum fate_reason reason = fate_main_reason(&view->fate);
-    bool is_shown = reason == FATE_GAPS || reason == FATE_RECREATED || reason == FATE_ROLLED_BACK;
-    return row_is_passed_over(view)                    ? "not chosen"
-           : view->fate.level > FATE_NOTE && !is_shown ? fate_label(reason)
-                                                       : "";
+    bool is_shown = reason == FATE_GAPS || reason == FATE_RECREATED || reason == FATE_ROLLED_BACK ||
+                    reason == FATE_NO_MIRROR;
+    if (view->fate.level > FATE_NOTE && !is_shown) {
+        return fate_label(reason);
+    }
+    return view->row->kind != ROW_OF_MIRROR && view->fate.is_loss_accepted ? "accepted" : "";
 }
 
 static void print_cause(const struct row_view *view, const struct loss_form *form, char *out,
@@ -150,16 +168,19 @@ static void print_cause(const struct row_view *view, const struct loss_form *for
     const struct mirror_view *numbers = &view->numbers;
     const char *label = label_of(view);
     bool is_broken = numbers->origin_break != ORIGIN_WHOLE; /* the mirror has diverged */
-    char holes[NUMBER_TEXT_BYTES] = "";
+    char lead[NUMBER_TEXT_BYTES] = "";
 
-    if (form->has_cause && label[0] == '\0' && numbers->holes.trust != TRUST_UNKNOWN &&
-        numbers->holes.number > 0) {
-        (void)print_number(holes, numbers->holes.number, form->is_short);
+    if (form->has_cause && label[0] == '\0' && view->row->other_state != NULL) {
+        text_copy(lead, sizeof(lead), "other copy ");
+        label = view->row->other_state;
+    } else if (form->has_cause && label[0] == '\0' && numbers->holes.trust != TRUST_UNKNOWN &&
+               numbers->holes.number > 0) {
+        (void)print_number(lead, numbers->holes.number, form->is_short);
         label = " missing";
     }
     bool has_label = form->has_cause && label[0] != '\0';
     (void)snprintf(out, out_bytes, "%s%s%s%s%s", is_broken ? ", " : "",
-                   row_break_text(numbers->origin_break), has_label ? ", " : "", holes,
+                   row_break_text(numbers->origin_break), has_label ? ", " : "", lead,
                    has_label ? label : "");
 }
 
@@ -199,13 +220,13 @@ static void print_loss(const struct row_view *view, const struct loss_form *form
                        char *out, size_t out_bytes)
 {
     const struct loss_view *loss = &view->numbers.loss;
-    bool is_source = view->kind == ROW_OF_SOURCE;
+    bool is_source = view->row->kind == ROW_OF_SOURCE && !view->has_fate;
     char amount[2 * NUMBER_TEXT_BYTES + 16];
     char grows[NUMBER_TEXT_BYTES + 8] = "";
     char cause[NUMBER_TEXT_BYTES + 64];
 
     print_cause(view, form, cause, sizeof(cause));
-    if (view->kind == ROW_OF_STREAM &&
+    if (view->row->kind == ROW_OF_STREAM &&
         (view->fate.action == FATE_LOSE || view->fate.action == FATE_EMPTY)) {
         print_all(view->fate.msgs, form, amount, sizeof(amount));
     } else if (loss->low == 0 && (!loss->is_known || loss->high < 0)) {
@@ -250,14 +271,17 @@ static enum theme_role print_fate(const struct row_view *view, bool has_verb, in
         {true, true, false}, {false, false, false}, {true, false, false},
     };
     const struct mirror_view *numbers = &view->numbers;
-    bool is_own_fate = view->has_fate && !row_is_passed_over(view);
+    const struct mirror_row *row = view->row;
 
-    if (numbers->is_unprotected) { /* it would be lost together with its origin */
-        text_copy(out, out_bytes, "UNPROTECTED");
-        return ROLE_WARN;
+    if (row->note != NULL) {
+        bool is_named = row->successor != NULL && strcmp(row->successor, row->stream) != 0;
+        if (!is_named || snprintf(out, out_bytes, "%s to %s", row->note, row->successor) > cols) {
+            text_copy(out, out_bytes, row->note);
+        }
+        return ROLE_TEXT;
     }
     /* Across domains that are not configured every mirror is left out, so show its loss instead. */
-    if (is_own_fate && view->fate.action == FATE_LEAVE_OUT &&
+    if (view->has_fate && view->fate.action == FATE_LEAVE_OUT &&
         !fate_has(&view->fate, FATE_EXTERNAL)) {
         return print_left_out(&view->fate, out, out_bytes);
     }
@@ -267,7 +291,7 @@ static enum theme_role print_fate(const struct row_view *view, bool has_verb, in
             break;
         }
     }
-    if (is_own_fate && view->fate.level > FATE_NOTE) {
+    if ((view->has_fate && view->fate.level > FATE_NOTE) || row->other_state != NULL) {
         return ROLE_WARN;
     }
     if (!numbers->loss.is_known) {

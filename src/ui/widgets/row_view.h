@@ -1,8 +1,7 @@
 /*
  * row_view.h - one row of the table of streams, as the console and the wallboard show it.
  *
- * A row is a mirror, a source, or a stream of the primary that has no mirror in the standby. Texts are
- * borrowed from the model.
+ * Texts are borrowed from the model.
  */
 #ifndef FARSHORE_UI_PRIVATE_ROW_VIEW_H
 #define FARSHORE_UI_PRIVATE_ROW_VIEW_H
@@ -14,19 +13,14 @@
 #include "rows.h"
 
 struct row_view {
-    enum stream_row_kind kind;
-    const char *state; /* "CAUGHT UP", "NO MIRROR" */
-    enum severity severity;
+    const struct mirror_row *row;
     struct mirror_view numbers; /* of the other kinds too: what they do not have is unknown */
     bool has_fate;
-    struct stream_fate fate; /* of the stream, or of the mirror's origin */
+    struct stream_fate fate;
 };
 
 void row_view_read(const struct mirror_rows *rows, const struct model *model, size_t row,
                    struct row_view *out);
-
-/* True for a mirror whose origin would fail over to a different mirror. */
-bool row_is_passed_over(const struct row_view *view);
 
 /*
  * "lose 1,204-1,814 +320/s", "left out: sealed": what a failover now would do and lose, in the fullest form
@@ -45,5 +39,12 @@ const char *row_break_text(enum origin_break origin_break);
 
 /* "KV CONFIG" for the stream of a key-value bucket, "OBJ FILES" for an object store's; else its name. */
 const char *row_stream_name(const char *stream, char out[UI_NAME_BYTES]);
+
+/* That name in at most cols columns, shortened where it does not differ from the other rows'. */
+const char *row_fitted_name(const struct area *area, const struct mirror_rows *rows,
+                            const struct mirror_row *row, int cols, char out[NAME_FIT_BYTES]);
+
+/* "promote 3/9", "FAILED promote", "done"; "" unless a run works on the stream. Returns its role. */
+enum theme_role row_progress_text(const struct mirror_row *row, char *out, size_t out_bytes);
 
 #endif

@@ -1,10 +1,10 @@
 /*
- * rows.c - filters and sorts mirrors, sources and unmirrored streams when the model changes.
+ * rows.c - filter and sort the rows of the table of streams when the model changes.
  *
- * How:   unhealthy rows come first, in a total order, so equal models give equal screens. Rows are
- *        put back in their previous order, and only those that have moved are sorted again.
+ * How:   the order is total, so equal models give equal screens. Rows are put back in their previous
+ *        order, and only those that have moved are sorted again.
  * Rules: rows are borrowed from the model and valid until its revision grows.
- * See:   tests/unit/ui/screen/test_sizes.c
+ * See:   row_facts.c; tests/unit/ui/widgets/test_rows.c
  */
 #include "rows.h"
 
@@ -14,10 +14,12 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_moved.h"
-#include "farshore/core/view_sourcing.h"
-#include "farshore/core/view_streams.h"
-#include "farshore/core/view_topology.h"
+
+#include "row_facts.h"
+#include "ui/view/filter.h"
+
+#define DEFAULT_SUFFIX "_MIRROR"
+#define NAMING_VOTERS 512
 
 const char *sort_name(enum ui_sort sort)
 {
@@ -68,58 +70,15 @@ bool text_holds(const char *text, const char *part)
     return false;
 }
 
-#define RANK_OTHER_TROUBLE 4
-#define RANK_HEALTHY 5
-
-/* Most trouble first. */
-static uint8_t rank_of(enum mirror_state state)
-{
-    switch (state) {
-    case MIRROR_STALLED:
-        return 0;
-    case MIRROR_BEHIND:
-        return 1;
-    case MIRROR_LAST_KNOWN:
-        return 2;
-    case MIRROR_ASLEEP:
-        return 3;
-    case MIRROR_UNKNOWN:
-        return RANK_OTHER_TROUBLE;
-    case MIRROR_CAUGHT_UP:
-        return RANK_HEALTHY;
-    }
-    return RANK_OTHER_TROUBLE;
-}
-
-/* The sort key. Unknown sorts as the worst. */
-static int64_t key_of(const struct loss_view *loss, const struct value *lag, enum ui_sort sort)
-{
-    switch (sort) {
-    case SORT_LOSS:
-        return loss->high < 0 || !loss->is_known ? INT64_MAX : loss->high;
-    case SORT_TROUBLE:
-    case SORT_LAG:
-        return lag->trust == TRUST_UNKNOWN ? INT64_MAX : lag->number;
-    case SORT_NAME:
-    case UI_SORTS:
-        break;
-    }
-    return 0;
-}
-
-const char *mirror_row_origin(const struct mirror_row *row)
-{
-    return row->origin != NULL ? row->origin : row->stream;
-}
-
 static int compare_names(const struct mirror_row *a, const struct mirror_row *b)
 {
-    int order = strcmp(mirror_row_origin(a), mirror_row_origin(b));
+    int order = strcmp(a->stream, b->stream);
 
     order = order != 0 ? order : strcmp(a->account, b->account);
-    order = order != 0 ? order : (int)b->kind - (int)a->kind; /* a stream, then its copies */
-    order = order != 0 ? order : strcmp(a->stream, b->stream);
-    return order != 0 ? order : a->index < b->index ? -1 : a->index > b->index;
+    if (order != 0 || a->stream_index == b->stream_index) {
+        return order != 0 ? order : (a->index > b->index) - (a->index < b->index);
+    }
+    return a->stream_index < b->stream_index ? -1 : 1;
 }
 
 static int compare_rows(const void *left, const void *right)
@@ -158,142 +117,40 @@ static bool reserve(struct mirror_rows *rows, size_t count)
     return true;
 }
 
-struct build_ctx {
-    struct mirror_rows *rows;
-    const struct model *model;
-    const struct ui_state *state;
-    bool has_warnings; /* a failover would need a waiver for some mirror */
-};
-
-/* Append the row, whose rank and key are set, unless the filter hides it. */
-static void add_row(const struct build_ctx *build_ctx, struct mirror_row row, const char *region)
+static bool passes(const char *filter, const struct mirror_row *row)
 {
-    struct mirror_rows *rows = build_ctx->rows;
-    const char *filter = build_ctx->state->filter;
-    bool has_ranks = build_ctx->state->sort == SORT_TROUBLE;
+    return filter[0] == '\0' ||
+           filter_matches(filter, &(struct filter_row){.account = row->account,
+                                                       .name = row->stream,
+                                                       .state = row->state,
+                                                       .others = {row->copy, row->successor}});
+}
 
+/* Append the stream's row, unless it has none, has been added, or the filter hides it. */
+static void add_row(struct mirror_rows *rows, struct row_facts *facts, const struct ui_state *state)
+{
+    if (!facts->is_listed) {
+        return;
+    }
+    facts->is_listed = false;
+    const struct mirror_row row = row_of_facts(facts, state->sort);
+    const char *region = row.kind == ROW_OF_STREAM ? rows->failover.to : facts->copy.region;
     rows->all++;
-    if (filter[0] != '\0' && !text_holds(row.stream, filter) && !text_holds(row.account, filter) &&
-        !text_holds(row.origin, filter)) {
+    rows->has_only_mirrors = rows->has_only_mirrors && row.kind == ROW_OF_MIRROR;
+    rows->in_run += row.progress.steps > 0 ? 1 : 0;
+    rows->done += row.progress.steps > 0 && row.progress.state == ACT_STEP_DONE ? 1 : 0;
+    if (!passes(state->filter, &row)) {
         return;
     }
     if (rows->has_failed || !reserve(rows, rows->count + 1)) {
         rows->has_failed = true;
         return;
     }
-    row.account = row.account == NULL ? "" : row.account;
-    row.stream = row.stream == NULL ? "" : row.stream;
-    row.rank = !has_ranks                                   ? 0
-               : row.rank == RANK_HEALTHY && row.is_trouble ? RANK_OTHER_TROUBLE
-                                                            : row.rank;
-    /* Healthy rows sort by name, because their small lags would reorder them constantly. */
-    row.key = has_ranks && !row.is_trouble ? 0 : row.key;
-    rows->region = rows->count == 0 || rows->region == region || text_equal(rows->region, region)
-                       ? region
-                       : NULL;
+    rows->region = rows->count == 0 || rows->region == region ? region : NULL;
     rows->has_accounts =
         rows->has_accounts || (rows->count > 0 && strcmp(row.account, rows->rows[0].account) != 0);
     rows->trouble += row.is_trouble ? 1 : 0;
     rows->rows[rows->count++] = row;
-}
-
-static int64_t key_of_mirror(const struct build_ctx *build_ctx, uint32_t index, bool is_trouble)
-{
-    enum ui_sort sort = build_ctx->state->sort;
-
-    if (sort == SORT_LOSS) {
-        struct mirror_view view;
-        view_mirror(build_ctx->model, index, &view);
-        return key_of(&view.loss, &view.lag_msgs, sort);
-    }
-    if (sort == SORT_NAME || (sort == SORT_TROUBLE && !is_trouble)) {
-        return 0;
-    }
-    const struct value lag = view_mirror_lag_msgs(build_ctx->model, index);
-    return key_of(&(struct loss_view){0}, &lag, sort);
-}
-
-static void add_mirror(const struct build_ctx *build_ctx, uint32_t index)
-{
-    const struct model *model = build_ctx->model;
-    struct mirror_brief view;
-    struct stream_fate fate;
-
-    view_mirror_brief(model, index, &view);
-    build_ctx->rows->states[view.state]++;
-    bool is_trouble =
-        !view.is_healthy || (build_ctx->has_warnings &&
-                             view_fate_brief(model, view_mirror_origin(model, index),
-                                             &build_ctx->rows->failover, &fate) &&
-                             fate.level > FATE_NOTE && text_equal(fate.mirror, view.stream));
-    add_row(build_ctx,
-            (struct mirror_row){.kind = ROW_OF_MIRROR,
-                                .index = index,
-                                .rank = rank_of(view.state),
-                                .is_trouble = is_trouble,
-                                .key = key_of_mirror(build_ctx, index, is_trouble),
-                                .account = view.account,
-                                .stream = view.stream,
-                                .origin = view.origin},
-            view.region);
-}
-
-/* A source within one region matters only where streams are built from them. */
-static void add_sources(const struct build_ctx *build_ctx)
-{
-    size_t count = view_sources(build_ctx->model);
-    bool has_local = count > 0 && view_topology(build_ctx->model) == TOPOLOGY_VIRTUAL_STREAMS;
-
-    for (uint32_t i = 0; i < count; i++) {
-        struct source_view view;
-        view_source(build_ctx->model, i, &view);
-        if (view.is_local && !has_local) {
-            continue;
-        }
-        build_ctx->rows->has_sources = true;
-        add_row(build_ctx,
-                (struct mirror_row){
-                    .kind = ROW_OF_SOURCE,
-                    .index = i,
-                    .rank = rank_of(view.state),
-                    .is_trouble = view.state != MIRROR_CAUGHT_UP || view.is_origin_replaced,
-                    .key = key_of(&view.backlog, &view.lag_msgs, build_ctx->state->sort),
-                    .account = view.account,
-                    .stream = view.stream,
-                    .origin = view.origin,
-                    .filter = view.filter},
-                view.region);
-    }
-}
-
-/* The lag of a stream without a copy is all of its messages. */
-static void add_unmirrored(struct build_ctx *build_ctx)
-{
-    struct stream_fate fate;
-
-    for (size_t next = 0;
-         view_next_fate_brief(build_ctx->model, &build_ctx->rows->failover, &next, &fate);) {
-        bool is_trouble = fate.level > FATE_NOTE || fate.action == FATE_UNKNOWN;
-        if (fate.mirror != NULL) {
-            build_ctx->has_warnings = build_ctx->has_warnings || is_trouble;
-            continue;
-        }
-        if (fate.has_successor) {
-            continue; /* it is listed as failed over */
-        }
-        const struct value lag = {.number = fate.action == FATE_SOURCED ? fate.loss.low : fate.msgs,
-                                  .trust = TRUST_OK};
-        add_row(
-            build_ctx,
-            (struct mirror_row){.kind = ROW_OF_STREAM,
-                                .index = (uint32_t)next - 1,
-                                .rank = is_trouble && fate.action == FATE_LOSE ? 0 : RANK_HEALTHY,
-                                .is_trouble = is_trouble,
-                                .key = key_of(&fate.loss, &lag, build_ctx->state->sort),
-                                .account = fate.account,
-                                .stream = fate.stream},
-            fate.to);
-    }
 }
 
 /*
@@ -336,86 +193,96 @@ static void sort_rows(struct mirror_rows *rows)
     alloc_release(rows->alloc, aside, moved * sizeof(*aside));
 }
 
-const char *mirror_rows_none(const struct mirror_rows *rows, const struct model *model)
+const char *mirror_rows_none(const struct mirror_rows *rows)
 {
-    struct moved_stream_view moved;
-    size_t at = 0;
     if (rows->has_failed) {
         return "!  out of memory: cannot list the streams";
     }
-    if (rows->all > 0) {
-        return "=  no stream matches the filter (ESC clears it)";
-    }
-    return view_moved_stream(model, &at, &moved)
-               ? "!  unprotected: the failed-over streams have no mirror"
-               : "?  no mirror is known yet";
+    return rows->all > 0 ? "=  no stream matches the filter (ESC clears it)"
+                         : "?  no mirror is known yet";
 }
 
-/* The indices of all mirrors in the order of the previous rows; NULL if those had not all, or memory is out. */
-static uint32_t *copy_old_order(const struct mirror_rows *rows, size_t count)
+static bool follows(const struct mirror_naming *naming, const char *stream, const char *mirror)
 {
-    bool has_all = count > 0 && rows->mirrors == count && rows->count == rows->all;
-    uint32_t *order = has_all ? alloc_zeroed(rows->alloc, count, sizeof(*order)) : NULL;
+    size_t bytes = strlen(stream);
 
-    for (size_t i = 0, used = 0; order != NULL && i < rows->count; i++) {
-        if (rows->rows[i].kind == ROW_OF_MIRROR) {
-            order[used++] = rows->rows[i].index;
-        }
-    }
-    return order;
+    return naming->suffix != NULL && strncmp(mirror, naming->prefix, naming->prefix_bytes) == 0 &&
+           strncmp(mirror + naming->prefix_bytes, stream, bytes) == 0 &&
+           strcmp(mirror + naming->prefix_bytes + bytes, naming->suffix) == 0;
 }
 
-/* Move the row at order[i] to i, for every i. This overwrites order. */
-static void rearrange(struct mirror_row *rows, uint32_t *order, size_t count)
+/* The Boyer-Moore majority vote, among the first streams. */
+static struct mirror_naming find_naming(const struct row_facts *all, size_t count)
 {
-    for (uint32_t start = 0; start < count; start++) {
-        const struct mirror_row displaced = rows[start];
-        for (uint32_t at = start; order[at] != at;) {
-            uint32_t from = order[at];
-            rows[at] = from == start ? displaced : rows[from];
-            order[at] = at;
-            at = from;
+    struct mirror_naming naming = {0};
+    size_t lead = 0, voters = 0, votes = 0, end = 0;
+
+    for (; end < count && voters < NAMING_VOTERS; end++) {
+        const char *stream = all[end].stream.stream, *mirror = all[end].copy.name;
+        if (!all[end].is_listed || all[end].copy.kind != ROW_OF_MIRROR) {
+            continue;
         }
+        const char *at = lead == 0 ? strstr(mirror, stream) : NULL;
+        if (at != NULL) {
+            naming = (struct mirror_naming){mirror, at + strlen(stream), (size_t)(at - mirror)};
+        }
+        lead = follows(&naming, stream, mirror) ? lead + 1 : lead - (lead > 0);
+        voters++;
     }
+    for (size_t i = 0; i < end; i++) {
+        votes += all[i].is_listed && all[i].copy.kind == ROW_OF_MIRROR &&
+                 follows(&naming, all[i].stream.stream, all[i].copy.name);
+    }
+    return 2 * votes > voters ? naming : (struct mirror_naming){0};
+}
+
+bool mirror_rows_is_copy_usual(const struct mirror_rows *rows, const struct mirror_row *row)
+{
+    static const struct mirror_naming by_default = {"", DEFAULT_SUFFIX, 0};
+
+    return row->kind == ROW_OF_MIRROR &&
+           (strcmp(row->stream, row->copy) == 0 || follows(&by_default, row->stream, row->copy) ||
+            follows(&rows->naming, row->stream, row->copy));
 }
 
 static void build(struct mirror_rows *rows, const struct model *model, const struct ui_state *state)
 {
-    struct build_ctx build_ctx = {rows, model, state, false};
-    size_t count = view_mirrors(model);
-    uint32_t *order = copy_old_order(rows, count);
+    size_t count = row_facts_count(model);
+    struct row_facts *all = count > 0 ? alloc_zeroed(rows->alloc, count, sizeof(*all)) : NULL;
+    size_t previous = rows->count;
 
-    rows->count = rows->all = rows->trouble = 0;
-    rows->mirrors = count;
+    rows->count = rows->all = rows->trouble = rows->mirrors = rows->in_run = rows->done = 0;
     rows->region = NULL;
-    rows->has_accounts = rows->has_sources = rows->has_failed = false;
+    rows->has_accounts = rows->has_sources = false;
+    rows->has_only_mirrors = true;
+    rows->has_failed = count > 0 && all == NULL;
     rows->failover = fate_as_configured(model);
     memset(rows->states, 0, sizeof(rows->states));
-    add_unmirrored(&build_ctx);
-    size_t first = rows->count;
+    if (all == NULL) {
+        return;
+    }
+    row_facts_read(model, rows, all);
+    rows->naming = find_naming(all, count);
+    for (size_t i = 0; i < previous;
+         i++) { /* each adds at most one row, so none is overwritten early */
+        if (rows->rows[i].stream_index < count) {
+            add_row(rows, &all[rows->rows[i].stream_index], state);
+        }
+    }
     for (size_t i = 0; i < count; i++) {
-        add_mirror(&build_ctx, (uint32_t)i);
+        add_row(rows, &all[i], state);
     }
-    if (order != NULL && rows->count - first == count) {
-        rearrange(rows->rows + first, order, count);
-    }
-    if (order != NULL) {
-        alloc_release(rows->alloc, order, count * sizeof(*order));
-    }
-    add_sources(&build_ctx);
+    alloc_release(rows->alloc, all, count * sizeof(*all));
     sort_rows(rows);
 }
 
-/* "READ < WRITE_EAST" for a source; no stream's name has a space. */
-static const char *name_of_row(const struct mirror_row *row, bool has_filter,
-                               char out[UI_NAME_BYTES])
+/* "ORDERS > ORDERS_EU" for a stream in another domain; no stream's name has a space. */
+static const char *name_of_row(const struct mirror_row *row, char out[UI_NAME_BYTES])
 {
-    if (row->kind != ROW_OF_SOURCE) {
+    if (!row->is_external) {
         return row->stream;
     }
-    has_filter = has_filter && row->filter != NULL;
-    (void)snprintf(out, UI_NAME_BYTES, "%.80s < %.80s%s%.80s", row->stream, row->origin,
-                   has_filter ? " " : "", has_filter ? row->filter : "");
+    (void)snprintf(out, UI_NAME_BYTES, "%.120s > %.120s", row->stream, row->copy);
     return out;
 }
 
@@ -425,14 +292,14 @@ void mirror_rows_identify(const struct mirror_rows *rows, size_t row, struct ui_
 
     out->is_set = true;
     text_copy(out->group, sizeof(out->group), rows->rows[row].account);
-    text_copy(out->name, sizeof(out->name), name_of_row(&rows->rows[row], true, name));
+    text_copy(out->name, sizeof(out->name), name_of_row(&rows->rows[row], name));
 }
 
 static bool is_row(const struct mirror_row *row, const struct ui_identity *wanted)
 {
     char name[UI_NAME_BYTES];
 
-    return strcmp(name_of_row(row, true, name), wanted->name) == 0 &&
+    return strcmp(name_of_row(row, name), wanted->name) == 0 &&
            strcmp(row->account, wanted->group) == 0;
 }
 
@@ -447,6 +314,13 @@ size_t mirror_rows_find(const struct mirror_rows *rows, const struct ui_identity
     while (at < rows->count && !is_row(&rows->rows[at], identity)) {
         at++;
     }
+    /* Recordings from before 0.5.0 name a row by its mirror. */
+    for (size_t i = 0; at == rows->count && i < rows->count; i++) {
+        if (text_equal(rows->rows[i].copy, identity->name) &&
+            strcmp(rows->rows[i].account, identity->group) == 0) {
+            return i;
+        }
+    }
     return at;
 }
 
@@ -454,24 +328,15 @@ void mirror_rows_update(struct mirror_rows *rows, const struct model *model,
                         const struct ui_state *state)
 {
     uint64_t revision = model_mirrors_revision(model);
-    int64_t mono_ns = state->sort == SORT_LOSS ? model_mono_ns(model) : 0;
 
-    if (rows->model != model || rows->revision != revision || rows->mono_ns != mono_ns ||
-        rows->sort != state->sort || strcmp(rows->filter, state->filter) != 0) {
+    if (rows->model != model || rows->revision != revision || rows->sort != state->sort ||
+        strcmp(rows->filter, state->filter) != 0) {
         build(rows, model, state);
         rows->model = model;
         rows->revision = revision;
-        rows->mono_ns = mono_ns;
         rows->sort = state->sort;
         text_copy(rows->filter, sizeof(rows->filter), state->filter);
     }
     const struct ui_identity *wanted = &state->selected[PANEL_MIRRORS];
     rows->selected = wanted->is_set ? mirror_rows_find(rows, wanted) : 0;
-}
-
-void mirror_rows_name(const struct mirror_rows *rows, size_t row, char *out, size_t out_bytes)
-{
-    char name[UI_NAME_BYTES];
-    (void)snprintf(out, out_bytes, "%s%s%s", rows->has_accounts ? rows->rows[row].account : "",
-                   rows->has_accounts ? "/" : "", name_of_row(&rows->rows[row], false, name));
 }

@@ -1,5 +1,5 @@
 /*
- * rows.h - which mirrors are shown, in which order.
+ * rows.h - the rows of the table of streams: one for each stream, filtered and in order.
  */
 #ifndef FARSHORE_UI_PRIVATE_ROWS_H
 #define FARSHORE_UI_PRIVATE_ROWS_H
@@ -11,43 +11,62 @@
 #include "farshore/base/alloc.h"
 #include "farshore/core/fate.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_stream_state.h"
 
 #include "ui/view/state.h"
 
 #define MIRROR_STATES (MIRROR_CAUGHT_UP + 1)
 
+/* Where a row's numbers come from. */
 enum stream_row_kind {
+    ROW_OF_STREAM, /* no copy that a failover would use, or it has failed over already */
     ROW_OF_MIRROR, /* its index is that of view_mirror() */
     ROW_OF_SOURCE, /* of view_source() */
-    ROW_OF_STREAM, /* of stream_fate(): a stream of the primary without a mirror in the standby */
 };
 
+/* Texts are borrowed from the model until its next revision. */
 struct mirror_row {
+    const char *account, *stream; /* the name that applications use */
+    const char *region;           /* of the stream; NULL: not seen */
+    const char *copy;             /* the mirror or sourcing stream that matters most; NULL none */
+    const char *successor;        /* the promoted mirror that has its writes; NULL none */
+    size_t stream_index;          /* of view_stream(); VIEW_NO_STREAM: only a source names it */
     enum stream_row_kind kind;
     uint32_t index;
-    uint8_t rank;    /* 0: most trouble */
+    uint32_t copies;   /* mirrors and sources */
+    bool is_external;  /* in another account or domain, so its name may not be unique */
+    const char *state; /* "CAUGHT UP", "NO MIRROR", "COPYING" */
+    enum severity severity;
+    enum life_state life;    /* unless LIFE_UNKNOWN, the stream is no longer simply mirrored */
+    const char *note;        /* what to show instead of a loss; NULL: it has one */
+    const char *other_state; /* of another copy that is not healthy; NULL none */
+    struct stream_progress progress;
     bool is_trouble; /* not CAUGHT UP, with holes, or a failover would need a waiver for it */
+    uint8_t rank;    /* 0: the worst */
     int64_t key;     /* larger first, within the rank or alone */
-    const char *account, *stream; /* borrowed from the model until its next revision */
-    const char *origin;           /* of a mirror or a source; else NULL */
-    const char *filter;           /* of a source; else NULL */
 };
 
-/* The stream that clients write to, by which rows are named and sorted. */
-const char *mirror_row_origin(const struct mirror_row *row);
+/* What the names of most mirrors have before and after their stream's. */
+struct mirror_naming {
+    const char *prefix, *suffix; /* suffix NULL: most have nothing in common */
+    size_t prefix_bytes;
+};
 
 struct mirror_rows {
     const struct fs_alloc *alloc;
     struct mirror_row *rows;
-    size_t count;     /* shown: filtered */
-    size_t all;       /* in the model */
-    size_t mirrors;   /* of all */
-    bool has_sources; /* among all */
+    size_t count;          /* shown: filtered */
+    size_t all;            /* in the model */
+    size_t mirrors;        /* of all rows, without interim copies */
+    bool has_sources;      /* among all */
+    bool has_only_mirrors; /* every row is of that kind */
+    size_t in_run, done;   /* of all: streams that a run works on, and has finished */
+    struct mirror_naming naming;
     struct fate_options failover;
     size_t trouble;               /* of the shown */
     size_t states[MIRROR_STATES]; /* of all mirrors */
     size_t selected;              /* position of the selected identity; count: not shown */
-    const char *region;           /* of all shown rows; NULL if several, or none */
+    const char *region;           /* of the copies of all shown rows; NULL if several, or none */
     bool has_accounts;            /* those shown are of more than one account */
     size_t capacity;
     bool has_failed; /* no memory: rows are missing, and the screen says so */
@@ -55,7 +74,6 @@ struct mirror_rows {
     /* The inputs of the last build; private to rows.c. */
     const struct model *model;
     uint64_t revision; /* model_mirrors_revision() */
-    int64_t mono_ns;   /* of the loss, which grows with time */
     enum ui_sort sort;
     char filter[UI_LINE_BYTES];
 };
@@ -64,7 +82,7 @@ void mirror_rows_init(struct mirror_rows *rows, const struct fs_alloc *alloc);
 void mirror_rows_destroy(struct mirror_rows *rows);
 
 /* Why count is 0, as static text that begins with a severity mark. */
-const char *mirror_rows_none(const struct mirror_rows *rows, const struct model *model);
+const char *mirror_rows_none(const struct mirror_rows *rows);
 
 /*
  * Bring filter, order and selection up to date for a drawing. Costs a pass over all mirrors only
@@ -83,7 +101,7 @@ const char *sort_name(enum ui_sort sort);
 /* True if text contains part, ignoring ASCII case. */
 bool text_holds(const char *text, const char *part);
 
-/* "payments/ORDERS", or without its account if all rows have the same one. */
-void mirror_rows_name(const struct mirror_rows *rows, size_t row, char *out, size_t out_bytes);
+/* True if the row's copy has the name that a reader would guess. */
+bool mirror_rows_is_copy_usual(const struct mirror_rows *rows, const struct mirror_row *row);
 
 #endif

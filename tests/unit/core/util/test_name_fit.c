@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/array.h"
 #include "farshore/core/name_fit.h"
+#include "support/cmocka_all.h"
 
 struct row {
     int number;

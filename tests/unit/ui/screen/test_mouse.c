@@ -74,7 +74,7 @@ static void click_on(struct ui *ui, const char *text)
 
 static void a_click_selects_the_row_under_the_pointer(void **state)
 {
-    static const char *const names[] = {"ORDERS_MIRROR", "AGENTESE_MIRROR", "EVENTS_MIRROR"};
+    static const char *const names[] = {"ORDERS", "EVENTS", "AGENTESE"};
     struct ui *ui = begin();
 
     (void)state;

@@ -191,12 +191,15 @@ static void table_names_origins_stores_and_losses_worst_first(void **state)
     (void)state;
     fall_behind();
     show(120, 36, "");
-    EXPECT("STREAMS 5, worst first", "ACCOUNT STREAM MIRROR STATE LAG", "LAG 60s (0-2k)",
-           "CONSUMERS LOSS IF PROMOTED", "BILLING AUDIT none NO MIRROR", " 2 all 1,204 messages",
-           "BILLING OBJ FILES none", "APP ORDERS ORDERS_MIRROR BEHIND 1,800", " 1,800-2,",
-           "APP INVOICES INVOICES_MIRROR CAUGHT UP", "APP KV CONFIG CONFIG_MIRROR CAUGHT UP");
+    EXPECT("STREAMS 5, worst first", "ACCOUNT STREAM STATE LAG", "LAG 1m (0-2k)",
+           "MIRROR LOSS IF PROMOTED", "BILLING AUDIT NO MIRROR", " all 1,204 messages",
+           "BILLING OBJ FILES NO MIRROR", "APP ORDERS BEHIND 1,800", " 1,800-2,",
+           "APP KV CONFIG LEFT OUT", "CONFIG_MIRROR left out: bucket", "APP INVOICES CAUGHT UP");
+    assert_null(strstr(shown, "INVOICES_MIRROR"));
     show(120, 36, "/kv_\r");
-    EXPECT("STREAMS 1 of 5", "\n STREAM MIRROR", "KV CONFIG");
+    EXPECT("STREAMS 1 of 5", "\n STREAM STATE", "KV CONFIG");
+    show(120, 36, "/state:no-mirror !audit\r");
+    EXPECT("STREAMS 1 of 5", "OBJ FILES NO MIRROR");
     shoot("behind", "");
     shoot("behind-detail", "jj\r");
 }
@@ -216,7 +219,7 @@ static void bars_of_the_selected_row_take_no_severity(void **state)
         ui_destroy(ui);
     }
     assert_int_equal(bars[0], 0);
-    assert_int_equal(bars[1], VIEW_HISTORY);
+    assert_true(bars[1] >= 10);
 }
 
 static void a_caught_up_stream_is_flat_and_has_no_warning_colour(void **state)
@@ -230,28 +233,82 @@ static void a_caught_up_stream_is_flat_and_has_no_warning_colour(void **state)
         assert_true(role != ROLE_WARN && role != ROLE_CRIT && role != ROLE_UNKNOWN);
     }
     text_of(ui);
-    EXPECT("LAG 60s (0-200)", "CAUGHT UP 3", " ▂▂▂▂▂▂▂▂▂▂▂▂ ");
+    EXPECT("LAG 1m (0-200)", "CAUGHT UP 3", " ▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂");
 }
 
 static void zero_lag_and_no_data_look_different_also_in_ascii(void **state)
 {
     (void)state;
-    world_kill(&world, 0);
-    run(30);
-    show(120, 36, "/INVOICES\r");
-    EXPECT("(~ last known)", "LAST KNOWN ~0", " ▁▁▁▁▁▁", "····· ");
-    text_of(open_ui(120, 36, true, "/INVOICES\r"));
-    EXPECT("LAST KNOWN ~0", " ______", "..... ");
-    shoot("dead", "");
+    show(120, 36, "/INVOICES\rc");
+    EXPECT("LAG 10m (0-100)", "CAUGHT UP 0", " ·····", "▁▁▁ ");
+    text_of(open_ui(120, 36, true, "/INVOICES\rc"));
+    EXPECT("CAUGHT UP 0", " .....", "___ ");
 }
 
-static void failed_over_streams_are_listed_with_their_promoted_streams(void **state)
+static void the_minute_before_a_death_stays_on_the_screen(void **state)
+{
+    (void)state;
+    fall_behind();
+    world_kill(&world, 0);
+    run(30);
+    shoot("dead", "");
+    run(300);
+    show(120, 36, "/ORDERS\r");
+    EXPECT("(~ last known)", "LAG 1m (0-2k)", "LAST KNOWN ~1,800", " ~▂▂▂", "█");
+    show(200, 50, "");
+    EXPECT("LAST 1m before the data ended at 03:01:4", "last ~1,800 peak 1,800", "peak 320",
+           "03:00:4", "03:01:4");
+    show(120, 36, "/ORDERS\rv");
+    EXPECT("lag, last 1m ~", "writes/s, 1m ~", "The bars end at 03:01:4");
+}
+
+static void a_failed_over_stream_keeps_its_one_row(void **state)
 {
     (void)state;
     world_split_brain(&world);
     show(120, 36, "");
-    EXPECT("STREAMS", "ORDERS in rg1 failed over to ORDERS_MIRROR (account APP)",
-           "KV CONFIG in rg1 failed over to CONFIG_MIRROR");
+    EXPECT("STREAMS 5,", "ORDERS SPLIT BRAIN", "failed over to ORDERS_MIRROR");
+}
+
+static void names_are_whole_before_any_other_column_gets_room(void **state)
+{
+    static const char name[] = "customer-identity-verification-events-de-1";
+
+    (void)state;
+    put_stream("BILLING", name, NULL);
+    put_stream("BILLING", "customer-identity-verification-events-fr-1", NULL);
+    run(1);
+    for (int cols = 76; cols < 170; cols += 3) {
+        show(cols, 36, "");
+        EXPECT(name, "NO MIRROR");
+    }
+    show(50, 36, "");
+    EXPECT("de-1 NO MIRROR", "fr-1 NO MIRROR");
+}
+
+static void an_account_stays_if_only_it_tells_two_rows_apart(void **state)
+{
+    static const char name[] = "customer-identity-verification-events-de-1";
+
+    (void)state;
+    put_stream("BILLING", name, NULL);
+    assert_null(strstr(show(80, 36, ""), "BILLING"));
+    put_stream("SHIPPING", name, NULL);
+    show(80, 36, "");
+    EXPECT("BILLING customer-", "SHIPPING customer-");
+}
+
+static void a_marked_row_is_not_folded_away(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 40; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof(name), "BARE%02d", i);
+        put_stream("APP", name, NULL);
+    }
+    assert_null(strstr(show(120, 36, ""), "INVOICES CAUGHT UP"));
+    show(120, 36, "/INVOICES\rx/\x15\rg");
+    EXPECT("STREAMS 45, worst first 1 marked", "*APP INVOICES CAUGHT UP", " more, ");
 }
 
 static void scales_are_round_and_hold_their_peak(void **state)
@@ -279,37 +336,40 @@ static void charts_are_of_all_streams_until_one_is_selected(void **state)
 {
     (void)state;
     show(160, 45, "");
-    EXPECT("LAST 60s all mirrored streams", "Highest mirror lag, messages now 3 peak 3",
+    EXPECT("LAST 1m all mirrored streams", "Highest mirror lag, messages now 3 peak 3",
            "Throughput, messages written per second now 120 peak 120", "200 ", "100 ", "60s ago",
            "30s", "now");
-    show(160, 45, "jj");
-    EXPECT("LAST 60s INVOICES", "now 0 peak 0", "now 20 peak 20");
-    assert_null(strstr(show(159, 45, ""), "LAST 60s"));
-    assert_null(strstr(show(160, 44, ""), "LAST 60s"));
+    show(160, 45, "jjj");
+    EXPECT("LAST 1m INVOICES", "now 0 peak 0", "now 20 peak 20");
+    show(160, 45, "c");
+    EXPECT("LAST 10m", "10m ago", "8m", "2m", "now");
+    show(160, 45, "cc");
+    EXPECT("LAST 1h", "60m ago", "45m", "now");
+    assert_null(strstr(show(159, 45, ""), "LAST 1m"));
+    assert_null(strstr(show(160, 44, ""), "LAST 1m"));
 }
 
 static void an_outage_is_no_data_and_the_catching_up_no_write_rate(void **state)
 {
-    struct traffic_view traffic;
+    struct trend_view traffic;
 
     (void)state;
     world_kill(&world, 0);
     run(20);
-    show(200, 50, "");
-    EXPECT("3 without data now", "now no data peak 3", "now no data peak 120");
     orders->last_seq += 1000000;
     world.is_up[0] = true;
     run(12);
-    view_traffic(world.model, &traffic);
+    view_trend(world.model, VIEW_NO_STREAM, TREND_MINUTE, &traffic);
     assert_int_equal(traffic.writes.steps[0], 120);
-    assert_int_equal(traffic.writes.steps[VIEW_HISTORY - 5], -1);
-    assert_int_equal(traffic.writes.steps[VIEW_HISTORY - 1], 120);
+    assert_int_equal(traffic.writes.steps[TREND_STEPS - 10], -1);
+    assert_int_equal(traffic.writes.steps[TREND_STEPS - 1], 120);
     assert_int_equal(spark_peak(&traffic.writes), 120);
+    assert_int_equal(traffic.ended_at_ns, 0);
 }
 
 static void an_origin_with_two_mirrors_counts_once(void **state)
 {
-    struct traffic_view traffic;
+    struct trend_view traffic;
 
     (void)state;
     world_put(&world, (struct event){.type = EVT_MIRROR,
@@ -319,7 +379,8 @@ static void an_origin_with_two_mirrors_counts_once(void **state)
                                                   .stream = "SECOND",
                                                   .origin = "ORDERS"}});
     assert_int_equal(view_mirrors(world.model), 4);
-    view_traffic(world.model, &traffic);
+    run(4);
+    view_trend(world.model, VIEW_NO_STREAM, TREND_MINUTE, &traffic);
     assert_int_equal(spark_peak(&traffic.writes), 120);
 }
 
@@ -449,7 +510,11 @@ int main(void)
         TEST(bars_of_the_selected_row_take_no_severity),
         TEST(a_caught_up_stream_is_flat_and_has_no_warning_colour),
         TEST(zero_lag_and_no_data_look_different_also_in_ascii),
-        TEST(failed_over_streams_are_listed_with_their_promoted_streams),
+        TEST(the_minute_before_a_death_stays_on_the_screen),
+        TEST(a_failed_over_stream_keeps_its_one_row),
+        TEST(names_are_whole_before_any_other_column_gets_room),
+        TEST(an_account_stays_if_only_it_tells_two_rows_apart),
+        TEST(a_marked_row_is_not_folded_away),
         cmocka_unit_test(scales_are_round_and_hold_their_peak),
         TEST(charts_are_of_all_streams_until_one_is_selected),
         TEST(an_outage_is_no_data_and_the_catching_up_no_write_rate),

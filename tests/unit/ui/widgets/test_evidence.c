@@ -349,7 +349,7 @@ static void a_countdown_is_never_shorter_than_it_is(void **state)
 
 static void a_loss_takes_the_fullest_form_that_fits(void **state)
 {
-    struct row_view view = {.kind = ROW_OF_MIRROR,
+    struct row_view view = {.row = &(struct mirror_row){.kind = ROW_OF_MIRROR},
                             .numbers = {.state = MIRROR_BEHIND,
                                         .loss = {.is_known = true,
                                                  .rpo_ns = -1,

@@ -1,5 +1,5 @@
 /*
- * test_rows.c - the order of mirrors is worked out when it may have changed, and only then.
+ * test_rows.c - each stream has one row, the worst is first, and the order changes only for a reason.
  */
 #include "support/cmocka_all.h"
 
@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "support/core/large_world.h"
 #include "support/ui/world.h"
 #include "ui/widgets/rows.h"
 
@@ -29,7 +30,7 @@ static bool is_in_order(const struct mirror_row *a, const struct mirror_row *b)
 {
     return a->rank != b->rank ? a->rank < b->rank
            : a->key != b->key ? a->key > b->key
-                              : strcmp(mirror_row_origin(a), mirror_row_origin(b)) < 0;
+                              : strcmp(a->stream, b->stream) < 0;
 }
 
 static void assert_like_fresh(const struct mirror_rows *rows, const struct world *world,
@@ -114,28 +115,150 @@ static void nothing_is_sorted_while_mirrors_do_not_change(void **unused)
     world_destroy(&world);
 }
 
-/* Behind a failover the streams are alone: that is known, and no riddle. */
-static void after_a_failover_it_is_said_that_nothing_copies(void **unused)
+static const struct mirror_row *row_of(const struct mirror_rows *rows, const char *stream)
+{
+    for (size_t i = 0; i < rows->count; i++) {
+        if (strcmp(rows->rows[i].stream, stream) == 0) {
+            return &rows->rows[i];
+        }
+    }
+    fail_msg("%s has no row", stream);
+    return rows->rows;
+}
+
+static void a_second_mirror_adds_no_row_but_shows_its_trouble(void **unused)
 {
     static struct world world;
     struct mirror_rows rows;
-    struct ui_state state = {.sort = SORT_TROUBLE};
 
     (void)unused;
     mirror_rows_init(&rows, alloc_heap());
     world_init(&world, 3);
-    mirror_rows_update(&rows, world.model, &state);
-    assert_string_equal(mirror_rows_none(&rows, world.model), "?  no mirror is known yet");
-    (void)world_add_mirror(&world, "AGENTESE", "AGENTESE_MIRROR");
+    world.mirror[0].rate = 0;
+    struct world_mirror *second = world_add_mirror(&world, "AGENTESE", "OLD_COPY");
+    *second = (struct world_mirror){"AGENTESE", "OLD_COPY", .last_seq = 1000, .mirrored = 900,
+                                    .is_stalled = true};
     world_start(&world);
     world_run(&world, 10);
-    world_split_brain(&world);
-    mirror_rows_update(&rows, world.model, &state);
-    assert_int_equal(rows.count, 0);
-    assert_string_equal(mirror_rows_none(&rows, world.model),
-                        "!  unprotected: the failed-over streams have no mirror");
+    mirror_rows_update(&rows, world.model, &(struct ui_state){0});
+    assert_int_equal(rows.count, 2);
+    assert_string_equal(rows.rows[0].copy, "AGENTESE_MIRROR");
+    assert_string_equal(rows.rows[0].other_state, "STALLED");
+    assert_true(rows.rows[0].is_trouble);
     mirror_rows_destroy(&rows);
     world_destroy(&world);
+}
+
+static void a_mirror_that_lacks_messages_is_never_green(void **unused)
+{
+    static struct world world;
+    struct mirror_rows rows;
+
+    (void)unused;
+    mirror_rows_init(&rows, alloc_heap());
+    set_up(&world);
+    world.mirror[30].holes = 40;
+    for (int is_dead = 0; is_dead < 2; is_dead++) {
+        world_run(&world, 20);
+        mirror_rows_update(&rows, world.model, &(struct ui_state){0});
+        assert_string_equal(rows.rows[0].stream, world.mirror[30].origin);
+        assert_string_equal(rows.rows[0].state, "INCOMPLETE");
+        assert_true(rows.rows[0].severity >= SEV_WARN);
+        world_kill(&world, 0);
+    }
+    mirror_rows_destroy(&rows);
+    world_destroy(&world);
+}
+
+static void after_a_death_the_largest_possible_loss_is_first(void **unused)
+{
+    static struct world world;
+    struct mirror_rows rows;
+
+    (void)unused;
+    mirror_rows_init(&rows, alloc_heap());
+    set_up(&world);
+    world.mirror[35].rate = 900; /* no mirror lags, so every lower bound is 0 */
+    world_run(&world, 10);
+    world_kill(&world, 0);
+    world_run(&world, 20);
+    mirror_rows_update(&rows, world.model, &(struct ui_state){0});
+    assert_string_equal(rows.rows[0].stream, world.mirror[35].origin);
+    assert_string_equal(rows.rows[1].stream, "AGENTESE");
+    assert_string_equal(rows.rows[2].stream, "EVENTS");
+    mirror_rows_destroy(&rows);
+    world_destroy(&world);
+}
+
+/* Half of the mirrors are a message or two behind, and the others about 1,000. One recovers for moments. */
+static void noise_changes_no_order(void **unused)
+{
+    static struct world world;
+    struct mirror_rows rows;
+    size_t order[UI_SORTS][MIRRORS];
+
+    (void)unused;
+    mirror_rows_init(&rows, alloc_heap());
+    set_up(&world);
+    for (int round = 0; round < 150; round++) {
+        for (int i = 0; i < MIRRORS; i++) {
+            world.mirror[i].rate = 100;
+            world.mirror[i].behind = (i % 2 == 0 ? 0 : 1000) + (round * 7 + i * i * round) % 3;
+        }
+        world.mirror[4].behind = round % 3 == 0 ? 95 : 130;
+        world_run(&world, 1);
+        for (enum ui_sort sort = 0; sort < UI_SORTS && round >= 90; sort++) {
+            mirror_rows_update(&rows, world.model, &(struct ui_state){.sort = sort});
+            for (size_t i = 0; i < MIRRORS; i++) {
+                if (round > 90 && order[sort][i] != rows.rows[i].stream_index) {
+                    fail_msg("second %d, by %s: %s has moved", round, sort_name(sort),
+                             rows.rows[i].stream);
+                }
+                order[sort][i] = rows.rows[i].stream_index;
+            }
+        }
+    }
+    mirror_rows_destroy(&rows);
+    world_destroy(&world);
+}
+
+static void every_stream_has_one_row_throughout_a_failover(void **unused)
+{
+    struct large_world *world = large_begin();
+    struct mirror_rows rows;
+    bool has_copied = false;
+
+    (void)unused;
+    mirror_rows_init(&rows, alloc_heap());
+    large_kill(world);
+    struct plan *plan = large_plan(world, VERB_FAILOVER);
+    const char *watched = world->streams[0].name;
+    struct stream_progress before = {0};
+    for (uint32_t steps = 1; steps < plan->step_count; steps += steps < 1300 ? 97 : 41) {
+        large_run_until(world, plan, steps);
+        large_pass(world, 1);
+        mirror_rows_update(&rows, world->model, &(struct ui_state){0});
+        assert_int_equal(rows.count, LARGE_STREAMS);
+        assert_int_equal(rows.in_run, LARGE_STREAMS);
+        for (size_t i = 0; i < rows.count; i++) {
+            assert_null(strstr(rows.rows[i].stream, "_MIRROR"));
+            assert_false(life_is(rows.rows[i].life, LIFE_UNEXPECTED));
+            has_copied = has_copied || rows.rows[i].life == LIFE_COPYING;
+        }
+        const struct stream_progress now = row_of(&rows, watched)->progress;
+        assert_true(now.done >= before.done && (before.steps == 0 || now.steps == before.steps));
+        before = now;
+    }
+    assert_true(has_copied);
+    assert_int_equal(before.done, before.steps);
+    large_run_until(world, plan, plan->step_count);
+    large_pass(world, 15);
+    mirror_rows_update(&rows, world->model, &(struct ui_state){0});
+    assert_int_equal(rows.in_run, 0);
+    assert_string_equal(row_of(&rows, watched)->state, "UNPROTECTED");
+    plan_destroy(plan);
+    mirror_rows_destroy(&rows);
+    large_end(world);
 }
 
 int main(void)
@@ -143,7 +266,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_kept_up_are_like_rows_made_afresh),
         cmocka_unit_test(nothing_is_sorted_while_mirrors_do_not_change),
-        cmocka_unit_test(after_a_failover_it_is_said_that_nothing_copies),
+        cmocka_unit_test(a_second_mirror_adds_no_row_but_shows_its_trouble),
+        cmocka_unit_test(a_mirror_that_lacks_messages_is_never_green),
+        cmocka_unit_test(after_a_death_the_largest_possible_loss_is_first),
+        cmocka_unit_test(noise_changes_no_order),
+        cmocka_unit_test(every_stream_has_one_row_throughout_a_failover),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,314 @@
+/*
+ * stream_table.c - the columns and cells of the table of streams.
+ *
+ * How:   names get their whole width first, and the other columns are dropped by rank to make room.
+ * Rules: the lag is origin minus mirror, never the server's figure. Every number shows its trust.
+ * See:   tests/unit/ui/screen/test_streams.c; tests/golden/large
+ */
+#include "stream_table.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/core/view_streams.h"
+
+#include "columns.h"
+#include "spark.h"
+#include "ui/view/marks.h"
+#include "ui/widgets/list_page.h"
+#include "ui/widgets/row_view.h"
+
+#define GAP 2
+#define STATE_COLS 10
+#define PROGRESS_COLS 16
+#define LOSS_COLS 16
+#define LOSS_WANTED_COLS 32
+#define SPARK_COLS 10
+#define SPARK_MOST_COLS (2 * TREND_STEPS)
+#define STREAM_LEAST_COLS 16
+#define ACCOUNT_LEAST_COLS 8
+#define COPY_LEAST_COLS 24
+
+enum {
+    COL_ACCOUNT,
+    COL_STREAM,
+    COL_STATE,
+    COL_PROGRESS,
+    COL_LAG,
+    COL_LAG_TIME,
+    COL_SPARK,
+    COL_WRITES,
+    COL_CONTACT,
+    COL_CONSUMERS,
+    COL_COPY,
+    COL_LOSS,
+    COLS
+};
+
+struct table {
+    const struct screen *screen;
+    const size_t *shown;
+    size_t count;
+    struct column at[COLS];
+    int64_t scale; /* of all sparklines, so that rows can be compared; 0: there are none */
+    char spark_head[VALUE_TEXT_BYTES + 16];
+};
+
+bool stream_table_is_marked(const struct screen *screen, const struct mirror_row *row)
+{
+    return screen->marks != NULL && screen->marks->count > 0 &&
+           marks_has(screen->marks, row->account, row->stream);
+}
+
+static const struct mirror_row *shown_row(const struct table *table, size_t i)
+{
+    return &table->screen->mirrors->rows[table->shown[i]];
+}
+
+/* False if the stream has no history of its lag. */
+static bool read_lag(const struct screen *screen, const struct mirror_row *row,
+                     struct trend_view *out)
+{
+    if (row->stream_index == VIEW_NO_STREAM) {
+        return false;
+    }
+    spark_read(screen->model, screen->state, row->stream_index, out);
+    return spark_peak(&out->lag) >= 0;
+}
+
+/* What follows the name of a row's copy: " (source)", " +2". False if the copy needs no mention. */
+static bool copy_suffix(const struct mirror_rows *rows, const struct mirror_row *row, char out[32])
+{
+    int used = snprintf(out, 32, "%s", row->kind == ROW_OF_SOURCE ? " (source)" : "");
+
+    if (row->copies > 1) {
+        (void)snprintf(out + used, (size_t)(32 - used), " +%u", row->copies - 1);
+    }
+    return row->kind != ROW_OF_STREAM && (row->copies > 1 || !mirror_rows_is_copy_usual(rows, row));
+}
+
+/* ---- columns ---- */
+
+static void widen_for_row(struct table *table, size_t position)
+{
+    const struct mirror_row *row = &table->screen->mirrors->rows[position];
+    bool is_ascii = table->screen->root.grid->is_ascii;
+    int state = (int)strlen(row->state);
+    struct trend_view trend;
+    char suffix[32];
+
+    column_widen(&table->at[COL_STATE], state, state, state);
+    if (copy_suffix(table->screen->mirrors, row, suffix)) {
+        int cols = grid_text_cols(row->copy, is_ascii) + (int)strlen(suffix);
+        table->at[COL_COPY].head = "MIRROR";
+        column_widen(&table->at[COL_COPY], cols, COPY_LEAST_COLS, cols);
+    }
+    if (row->is_trouble) { /* its loss comes with a cause */
+        struct row_view view;
+        char loss[UI_NAME_BYTES];
+        row_view_read(table->screen->mirrors, table->screen->model, position, &view);
+        (void)row_loss_text(&view, LOSS_WANTED_COLS, loss, sizeof(loss));
+        column_widen(&table->at[COL_LOSS], (int)strlen(loss), LOSS_WANTED_COLS, LOSS_WANTED_COLS);
+    }
+    if (read_lag(table->screen, row, &trend) && spark_lag_scale(&trend) > table->scale) {
+        table->scale = spark_lag_scale(&trend);
+    }
+}
+
+static int clamp(int value, int least, int most)
+{
+    return value > most ? most : value < least ? (least < most ? least : most) : value;
+}
+
+/* A name needs all the width that the state and the loss or the progress leave, the stream's first. */
+static void widen_for_names(struct table *table, int cols)
+{
+    const struct mirror_rows *rows = table->screen->mirrors;
+    bool is_ascii = table->screen->root.grid->is_ascii;
+    struct column *account = &table->at[COL_ACCOUNT], *stream = &table->at[COL_STREAM];
+    size_t first = rows->count < STREAM_TABLE_ROWS ? rows->count : STREAM_TABLE_ROWS;
+    int left = cols - GAP - (table->at[COL_STATE].least + GAP) - (LOSS_COLS + GAP);
+
+    account->want = name_set_cols(&NAME_SET(rows->rows, first, account), is_ascii);
+    stream->want = name_set_cols(&NAME_SET(rows->rows, first, stream), is_ascii);
+    for (size_t i = 0; i < table->count; i++) {
+        column_widen_for(account, &NAME_SET(shown_row(table, i), 1, account), 0, is_ascii);
+        column_widen_for(stream, &NAME_SET(shown_row(table, i), 1, stream), 0, is_ascii);
+    }
+    left -= account->rank == 0 ? ACCOUNT_LEAST_COLS + GAP : 0;
+    stream->least = clamp(left, STREAM_LEAST_COLS, stream->want);
+    left -= stream->least + GAP;
+    account->least = clamp(left, ACCOUNT_LEAST_COLS, account->want);
+    left -= account->head != NULL ? account->least + GAP : 0;
+    table->at[COL_LOSS].least = clamp(LOSS_COLS + left, LOSS_COLS, table->at[COL_LOSS].least);
+}
+
+/* True if only its account tells one of the visible rows from another row. */
+static bool needs_account(const struct table *table)
+{
+    const struct mirror_rows *rows = table->screen->mirrors;
+
+    for (size_t i = 0; i < table->count; i++) {
+        const struct mirror_row *row = shown_row(table, i);
+        for (size_t other = 0; other < rows->count; other++) {
+            if (other != table->shown[i] && strcmp(rows->rows[other].stream, row->stream) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* The sparklines take the width that the last column does not want. */
+static void stretch_spark(struct table *table)
+{
+    struct column *spark = &table->at[COL_SPARK], *loss = &table->at[COL_LOSS];
+    int more =
+        spark->cols > 0 ? clamp(loss->cols - loss->want, 0, SPARK_MOST_COLS - spark->cols) : 0;
+    const char *span = chart_span_name(table->screen->state->chart_span);
+    char top[VALUE_TEXT_BYTES];
+
+    spark->cols += more;
+    loss->cols -= more;
+    for (int i = COL_SPARK + 1; i < COLS; i++) {
+        table->at[i].x += more;
+    }
+    spark_scale_text(top, table->scale);
+    if (snprintf(table->spark_head, sizeof(table->spark_head), "LAG %s (0-%s)", span, top) >
+        spark->cols) {
+        (void)snprintf(table->spark_head, sizeof(table->spark_head), "%s: 0-%s", span, top);
+    }
+}
+
+static void place(struct table *table, int cols, int account_rank)
+{
+    const struct mirror_rows *rows = table->screen->mirrors;
+    const struct column columns[COLS] = {
+        [COL_ACCOUNT] = {.head = rows->has_accounts ? "ACCOUNT" : NULL, .rank = account_rank},
+        [COL_STREAM] = {.head = "STREAM"},
+        [COL_STATE] = {.head = "STATE", .least = STATE_COLS},
+        [COL_PROGRESS] = {.head = rows->in_run > 0 ? "STEPS DONE" : NULL,
+                          .rank = 1,
+                          .least = PROGRESS_COLS},
+        [COL_LAG] = {.head = "LAG", .rank = 4, .least = 7, .is_right = true},
+        [COL_LAG_TIME] = {.head = "LAG TIME", .rank = RANK_EXTRA, .is_right = true},
+        [COL_SPARK] = {.rank = 5, .least = SPARK_COLS},
+        [COL_WRITES] = {.head = "WRITE RATE", .rank = RANK_EXTRA + 2, .is_right = true},
+        [COL_CONTACT] = {.head = "LAST CONTACT", .rank = RANK_EXTRA + 3, .is_right = true},
+        [COL_CONSUMERS] = {.head = "CONSUMERS", .rank = RANK_EXTRA + 1, .is_right = true},
+        [COL_COPY] = {.rank = 6},
+        [COL_LOSS] = {.head = "LOSS IF PROMOTED",
+                      .rank = rows->in_run > 0 ? 3 : 1,
+                      .least = LOSS_COLS,
+                      .want = LOSS_WANTED_COLS},
+    };
+
+    memcpy(table->at, columns, sizeof(columns));
+    for (size_t i = 0; i < table->count; i++) {
+        widen_for_row(table, table->shown[i]);
+    }
+    table->spark_head[0] = '\0';
+    table->at[COL_SPARK].head = table->scale > 0 ? table->spark_head : NULL;
+    widen_for_names(table, cols);
+    columns_place(table->at, COLS, cols);
+    stretch_spark(table);
+}
+
+/* ---- cells ---- */
+
+static void draw_names(const struct table *table, const struct line *line,
+                       const struct mirror_row *row)
+{
+    const struct mirror_rows *rows = table->screen->mirrors;
+    const struct column *copy = &table->at[COL_COPY];
+    char name[NAME_FIT_BYTES], suffix[32];
+
+    column_name(line, &table->at[COL_ACCOUNT], ROLE_TEXT, row->account,
+                &NAME_SET(rows->rows, rows->count, account));
+    column_text(line, &table->at[COL_STREAM], ROLE_TEXT,
+                row_fitted_name(&line->area, rows, row, table->at[COL_STREAM].cols, name));
+    if (copy->cols > 0 && copy_suffix(rows, row, suffix)) {
+        struct line cell = column_cell(line, copy);
+        line_put(&cell, ROLE_TEXT,
+                 name_in_cols(&line->area, row->copy, &NAME_SET(row, 1, stream),
+                              copy->cols - (int)strlen(suffix), name));
+        line_put(&cell, ROLE_DIM, suffix);
+    }
+}
+
+static void draw_numbers(const struct table *table, const struct line *line,
+                         const struct row_view *row)
+{
+    const struct column *at = table->at;
+    const struct mirror_view *view = &row->numbers;
+    char text[VALUE_TEXT_BYTES + 1] = ">";
+    enum theme_role role = value_text(text + 1, FORM_LAG, &view->lag_ns);
+    struct stream_view stream = {.consumers = {.age_ns = -1, .trust = TRUST_UNKNOWN}};
+
+    column_value(line, &at[COL_LAG], FORM_COUNT, &view->lag_msgs);
+    column_text(line, &at[COL_LAG_TIME], role, view->is_lag_at_least ? text : text + 1);
+    column_value(line, &at[COL_WRITES], FORM_RATE, &view->rate_per_s);
+    if (view->contact_ns.trust == TRUST_UNKNOWN && row->row->kind != ROW_OF_STREAM) {
+        column_text(line, &at[COL_CONTACT], ROLE_NO_VALUE, "never");
+    } else {
+        column_value(line, &at[COL_CONTACT], FORM_AGE, &view->contact_ns);
+    }
+    if (row->row->stream_index != VIEW_NO_STREAM) {
+        (void)view_stream(table->screen->model, row->row->stream_index, &stream);
+    }
+    column_value(line, &at[COL_CONSUMERS], FORM_COUNT, &stream.consumers);
+}
+
+static void draw_row(const struct table *table, const struct area *area, int y, size_t position)
+{
+    const struct screen *screen = table->screen;
+    const struct mirror_row *row = &screen->mirrors->rows[position];
+    const struct column *at = table->at;
+    struct line line = line_begin(area, y);
+    struct ui_identity identity = {.is_set = false};
+    struct trend_view trend;
+    struct row_view view;
+    char text[UI_NAME_BYTES];
+
+    row_view_read(screen->mirrors, screen->model, position, &view);
+    mirror_rows_identify(screen->mirrors, position, &identity);
+    if (is_selected(screen, PANEL_MIRRORS, position, &identity)) {
+        line_mark(&line, MARK_SELECTED);
+        line_glyph(&line, ROLE_TEXT, GLYPH_CURSOR);
+    }
+    if (stream_table_is_marked(screen, row)) {
+        list_mark(&line);
+    }
+    draw_names(table, &line, row);
+    column_text(&line, &at[COL_STATE], role_of_severity(row->severity), row->state);
+    enum theme_role role = row_progress_text(row, text, sizeof(text));
+    column_text(&line, &at[COL_PROGRESS], role, text);
+    draw_numbers(table, &line, &view);
+    if (read_lag(screen, row, &trend)) {
+        struct line cell = column_cell(&line, &at[COL_SPARK]);
+        /* The selection makes a severity the background, which would turn the bars upside down. */
+        line_spark(&cell, line.marks != 0 ? ROLE_SPARK : row_spark_role(&view), at[COL_SPARK].cols,
+                   &trend.lag, &trend, table->scale);
+    }
+    role = row_loss_text(&view, at[COL_LOSS].cols, text, sizeof(text));
+    column_text(&line, &at[COL_LOSS], role, text);
+}
+
+int stream_table_draw(const struct screen *screen, const struct area *area, bool has_heads,
+                      const size_t *shown, size_t count)
+{
+    struct table table = {.screen = screen, .shown = shown, .count = count};
+    int y = 0;
+
+    place(&table, area->cols, 2);
+    if (screen->mirrors->has_accounts && table.at[COL_ACCOUNT].cols == 0 && needs_account(&table)) {
+        place(&table, area->cols, 0);
+    }
+    if (has_heads) {
+        columns_draw_heads(table.at, COLS, area, y++);
+    }
+    for (size_t i = 0; i < count; i++) {
+        draw_row(&table, area, y++, shown[i]);
+    }
+    return y;
+}

@@ -1,0 +1,46 @@
+/*
+ * row_facts.h - all that the model knows about one stream and its copies, and the row that follows from it.
+ */
+#ifndef FARSHORE_UI_PRIVATE_ROW_FACTS_H
+#define FARSHORE_UI_PRIVATE_ROW_FACTS_H
+
+#include "rows.h"
+
+/* A mirror of the stream, or a stream that sources it. */
+struct row_copy {
+    const char *account, *name, *region;
+    enum stream_row_kind kind; /* ROW_OF_STREAM: there is none */
+    uint32_t index;
+    enum mirror_state state;
+    uint8_t merit;   /* the highest is shown */
+    bool is_healthy; /* caught up, and without known holes */
+    bool is_interim;
+};
+
+struct row_facts {
+    bool is_listed;
+    size_t index; /* of view_stream(), or VIEW_NO_STREAM */
+    struct stream_state_view stream;
+    struct {
+        bool is_known;
+        enum fate_action action;
+        enum fate_level level;
+        uint32_t reasons;
+        const char *copy; /* the one that a failover relies on; NULL none */
+    } fate;
+    struct row_copy copy;
+    uint32_t copies;
+    bool has_lagging_copy; /* another one, in the state below */
+    enum mirror_state lagging_state;
+};
+
+/* How many row_facts_read() fills in: one for each stream's index, then one for each source. */
+size_t row_facts_count(const struct model *model);
+
+/* `all` is zeroed. This uses rows->failover, and counts the mirrors and their states in rows. */
+void row_facts_read(const struct model *model, struct mirror_rows *rows, struct row_facts *all);
+
+/* row_state.c */
+struct mirror_row row_of_facts(const struct row_facts *facts, enum ui_sort sort);
+
+#endif
