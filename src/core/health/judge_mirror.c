@@ -15,8 +15,11 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/core/wide.h"
+#include "moved.h"
 #include "shortfall.h"
 #include "witness_impl.h"
+
+#define CONNECTING_NS (10 * NS_PER_S) /* for a new mirror to reach its origin */
 
 /* Interpolate a mirror's sequence between its last two samples. It is rounded up, or each message
  * of a slow stream would count as missing for one round. */
@@ -120,6 +123,16 @@ static int64_t silence_of(const struct mirror_row *row)
 }
 
 /* *lag is set only if the state depends on it. */
+/* A run that reclaims a name has just created this mirror, and the servers set up many at a time. */
+static bool is_connecting(const struct model *model, const struct mirror_row *row, int64_t interval)
+{
+    const struct stream_row *origin = &model->streams[row->origin];
+    bool is_of_run = origin->former_region != NULL && moved_is_reclaiming(model, origin->region);
+    int64_t grace_ns = is_of_run ? wide_later(CONNECTING_NS, MISSES * interval) : MISSES * interval;
+    return (origin->is_interim || is_of_run) && row->contact_mono_ns == NEVER &&
+           row->state == MIRROR_UNKNOWN && model_age(model, row->since.mono_ns) <= grace_ns;
+}
+
 static enum mirror_state state_of_mirror(const struct model *model, const struct mirror_row *row,
                                          int64_t *lag)
 {
@@ -143,9 +156,8 @@ static enum mirror_state state_of_mirror(const struct model *model, const struct
     if (row->report_mono_ns == NEVER) {
         return MIRROR_UNKNOWN; /* its leader has not reported on contact yet */
     }
-    if (origin->is_interim && row->contact_mono_ns == NEVER &&
-        model_age(model, row->since.mono_ns) <= MISSES * interval && row->state == MIRROR_UNKNOWN) {
-        return MIRROR_UNKNOWN; /* the copy that reclaims a name was just created, and is connecting */
+    if (is_connecting(model, row, interval)) {
+        return MIRROR_UNKNOWN;
     }
     /* If the leader stops reporting while replicas continue, assume that it has no contact. */
     bool is_unreported = model_age(model, row->report_mono_ns) > MISSES * interval;

@@ -285,7 +285,10 @@ static void add_warnings(const struct top_facts *facts, enum severity wanted, st
             RANK_OTHER, text);
     }
     alarms_print_brief(text, &facts->alarms, facts->alarms.worst);
-    if (wanted == SEV_WARN && text[0] != '\0' && !is_harm(facts->alarms.worst)) {
+    /* The headline has said so already, or a run's interim copies cause it. */
+    bool is_known = facts->alarms.worst == ALARM_UNPROTECTED &&
+                    (facts->outage.is_unprotected || facts->acting.is_acting);
+    if (wanted == SEV_WARN && text[0] != '\0' && !is_harm(facts->alarms.worst) && !is_known) {
         segment_set_brief(add(out, wanted, RANK_URGENT, "stream alarm: %s", text), RANK_OTHER,
                           alarm_label(facts->alarms.worst));
     }

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "farshore/core/view_incident.h"
 #include "support/core/applications_world.h"
 
 #define API 0
@@ -135,6 +136,29 @@ static void the_times_of_the_observer_take_precedence(void **state)
                                                               .back_at_ns = later_ns}});
     pass_with_clients(2);
     assert_int_equal(applications().working_at_ns, later_ns);
+}
+
+static int64_t stage_time_after(unsigned seconds)
+{
+    struct incident_view incident;
+    for (unsigned i = 0; i < seconds; i++) {
+        world_post(&world, &(struct event){.type = EVT_OBSERVER, .u.observer = {.host = "ops-1"}});
+        pass_with_clients(1);
+    }
+    assert_true(view_incident(world.model, &incident));
+    assert_int_equal(incident.stages[STAGE_APPLICATIONS].state, STAGE_DONE);
+    return incident.stages[STAGE_APPLICATIONS].after_ns;
+}
+
+static void the_stage_shows_no_time_that_the_observer_is_about_to_replace(void **state)
+{
+    (void)state;
+    kill_rg1();
+    fail_over_to_rg2();
+    world_post(&world, &(struct event){.type = EVT_OBSERVER, .u.observer = {.host = "ops-1"}});
+    bring_all_back();
+    assert_int_equal(stage_time_after(2), -1);
+    assert_true(stage_time_after(30) > 0); /* the observer has reported none */
 }
 
 static void what_a_dead_observer_saw_long_ago_is_no_baseline(void **state)
@@ -354,6 +378,7 @@ int main(void)
         TEST(the_baseline_reaches_a_process_that_starts_in_the_outage),
         TEST(a_process_that_starts_after_the_move_has_the_same_times),
         TEST(the_times_of_the_observer_take_precedence),
+        TEST(the_stage_shows_no_time_that_the_observer_is_about_to_replace),
         TEST(what_a_dead_observer_saw_long_ago_is_no_baseline),
         TEST(idle_stopped_and_short_lived_ones_are_not_missing),
         TEST(clients_that_leave_just_before_the_outage_still_count),

@@ -67,6 +67,30 @@ static void a_promotion_after_the_run_has_stopped_is_a_warning(void **state)
     promote_after(ACT_STOPPED, SEV_WARN);
 }
 
+static void a_mirror_that_a_run_has_created_may_take_some_seconds_to_connect(void **state)
+{
+    (void)state;
+    kill_rg1();
+    post_run("failover", ACT_RUNNING, no_steps);
+    promote_mirror(2);
+    reclaim_name(0);
+    pass(1);
+    streams[MIRROR].name = "ORDERS_COPY";
+    streams[MIRROR].leader = -1;
+    for (int second = 1; second <= 14; second++) {
+        struct event sample = world_stream("APP", "ORDERS_COPY", 3, 0);
+        struct event silent = world_mirror("APP", "ORDERS_COPY", "ORDERS", -1);
+        pass(1);
+        world_post(&world, &sample);
+        world_post(&world, &silent);
+        world_tick(&world);
+        if (second == 8 || second == 14) {
+            assert_int_equal(world_mirror_view(&world, "APP", "ORDERS_COPY").state,
+                             second == 8 ? MIRROR_UNKNOWN : MIRROR_STALLED);
+        }
+    }
+}
+
 static void end_run(const char *run, const char *from, const char *text)
 {
     struct event event = {.type = EVT_RUN,
@@ -114,6 +138,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_promotion_by_a_run_is_no_warning),
+        TEST(a_mirror_that_a_run_has_created_may_take_some_seconds_to_connect),
         TEST(a_promotion_after_the_run_has_stopped_is_a_warning),
         TEST(a_run_ends_with_its_whole_outcome),
         TEST(a_line_that_is_too_long_ends_after_a_word_and_shows_the_cut),

@@ -181,6 +181,25 @@ static void enter_on_a_region_lists_its_servers(void **state)
     assert_true(shows(-1, "rg2-n3    OK"));
 }
 
+static void a_warning_in_healthy_regions_is_named_in_the_headline(void **state)
+{
+    (void)state;
+    world_put(&world, (struct event){.type = EVT_OBSERVER,
+                                     .u.observer = {.host = "ops-1", .age_ns = 600 * NS_PER_S}});
+    look(120, 36, "");
+    assert_true(shows(1, ", but the observer has stopped"));
+}
+
+static void a_healthy_start_is_one_event_and_the_log_has_all(void **state)
+{
+    (void)state;
+    look(120, 36, "");
+    assert_true(shows(-1, "started; the log has"));
+    assert_false(shows(-1, "is up, version"));
+    look(120, 36, "L");
+    assert_true(shows(-1, "is up, version"));
+}
+
 static void a_failover_is_named_and_unprotected(void **state)
 {
     (void)state;
@@ -248,6 +267,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(evidence_returns_when_signals_disagree, begin, end),
         cmocka_unit_test_setup_teardown(enter_on_a_region_lists_its_servers, begin, end),
         cmocka_unit_test_setup_teardown(a_failover_is_named_and_unprotected, begin, end),
+        cmocka_unit_test_setup_teardown(a_healthy_start_is_one_event_and_the_log_has_all, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_warning_in_healthy_regions_is_named_in_the_headline,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(like_events_fold_and_the_log_has_each, begin, end),
         cmocka_unit_test_setup_teardown(without_the_system_account_no_server_or_link_is_claimed,
                                         begin, end),
