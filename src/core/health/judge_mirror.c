@@ -11,8 +11,6 @@
  *        ours, not the mirror's.
  * See:   tests/unit/core/sources/test_model_mirrors.c
  */
-#include <string.h>
-
 #include "core/model/model_impl.h"
 #include "farshore/core/wide.h"
 #include "moved.h"
@@ -133,8 +131,7 @@ static bool is_connecting(const struct model *model, const struct mirror_row *ro
            row->state == MIRROR_UNKNOWN && model_age(model, row->since.mono_ns) <= grace_ns;
 }
 
-static enum mirror_state state_of_mirror(const struct model *model, const struct mirror_row *row,
-                                         int64_t *lag)
+static enum mirror_state state_of_mirror(const struct model *model, const struct mirror_row *row)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
     const struct stream_row *origin = &model->streams[row->origin];
@@ -164,30 +161,11 @@ static enum mirror_state state_of_mirror(const struct model *model, const struct
     if (silence_of(row) > CONTACT_STALLED_NS || is_unreported) {
         return is_just_back(model, row) ? MIRROR_ASLEEP : MIRROR_STALLED;
     }
-    *lag = judge_lag(model, row, &lag_ns, &is_at_least);
-    if (*lag > 0 && is_at_least && lag_ns <= LAG_BEHIND_NS) {
+    int64_t lag = judge_lag(model, row, &lag_ns, &is_at_least);
+    if (lag > 0 && is_at_least && lag_ns <= LAG_BEHIND_NS) {
         return MIRROR_UNKNOWN; /* behind since before we started; the time lag is not known yet */
     }
     return lag_ns > LAG_BEHIND_NS ? MIRROR_BEHIND : MIRROR_CAUGHT_UP;
-}
-
-/* The highest lag of each step of five seconds; -1 where none was known. */
-static void draw_lags(const struct model *model, struct mirror_row *row, enum mirror_state state,
-                      int64_t lag)
-{
-    int64_t step = model->mono_ns / STEP_NS;
-    int64_t lag_ns = 0;
-    bool is_at_least = false;
-    for (int64_t n = 0; row->lag_step < step && n < STEPS; n++, row->lag_step++) {
-        memmove(row->lags, row->lags + 1, (STEPS - 1) * sizeof(row->lags[0]));
-        row->lags[STEPS - 1] = -1;
-    }
-    row->lag_step = step;
-    if (state == MIRROR_UNKNOWN || state == MIRROR_LAST_KNOWN) {
-        return;
-    }
-    lag = lag >= 0 ? lag : judge_lag(model, row, &lag_ns, &is_at_least);
-    row->lags[STEPS - 1] = lag > row->lags[STEPS - 1] ? lag : row->lags[STEPS - 1];
 }
 
 void judge_mirror(struct model *model, uint32_t mirror)
@@ -196,9 +174,7 @@ void judge_mirror(struct model *model, uint32_t mirror)
     if (row->is_gone) {
         return; /* it is not shown, so its changes are not logged */
     }
-    int64_t lag = -1;
-    enum mirror_state state = state_of_mirror(model, row, &lag);
-    draw_lags(model, row, state, lag);
+    enum mirror_state state = state_of_mirror(model, row);
     if (state == row->state) {
         return;
     }

@@ -206,7 +206,7 @@ static void a_silent_region_keeps_no_number_while_others_answer(void **state)
     (void)ui_draw(ui, world.model);
     assert_false(holds(ui, "no server has answered"));
     assert_true(holds(ui, "UNKNOWN: rg2 does not answer"));
-    assert_true(holds(ui, "AGENTESE_MIRROR  UNKNOWN"));
+    assert_true(holds(ui, "AGENTESE       UNKNOWN"));
     assert_true(holds(ui, "servers 3/3")); /* of the one that does */
     ui_destroy(ui);
     world_destroy(&world);
