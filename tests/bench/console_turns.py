@@ -10,7 +10,9 @@ typed phrase for a paste, or does not fail over every stream.
 import argparse
 import asyncio
 import contextlib
+import os
 import re
+import signal
 import subprocess
 import time
 from collections.abc import Iterator
@@ -74,6 +76,13 @@ class Console:
         finally:
             self.phases.append((name, began, time.monotonic()))
 
+    def close(self) -> None:
+        """A run would outlive the terminal, and its fence watchdog the console."""
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(self.pid, signal.SIGKILL)
+        for journal in self.outage.state.glob("farshore/runs/*.jsonl"):
+            subprocess.run([*self.outage.farshore, "keep", "--stop", journal.stem], env=self.outage.env, capture_output=True, check=False)
+
     def report(self) -> None:
         rows = [[int(word) for word in line.split()] for line in self.log.read_text(encoding="ascii").splitlines()]
         for name, began, ended in self.phases:
@@ -101,7 +110,7 @@ def fail_over(console: Console, row: Row) -> None:
         console.wait("TAB, then ENTER", 60)
     with console.phase("during the run"):
         console.press("Tab", "Enter")
-        if (end := console.wait(r"\b(DONE|STOPPED|REFUSED)\b|nothing was done", 3600))[0] != "DONE":
+        if (end := console.wait(r"FAILOVER rg1 -> rg2 +(DONE|STOPPED|REFUSED)|nothing was done|; nothing was sent", 3600))[1] != "DONE":
             raise Failure("the run is not DONE:\n" + end.string)
         console.watch(2)
 
@@ -120,7 +129,7 @@ def main() -> None:
             asyncio.run(outage.verify())
         finally:
             console.report()
-            console.tmux("kill-server")
+            console.close()
 
 
 if __name__ == "__main__":
