@@ -24,10 +24,12 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/incident.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/model_copy.h"
 #include "farshore/core/snapshot.h"
 #include "farshore/core/view.h"
 #include "farshore/record/recorder.h"
 
+#define LARGE_ROWS 2000 /* a snapshot of more would take the loop about 10 ms */
 #define PATH_BYTES 4096
 #define NO_FOLDER "neither XDG_STATE_HOME nor HOME is set"
 
@@ -57,6 +59,33 @@ static uint64_t digest(void *context)
 {
     const struct session_recorder *recorder = context;
     return model_digest(recorder->bus->model);
+}
+
+static void write_copy(void *copy, struct strbuf *lines)
+{
+    snapshot_write(copy, lines);
+}
+
+static uint64_t digest_copy(void *copy)
+{
+    return model_digest(copy);
+}
+
+static void release_copy(void *copy)
+{
+    model_copy_free(copy);
+}
+
+static bool copy_large_model(void *context, struct recorder_snapshot *out)
+{
+    const struct model *model = ((const struct session_recorder *)context)->bus->model;
+    const struct model *copy =
+        model_rows(model) > LARGE_ROWS ? model_copy(model, alloc_heap()) : NULL;
+    if (copy != NULL) {
+        *out = (struct recorder_snapshot){(void *)(uintptr_t)copy, write_copy, digest_copy,
+                                          release_copy};
+    }
+    return copy != NULL;
 }
 
 /* {"verdicts":{"rg1":"OK"},"loss":{"known":true,"low":0,"high":12}} */
@@ -140,7 +169,8 @@ static enum fs_status open_recorder(struct session_recorder *recorder,
         .source = {.context = recorder,
                    .snapshot = put_snapshot,
                    .summary = put_summary,
-                   .digest = digest},
+                   .digest = digest,
+                   .copy = copy_large_model},
         .limits = {.keep_ns = kept->keep_ns, .keep_bytes = kept->size_bytes},
         .is_hurried = text_equal(options->mode, "run")};
     enum fs_status status = recorder_open(&own, &recorder->recorder, err);

@@ -16,4 +16,7 @@ const struct model *model_copy(const struct model *model, const struct fs_alloc 
 /* Accepts NULL. Thread: any. */
 void model_copy_free(const struct model *copy);
 
+/* The number of rows in all tables, which is what copying or writing a snapshot takes time for. */
+size_t model_rows(const struct model *model);
+
 #endif

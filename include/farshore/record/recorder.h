@@ -5,7 +5,7 @@
  * writes, so a slow or dead disk loses recorded events and nothing else. Losses are counted in
  * recorder_state() and in the file.
  *
- * Thread  loop thread only, including the callbacks.
+ * Thread  loop thread only, including the callbacks of struct recorder_source.
  * Source  docs/FORMATS.md "Recording".
  */
 #ifndef FARSHORE_RECORD_RECORDER_H
@@ -34,6 +34,14 @@ struct recorder_head {
     const char *limits; /* a JSON object, written verbatim; NULL: {} */
 };
 
+/* A state to write a snapshot of. `write` and `digest` are as in struct recorder_source. */
+struct recorder_snapshot {
+    void *context;
+    void (*write)(void *context, struct strbuf *lines);
+    uint64_t (*digest)(void *context);
+    void (*release)(void *context);
+};
+
 /* Called from the sink's put, before the model has applied the event. */
 struct recorder_source {
     void *context;
@@ -43,6 +51,9 @@ struct recorder_source {
     void (*summary)(void *context, struct strbuf *object);
     /* Of the same state as the snapshot. */
     uint64_t (*digest)(void *context);
+    /* May be NULL. If a snapshot would hold up the loop, copy the state and return true. The writer's thread
+     * then makes the snapshot from *out, and releases it. */
+    bool (*copy)(void *context, struct recorder_snapshot *out);
 };
 
 /* 0 is the default of each. */

@@ -201,3 +201,15 @@ void model_copy_free(const struct model *copy)
     }
     alloc_release(copy->alloc, own, sizeof(*own));
 }
+
+size_t model_rows(const struct model *model)
+{
+    size_t rows = 0;
+    for (uint32_t id = 0; sources_table(id) != NULL; id++) {
+        const struct state_table *table = sources_table(id);
+        for (uint32_t parent = 0; parent < state_parents(model, table); parent++) {
+            rows += state_count(model, table, parent);
+        }
+    }
+    return rows;
+}

@@ -4,13 +4,12 @@
  * Why:   recording must cost the loop a few microseconds per event, and never block it.
  * How:   events are encoded into a buffer, which is sent to the writer when a flush is due. A frame
  *        starts with a snapshot after many events. Time comes from the events, so the same events
- *        give the same frames.
+ *        give the same frames, except when the writer is slow to make a large snapshot.
  * Rules: events that cannot be sent are dropped. The next frame has their count and a snapshot.
  * See:   docs/FORMATS.md "Recording"; writer.c; tests/unit/record/write/test_recorder.c
  */
 #include "farshore/record/recorder.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +21,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/event_delta.h"
 #include "farshore/core/json_out.h"
+#include "state_lines.h"
 #include "writer.h"
 
 #define DAY_NS (86400 * NS_PER_S)
@@ -50,8 +50,9 @@ struct recorder {
     int64_t frame_bytes;
     uint64_t events_since, bytes_since; /* since the last snapshot */
     uint64_t snapshot_bytes;
-    int64_t day;   /* of the file, UTC */
-    uint64_t lost; /* not yet reported to the writer */
+    bool is_size_pending; /* the writer has yet to make the last snapshot */
+    int64_t day;          /* of the file, UTC */
+    uint64_t lost;        /* not yet reported to the writer */
     enum recorder_health health;
     int64_t since_ns;
     uint64_t failures;
@@ -188,49 +189,44 @@ static void end_frame(struct recorder *recorder)
     }
 }
 
-static size_t count_lines(const struct strbuf *text)
-{
-    size_t count = 0;
-    const char *at = text->text;
-    const char *end = text->text + text->length;
-    while (at < end && (at = memchr(at, '\n', (size_t)(end - at))) != NULL) {
-        at++;
-        count++;
-    }
-    return count;
-}
-
-/* The state's lines and the one that closes them; false without memory. */
-static bool make_snapshot(struct recorder *recorder)
+/* Write the snapshot now, or leave a copy of a large state to the writer. False without memory. */
+static bool make_snapshot(struct recorder *recorder, struct recorder_snapshot *copy)
 {
     const struct recorder_source *source = &recorder->source;
-    char digest[17];
-    strbuf_reset(&recorder->state);
-    if (source->snapshot != NULL) {
-        source->snapshot(source->context, &recorder->state);
+    const struct recorder_snapshot live = {source->context, source->snapshot, source->digest, NULL};
+    recorder->is_size_pending = source->copy != NULL && source->copy(source->context, copy);
+    if (recorder->is_size_pending) {
+        return true;
     }
-    (void)snprintf(digest, sizeof(digest), "%016" PRIx64,
-                   source->digest != NULL ? source->digest(source->context) : 0);
-    struct json_out out = json_out_object(&recorder->state);
-    json_text(&out, "type", "state_end");
-    json_uint(&out, "lines", count_lines(&recorder->state));
-    json_text(&out, "digest", digest);
-    json_close(&out, '}');
-    strbuf_put_char(&recorder->state, '\n');
+    bool is_made = state_lines_make(&live, &recorder->state);
     recorder->snapshot_bytes = recorder->state.length;
-    return !recorder->state.has_failed && recorder->state.length <= UINT32_MAX / 2;
+    return is_made;
 }
 
-/* A snapshot blocks the loop for 10 ms per MiB, so a large one waits for many more event bytes. */
+static void take_snapshot_size(struct recorder *recorder)
+{
+    struct relay *relay = &recorder->writer->relay;
+    pthread_mutex_lock(&relay->mutex);
+    if (recorder->is_size_pending && relay->snapshot_bytes > 0) {
+        recorder->is_size_pending = false;
+        recorder->snapshot_bytes = relay->snapshot_bytes;
+    }
+    relay->snapshot_bytes = 0;
+    pthread_mutex_unlock(&relay->mutex);
+}
+
+/* A snapshot takes 10 ms of CPU per MiB, so a large one waits for many more event bytes. */
 static bool needs_snapshot(const struct recorder *recorder, bool is_new_file)
 {
     uint64_t size = recorder->snapshot_bytes > SNAPSHOT_LEAST_BYTES ? recorder->snapshot_bytes
                                                                     : SNAPSHOT_LEAST_BYTES;
     bool is_small = recorder->snapshot_bytes <= SNAPSHOT_SMALL_BYTES;
+    bool is_due =
+        (is_small && (int64_t)recorder->events_since >= recorder->limits.snapshot_events &&
+         recorder->bytes_since >= recorder->snapshot_bytes) ||
+        recorder->bytes_since / SNAPSHOT_SIZES >= size;
     return recorder->is_broken || is_new_file || recorder->source.snapshot == NULL ||
-           (is_small && (int64_t)recorder->events_since >= recorder->limits.snapshot_events &&
-            recorder->bytes_since >= recorder->snapshot_bytes) ||
-           recorder->bytes_since / SNAPSHOT_SIZES >= size;
+           (is_due && !recorder->is_size_pending);
 }
 
 /* Setting the clock back across midnight starts no new file; a larger correction does. */
@@ -244,10 +240,12 @@ static void begin_frame(struct recorder *recorder, const struct event *event)
     int64_t day = event->at_ns / DAY_NS;
     bool is_new_file =
         recorder->wants_new_file || (is_other_day(recorder, day) && !recorder->has_own_file);
+    struct recorder_snapshot copy = {0};
+    take_snapshot_size(recorder);
     bool has_snapshot = needs_snapshot(recorder, is_new_file);
     strbuf_reset(&recorder->state);
     if (has_snapshot) {
-        if (!make_snapshot(recorder)) {
+        if (!make_snapshot(recorder, &copy)) {
             recorder->lost++;
             abort_frame(recorder, "no memory for a snapshot");
             return;
@@ -261,8 +259,12 @@ static void begin_frame(struct recorder *recorder, const struct event *event)
                               .reach = {event->seq, event->mono_ns, event->at_ns},
                               .events = recorder->lost,
                               .has_snapshot = has_snapshot,
+                              .copy = copy,
                               .is_new_file = is_new_file};
     if (!relay_give(&recorder->writer->relay, &message, &recorder->state)) {
+        if (copy.release != NULL) {
+            copy.release(copy.context);
+        }
         abort_frame(recorder, "no memory");
         recorder->lost++;
         return;

@@ -13,6 +13,7 @@
 
 #include "farshore/base/status.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/record/recorder.h"
 
 enum message_kind {
     MESSAGE_BEGIN,    /* a frame; bytes: its state lines, if it has a snapshot */
@@ -36,6 +37,8 @@ struct message {
     uint64_t events;    /* LINES: in them; BEGIN: lost by the loop since the frame before */
     bool has_snapshot;  /* BEGIN */
     bool is_new_file;   /* BEGIN */
+    struct recorder_snapshot
+        copy; /* BEGIN: if it has `release`, the state lines are still to be made */
 };
 
 #define RELAY_REASON_BYTES 256
@@ -56,6 +59,7 @@ struct relay {
     char path[RELAY_PATH_BYTES];
     int64_t busy_since_ns; /* start of the running disk call (monotonic); 0 none */
     uint64_t events, lost, bytes, synced_seq, removed;
+    uint64_t snapshot_bytes; /* of the last snapshot that it made from a copy; the loop resets it */
 };
 
 enum fs_status relay_init(struct relay *relay);

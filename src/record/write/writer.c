@@ -17,6 +17,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/json_out.h"
+#include "state_lines.h"
 
 #define RETAIN_FRAMES 60        /* frames between retention runs */
 #define MUCH_BYTES (1 << 20)    /* of text */
@@ -448,12 +449,34 @@ static enum fs_status handle_begin(struct writer *writer, const struct message *
     return status;
 }
 
+static enum fs_status begin_from_copy(struct writer *writer, const struct message *message,
+                                      struct err *err)
+{
+    struct message whole = *message;
+    struct strbuf lines;
+    strbuf_init(&lines, alloc_heap());
+    bool is_made = state_lines_make(&message->copy, &lines);
+    message->copy.release(message->copy.context);
+    whole.bytes = (uint32_t)lines.length;
+    pthread_mutex_lock(&writer->relay.mutex);
+    writer->relay.snapshot_bytes = lines.length;
+    pthread_mutex_unlock(&writer->relay.mutex);
+    if (!is_made) {
+        count_lost(writer, message->events);
+    }
+    enum fs_status status = is_made ? handle_begin(writer, &whole, lines.text, err)
+                                    : err_set(err, ST_NO_MEMORY, "no memory for a snapshot");
+    strbuf_destroy(&lines);
+    return status;
+}
+
 static enum fs_status handle(struct writer *writer, const struct message *message,
                              const char *bytes, struct err *err)
 {
     switch (message->kind) {
     case MESSAGE_BEGIN:
-        return handle_begin(writer, message, bytes, err);
+        return message->copy.release != NULL ? begin_from_copy(writer, message, err)
+                                             : handle_begin(writer, message, bytes, err);
     case MESSAGE_LINES:
         return writer_lines(writer, message, bytes, err);
     case MESSAGE_INCIDENT:

@@ -14,6 +14,8 @@
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/model_copy.h"
+#include "farshore/core/snapshot.h"
 #include "farshore/record/verify.h"
 #include "support/cmocka_all.h"
 #include "support/record/world.h"
@@ -65,13 +67,36 @@ static void what_is_recorded_is_what_is_read(void **state)
     assert_intact(path, RECORDING_INTACT);
 }
 
-static void any_frame_with_a_snapshot_goes_on_to_the_same_state(void **state)
+static void write_copy(void *copy, struct strbuf *lines)
 {
-    (void)state;
+    snapshot_write(copy, lines);
+}
+
+static uint64_t digest_copy(void *copy)
+{
+    return model_digest(copy);
+}
+
+static void release_copy(void *copy)
+{
+    model_copy_free(copy);
+}
+
+static bool copy_model(void *context, struct recorder_snapshot *out)
+{
+    const struct model *copy = model_copy(((struct world *)context)->model, alloc_heap());
+    *out =
+        (struct recorder_snapshot){(void *)(uintptr_t)copy, write_copy, digest_copy, release_copy};
+    return true;
+}
+
+static void assert_last_snapshot_goes_on(bool is_copied)
+{
     char path[WORLD_PATH_BYTES];
     struct recorder_options options = world_options(&world);
     struct recording *recording = NULL;
     options.limits.frame_ns = 20 * NS_PER_S;
+    options.source.copy = is_copied ? copy_model : NULL;
     world_open(&world, &options);
     world_play(&world, 420); /* above 65,536 events twice over */
     world_close(&world, ST_OK);
@@ -88,6 +113,19 @@ static void any_frame_with_a_snapshot_goes_on_to_the_same_state(void **state)
     }
     assert_true(model_digest(heard.model) == model_digest(world.model));
     recording_close(recording);
+}
+
+static void any_frame_with_a_snapshot_goes_on_to_the_same_state(void **state)
+{
+    (void)state;
+    assert_last_snapshot_goes_on(false);
+}
+
+static void the_writer_makes_the_same_snapshots_from_copies(void **state)
+{
+    (void)state;
+    assert_last_snapshot_goes_on(true);
+    assert_int_equal(world.snapshots, 0); /* none was made on the loop's thread */
 }
 
 static void a_frame_in_the_middle_is_read_without_those_before(void **state)
@@ -482,6 +520,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ONE(what_is_recorded_is_what_is_read),
         ONE(any_frame_with_a_snapshot_goes_on_to_the_same_state),
+        ONE(the_writer_makes_the_same_snapshots_from_copies),
         ONE(a_frame_in_the_middle_is_read_without_those_before),
         ONE(a_file_is_private_and_named_by_its_begin),
         ONE(the_head_says_what_the_recording_is),
