@@ -15,6 +15,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan_outcome.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_topology.h"
@@ -92,11 +93,22 @@ static enum fs_status make_permit(const struct live_run *live, struct permit **o
                                         : permit_make(out, &grounds, err);
 }
 
+/* A resumed run plans only what is left, so it takes the outcome of its first plan from the journal. */
+static const char *planned_outcome(const struct live_run *live, char buffer[RUN_OUTCOME_BYTES])
+{
+    if (live->order.logged != NULL) {
+        return live->order.logged->head.outcome;
+    }
+    plan_outcome_print(live->plan, buffer);
+    return buffer[0] != '\0' ? buffer : NULL;
+}
+
 static enum fs_status write_head(const struct live_run *live, const char *sentence,
                                  const char *accepted, struct journal **out, struct err *err)
 {
     char folder[PLACE_BYTES];
     char path[PLACE_BYTES + JOURNAL_RUN_BYTES + 8];
+    char outcome[RUN_OUTCOME_BYTES];
     const struct options *options = live->order.options;
     const struct journal_head head = {.run = live->run,
                                       .verb = names_plan_verb.words[live->plan->verb],
@@ -111,6 +123,7 @@ static enum fs_status write_head(const struct live_run *live, const char *senten
                                       .operator_ = live->user,
                                       .host = live->host,
                                       .copy = JOURNAL_COPY_AWAITED,
+                                      .outcome = planned_outcome(live, outcome),
                                       .cluster = live->here.cluster[0] != '\0' ? live->here.cluster
                                                                                : NULL};
     if (live->order.canary != NULL) {
@@ -275,6 +288,7 @@ static size_t choose_parallel_moves(const struct options *options)
 static void execute(struct live_run *live, const struct permit *permit, struct lock *lock,
                     struct journal *journal)
 {
+    char outcome[RUN_OUTCOME_BYTES];
     const struct option_number *parallel = &live->order.options->parallel;
     size_t provider_count = 0;
     const struct run_provider *providers = dns_records_providers(live->records, &provider_count);
@@ -301,6 +315,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
         .kubernetes = live->kubernetes,
         .custom = &live->custom,
         .operator_ = live->user,
+        .outcome = planned_outcome(live, outcome),
         .hooks = {.context = live,
                   .judge = live_run_evaluate,
                   .judge_death = live_run_evaluate_death,
