@@ -17,6 +17,9 @@ from servers import Client
 PROGRAM = os.environ["FARSHORE"]
 KEY_S = 0.04  # between two keys of a person
 TIME = r"\d+:\d\d"
+RECOVERED = r"\d streams reconciled, [1-9][\d,]* messages? recovered, 0 lost"
+FAILED_BACK = r"\d streams failed back"
+ALL_STAGES = rf"failover {TIME} +apps {TIME} +return {TIME} +reconcile {TIME} +failback {TIME}"
 
 
 class Screen:
@@ -59,7 +62,7 @@ class Screen:
         """Of the open form, once nothing else blocks it. start is a pattern."""
         return self.wait(rf"Type +({start}[^│|\n]*?) *[│|\n](?s:.*)type the phrase first", 60).group(1)
 
-    def wait_for_outcome(self, verb, limit_s):
+    def wait_for_end(self, verb, limit_s):
         return self.wait(rf"(?i:{verb}).*\b(DONE|STOPPED|REFUSED)\b", limit_s).group(1)
 
     def submit(self, text):
@@ -133,7 +136,7 @@ class Incident(unittest.TestCase):
             console.press("n")
             screen = console.wait(r"no form for this step|Cancel \]|── RETURN").string
             self.assertFalse("waiting for the servers" in screen and "STOP" in screen, screen)
-            if title in console.text():
+            if title in console.wait(r"(?s)\A(?!.*─ PLAN: ).*").string:  # that title stays until the servers have responded
                 return
             console.press("Escape")
         self.fail(f"n never opened {title}:\n{console.text()}")
@@ -146,11 +149,12 @@ class Incident(unittest.TestCase):
         console.submit(phrase)
         console.press("Tab", "Enter")
 
-    def confirm(self, verb, limit_s=60):
-        """The same, and watch the run to its end."""
+    def confirm(self, verb, outcome, limit_s=60):
+        """The same, and watch the run to its end. outcome is a pattern, in which a blank may be a line break."""
         console = self.console
         self.start(verb)
-        self.assertEqual(console.wait_for_outcome(verb, limit_s), "DONE", console.text())
+        self.assertEqual(console.wait_for_end(verb, limit_s), "DONE", console.text())
+        console.wait("Outcome +" + outcome.replace(" ", "[ │\n]+"))
 
     def expect_same_line(self, pattern, *screens):
         """Each screen takes the observer's times when it next reads the heartbeat, every 10 s."""
@@ -168,7 +172,7 @@ class Incident(unittest.TestCase):
             box = console.wait("(?s)┌─ FAILOVER.*type the phrase first.*?┘", 60).group()
             self.assertLessEqual(sum(bool(re.search(r"\w", word)) for word in box.split()), words_most, box)
             self.assertNotIn("PgDn", box)
-        self.confirm("failover")
+        self.confirm("failover", r"\d streams failed over")
 
     def audit(self):
         """The servers cannot list the streams while a returned server still catches up."""

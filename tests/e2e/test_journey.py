@@ -15,6 +15,8 @@ import incident
 from incident import TIME
 
 FAULTS = re.findall(r"`:(lab fault [^`]+)`", (pathlib.Path(__file__).parents[2] / "docs/TUTORIAL.md").read_text(encoding="utf-8"))
+STRANDED = r"\d\+? (messages )?stranded"
+HEADLINE = r"\A.*\n.*"
 
 
 class Journey(incident.Incident):
@@ -37,27 +39,29 @@ class Journey(incident.Incident):
         console.wait("mirrors are stalled")
         self.command(kill)
         for screen in (console, wall):
-            screen.wait(rf"{TIME} of RTO {TIME} +down {TIME} +\[failover\] +apps +back +reconciled +protected")
+            screen.wait(rf"{TIME} of RTO {TIME} +detected {TIME} +\[failover\] +apps +return +reconcile +failback")
         self.fail_over(words_most=90)
         self.open_next("repair rg1", "return rg1: READY")
         for screen in (console, wall):
-            screen.wait(rf"down {TIME} +failover {TIME} +apps {TIME} +\[return\]")
+            screen.wait(rf"failover {TIME} +apps {TIME} +\[return\]")
+        console.wait(HEADLINE + STRANDED)
+        wall.wait(STRANDED)
         console.press("Escape")
         self.command(heal)
         console.wait("healed")
         self.command(start)
-        console.wait(rf"back {TIME} +\[reconcile\]", 120)  # before nats-server 2.12.4, the gates wait up to 65 s
+        console.wait(rf"return {TIME} +\[reconcile\]", 120)  # before nats-server 2.12.4, the gates wait up to 65 s
+        console.wait(HEADLINE + STRANDED)
         self.open_next(r"\[n\] reconcile", "RECONCILE rg1")
         console.wait(r"To copy +(up to )?[1-9][\d,]* message")
-        self.confirm("reconcile")
+        self.confirm("reconcile", incident.RECOVERED)
         self.expect_nothing_missing()
         console.press("Escape")
-        console.wait(rf"reconciled {TIME} +\[protect\]")
+        self.assertNotRegex(console.wait(rf"reconcile {TIME} +\[failback\]").string, HEADLINE + STRANDED)
         self.open_next(r"\[n\] fail back", "FAILBACK of rg1")
-        self.confirm("failback", 200)
+        self.confirm("failback", incident.FAILED_BACK, 200)
         console.press("Escape")
-        self.expect_same_line(rf"failover {TIME} +apps {TIME} +back {TIME} +reconciled {TIME} +protected {TIME}",
-                              console, wall, self.open("late console"))
+        self.expect_same_line(incident.ALL_STAGES, console, wall, self.open("late console"))
         self.expect_nothing_missing()
         self.expect_same_replay()
 

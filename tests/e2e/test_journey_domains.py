@@ -21,17 +21,17 @@ class Journey(incident.Incident):
         console.wait("regions are OK for (00:[2-5]|01)")  # the observer has stored the applications
         self.lab.fault("kill", "rg1")
         for screen in (console, wall):
-            screen.wait(rf"down {TIME} +\[failover\]", 60)
+            screen.wait(rf"detected {TIME} +\[failover\]", 60)
         self.fail_over()
         console.press("Escape")
         for screen in (console, wall):
-            screen.wait(rf"down {TIME} +failover {TIME} +apps {TIME} +\[return\]", 60)
+            screen.wait(rf"failover {TIME} +apps {TIME} +\[return\]", 60)
         self.lab.fault("start", "rg1")
-        console.wait(rf"back {TIME} +\[reconcile\]", 60)
+        console.wait(rf"return {TIME} +\[reconcile\]", 60)
         self.open_next(r"\[n\] fail back", "FAILBACK of rg1")  # it reconciles first
-        self.confirm("failback", 200)
+        self.confirm("failback", incident.FAILED_BACK, 200)
         console.press("Escape")
-        self.expect_same_line(rf"failover {TIME} +apps {TIME} +back {TIME} +reconciled {TIME} +protected {TIME}", console, wall)
+        self.expect_same_line(incident.ALL_STAGES, console, wall)
         self.expect_nothing_missing()
 
 

@@ -47,7 +47,7 @@ class Gates(incident.Incident):
         console.wait(r"To copy +(up to )?[1-9][\d,]* message")
         console.press("C-r")
         console.wait("TO COPY FROM THE FILES OF AGENTESE")
-        self.confirm("reconcile")
+        self.confirm("reconcile", incident.RECOVERED)
         self.expect_nothing_missing()
         self.open_next("fail back", "FAILBACK of rg1")
         console.wait("type the phrase first")

@@ -107,7 +107,8 @@ class Large(unittest.TestCase):
         console.type(phrase)
         console.wait("TAB, then ENTER")
         console.press("Tab", "Enter")
-        self.assertEqual(console.wait_for_outcome("failover", 300), "DONE", console.text())
+        self.assertEqual(console.wait_for_end("failover", 300), "DONE", console.text())
+        console.wait(f"Outcome +{len(STREAMS)} streams failed over")
 
     def expect_undisturbed(self, console):
         """The recording has every verdict and every message of the bottom line, however briefly it was shown."""

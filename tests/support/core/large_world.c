@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/plan_outcome.h"
 #include "farshore/core/verb.h"
 
 #define START_NS INT64_C(1795489200000000000) /* 2026-11-24T03:00:00Z */
@@ -590,10 +591,13 @@ static void apply_step(struct large_world *world, const struct plan_step *step)
 
 static void post_run(struct large_world *world, enum act_state state)
 {
+    char outcome[RUN_OUTCOME_BYTES];
+
+    plan_outcome_print(world->run, outcome);
     POST(world, EVT_RUN, run, .run = RUN, .verb = "failover", .from = LARGE_PRIMARY,
          .to = LARGE_STANDBY, .operator_name = "ana", .host = "bastion-2", .state = state,
          .is_here = true, .steps = world->run->step_count, .reason = "INC-1042",
-         .text = state == ACT_DONE ? "every step is done" : NULL);
+         .text = state == ACT_DONE ? outcome : NULL);
 }
 
 static void post_step(struct large_world *world, uint32_t index, enum act_step_state state)
