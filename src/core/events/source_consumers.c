@@ -9,6 +9,8 @@
  * See:   include/farshore/core/view_kept.h; tests/unit/core/snapshot/test_handover.c
  */
 
+#include <string.h>
+
 #include "core/health/applications.h"
 #include "core/health/harm.h"
 #include "core/health/judge.h"
@@ -18,8 +20,9 @@
 #include "source.h"
 #include "stream_identity.h"
 
-#define LISTS_MOST 3             /* the one that named it, and two that did not */
-#define ROUND_NS (10 * NS_PER_S) /* the shortest polling interval of configs */
+#define LISTS_MOST 3                   /* the one that named it, and two that did not */
+#define ROUND_NS (10 * NS_PER_S)       /* the shortest polling interval of configs */
+#define SAMPLE_LEAST_NS (8 * NS_PER_S) /* between two samples for the rates */
 
 static bool is_accepted(const struct model *model, const struct consumer_row *row,
                         const struct evt_consumer *event, int64_t at_ns)
@@ -43,6 +46,49 @@ static bool is_outdated(const struct model *model, const struct stream_row *stre
 {
     return event->server == NULL && event->cluster != NULL && stream->region != ROW_NONE &&
            !text_equal(event->cluster, model->regions[stream->region].name);
+}
+
+/*
+ * How many messages it has delivered; -1 unknown. Recordings of 0.4.0 and before have that number only
+ * until the first acknowledgement. The stream's sequence stands in for it, unless a filter skips some.
+ */
+static int64_t count_delivered(const struct consumer_row *row, const struct evt_consumer *event)
+{
+    struct json_span config = json_span_text(row->raw);
+
+    if (event->deliveries > 0) {
+        return event->deliveries;
+    }
+    if (json_get(config, "filter_subject").length <= strlen("\"\"") &&
+        json_get(config, "filter_subjects").length <= strlen("null")) {
+        return wide_signed(event->delivered_seq);
+    }
+    return event->ack_seq == 0 && event->unacked == 0 ? 0 : -1;
+}
+
+/* Keep the last samples of an unbroken series from the consumer's leader, about a round apart. */
+static void add_sample(const struct model *model, struct consumer_row *row,
+                       const struct evt_consumer *event)
+{
+    struct consumer_sample sample = {row->mono_ns, count_delivered(row, event), row->pending};
+    int64_t round_ns =
+        wide_later(ROUND_NS, judge_streams_interval(model, model->streams[row->stream].region));
+    int64_t age_ns = row->sample_count > 0 ? model_age(model, row->samples[0].mono_ns) : 0;
+
+    if (!event->is_leader || event->server == NULL) {
+        row->sample_count = 0;
+        return;
+    }
+    if (age_ns > MISSES * round_ns || sample.delivered < row->samples[0].delivered) {
+        row->sample_count = 0;
+    }
+    if (row->sample_count == 0 || age_ns >= SAMPLE_LEAST_NS) {
+        memmove(&row->samples[1], &row->samples[0], sizeof(row->samples) - sizeof(sample));
+        row->samples[0] = sample;
+        if (row->sample_count < CONSUMER_SAMPLES) {
+            row->sample_count++;
+        }
+    }
 }
 
 static void apply_consumer(struct model *model, const struct event *any)
@@ -69,6 +115,9 @@ static void apply_consumer(struct model *model, const struct event *any)
     if (!is_accepted(model, row, event, at_ns)) {
         return;
     }
+    if (row->created_ns != event->created_ns) {
+        row->sample_count = 0;
+    }
     row->mono_ns = at_ns;
     row->is_from_leader = event->is_leader;
     row->created_ns = event->created_ns;
@@ -77,12 +126,13 @@ static void apply_consumer(struct model *model, const struct event *any)
     row->unacked = wide_count(event->unacked);
     row->pending = wide_count(event->pending);
     row->redelivered = wide_count(event->redelivered);
-    row->deliveries = wide_count(event->deliveries);
+    row->deliveries = event->ack_seq == 0 ? wide_count(event->deliveries) : 0;
     row->has_redelivered = event->has_redelivered;
     row->has_clients = event->clients != NULL;
     if (event->raw != NULL) {
         model_set_raw(model, &row->raw, event->raw);
     }
+    add_sample(model, row, event);
 }
 
 /* Does it run on only some of its stream's servers? Then the stream's leader need not know it. */
@@ -174,6 +224,10 @@ static const struct event_info events[] = {
 };
 
 #define ROW struct consumer_row
+#define SAMPLE_COLUMNS(n)                                                                          \
+    COLUMN_ADDED("sample_" #n "_mono_ns", samples[n].mono_ns, STATE_TIME),                         \
+        COLUMN_ADDED("sample_" #n "_delivered", samples[n].delivered, STATE_I64),                  \
+        COLUMN_ADDED("sample_" #n "_pending", samples[n].pending, STATE_I64)
 static const struct state_field consumer_columns[] = {
     COLUMN("name", name, STATE_TEXT),
     COLUMN_REF("stream", stream, stream_table),
@@ -195,6 +249,11 @@ static const struct state_field consumer_columns[] = {
     COLUMN_ADDED("was_waiting", pulls.was_waiting, STATE_BOOL),
     COLUMN_ADDED("is_stopped", pulls.is_stopped, STATE_BOOL),
     COLUMN_ADDED("deliveries", deliveries, STATE_I64),
+    COLUMN_OF("samples", sample_count, STATE_BYTE, .count = 1, .limit = CONSUMER_SAMPLES + 1,
+              .is_added = true),
+    SAMPLE_COLUMNS(0),
+    SAMPLE_COLUMNS(1),
+    SAMPLE_COLUMNS(2),
 };
 #undef ROW
 

@@ -286,32 +286,31 @@ static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
     }
     /* Only on a fenced stream, where any client is an alarm. */
     const char *clients = consumer->waiting > 0 ? "pull" : consumer->is_push_bound ? "push" : NULL;
+    bool has_deliveries =
+        (is_leader || consumer->ack_seq == 0) && consumer->deliveries <= INT64_MAX;
     decode_put(jsz->decode,
-               &(struct event){
-                   .type = EVT_CONSUMER,
-                   .u.consumer = {
-                       .server = jsz->server,
-                       .cluster = jsz->cluster,
-                       .account = jsz->account,
-                       .account_key = jsz->account_key,
-                       .stream = stream->name,
-                       .consumer = consumer->name,
-                       .is_leader = is_leader,
-                       .created_ns = consumer->created_ns,
-                       .delivered_seq = consumer->delivered_seq,
-                       .ack_seq = consumer->ack_seq,
-                       .unacked = consumer->unacked,
-                       .pending = consumer->pending,
-                       .raw = decode_raw(jsz->decode, consumer->config),
-                       .clients = is_fenced ? clients : NULL,
-                       .redelivered = consumer->redelivered,
-                       .has_redelivered = true,
-                       .has_pull_request = consumer->waiting > 0,
-                       .is_push_bound = consumer->is_push_bound,
-                       .deliveries = consumer->ack_seq == 0 && consumer->deliveries <= INT64_MAX
-                                         ? (int64_t)consumer->deliveries
-                                         : 0,
-                   }});
+               &(struct event){.type = EVT_CONSUMER,
+                               .u.consumer = {
+                                   .server = jsz->server,
+                                   .cluster = jsz->cluster,
+                                   .account = jsz->account,
+                                   .account_key = jsz->account_key,
+                                   .stream = stream->name,
+                                   .consumer = consumer->name,
+                                   .is_leader = is_leader,
+                                   .created_ns = consumer->created_ns,
+                                   .delivered_seq = consumer->delivered_seq,
+                                   .ack_seq = consumer->ack_seq,
+                                   .unacked = consumer->unacked,
+                                   .pending = consumer->pending,
+                                   .raw = decode_raw(jsz->decode, consumer->config),
+                                   .clients = is_fenced ? clients : NULL,
+                                   .redelivered = consumer->redelivered,
+                                   .has_redelivered = true,
+                                   .has_pull_request = consumer->waiting > 0,
+                                   .is_push_bound = consumer->is_push_bound,
+                                   .deliveries = has_deliveries ? (int64_t)consumer->deliveries : 0,
+                               }});
 }
 
 /* Listings and object reads use ordered consumers too, but briefly. */

@@ -479,6 +479,23 @@ static void redeliveries_of_a_consumer_are_reported(void **state)
     strbuf_destroy(&lines.text);
 }
 
+static void a_leader_reports_its_deliveries_also_after_the_first_ack(void **state)
+{
+    static const char text[] =
+        "{\"server\":{\"name\":\"n1\",\"id\":\"NA\"},\"data\":{\"account_details\":[{"
+        "\"name\":\"APP\",\"stream_detail\":[{\"name\":\"A\",\"consumer_detail\":[{"
+        "\"name\":\"c\",\"config\":{\"durable_name\":\"c\"},\"cluster\":{\"leader\":\"n1\"},"
+        "\"delivered\":{\"consumer_seq\":42,\"stream_seq\":900},"
+        "\"ack_floor\":{\"stream_seq\":890}}]}]}]}}";
+    struct lines lines;
+    struct decode_result result;
+    struct event_sink sink = lines_begin(&lines);
+    (void)state;
+    decode_named("jsz_configs", text, strlen(text), &sink, &result);
+    assert_non_null(strstr(lines.text.text, "\"deliveries\":42"));
+    strbuf_destroy(&lines.text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -488,6 +505,7 @@ int main(void)
         cmocka_unit_test(order_of_members_does_not_matter),
         cmocka_unit_test(sequences_are_exact),
         cmocka_unit_test(redeliveries_of_a_consumer_are_reported),
+        cmocka_unit_test(a_leader_reports_its_deliveries_also_after_the_first_ack),
         cmocka_unit_test(a_peer_without_a_name_is_no_server),
         cmocka_unit_test(the_peers_of_a_moving_stream_are_no_servers_of_this_region),
         cmocka_unit_test(broken_reply_is_said_and_incomplete),

@@ -1,0 +1,1 @@
+fs_test(consumer_pace SUPPORT core/large_world)
