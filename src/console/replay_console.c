@@ -17,6 +17,7 @@
 #include <ev.h>
 
 #include "console_impl.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/ui/message.h"
@@ -35,6 +36,7 @@ struct replay_console {
     ev_timer run, message;
     ev_prepare before_sleep;
     bool wants_draw;
+    char candidate[ASSET_NAME_BYTES]; /* of the last completion */
 };
 
 static void draw(struct replay_console *console)
@@ -130,6 +132,52 @@ static void load_assets(struct replay_console *console)
     }
 }
 
+static const struct ui_command commands[] = {
+    {"theme", "theme NAME: use other colours"},
+    {"keymap", "keymap NAME: use other keys"},
+};
+
+static bool is_theme_command(const char *line)
+{
+    return strncmp(line, "theme", strlen("theme")) == 0;
+}
+
+static const char *on_complete(void *context, const char *line, size_t n)
+{
+    struct replay_console *console = context;
+    return asset_name(is_theme_command(line) ? ASSET_THEME : ASSET_KEYMAP, n, console->candidate,
+                      sizeof(console->candidate))
+               ? console->candidate
+               : NULL;
+}
+
+/* A file with bad lines still applies, and its first problem is shown. */
+static void on_command(void *context, const char *line)
+{
+    struct replay_console *console = context;
+    struct problems problems = {.count = 0};
+    struct err err = {.status = ST_OK};
+    char path[ASSET_PATH_BYTES];
+    const char *rest = line + strcspn(line, " ");
+
+    rest += strspn(rest, " ");
+    const char *name = rest[0] != '\0' ? rest : "default";
+    enum fs_status status = is_theme_command(line)
+                                ? asset_load_theme(name, &console->theme, path, &problems, &err)
+                                : asset_load_keymap(name, &console->keymap, path, &problems, &err);
+    if (status != ST_OK) {
+        ui_show_message(console->ui, SEV_WARN, problems.count > 0 ? problems.text[0] : err.text);
+    }
+    if (status != ST_OK && status != ST_INVALID) {
+        return;
+    }
+    if (is_theme_command(line)) {
+        ui_set_theme(console->ui, &console->theme);
+    } else {
+        ui_set_keymap(console->ui, &console->keymap);
+    }
+}
+
 static enum fs_status open_replay(struct replay_console *console, struct err *err)
 {
     const struct replay_options *options = console->options;
@@ -156,12 +204,18 @@ static enum fs_status open_screen(struct replay_console *console, struct err *er
     if (status != ST_OK) {
         return status;
     }
-    struct ui_options ui = {
-        .theme = &console->theme,
-        .keymap = &console->keymap,
-        .requests = {.context = console, .quit = on_quit, .replay = on_replay, .redraw = on_redraw},
-        .term = console->term,
-        .is_ascii = options->ascii};
+    struct ui_options ui = {.theme = &console->theme,
+                            .keymap = &console->keymap,
+                            .commands = commands,
+                            .command_count = ARRAY_COUNT(commands),
+                            .requests = {.context = console,
+                                         .command = on_command,
+                                         .complete = on_complete,
+                                         .quit = on_quit,
+                                         .replay = on_replay,
+                                         .redraw = on_redraw},
+                            .term = console->term,
+                            .is_ascii = options->ascii};
     return ui_create(&ui, &console->ui, err);
 }
 
