@@ -63,6 +63,10 @@ enum theme_role kube_cell_text(const struct kube_clusters *clusters, const struc
 void kube_row_detail(const struct kube_clusters *clusters, const struct kube_row *row,
                      struct detail *detail);
 
+/* kube_command.c: append the kubectl command that shows a row. */
+void kube_row_command(const struct kube_clusters *clusters, const struct kube_row *row,
+                      struct strbuf *out);
+
 /* kube_summary.c: the standby's readiness and both clusters' parts, in at most rows. Returns the next y. */
 int kube_summary_draw(const struct kube_clusters *clusters, const struct area *area, int y,
                       int rows);

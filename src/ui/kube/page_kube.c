@@ -14,11 +14,13 @@
 #include "farshore/base/text.h"
 
 #include "ui/streams/columns.h"
+#include "ui/view/filter.h"
 #include "ui/widgets/kube_line.h"
 #include "ui/widgets/list_page.h"
 
 #define SEVERITIES (SEV_CRIT + 1)
 #define LIST_ROWS_LEAST 8 /* with the list's header, column heads and footer */
+#define COMPARED_MOST 64  /* rows whose names must differ when they are cut */
 #define NAME_BYTES (2 * UI_NAME_BYTES)
 
 enum {
@@ -29,6 +31,13 @@ enum {
     COL_RIGHT,
     COLS
 };
+
+enum {
+    BY_TROUBLE,
+    BY_KIND
+};
+
+static const char *const sorts[] = {[BY_TROUBLE] = "trouble", [BY_KIND] = "kind", NULL};
 
 struct listing {
     const struct screen *screen;
@@ -55,12 +64,24 @@ static const char *full_name(const struct kube_row *row, char out[NAME_BYTES])
     return out;
 }
 
-static bool matches(const struct kube_row *row, const char *filter)
+/* Rows of a higher class come first, and those of one class in the order of the walk. */
+static enum severity class_of(const struct listing *list, const struct kube_row *row)
 {
+    return list->screen->state->lists[PAGE_KUBERNETES].sort == BY_TROUBLE ? row->severity : SEV_OK;
+}
+
+/* The namespace takes the place of the account. */
+static bool matches(const struct listing *list, const struct kube_row *row)
+{
+    const char *filter = list->screen->state->lists[PAGE_KUBERNETES].filter;
     char name[NAME_BYTES];
 
-    return filter[0] == '\0' || text_holds(full_name(row, name), filter) ||
-           text_holds(row->kind_name, filter) || text_holds(row->state, filter);
+    return filter[0] == '\0' ||
+           filter_matches(filter,
+                          &(struct filter_row){.account = row->namespace,
+                                               .name = row->name,
+                                               .state = row->state,
+                                               .others = {row->kind_name, full_name(row, name)}});
 }
 
 /* The identity also forms the popup's title: "api - Deployment in shop". */
@@ -94,19 +115,19 @@ static void count_row(void *context, const struct kube_row *row)
     const struct ui_state *state = list->screen->state;
 
     list->all++;
-    if (!matches(row, state_filter(state))) {
+    if (!matches(list, row)) {
         return;
     }
     if (!list->has_selected && is_row(row, &state->selected[PANEL_KUBERNETES])) {
         list->has_selected = true;
         list->selected = *row;
-        list->position = list->counts[row->severity];
+        list->position = list->counts[class_of(list, row)];
     }
     size_t length = strlen(row->name) + (row->namespace != NULL ? strlen(row->namespace) + 1 : 0);
     list->name_length = length > list->name_length ? length : list->name_length;
     length = strlen(row->kind_name);
     list->kind_length = length > list->kind_length ? length : list->kind_length;
-    list->counts[row->severity]++;
+    list->counts[class_of(list, row)]++;
     list->count++;
 }
 
@@ -133,7 +154,7 @@ static bool listing_read(const struct screen *screen, struct listing *list)
     kube_clusters_read(screen->model, &list->overview, &list->clusters);
     kube_rows_walk(&list->clusters, count_row, list);
     if (list->has_selected) {
-        list->position += first_of(list, list->selected.severity);
+        list->position += first_of(list, class_of(list, &list->selected));
     } else if (screen->state->selected[PANEL_KUBERNETES].is_set) {
         list->position = list->count;
     }
@@ -152,10 +173,10 @@ struct range {
 static void take_row(void *context, const struct kube_row *row)
 {
     struct range *range = context;
+    size_t *next = &range->next[class_of(range->list, row)];
 
-    if (range->next[row->severity] < range->end &&
-        matches(row, state_filter(range->list->screen->state))) {
-        size_t position = range->next[row->severity]++;
+    if (*next < range->end && matches(range->list, row)) {
+        size_t position = (*next)++;
         if (position >= range->first) {
             range->take(range, row, position);
         }
@@ -173,8 +194,20 @@ static void range_walk(struct range range)
 struct table {
     struct area area; /* of the rows */
     struct column columns[COLS];
-    char heads[KUBE_SIDES][16];
+    char heads[KUBE_SIDES][NAME_FIT_BYTES];
+    char names[COMPARED_MOST][NAME_BYTES]; /* of the first visible rows */
+    const char *compared[COMPARED_MOST];
 };
+
+static void take_name(const struct range *range, const struct kube_row *row, size_t position)
+{
+    struct table *table = range->context;
+    size_t at = position - range->first;
+
+    if (at < COMPARED_MOST) {
+        table->compared[at] = full_name(row, table->names[at]);
+    }
+}
 
 static void draw_row(const struct range *range, const struct kube_row *row, size_t position)
 {
@@ -188,7 +221,8 @@ static void draw_row(const struct range *range, const struct kube_row *row, size
     column_text(&line, &table->columns[COL_STATE],
                 row->is_stale ? ROLE_STALE : role_of_severity(row->severity), text);
     column_text(&line, &table->columns[COL_KIND], ROLE_DIM, row->kind_name);
-    column_text(&line, &table->columns[COL_NAME], ROLE_TEXT, full_name(row, text));
+    column_name(&line, &table->columns[COL_NAME], ROLE_TEXT, full_name(row, text),
+                &(struct name_set){table->compared, COMPARED_MOST, sizeof(table->compared[0])});
     for (int i = 0; i < KUBE_SIDES; i++) {
         const struct column *column = &table->columns[COL_LEFT + i];
         struct line cell = column_cell(&line, column);
@@ -200,7 +234,7 @@ static void draw_row(const struct range *range, const struct kube_row *row, size
 static void place_columns(const struct listing *list, int cols, struct table *table)
 {
     struct column *at = table->columns;
-    int name_cols = list->name_length < 63 ? (int)list->name_length : 63;
+    int name_cols = (int)list->name_length;
     int kind_cols = cols >= 120 ? 21 : cols >= LAYOUT_WIDE_COLS ? 14 : 11;
     kind_cols = list->kind_length < (size_t)kind_cols ? (int)list->kind_length : kind_cols;
     int shared = cols - 23 - kind_cols; /* by the name and both clusters */
@@ -212,7 +246,9 @@ static void place_columns(const struct listing *list, int cols, struct table *ta
     for (int i = 0; i < KUBE_SIDES; i++) {
         enum kube_side side = kube_side_at(&list->clusters, i);
         const char *name = list->overview.name[side];
-        text_copy(table->heads[i], sizeof(table->heads[i]), name != NULL ? name : "-");
+        struct name_set regions = {list->overview.name, KUBE_SIDES, sizeof(name)};
+        (void)name_fit(name != NULL ? name : "-", &regions, cell_cols > 14 ? cell_cols : 14,
+                       glyph_text(&table->area, GLYPH_MORE), table->heads[i]);
         at[COL_LEFT + i] = (struct column){.head = table->heads[i],
                                            .rank = side == KUBE_PRIMARY ? 3 : 1,
                                            .least = 14,
@@ -223,22 +259,10 @@ static void place_columns(const struct listing *list, int cols, struct table *ta
 
 static void draw_list_header(const struct listing *list, const struct area *area)
 {
-    const struct screen *screen = list->screen;
-    const char *filter = state_filter(screen->state);
-    const char *key = key_hint(screen, ACTION_FILTER);
-    char pretty[KEY_NAME_BYTES];
-    char shown[48] = "";
-    char text[160];
+    struct line line = header_begin(list->screen, area, PANEL_KUBERNETES, "OBJECTS");
 
-    if (list->count != list->all) {
-        (void)snprintf(shown, sizeof(shown), "%zu of ", list->count);
-    }
-    (void)snprintf(text, sizeof(text), "OBJECTS  %s%zu, worst first%s%.40s", shown, list->all,
-                   filter[0] != '\0' ? "  filter: " : "", filter);
-    struct line line = header_begin(screen, area, PANEL_KUBERNETES, text);
-    key_pretty(key, pretty, sizeof(pretty));
-    (void)snprintf(text, sizeof(text), key[0] != '\0' ? "[%s] filter" : "[:filter]%s", pretty);
-    header_end(&line, text);
+    list_summary(&line, list->screen, list->count, list->all, NULL);
+    header_end(&line, "");
 }
 
 static void draw_list(const struct listing *list, const struct area *area)
@@ -255,6 +279,9 @@ static void draw_list(const struct listing *list, const struct area *area)
     }
     if (list->count == 0 && list->all > 0) {
         (void)line_wrapped(&table.area, 0, 1, ROLE_UNKNOWN, "No row matches the filter.", NULL);
+    }
+    if ((int)list->name_length > table.columns[COL_NAME].cols) {
+        range_walk((struct range){list, window.first, window.end, take_name, &table, {0}});
     }
     range_walk((struct range){list, window.first, window.end, draw_row, &table, {0}});
     list_footer(area, &window, list->count, "2/3 is pods ready/wanted. ~ marks stale data.");
@@ -311,6 +338,38 @@ static void kube_identify(const struct screen *screen, size_t row, struct ui_ide
     }
 }
 
+static void take_ref(const struct range *range, const struct kube_row *row, size_t position)
+{
+    struct row_ref *out = range->context;
+
+    (void)position;
+    text_copy(out->name, sizeof(out->name), row->name);
+}
+
+static void kube_refer(const struct screen *screen, size_t row, struct row_ref *out)
+{
+    struct listing list;
+
+    if (listing_read(screen, &list)) {
+        range_walk((struct range){&list, row, row + 1, take_ref, out, {0}});
+    }
+}
+
+static void take_command(const struct range *range, const struct kube_row *row, size_t position)
+{
+    (void)position;
+    kube_row_command(&range->list->clusters, row, range->context);
+}
+
+static void kube_command(const struct screen *screen, size_t row, struct strbuf *out)
+{
+    struct listing list;
+
+    if (listing_read(screen, &list)) {
+        range_walk((struct range){&list, row, row + 1, take_command, out, {0}});
+    }
+}
+
 static void kube_detail(const struct screen *screen, const struct ui_identity *identity,
                         struct detail *detail)
 {
@@ -335,6 +394,9 @@ const struct panel panel_kubernetes = {
     .count = kube_count,
     .identify = kube_identify,
     .selected = kube_selected,
+    .sorts = sorts,
+    .refer = kube_refer,
+    .command = kube_command,
     .detail = kube_detail,
     .detail_preposition = "-",
 };

@@ -11,7 +11,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
-#include "ui/widgets/screen.h"
+#include "ui/widgets/list_page.h"
 #include "ui/widgets/top.h"
 
 #define BAR_KEYS_MOST (UI_PAGES + 24)
@@ -74,7 +74,7 @@ static void add_list_keys(struct bar *bar)
     const struct panel *panel = panel_by_id(state->focus);
     bool is_list = page_list(state->page) != UI_PANELS;
     bool is_main = state->page == PAGE_MAIN;
-    bool has_streams = is_list && (panel->lists_streams || state->focus == PANEL_MIRRORS);
+    bool has_streams = is_list && panel_lists_streams(state->focus);
 
     if (!state->has_detail && is_list) {
         add_key(bar, ACTION_DETAIL, "details", 4);
@@ -82,7 +82,7 @@ static void add_list_keys(struct bar *bar)
     if (!state->has_detail && page_by_id(state->page)->filter_hint != NULL) {
         add_key(bar, ACTION_FILTER, "filter", is_main ? 11 : 2);
     }
-    if (!state->has_detail && is_list) {
+    if (!state->has_detail && list_sort_name(state->page, 0) != NULL) {
         add_key(bar, ACTION_SORT, "sort", is_main ? 15 : 3);
     }
     if (!state->has_detail && has_streams) {

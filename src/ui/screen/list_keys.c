@@ -149,12 +149,13 @@ bool list_open_consumers(struct ui *ui)
     if (state->has_detail || !read_selected(ui, &screen, &row, &ref) || ref.stream == NULL) {
         return false;
     }
-    /* A mirror has no consumers, so it leads to those that a failover would give it. */
-    const char *stream = has_consumers(ui->model, ref.account, ref.name)     ? ref.name
-                         : has_consumers(ui->model, ref.account, ref.stream) ? ref.stream
-                                                                             : NULL;
-    if (stream == NULL) {
-        return false;
+    /* A row of the main table stands for both the origin and its promoted mirror. */
+    const char *stream = ref.name;
+    if (!has_consumers(ui->model, ref.account, stream)) {
+        stream = ref.stream;
+        if (state->page != PAGE_MAIN || !has_consumers(ui->model, ref.account, stream)) {
+            return false;
+        }
     }
     text_copy(scope.account, sizeof(scope.account), ref.account);
     text_copy(scope.stream, sizeof(scope.stream), stream);
@@ -194,6 +195,9 @@ static void copy_command(struct ui *ui, const char *command, const char *account
 {
     char message[UI_LINE_BYTES];
 
+    if (strncmp(command, "nats server ", strlen("nats server ")) == 0) {
+        account = NULL; /* these need the system account, as the nats CLI's help says */
+    }
     if (ui_send_to_clipboard(ui, command)) {
         (void)snprintf(message, sizeof(message), "copied%s%.100s: %.380s",
                        account != NULL ? ", for account " : "", account != NULL ? account : "",
@@ -273,7 +277,7 @@ void list_mark_row(struct ui *ui)
 }
 
 struct mark_ctx {
-    struct marks *marks;
+    struct stream_marks *marks;
     size_t streams, unmarked, refused;
 };
 
@@ -315,7 +319,7 @@ void list_mark_all(struct ui *ui)
     const struct panel *panel = focused(ui);
     struct mark_ctx ctx = {.marks = &ui->marks};
 
-    if (panel != NULL && panel->refer != NULL) {
+    if (panel != NULL && panel->refer != NULL && panel_lists_streams(ui->state.focus)) {
         visit_rows(panel, &screen, mark_one, &ctx);
         if (ctx.streams > 0 && ctx.unmarked == 0) {
             visit_rows(panel, &screen, unmark_one, &ctx);

@@ -300,6 +300,10 @@ static void prompt_accept(struct ui *ui)
     }
     prompt_close(ui);
     if (kind == PROMPT_COMMAND) {
+        for (size_t end = strlen(line);
+             end > 0 && line[end - 1] == ' ';) { /* completion adds one */
+            line[--end] = '\0';
+        }
         history_add(ui, line);
         ui_run_line(ui, ui->model, line);
     }

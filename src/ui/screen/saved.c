@@ -120,7 +120,7 @@ static void put_lists(struct json_out *out, const struct ui_state *state)
 }
 
 /* Only their keys, which are short, because the state is written again after each key press. */
-static void put_marks(struct json_out *out, const struct marks *marks)
+static void put_marks(struct json_out *out, const struct stream_marks *marks)
 {
     if (marks->count > 0) {
         json_open(out, "marks", '[');

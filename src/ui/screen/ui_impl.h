@@ -42,7 +42,7 @@ struct ui {
     struct ui_requests requests;
     struct term *term;
     struct ui_state state;
-    struct marks marks;
+    struct stream_marks marks;
     bool is_flash_timed;   /* ui_age_message() has seen the message... */
     int64_t flash_mono_ns; /* ...first at this time */
     struct input input;

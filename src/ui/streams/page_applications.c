@@ -6,9 +6,11 @@
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_applications.h"
 #include "listing.h"
 #include "stream_detail.h"
+#include "ui/view/nats_command.h"
 
 #define SPACIOUS_ROWS 12
 
@@ -21,6 +23,15 @@ enum {
     COL_DETAIL,
     COLS
 };
+
+enum {
+    BY_TROUBLE,
+    BY_NAME,
+    BY_KIND
+};
+
+static const char *const sorts[] = {
+    [BY_TROUBLE] = "trouble", [BY_NAME] = LISTING_BY_NAME, [BY_KIND] = "kind", NULL};
 
 static const struct {
     enum severity severity;
@@ -55,37 +66,45 @@ static const char *meaning_of(const struct application_view *view)
     return states[view->state].meaning;
 }
 
-static bool read_entry(const struct model *model, size_t index, struct listing_entry *out)
+static size_t count_slots(const struct screen *screen)
+{
+    return view_application_slots(screen->model);
+}
+
+static bool read_entry(const struct screen *screen, size_t index, size_t sort,
+                       struct listing_entry *out)
 {
     struct application_view view;
 
-    if (!view_application(model, index, &view)) {
+    if (!view_application(screen->model, index, &view)) {
         return false;
     }
-    *out = (struct listing_entry){.rank = (int)view.state,
+    *out = (struct listing_entry){.rank = sort == BY_TROUBLE ? (int)view.state : 0,
                                   .key = (int)view.kind,
                                   .name = view.name,
                                   .account = view.account,
-                                  .within = view.is_connection ? "" : view.stream};
+                                  .within = view.is_connection ? "" : view.stream,
+                                  .state = name_of(&names_application_state, view.state),
+                                  .severity = states[view.state].severity,
+                                  .others = {name_of(&names_application_kind, view.kind)}};
     return true;
 }
 
-static void draw_cells(const struct model *model, size_t index, const struct line *row,
+static void draw_cells(const struct screen *screen, size_t index, const struct line *row,
                        const struct column *at)
 {
     struct application_view view;
     char detail[APPLICATION_DETAIL_BYTES];
 
-    (void)view_application(model, index, &view);
+    (void)view_application(screen->model, index, &view);
     application_print_detail(detail, &view);
-    column_text(row, &at[COL_STATE], role_of_severity(states[view.state].severity),
-                name_of(&names_application_state, view.state));
     column_text(row, &at[COL_KIND], ROLE_TEXT, name_of(&names_application_kind, view.kind));
     column_text(row, &at[COL_DETAIL], ROLE_TEXT, detail);
 }
 
-static int draw_summary(const struct model *model, const struct area *area, int y)
+static int draw_summary(const struct screen *screen, const struct area *area, int y)
 {
+    const struct model *model = screen->model;
     struct applications_view view;
     char text[APPLICATIONS_TEXT_BYTES];
     char moved[DURATION_TEXT_BYTES];
@@ -113,13 +132,13 @@ static int draw_summary(const struct model *model, const struct area *area, int 
 }
 
 static const struct listing_kind applications = {
-    .panel = PANEL_APPLICATIONS,
+    .page = PAGE_APPLICATIONS,
     .title = "APPLICATIONS",
     .note = "A client is all connections with one name.",
     .empty = "Nothing to compare. After a failover, switchover or failback, this page lists the "
              "consumers and clients that were in use before it. They are sampled while a console "
              "or an observer runs.",
-    .slots = view_application_slots,
+    .slots = count_slots,
     .read = read_entry,
     .columns =
         {
@@ -134,6 +153,7 @@ static const struct listing_kind applications = {
     .name_column = COL_NAME,
     .account_column = COL_ACCOUNT,
     .within_column = COL_STREAM,
+    .state_column = COL_STATE,
     .draw_summary = draw_summary,
     .draw_cells = draw_cells,
 };
@@ -145,7 +165,7 @@ static void applications_detail(const struct screen *screen, const struct ui_ide
     char text[APPLICATION_DETAIL_BYTES];
     size_t index;
 
-    if (!listing_find(&applications, screen->model, identity, &index)) {
+    if (!listing_find(&applications, screen, identity, &index)) {
         detail_gone(detail);
         return;
     }
@@ -166,19 +186,32 @@ static void applications_draw(const struct screen *screen, const struct area *ar
     listing_draw(&applications, screen, area);
 }
 
-static size_t applications_count(const struct screen *screen)
-{
-    return listing_count(&applications, screen);
-}
+LISTING_DEFINE_HOOKS(applications)
 
-static size_t applications_selected(const struct screen *screen)
+/* The nats CLI cannot select connections by name, so a client's command lists all of its account. */
+static void applications_command(const struct screen *screen, size_t row, struct strbuf *out)
 {
-    return listing_selected(&applications, screen);
-}
+    struct listing_entry entry;
+    struct application_view view;
+    struct applications_view move;
 
-static void applications_identify(const struct screen *screen, size_t row, struct ui_identity *out)
-{
-    listing_identify(&applications, screen, row, out);
+    if (!listing_at(&applications, screen, row, &entry) ||
+        !view_application(screen->model, entry.index, &view)) {
+        return;
+    }
+    view_applications(screen->model, &move);
+    const char *domain = nats_domain_of(screen->model, move.to);
+    if (view.kind == APPLICATION_CONSUMER) {
+        nats_command(out, domain, "consumer info", TEXT_PARTS(view.stream, view.name));
+    } else if (view.kind == APPLICATION_EDGE_COPY) {
+        nats_command(out, domain, "stream info", TEXT_PARTS(view.stream));
+    } else if (view.kind == APPLICATION_EDGE) {
+        strbuf_put(out, "nats server request leafnodes");
+    } else {
+        const char *key = view_account_key(screen->model, view.account);
+        strbuf_put(out, "nats server request connections");
+        command_option(out, "filter-account", key != NULL ? key : view.account);
+    }
 }
 
 static bool has_move(const struct screen *screen)
@@ -192,9 +225,9 @@ static bool has_move(const struct screen *screen)
 const struct panel panel_applications = {
     .name = "applications",
     .draw = applications_draw,
-    .count = applications_count,
-    .identify = applications_identify,
-    .selected = applications_selected,
+    LISTING_HOOKS,
+    .sorts = sorts,
+    .command = applications_command,
     .detail = applications_detail,
     .detail_preposition = "in",
 };

@@ -4,8 +4,10 @@
  * See: tests/unit/ui/screen/test_streams.c
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "farshore/core/view_raft.h"
+#include "farshore/core/view_stream_state.h"
 #include "farshore/core/view_streams.h"
 
 #include "listing.h"
@@ -24,6 +26,25 @@ enum {
     COL_CONSUMERS,
     COL_FOLLOWERS,
     COLS
+};
+
+/* The further texts of an entry. */
+enum {
+    OTHER_TYPE,
+    OTHER_LEADER
+};
+
+enum {
+    BY_TROUBLE,
+    BY_NAME,
+    BY_MESSAGES,
+    BY_BYTES,
+    BY_CONSUMERS
+};
+
+static const char *const sorts[] = {
+    [BY_TROUBLE] = "trouble", [BY_NAME] = LISTING_BY_NAME,  [BY_MESSAGES] = "messages",
+    [BY_BYTES] = "bytes",     [BY_CONSUMERS] = "consumers", NULL,
 };
 
 /* Worst first. */
@@ -104,20 +125,6 @@ static bool stream_read(const struct model *model, size_t index, struct stream *
     return true;
 }
 
-static bool read_entry(const struct model *model, size_t index, struct listing_entry *out)
-{
-    struct stream stream;
-
-    if (!stream_read(model, index, &stream)) {
-        return false;
-    }
-    *out = (struct listing_entry){.rank = (int)stream.health,
-                                  .name = stream.view.stream,
-                                  .account = stream.view.account,
-                                  .within = stream.view.region};
-    return true;
-}
-
 static const char *type_of(const struct stream_view *view)
 {
     return view->origin != NULL ? "mirror" : view->mirrors > 0 ? "origin" : "stream";
@@ -128,6 +135,37 @@ static const char *leader_of(const struct stream *stream)
 {
     return stream->view.has_leader && stream->health > HEALTH_NO_RESPONSE ? stream->view.leader
                                                                           : NULL;
+}
+
+static size_t count_slots(const struct screen *screen)
+{
+    return view_stream_slots(screen->model);
+}
+
+static bool read_entry(const struct screen *screen, size_t index, size_t sort,
+                       struct listing_entry *out)
+{
+    struct stream stream;
+    const struct stream_view *view = &stream.view;
+
+    if (!stream_read(screen->model, index, &stream)) {
+        return false;
+    }
+    *out = (struct listing_entry){
+        .rank = sort == BY_TROUBLE ? (int)stream.health : 0,
+        .key = sort == BY_MESSAGES    ? view->msgs.number
+               : sort == BY_BYTES     ? view->bytes.number
+               : sort == BY_CONSUMERS ? view->consumers.number
+                                      : 0,
+        .name = view->stream,
+        .account = view->account,
+        .within = view->region,
+        .state = healths[stream.health].word,
+        .severity = healths[stream.health].severity,
+        .stream = view->origin != NULL ? view->origin : view->stream,
+        .is_interim = view_stream_is_interim(screen->model, index),
+        .others = {[OTHER_TYPE] = type_of(view), [OTHER_LEADER] = leader_of(&stream)}};
+    return true;
 }
 
 /* "2/3" online; "?/3" when that is unknown. */
@@ -169,7 +207,10 @@ static void put_follower(void *context, const struct raft_member *member)
         line_glyph(&list->cell, ROLE_DIM, GLYPH_MORE);
         return;
     }
-    line_printf(&list->cell, ROLE_TEXT, "%s%s ", list->has_some ? ", " : "", member->name);
+    char name[NAME_FIT_BYTES];
+    int cols = line_left(&list->cell) - (int)strlen(word) - 1;
+    line_printf(&list->cell, ROLE_TEXT, "%s%s ", list->has_some ? ", " : "",
+                name_in_cols(&list->cell.area, member->name, NULL, cols, name));
     line_put(&list->cell, members[member->state].role, word);
     list->has_some = true;
 }
@@ -190,22 +231,19 @@ static void draw_followers(const struct model *model, const struct raft_group *g
     }
 }
 
-static void draw_cells(const struct model *model, size_t index, const struct line *row,
+static void draw_cells(const struct screen *screen, size_t index, const struct line *row,
                        const struct column *at)
 {
+    const struct model *model = screen->model;
     char replicas[VALUE_TEXT_BYTES];
     struct stream stream;
 
     if (!stream_read(model, index, &stream)) {
         return;
     }
-    const char *leader = leader_of(&stream);
     enum theme_role role = replicas_text(&stream, replicas);
     column_text(row, &at[COL_TYPE], ROLE_TEXT, type_of(&stream.view));
-    column_text(row, &at[COL_STATE], role_of_severity(healths[stream.health].severity),
-                healths[stream.health].word);
-    column_text(row, &at[COL_LEADER], leader != NULL ? ROLE_TEXT : ROLE_NO_VALUE,
-                leader != NULL ? leader : "-");
+    listing_server(model, row, &at[COL_LEADER], ROLE_TEXT, leader_of(&stream));
     column_text(row, &at[COL_REPLICAS], role, replicas);
     column_value(row, &at[COL_MESSAGES], FORM_COUNT, &stream.view.msgs);
     column_value(row, &at[COL_BYTES], FORM_BYTES, &stream.view.bytes);
@@ -215,25 +253,28 @@ static void draw_cells(const struct model *model, size_t index, const struct lin
     }
 }
 
-/* Size for the longest server name, so that the column does not move when the leader changes. */
-static void widen(const struct model *model, bool is_ascii, struct column *at)
+static void widen(const struct screen *screen, const struct listing_visible *visible,
+                  struct column *at)
 {
-    struct server_view server;
+    struct column servers = {.head = NULL};
 
-    for (size_t i = 0; i < view_servers(model); i++) {
-        view_server(model, i, &server);
-        int cols = grid_text_cols(server.name, is_ascii);
-        column_widen(&at[COL_LEADER], cols, 12, 32);
-        column_widen(&at[COL_FOLLOWERS], cols + (int)sizeof(" no contact"), 32, 44);
+    listing_widen_for_servers(screen, &servers);
+    for (size_t i = 0; i < visible->count; i++) {
+        if (visible->rows[i].others[OTHER_LEADER] != NULL) {
+            column_widen(&at[COL_LEADER], servers.want, servers.least, servers.want);
+        }
+    }
+    if (visible->has_trouble) {
+        column_widen(&at[COL_FOLLOWERS], servers.want + (int)sizeof(" no contact"), 32, 44);
     }
 }
 
 static const struct listing_kind streams = {
-    .panel = PANEL_STREAMS,
+    .page = PAGE_STREAMS,
     .title = "ALL STREAMS",
     .note = "REPLICAS is online/configured.",
     .empty = "No server has reported a stream.",
-    .slots = view_stream_slots,
+    .slots = count_slots,
     .read = read_entry,
     .columns =
         {
@@ -241,18 +282,19 @@ static const struct listing_kind streams = {
             [COL_ACCOUNT] = {.head = "ACCOUNT", .rank = 2},
             [COL_STREAM] = {.head = "STREAM"},
             [COL_TYPE] = {.head = "TYPE", .rank = 8, .least = 6},
-            [COL_STATE] = {.head = "STATE", .least = 11},
+            [COL_STATE] = {.head = "STATE"},
             [COL_LEADER] = {.head = "LEADER", .rank = 4},
             [COL_REPLICAS] = {.head = "REPLICAS", .rank = 3, .is_right = true},
             [COL_MESSAGES] = {.head = "MESSAGES", .rank = 5, .want = 11, .is_right = true},
             [COL_BYTES] = {.head = "BYTES", .rank = 6, .least = 9, .is_right = true},
             [COL_CONSUMERS] = {.head = "CONSUMERS", .rank = RANK_EXTRA, .is_right = true},
-            [COL_FOLLOWERS] = {.head = "FOLLOWERS", .rank = 7, .want = 40},
+            [COL_FOLLOWERS] = {.head = "FOLLOWERS", .rank = 7, .least = 11, .want = 40},
         },
     .column_count = COLS,
     .name_column = COL_STREAM,
     .account_column = COL_ACCOUNT,
     .within_column = COL_REGION,
+    .state_column = COL_STATE,
     .widen = widen,
     .draw_cells = draw_cells,
 };
@@ -292,7 +334,7 @@ static void streams_detail(const struct screen *screen, const struct ui_identity
     struct stream stream;
     size_t index;
 
-    if (!listing_find(&streams, screen->model, identity, &index) ||
+    if (!listing_find(&streams, screen, identity, &index) ||
         !stream_read(screen->model, index, &stream)) {
         detail_gone(detail);
         return;
@@ -323,27 +365,14 @@ static void streams_draw(const struct screen *screen, const struct area *area)
     listing_draw(&streams, screen, area);
 }
 
-static size_t streams_count(const struct screen *screen)
-{
-    return listing_count(&streams, screen);
-}
-
-static size_t streams_selected(const struct screen *screen)
-{
-    return listing_selected(&streams, screen);
-}
-
-static void streams_identify(const struct screen *screen, size_t row, struct ui_identity *out)
-{
-    listing_identify(&streams, screen, row, out);
-}
+LISTING_DEFINE_HOOKS(streams)
 
 const struct panel panel_streams = {
     .name = "streams",
     .draw = streams_draw,
-    .count = streams_count,
-    .identify = streams_identify,
-    .selected = streams_selected,
+    LISTING_HOOKS,
+    .sorts = sorts,
+    .lists_streams = true,
     .detail = streams_detail,
 };
 

@@ -22,7 +22,7 @@ static uint64_t key_of(const char *account, const char *stream)
 }
 
 /* Sets *at to the key's position, or to where it would be inserted. */
-static bool find(const struct marks *marks, uint64_t key, size_t *at)
+static bool find(const struct stream_marks *marks, uint64_t key, size_t *at)
 {
     size_t end = marks->count;
 
@@ -37,7 +37,7 @@ static bool find(const struct marks *marks, uint64_t key, size_t *at)
     return *at < marks->count && marks->rows[*at].key == key;
 }
 
-static void remove_at(struct marks *marks, size_t at)
+static void remove_at(struct stream_marks *marks, size_t at)
 {
     char *ref = marks->rows[at].ref;
 
@@ -50,7 +50,7 @@ static void remove_at(struct marks *marks, size_t at)
     memmove(&marks->rows[at], &marks->rows[at + 1], (marks->count - at) * sizeof(marks->rows[0]));
 }
 
-static bool insert_at(struct marks *marks, size_t at, uint64_t key)
+static bool insert_at(struct stream_marks *marks, size_t at, uint64_t key)
 {
     if (marks->count == ACTION_STREAMS_MOST) {
         return false;
@@ -61,20 +61,20 @@ static bool insert_at(struct marks *marks, size_t at, uint64_t key)
     return true;
 }
 
-void marks_init(struct marks *marks, const struct fs_alloc *alloc)
+void marks_init(struct stream_marks *marks, const struct fs_alloc *alloc)
 {
     marks->alloc = alloc;
     marks->count = marks->ref_bytes = 0;
 }
 
-void marks_clear(struct marks *marks)
+void marks_clear(struct stream_marks *marks)
 {
     while (marks->count > 0) {
         remove_at(marks, marks->count - 1);
     }
 }
 
-bool marks_has(const struct marks *marks, const char *account, const char *stream)
+bool marks_has(const struct stream_marks *marks, const char *account, const char *stream)
 {
     size_t at;
 
@@ -83,7 +83,7 @@ bool marks_has(const struct marks *marks, const char *account, const char *strea
 }
 
 /* NULL if the list has no space for it, or out of memory. */
-static char *make_ref(struct marks *marks, const char *account, const char *stream)
+static char *make_ref(struct stream_marks *marks, const char *account, const char *stream)
 {
     struct strbuf text;
     char *ref = NULL;
@@ -103,7 +103,7 @@ static char *make_ref(struct marks *marks, const char *account, const char *stre
     return ref;
 }
 
-bool marks_set(struct marks *marks, const char *account, const char *stream)
+bool marks_set(struct stream_marks *marks, const char *account, const char *stream)
 {
     uint64_t key = key_of(account, stream);
     size_t at;
@@ -122,7 +122,7 @@ bool marks_set(struct marks *marks, const char *account, const char *stream)
     return true;
 }
 
-void marks_remove(struct marks *marks, const char *account, const char *stream)
+void marks_remove(struct stream_marks *marks, const char *account, const char *stream)
 {
     size_t at;
 
@@ -131,14 +131,14 @@ void marks_remove(struct marks *marks, const char *account, const char *stream)
     }
 }
 
-bool marks_set_key(struct marks *marks, uint64_t key)
+bool marks_set_key(struct stream_marks *marks, uint64_t key)
 {
     size_t at;
 
     return find(marks, key, &at) || insert_at(marks, at, key);
 }
 
-bool marks_put(const struct marks *marks, struct strbuf *out)
+bool marks_put(const struct stream_marks *marks, struct strbuf *out)
 {
     const char *refs[ACTION_STREAMS_MOST];
 

@@ -20,29 +20,29 @@ struct marked_stream {
     char *ref;    /* "ACCOUNT/STREAM" with a list's escapes; NULL if loaded from a recording */
 };
 
-struct marks {
+struct stream_marks {
     const struct fs_alloc *alloc;
     size_t count;
     size_t ref_bytes;                               /* of all refs, each with its NUL */
     struct marked_stream rows[ACTION_STREAMS_MOST]; /* ordered by key */
 };
 
-void marks_init(struct marks *marks, const struct fs_alloc *alloc);
+void marks_init(struct stream_marks *marks, const struct fs_alloc *alloc);
 
 /* Remove every mark. This also frees all memory. */
-void marks_clear(struct marks *marks);
+void marks_clear(struct stream_marks *marks);
 
 /* False if marks or stream is NULL. */
-bool marks_has(const struct marks *marks, const char *account, const char *stream);
+bool marks_has(const struct stream_marks *marks, const char *account, const char *stream);
 
 /* False if the stream is not marked afterwards: a form takes no more streams, or out of memory. */
-bool marks_set(struct marks *marks, const char *account, const char *stream);
-void marks_remove(struct marks *marks, const char *account, const char *stream);
+bool marks_set(struct stream_marks *marks, const char *account, const char *stream);
+void marks_remove(struct stream_marks *marks, const char *account, const char *stream);
 
 /* A recording has only the keys, which suffice for drawing. False if there is no space. */
-bool marks_set_key(struct marks *marks, uint64_t key);
+bool marks_set_key(struct stream_marks *marks, uint64_t key);
 
 /* Append the streams in alphabetical order, as the list of stream_ref.h. False if one has no name. */
-bool marks_put(const struct marks *marks, struct strbuf *out);
+bool marks_put(const struct stream_marks *marks, struct strbuf *out);
 
 #endif

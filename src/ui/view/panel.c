@@ -42,6 +42,11 @@ const struct page *page_by_id(enum ui_page page)
     return pages[page].page;
 }
 
+bool panel_lists_streams(enum ui_panel panel)
+{
+    return panel == PANEL_MIRRORS || (panel < UI_PANELS && panels[panel]->lists_streams);
+}
+
 enum ui_panel page_list(enum ui_page page)
 {
     return page_by_id(page)->draw == NULL ? page_by_id(page)->panel : UI_PANELS;

@@ -107,6 +107,9 @@ struct page {
 const struct panel *panel_by_id(enum ui_panel panel);
 const struct page *page_by_id(enum ui_page page);
 
+/* Can its rows be marked? */
+bool panel_lists_streams(enum ui_panel panel);
+
 /* The panel that a page's filter and sort order apply to; UI_PANELS for a page of text. */
 enum ui_panel page_list(enum ui_page page);
 

@@ -49,11 +49,10 @@ const char *list_sort_name(enum ui_page page, size_t sort)
 
 bool list_sort_find(enum ui_page page, const char *name, size_t *sort)
 {
-    size_t length = strcspn(name, " "); /* completion adds a blank */
     const char *each;
 
     for (size_t i = 0; (each = list_sort_name(page, i)) != NULL; i++) {
-        if (strlen(each) == length && strncmp(each, name, length) == 0) {
+        if (strcmp(each, name) == 0) {
             *sort = i;
             return true;
         }
@@ -61,14 +60,25 @@ bool list_sort_find(enum ui_page page, const char *name, size_t *sort)
     return false;
 }
 
-void list_text(struct line *line, enum theme_role role, int cols, const char *text)
+void list_summary(struct line *line, const struct screen *screen, size_t count, size_t all,
+                  const char *order)
 {
-    bool has_text = text != NULL && text[0] != '\0';
+    const struct ui_state *state = screen->state;
 
-    if (cols > 0) {
-        line_field(line, has_text ? role : ROLE_NO_VALUE, cols - 1, has_text ? text : "-");
-        line->at++;
+    line_put(line, ROLE_TITLE, "  ");
+    if (count != all) {
+        line_printf(line, ROLE_TITLE, "%zu of ", count);
     }
+    if (state_sort(state) == 0) {
+        line_printf(line, ROLE_TITLE, "%zu, %s", all, order != NULL ? order : "worst first");
+    } else {
+        line_printf(line, ROLE_TITLE, "%zu, by %s", all,
+                    list_sort_name(state->page, state_sort(state)));
+    }
+    if (screen->marks->count > 0 && panel_lists_streams(page_list(state->page))) {
+        line_printf(line, ROLE_WARN, "  %zu marked", screen->marks->count);
+    }
+    header_filter(line, screen);
 }
 
 void list_footer(const struct area *area, const struct list_window *window, size_t count,

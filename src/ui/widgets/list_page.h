@@ -23,8 +23,12 @@ void list_mark(const struct line *row);
 const char *list_sort_name(enum ui_page page, size_t sort);
 bool list_sort_find(enum ui_page page, const char *name, size_t *sort);
 
-/* A column of text and the blank after it. NULL and "" show as "-"; 0 columns show nothing. */
-void list_text(struct line *line, enum theme_role role, int cols, const char *text);
+/*
+ * After a list's title: "  3 of 200, worst first  filter: pay  2 marked". order describes the open
+ * page's first sort order; NULL is "worst first".
+ */
+void list_summary(struct line *line, const struct screen *screen, size_t count, size_t all,
+                  const char *order);
 
 /* The last line of the area: which rows are visible, and a note. */
 void list_footer(const struct area *area, const struct list_window *window, size_t count,

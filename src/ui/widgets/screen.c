@@ -135,6 +135,16 @@ struct line header_begin(const struct screen *screen, const struct area *area, e
     return line;
 }
 
+void header_filter(struct line *line, const struct screen *screen)
+{
+    const char *filter = state_filter(screen->state);
+
+    if (filter[0] != '\0') {
+        line_put(line, ROLE_WARN, "  filter: ");
+        line_put(line, ROLE_WARN, filter);
+    }
+}
+
 void header_end(struct line *line, const char *hint)
 {
     bool is_ascii = line->area.grid->is_ascii;
@@ -161,6 +171,9 @@ void page_header(const struct screen *screen, const struct area *area, const cha
     line_rule_to(&line, 2);
     line_to(&line, 3);
     line_put(&line, ROLE_TITLE, title);
+    if (page_list(screen->state->page) == UI_PANELS) { /* a list has a header of its own */
+        header_filter(&line, screen);
+    }
     key_label(screen, ACTION_BACK, "back", hint, sizeof(hint));
     header_end(&line, hint);
 }

@@ -31,7 +31,7 @@ struct screen {
     struct area root;
     const struct model *model;
     const struct ui_state *state;
-    const struct marks *marks;
+    const struct stream_marks *marks;
     const struct ui_top *top;
     struct ui_check check;
     const struct connections *connections; /* NULL: none were polled */
@@ -69,6 +69,7 @@ void lost_text(const struct model *model, char *out, size_t out_bytes);
 /* "-- TITLE text ---------- hint --" in the first row; panel's focus shows in the title. */
 struct line header_begin(const struct screen *screen, const struct area *area, enum ui_panel panel,
                          const char *title);
+void header_filter(struct line *line, const struct screen *screen); /* that of the open page */
 void header_end(struct line *line, const char *hint);
 
 /* True if this row is selected in the focused panel. Without a selection, row 0 is. */

@@ -339,6 +339,33 @@ static void the_filter_belongs_to_the_page(void **state)
     assert_null(strstr(show("K/scaled\rK"), "scaled"));
 }
 
+static void the_filter_takes_several_words_and_the_rows_can_be_sorted(void **state)
+{
+    (void)state;
+    (void)show("K/scaled !worker\r");
+    EXPECT("1 of 19", "shop/api");
+    (void)show("Ks");
+    EXPECT("OBJECTS 19, by kind", "/readyz", "shop/api", "shop/web", "shop/worker", "rg1-node-1");
+}
+
+static void a_row_has_its_name_and_a_kubectl_command(void **state)
+{
+    struct ui *ui = open_ui((struct ui_options){0}, 140, 50, "K/scaled shop/api\r");
+    struct screen screen = ui_screen(ui, world.model);
+    struct row_ref ref = {.stream = NULL};
+    struct strbuf command;
+
+    (void)state;
+    strbuf_init(&command, alloc_heap());
+    panel_by_id(PANEL_KUBERNETES)->refer(&screen, 0, &ref);
+    panel_by_id(PANEL_KUBERNETES)->command(&screen, 0, &command);
+    assert_string_equal(ref.name, "api");
+    assert_string_equal(command.text,
+                        "kubectl --context=viewer --namespace=shop describe Deployment api");
+    strbuf_destroy(&command);
+    ui_destroy(ui);
+}
+
 static void a_keymap_that_binds_the_key_keeps_it(void **state)
 {
     static const char text[] = "bind generic K row-up\nbind page / first\n";
@@ -487,6 +514,8 @@ int main(void)
         WITH_BOTH(after_a_failover_the_regions_keep_their_sides),
         WITH_BOTH(a_standby_in_the_primarys_cluster_is_not_ready),
         WITH_BOTH(the_filter_belongs_to_the_page),
+        WITH_BOTH(the_filter_takes_several_words_and_the_rows_can_be_sorted),
+        WITH_BOTH(a_row_has_its_name_and_a_kubectl_command),
         WITH_BOTH(a_keymap_that_binds_the_key_keeps_it),
         WITH_BOTH(the_selection_follows_its_object_among_5000),
         WITH_BOTH(every_row_has_details_and_is_redrawn_from_a_recording),

@@ -15,3 +15,5 @@ fs_test(bell SUPPORT ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(mouse SUPPORT ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(applications_page GOLDEN ui LIBS PkgConfig::UTF8PROC
         SUPPORT core/applications_world core/names_world core/world ui/golden)
+fs_test(list_keys GOLDEN large SUPPORT core/large_world ui/frame ui/golden WRAP term_yank
+        LIBS PkgConfig::UTF8PROC)

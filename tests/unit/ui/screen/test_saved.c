@@ -94,6 +94,13 @@ static void play_keys(struct ui *ui, const struct model *model, struct test_rand
 {
     static const char *const keys[] = {
         "?",
+        "S",
+        "C",
+        "R",
+        "x",
+        "*",
+        "v",
+        "c",
         "l",
         "L",
         "e",
@@ -228,6 +235,10 @@ static void what_is_no_saved_state_is_refused(void **state)
         "{\"page\":\"weather\"}",
         "{\"selected\":{\"mirrors\":[\"APP\"]}}",
         "{\"selected\":{\"mirrors\":[\"APP\",\"A\",\"B\"]}}",
+        "{\"marks\":[\"A\"]}",
+        "{\"lists\":[]}",
+        "{\"span\":\"1y\"}",
+        "{\"scope\":{\"from\":\"weather\"}}",
         "{\"cursor\":99999999999}",
         "{\"scroll\":4294967296}",
     };
